@@ -67,30 +67,9 @@ extension MasterCore {
     for (task, outputs) in cluster.state.outputs where !cluster.state.jobs.mayHave(outputs, task) {
       problems.append("task \(task) has not ended well, and what it has set is kept")
     }
-    return problems + sharingViolations() + priorityViolations() + reservationViolations()
+    return problems + allocation.sharingViolations() + priorityViolations()
+      + allocation.reservationViolations()
       + inverseOfferViolations() + memberViolations() + shapeViolations() + storedBytesViolations()
-  }
-
-  /// Checks that each pending reservation of the queue has a ready task. Otherwise tasks that fit would wait
-  /// for nothing.
-  private func reservationViolations() -> [String] {
-    // The allocator doesn't run in these cases.
-    guard leadership.isLeading, !leadership.isDiskLow, queue.pending.isEmpty,
-      allocator.gangs.pause.deadline == nil
-    else { return [] }
-    let keys =
-      allocator.plan.nodesByRequest.keys
-      + allocator.reservations.pending.map { AllocationRequest.Key(name: $0.name, lane: $0.lane) }
-    return keys.compactMap { key in
-      guard let lane = key.lane else { return nil }
-      if let run = queue.ready.run(at: lane), run.shape == key.name.shape {
-        let readiness = queue.readiness(as: run.shape, in: cluster)
-        if queue.ready.tasks(at: lane).firstTasks(.max).contains(where: { readiness.isReady($0.first, $0) }) {
-          return nil
-        }
-      }
-      return "room is kept for shape \(key.name.shape), which no task needs"
-    }
   }
 
   /// Compares the incrementally updated inherited priorities with those of the whole graph.
@@ -110,49 +89,6 @@ extension MasterCore {
           "task \(taskIndex) of \(job.spec.id) inherits \(inheritedPriority.map { "\($0)" } ?? "nothing")"
       }
     }
-  }
-
-  /// Checks the use and offers of frameworks, and the charges of their slices.
-  private func sharingViolations() -> [String] {
-    var usageByFramework = [ResourceSet](repeating: .zero, count: cluster.state.frameworks.next.index)
-    for attempt in cluster.state.active.values {
-      let framework = cluster.state.jobs[attempt.job].framework
-      usageByFramework[framework.index] += cluster.state.templates[attempt.template.index].shape.amounts
-    }
-    var offered = usageByFramework.map { _ in ResourceSet.zero }
-    var chargedCounts: [UInt64: Int] = [:]
-    for row in allocator.offers.rows.values {
-      offered[row.framework.index] += cluster.shapes.amounts(of: row.shape) * row.count
-      // The free resources that a rack reports already exclude its reservations for pinned slices.
-      if let charges = row.charges { chargedCounts[charges] = max(row.count, row.members.count) }
-    }
-    for row in allocator.reservations.rows.values where !row.isOffered {
-      offered[row.framework.index] += cluster.shapes.amounts(of: row.shape)
-    }
-    var violations: [String] = []
-    for number in cluster.state.frameworks.live where leadership.isLeading && number != .batch {
-      if allocator.reservations.count(of: number)
-        != allocator.reservations.rows.values.count(where: { $0.framework == number })
-      {
-        violations.append("the reservations of framework \(number) are miscounted")
-      }
-    }
-    for i in cluster.state.frameworks.rows.numbers {
-      let number = FrameworkNumber(UInt32(i))
-      if usageByFramework[i] != cluster.state.frameworks[number].used {
-        violations.append("framework \(i) uses \(usageByFramework[i])")
-      }
-      if leadership.isLeading, offered[i] != frameworks[number].offered {
-        violations.append("framework \(i) is offered \(offered[i])")
-      }
-    }
-    for charge in cluster.nodes.racks.flatMap(\.charges) {
-      if case .slices(let number) = charge.owner { chargedCounts[number, default: 0] -= charge.count }
-    }
-    if chargedCounts.values.contains(where: { $0 != 0 }) {
-      violations.append("the charges differ from the open offers")
-    }
-    return violations
   }
 
   private func userCountViolations() -> [String] {

@@ -177,7 +177,13 @@ package struct MasterCore: Core {
     if !leadership.isDiskLow, queue.pending.isEmpty { allocate(at: now, into: &effects) }
     scale(at: now, into: &effects)
     if usage.isSampleDue(at: now.boot) {
-      usage.sample(cluster, frameworks, fairShares: fairDivision(), users: competingUsers(), at: now.boot)
+      usage.sample(
+        cluster,
+        frameworks,
+        fairShares: allocation.fairDivision(),
+        users: competingUsers(),
+        at: now.boot
+      )
     }
     for rack in cluster.state.registry.rackList { sendCommands(to: rack, at: now, into: &effects) }
     notifyFrameworks(into: &effects)
@@ -212,7 +218,7 @@ package struct MasterCore: Core {
     cluster.archive.needsReview = true
     frameworks.evictions.recordEntry(entry, drains: cluster.state.registry.drains)
     if entry.changesSharing || cluster.state.frameworks.live.count != frameworkCount {
-      allocator.sorter = nil
+      allocator.forgetShares()
     }
     effects.append(.record(entry))
   }

@@ -1,3 +1,4 @@
+import DequeModule
 import ReeveModel
 
 /// Equal tasks that compete for nodes: a lane of the queue, or a demand or the returned tasks of a framework.
@@ -40,7 +41,15 @@ struct PredictedPlacement: Sendable {
 /// The state of one round of the allocator.
 struct AllocationRound: Sendable {
   let now: Instant
-  var shares: DRFSorter
+  let wallTime: WallTime
+  var phase = Phase.granting
+  /// Decisions that the core hasn't taken yet.
+  var decisions = Deque<AllocationDecision>()
+  /// Reservations that racks have granted for ready tasks, the last one first.
+  var grants: [ReservationID] = []
+  var shares = DRFSorter(of: .zero)
+  /// The framework of the last turn.
+  var served: FrameworkNumber?
   /// The slices to offer, with the number of their charges.
   var slices: [Slices: (count: Int, charges: UInt64)] = [:]
   /// The placements of this round, each with its first attempt.
@@ -81,9 +90,10 @@ struct AllocationRound: Sendable {
     var rack: RackNumber
   }
 
-  init(shares: DRFSorter, at now: Instant) {
-    self.shares = shares
-    self.now = now
+  enum Phase: Sendable { case granting, sharing, ended }
+
+  init(at now: Instant = Instant(microseconds: .min), wallTime: WallTime = .none) {
+    (self.now, self.wallTime) = (now, wallTime)
   }
 
   var placementCount: Int { launches.count + slices.count + gangCount }

@@ -1,6 +1,9 @@
+import OrderedCollections
 import ReeveModel
 
-/// Offers, reservations and preemptions in progress, and the requests that wait for resources.
+/// Decides which requests get resources, and on which racks. `README.md` explains a round.
+///
+/// It can't commit, so it returns its decisions. Others read its state through an `AllocatorView`.
 struct Allocator: Sendable {
   let settings: MasterCore.Settings
   var offers = OfferTable()
@@ -11,9 +14,10 @@ struct Allocator: Sendable {
   var sorter: DRFSorter?
   /// Frameworks with demand that fitted on no rack in the last allocation.
   var contenders: Set<FrameworkNumber> = []
-  var plan = ReservationPlan()
+  var holds = ReservationPlan()
   var gangs = GangPlanner()
-  var pacer = LaunchPacer()
+  /// The current round, or the last one.
+  var round = AllocationRound()
   /// The first task of the queue that waits for its role's limit. Later tasks leave enough of that for it.
   var limitedShape: ShapeNumber?
   /// The first task of each user that waits for the user's limit.
@@ -21,76 +25,28 @@ struct Allocator: Sendable {
   /// The part of the queue's limit that endless attempts use.
   var endlessUse = (amounts: ResourceSet.zero, validUntil: Instant(microseconds: .min))
   /// The earliest time for a round that passes more than `shallowDepth` lanes.
-  private(set) var nextDeepRound = Instant(microseconds: .min)
+  var nextDeepRound = Instant(microseconds: .min)
   /// The earliest time for the next reclaim, and the number of earlier ones.
   var reclaims = (next: Instant(microseconds: .min), count: 0)
   /// The requests that are going to reclaim resources.
   var announcedReclaims: [StarvationTable.Name: AnnouncedReclaim] = [:]
   /// The time at which the last round has left something to do.
-  private var nextRound: Instant?
+  var nextRound: Instant?
 
   /// Number of lanes that each round may pass over. Deeper rounds leave a pause in proportion to their
   /// depth, so that many blocked shapes take only a part of the master's time.
   static let shallowDepth = 128
-  private static let pausePerLane = TimeSpan.microseconds(10)
+  static let pausePerLane = TimeSpan.microseconds(10)
 
   init(settings: MasterCore.Settings) { self.settings = settings }
 }
 
 extension Allocator {
-  /// Begins a round with the use and demand of all live frameworks.
-  /// - Parameters:
-  ///   - total: the resources of all nodes.
-  ///   - state: the frameworks, with the use of their tasks.
-  ///   - sessions: the demands and offers of the frameworks.
-  ///   - queueWants: whether the queue has demand.
-  ///   - now: current time.
-  /// - Returns: the round, with the frameworks in fair order.
-  mutating func beginRound(
-    sharing total: ResourceSet,
-    among state: ClusterState,
-    _ sessions: FrameworkSessions,
-    queueWants: Bool,
-    at now: Instant
-  ) -> AllocationRound {
-    (limitedShape, limitedTasks, nextRound) = (nil, [:], nil)
-    pacer.removePaidAccounts(at: now)
-    let table = state.frameworks
-    var shares = sorter ?? DRFSorter(of: .zero)
-    if sorter == nil {
-      for number in table.live { shares.add(number, of: state.competingRole(of: number)) }
-      sorter = shares
-    }
-    shares.begin(of: total)
-    for (accountIndex, number) in table.live.enumerated() {
-      let hasDemand =
-        number == .batch
-        ? queueWants : sessions[number].hasDemand(at: now) || !sessions[number].returned.isEmpty
-      shares.update(accountIndex, usage: table[number].used + sessions[number].offered, hasDemand: hasDemand)
-    }
-    shares.open()
-    return AllocationRound(shares: shares, at: now)
-  }
-
-  /// Remembers the blocked requests of a round. `countsWaits`: whether anything depends on how long they wait.
-  mutating func endRound(_ round: AllocationRound, countsWaits: Bool) {
-    contenders = round.contenders
-    starvation.update(
-      blocked: countsWaits ? round.blocked.map(\.name) : [],
-      isComplete: !round.isCutShort,
-      at: round.now
-    )
-    failedPreemptions.expire(at: round.now, isAnyBlocked: !round.blocked.isEmpty)
-    if round.isCutShort {
-      scheduleRound(at: nextDeepRound)
-    } else if round.passedLaneCount > Self.shallowDepth {
-      nextDeepRound = round.now + .microseconds(Self.pausePerLane.microseconds * Int64(round.passedLaneCount))
-    }
-  }
-
   /// Whether the owner of a job must pause. A round then follows the pause.
-  mutating func pauses(ownerOf job: JobNumber, in jobs: JobTable, at now: Instant) -> Bool {
-    guard let end = pacer.pauseEnd(for: job, in: jobs, at: now) else { return false }
+  mutating func pauses(ownerOf job: JobNumber, _ cluster: Cluster, _ queue: SchedulingQueue) -> Bool {
+    guard let end = queue.pacer.pauseEnd(for: job, in: cluster.state.jobs, at: round.now) else {
+      return false
+    }
     scheduleRound(at: end)
     return true
   }
@@ -100,11 +56,11 @@ extension Allocator {
   /// The next time at which a round is needed without an event.
   var nextDeadline: Instant? {
     gangs.pause.deadline
-      ?? [nextRound, plan.nextDeadline, failedPreemptions.nextDeadline].compactMap(\.self).min()
+      ?? [nextRound, holds.nextDeadline, failedPreemptions.nextDeadline].compactMap(\.self).min()
   }
 }
 
-// Offers that weren't answered in time.
+// Look-ups of offers.
 extension Allocator {
   /// Offers that weren't answered within `offerExpiry`.
   func expiredOffers(at now: Instant) -> [OfferID] { offers.created(by: now - settings.offerExpiry) }
@@ -122,4 +78,67 @@ extension Allocator {
   var offersDeadline: Instant? {
     offers.oldest.map { $0 + (contenders.isEmpty ? settings.offerExpiry : settings.contestedOfferTimeout) }
   }
+
+  func offer(_ id: OfferID) -> OfferTable.OutstandingOffer? { offers[id] }
+
+  /// Open offers that meet a condition, the oldest first.
+  func offerIDs(where isWanted: (OfferTable.OutstandingOffer) -> Bool) -> [OfferID] {
+    offers.all(where: isWanted)
+  }
+
+  /// The offers for gangs of which a node has left the service or its rack.
+  func incompleteOffers(_ cluster: Cluster) -> [OfferID] {
+    guard holds.hasOffers else { return [] }
+    return offers.all { offer in
+      offer.members.contains {
+        !cluster.nodes.rows[$0].isInService || !cluster.nodes.takesMembers($0, in: cluster.state.registry)
+      }
+    }
+  }
+}
+
+// Changes between rounds.
+extension Allocator {
+  func refreshNodes(at now: Instant, _ cluster: inout Cluster) {
+    cluster.refreshNodes(reserved: holds.nodes, at: now)
+  }
+
+  func isClosedToRack(_ node: Int) -> Bool { holds.isClosedToRack(node) }
+
+  /// Call this after a change of roles or frameworks.
+  mutating func forgetShares() { sorter = nil }
+
+  mutating func releaseHolds(where isVoid: (FrameworkNumber) -> Bool) {
+    let nodes = holds.nodesByRequest.filter { isVoid($0.key.name.framework) }.values.joined()
+    for node in nodes.sorted() { holds.release(node) }
+  }
+
+  /// Drops the preemptions, reservations and holds on a rack whose session is over.
+  mutating func forgetRack(
+    _ rack: RackNumber,
+    at now: Instant,
+    _ cluster: inout Cluster,
+    _ frameworks: inout FrameworkSessions
+  ) {
+    for row in reservations.pending where row.rack == rack && !row.victims.isEmpty {
+      failedPreemptions.noteInterruption(of: row.shape, at: now)
+    }
+    forgetGangVictims(on: rack, at: now, cluster)
+    dropReservations(&cluster, &frameworks) { $0.rack == rack }
+    for node in cluster.nodes.nodes(of: rack) { holds.release(node) }
+  }
+
+  /// The shapes that a later round may look up.
+  func referencedShapes() -> [ShapeNumber] {
+    var shapes = offers.rows.values.map { $0.shape }
+    shapes += reservations.rows.values.map { $0.shape }
+    shapes += holds.nodesByRequest.keys.map { $0.name.shape }
+    shapes += gangs.waiting.keys.map { $0.name.shape }
+    shapes += announcedReclaims.keys.map { $0.shape }
+    if let plan = gangs.plan { shapes.append(plan.request.shape) }
+    if let shape = limitedShape { shapes.append(shape) }
+    return shapes
+  }
+
+  mutating func keepShapes(_ used: Set<ShapeNumber>) { failedPreemptions.keep(only: used) }
 }

@@ -32,12 +32,13 @@ extension MasterCore {
       if taskTemplate != jobTemplate {
         jobTemplate = taskTemplate
         template = carry(taskTemplate, of: job, to: rack)
-        sharedPriority = commonPriority(at: taskIndex, in: job)
+        sharedPriority = allocator.commonPriority(at: taskIndex, in: job, cluster, queue)
         needsLookups =
           cluster.state.needsLookups(job) || cluster.state.mayHaveOutdatedCheckpoint(taskTemplate)
       }
       var launch = LaunchBatch.Launch(attempt: attempt, task: task, template: template)
-      launch.priority = sharedPriority ?? rackPriority(of: task, at: taskIndex, in: job)
+      launch.priority =
+        sharedPriority ?? allocator.rackPriority(of: task, at: taskIndex, in: job, cluster, queue)
       run.append(launch)
       if needsLookups {
         self.launch(run, from: start, of: job, on: rack, at: now, into: &effects)
@@ -73,7 +74,7 @@ extension MasterCore {
         task: task,
         template: carry(template, of: job, to: rack)
       )
-      member.priority = rackPriority(of: task, at: taskIndex, in: job)
+      member.priority = allocator.rackPriority(of: task, at: taskIndex, in: job, cluster, queue)
       launch([member], from: taskIndex, of: job, on: rack, at: now, into: &effects)
       cluster.racks.attach(values, on: rack)
       cluster.racks.attach(gang, on: rack)

@@ -146,10 +146,7 @@ extension MasterCore {
     cluster.templateInterner = TemplateInterner()
     cluster.shapes.sweepBytes = 0
     frameworks.match(cluster.state.frameworks, disconnectedSince: now.boot)
-    let abandoned = allocator.plan.nodesByRequest.filter {
-      !cluster.state.frameworks.rows.has($0.key.name.framework.index)
-    }
-    for node in abandoned.values.joined().sorted() { allocator.plan.release(node) }
+    allocator.releaseHolds { [table = cluster.state.frameworks] in !table.rows.has($0.index) }
   }
 
   /// Rejects a new round in jobs whose dependencies have no record any more.

@@ -40,4 +40,23 @@ extension Cluster {
     guard state.jobs[job].isOfOpenJob else { return jobTemplate }
     return templateInterner.shared(jobTemplate, state.templates[jobTemplate.index], of: state.jobs[job].head)
   }
+
+  /// Whether a rack is expected back soon, as after a change of the leader. A search would miss its files.
+  func awaitsRack(within timeout: TimeSpan, at now: Instant) -> Bool {
+    racks.rows.contains { rack in
+      !rack.isSynchronized && rack.disconnectedSince.map { now < $0 + timeout } ?? true
+    }
+  }
+
+  func chargedAmounts(of task: TaskNumber) -> ResourceSet {
+    chargedAmounts(of: state.template(of: task), in: state.jobs.job(of: task))
+  }
+
+  /// Whether a task can't start until an operator changes the settings of its user.
+  func isStuckAtLimit(_ task: TaskNumber) -> Bool {
+    guard state.limits.hasQuotas else { return false }
+    let user = state.jobs[state.jobs.job(of: task)].spec.user
+    return state.limits[user].isDisabled
+      || state.limits.quota(of: user)?.count(of: chargedAmounts(of: task), usage: .zero) == 0
+  }
 }

@@ -8,7 +8,7 @@ extension MasterCore {
     let used = referencedShapes().union(shapesInBacklogs())
     guard cluster.shapes.keep(only: used) else { return }
     cluster.nodes.suitability.forgetShapes()
-    allocator.failedPreemptions.keep(only: used)
+    allocator.keepShapes(used)
     // An empty queue still has the memory of its lanes.
     if used.isEmpty, queue.pending.isEmpty { queue.ready.removeLanes() }
     for rack in cluster.state.registry.rackList {
@@ -22,13 +22,7 @@ extension MasterCore {
     var shapes = queue.ready.readyShapes
     shapes += frameworks.shapes
     shapes += data.windows.values.map { $0.shape }
-    shapes += allocator.offers.rows.values.map { $0.shape }
-    shapes += allocator.reservations.rows.values.map { $0.shape }
-    shapes += allocator.plan.nodesByRequest.keys.map { $0.name.shape }
-    shapes += allocator.gangs.waiting.keys.map { $0.name.shape }
-    shapes += allocator.announcedReclaims.keys.map { $0.shape }
-    if let plan = allocator.gangs.plan { shapes.append(plan.request.shape) }
-    if let shape = allocator.limitedShape { shapes.append(shape) }
+    shapes += allocator.referencedShapes()
     for rack in cluster.nodes.racks { shapes += rack.charges.map { $0.shape } }
     for rack in cluster.racks.rows { shapes += rack.commands.shapes.map { $0.number } }
     return Set(shapes)

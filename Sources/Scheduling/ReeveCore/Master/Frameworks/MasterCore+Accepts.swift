@@ -23,7 +23,9 @@ extension MasterCore {
     try resolveInputSets(of: &spec)
     applyDefaults(to: &spec)
     if try isRepetition(spec, defaults, by: framework) {
-      for id in ids where allocator.offers[id]?.framework == framework { takeBack(id) }
+      for id in ids where allocator.offer(id)?.framework == framework {
+        allocator.takeBack(id, &cluster, &frameworks)
+      }
       return []
     }
     rescindIncompleteOffers(into: &effects)
@@ -45,7 +47,7 @@ extension MasterCore {
     // Send earlier commands first, so that the reservations apply to these launches alone.
     if isPinned { sendCommands(to: rack, at: now, into: &effects) }
     let placements = zip(rows, packing.used).flatMap { cluster.chargeLaunches(for: $0, usedSlices: $1) }
-    for id in ids { takeBack(id) }
+    for id in ids { allocator.takeBack(id, &cluster, &frameworks) }
     frameworks[framework].offerCounts.accepted += ids.count
     lowerDemands(of: framework, by: packing.used, in: rows)
     let job = cluster.state.jobs.next
@@ -64,7 +66,7 @@ extension MasterCore {
     }
     assign((0..<spec.count).map { cluster.state.jobs[job].task($0) }, to: rack, at: now, into: &effects)
     if isPinned { pin(job, from: first, to: rows, packing) }
-    cluster.suggest(placements.filter { allocator.plan.isClosedToRack($0.node) }, from: first)
+    cluster.suggest(placements.filter { allocator.isClosedToRack($0.node) }, from: first)
     return packing.used
   }
 
@@ -94,7 +96,7 @@ extension MasterCore {
     in rows: [OfferTable.OutstandingOffer]
   ) {
     for (row, count) in zip(rows, usedSlices) {
-      let node = nodeIndex(of: row)
+      let node = cluster.nodeIndex(of: row)
       frameworks[framework].changeDemand(row.key, row.shape) { demand in
         demand.declared.count -= min(demand.declared.count, count)
         (demand.declines, demand.pausedUntil) = (0, nil)
@@ -190,7 +192,7 @@ extension MasterCore {
           hint: "name each offer once"
         )
       }
-      guard let row = allocator.offers[id], row.framework == framework else {
+      guard let row = allocator.offer(id), row.framework == framework else {
         throw Refusal(
           .conflict,
           field: "offers[\(i)]",

@@ -5,8 +5,6 @@ extension MasterCore {
   /// The unanswered requests of one framework, and the nodes per file in a reply. Both bound the master's memory.
   private static let locateRequestsMax = 16
   private static let locatedNodesMax = 64
-  /// The inputs of a waiting demand are located again after this time, because files get copied and deleted.
-  private static let relocateAfter = TimeSpan.seconds(5)
 
   mutating func locate(
     _ inputs: [String],
@@ -21,55 +19,15 @@ extension MasterCore {
         hint: "wait for their replies"
       )
     }
-    guard !awaitsRack(at: now) else {
+    guard !cluster.awaitsRack(within: settings.rackLostAfter, at: now) else {
       throw Refusal(.unavailable, "a rack scheduler is reconnecting", hint: "try again")
     }
     let job = cluster.state.jobs[cluster.state.frameworks[framework].job].spec.fileID
     let user = cluster.state.frameworks[framework].info.user
     let groups = try inputs.map { input throws(Refusal) in
-      [cluster.state.bind(try DataName(parsing: withFileID(input, of: user), of: job))]
+      [cluster.state.bind(try DataName(parsing: cluster.state.withFileID(input, of: user), of: job))]
     }
     _ = data.search(groups, for: .request(request, inputs: inputs), of: framework, in: &cluster, at: now)
-  }
-
-  /// Asks the racks for the inputs of a demand, unless that has happened recently.
-  /// - Returns: `false` while the demand should wait for the first answer.
-  mutating func locateInputs(
-    of demand: FrameworkSession.OpenDemand,
-    by framework: FrameworkNumber,
-    at now: Instant
-  ) -> Bool {
-    guard !demand.declared.inputs.isEmpty else { return true }
-    if demand.inputSearch.map({ $0.askedAt + Self.relocateAfter <= now }) ?? true, !awaitsRack(at: now) {
-      let (key, job) = (
-        demand.declared.key, cluster.state.jobs[cluster.state.frameworks[framework].job].spec.fileID
-      )
-      let user = cluster.state.frameworks[framework].info.user
-      let names = demand.declared.inputs.compactMap {
-        try? cluster.state.bind(DataName(parsing: withFileID($0, of: user), of: job))
-      }
-      let query = data.search(
-        [names],
-        for: .demand(key: key, demand.shape),
-        of: framework,
-        in: &cluster,
-        at: now
-      )
-      frameworks[framework].changeDemand(key, demand.shape) {
-        $0.inputSearch = ($0.inputSearch?.query ?? query, now)
-      }
-    }
-    let deadline = demand.declaredAt + max(DataLocality.timeout, demand.declared.wait)
-    guard demand.preference.inputShares == nil, now < deadline else { return true }
-    allocator.scheduleRound(at: min(deadline, now + DataLocality.timeout))
-    return false
-  }
-
-  /// Whether a rack is expected back soon, as after a change of the leader. A search would miss its files.
-  private func awaitsRack(at now: Instant) -> Bool {
-    cluster.racks.rows.contains { rack in
-      !rack.isSynchronized && rack.disconnectedSince.map { now < $0 + settings.rackLostAfter } ?? true
-    }
   }
 
   /// Passes the racks' answers on to requests and demands.

@@ -30,7 +30,7 @@ extension MasterCore {
         number = try registerFramework(info, at: now, into: &effects)
       }
       frameworks.match(cluster.state.frameworks, disconnectedSince: now.boot)
-      takeOffersBack(from: number)
+      allocator.takeOffersBack(from: number, &cluster, &frameworks)
       if let olderSession = frameworks.open(session, number) {
         effects.append(.refuseFramework(olderSession, Self.superseded(info.id)))
       }
@@ -125,7 +125,7 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     guard let number = frameworks.close(session, at: now) else { return }
-    takeOffersBack(from: number)
+    allocator.takeOffersBack(from: number, &cluster, &frameworks)
   }
 
   /// Handles a request of a framework. Requests on a replaced session are refused.
@@ -194,7 +194,7 @@ extension MasterCore {
   }
 
   private mutating func recordAnswer(to offers: [OfferID], by framework: FrameworkNumber, at now: Instant) {
-    let isInTime = offers.first.flatMap { allocator.offers[$0]?.framework } == framework
+    let isInTime = offers.first.flatMap { allocator.offer($0)?.framework } == framework
     frameworks[framework].recordAnswer(isInTime: isInTime, at: now)
   }
 
@@ -227,8 +227,8 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
-    takeOffersBack(from: number)
-    dropReservations { $0.framework == number }
+    allocator.takeOffersBack(from: number, &cluster, &frameworks)
+    allocator.dropReservations(&cluster, &frameworks) { $0.framework == number }
     if let session = frameworks[number].session { _ = frameworks.close(session, at: now.boot) }
     // The order matters for a crash in between. It leaves either a working framework, or a job that the next
     // leader closes.

@@ -77,88 +77,18 @@ extension MasterCore {
     }
     let pinnedKeys = Set(frameworks[framework].demands.lazy.filter(\.declared.isPinned).map(\.declared.key))
     // If a demand is now pinned, its offers without a node no longer match it.
-    let voidOffers = allocator.offers.all {
+    let voidOffers = allocator.offerIDs {
       isUndemanded($0.name) || $0.framework == framework && $0.node == nil && pinnedKeys.contains($0.key)
     }
     rescind(voidOffers, for: .notDemanded, into: &effects)
-    dropReservations { isUndemanded($0.name) }
-  }
-
-  /// Creates offers from slices that the allocator has set aside.
-  mutating func offer(
-    _ slices: [AllocationRound.Slices: (count: Int, charges: UInt64)],
-    at now: Instant,
-    into effects: inout [MasterEffect]
-  ) {
-    var newOffers: [FrameworkNumber: [FrameworkOffer]] = [:]
-    let inOrder = slices.sorted {
-      ($0.key.framework, $0.key.key, $0.key.shape, $0.key.rack)
-        < ($1.key.framework, $1.key.key, $1.key.shape, $1.key.rack)
-    }
-    for (slice, (count, charges)) in inOrder {
-      let resources = cluster.shapes.resources(of: slice.shape)
-      let row = OfferTable.OutstandingOffer(
-        framework: slice.framework,
-        key: slice.key,
-        shape: slice.shape,
-        resources: resources,
-        count: count,
-        rack: slice.rack,
-        charges: charges,
-        createdAt: now
-      )
-      newOffers[slice.framework, default: []].append(makeOffer(row))
-    }
-    for (framework, list) in newOffers.sorted(by: { $0.key < $1.key }) {
-      if let session = frameworks[framework].session { effects.append(.offered(session, list)) }
-    }
-  }
-
-  mutating func makeOffer(_ row: OfferTable.OutstandingOffer) -> FrameworkOffer {
-    var offer = FrameworkOffer(
-      id: allocator.offers.make(row, in: cluster.state.term),
-      key: row.key,
-      resources: row.resources,
-      count: row.count,
-      rack: cluster.state.registry[row.rack].name,
-      node: row.node.map { cluster.state.registry[$0].name },
-      expires: settings.offerExpiry
-    )
-    offer.units = cluster.shapes[row.shape].placement.units
-    if let node = row.node, let status = cluster.racks[row.rack].nodes[node] {
-      (offer.attributes, offer.address) = (status.attributes, status.address)
-    }
-    return offer
-  }
-
-  /// Removes an offer that is answered or void, and frees its resources.
-  @discardableResult mutating func takeBack(_ id: OfferID) -> OfferTable.OutstandingOffer? {
-    guard let row = allocator.offers.remove(id) else { return nil }
-    if let charges = row.charges {
-      for rack in racks(of: row) { cluster.nodes.removeCharges(of: rack) { $0 == .slices(charges) } }
-    }
-    allocator.plan.addOffers(-1, on: row.members)
-    for reservation in row.reservations { release(reservation) }
-    frameworks[row.framework].offer(-row.count, of: row.key, row.shape, cluster.shapes.amounts(of: row.shape))
-    return row
-  }
-
-  /// Removes all offers of a framework that can't answer them any more.
-  mutating func takeOffersBack(from framework: FrameworkNumber) {
-    for id in allocator.offers.all(where: { $0.framework == framework }) { takeBack(id) }
-    dropReservations { $0.framework == framework && $0.key != nil }
+    allocator.dropReservations(&cluster, &frameworks) { isUndemanded($0.name) }
   }
 
   /// Rescinds all offers and reservations of a rack whose session is over. The next session reports the free
   /// resources again.
   mutating func voidOffers(of rack: RackNumber, at now: Instant, into effects: inout [MasterEffect]) {
-    for row in allocator.reservations.pending where row.rack == rack && !row.victims.isEmpty {
-      allocator.failedPreemptions.noteInterruption(of: row.shape, at: now)
-    }
-    forgetGangVictims(on: rack, at: now)
-    rescind(allocator.offers.all { racks(of: $0).contains(rack) }, for: .rackLost, into: &effects)
-    dropReservations { $0.rack == rack }
-    for node in cluster.nodes.nodes(of: rack) { allocator.plan.release(node) }
+    rescind(allocator.offerIDs { cluster.racks(of: $0).contains(rack) }, for: .rackLost, into: &effects)
+    allocator.forgetRack(rack, at: now, &cluster, &frameworks)
   }
 
   mutating func rescind(
@@ -168,7 +98,9 @@ extension MasterCore {
   ) {
     var rescinded: [FrameworkNumber: [OfferID]] = [:]
     for id in ids {
-      if let row = takeBack(id) { rescinded[row.framework, default: []].append(id) }
+      if let row = allocator.takeBack(id, &cluster, &frameworks) {
+        rescinded[row.framework, default: []].append(id)
+      }
     }
     for (framework, ids) in rescinded.sorted(by: { $0.key < $1.key }) {
       if reason == .expired || reason == .wantedByOthers {
@@ -184,7 +116,7 @@ extension MasterCore {
   mutating func expireOffers(at now: Instant, into effects: inout [MasterEffect]) {
     let ids = allocator.expiredOffers(at: now)
     guard !ids.isEmpty else { return }
-    pauseDemands(ids, at: now)
+    allocator.pauseDemands(ids, at: now, cluster, &frameworks)
     rescind(ids, for: .expired, into: &effects)
   }
 
@@ -193,37 +125,17 @@ extension MasterCore {
   mutating func rescindHoarded(at now: Instant, into effects: inout [MasterEffect]) -> Bool {
     var ids = allocator.hoardedOffers(at: now)
     for id in ids {
-      guard let row = allocator.offers[id], frameworks[row.framework].answeredAt < row.createdAt,
+      guard let row = allocator.offer(id), frameworks[row.framework].answeredAt < row.createdAt,
         !frameworks[row.framework].isSilenced(at: now)
       else { continue }
       // The whole framework pauses. Otherwise its demands could take turns at holding the resources.
       frameworks[row.framework].silence(until: now + settings.silencePause)
-      ids += allocator.offers.all { $0.framework == row.framework }
-      dropReservations { $0.framework == row.framework && $0.key != nil }
+      ids += allocator.offerIDs { $0.framework == row.framework }
+      allocator.dropReservations(&cluster, &frameworks) { $0.framework == row.framework && $0.key != nil }
     }
-    pauseDemands(ids, at: now)
+    allocator.pauseDemands(ids, at: now, cluster, &frameworks)
     rescind(ids, for: .wantedByOthers, into: &effects)
     return !ids.isEmpty
-  }
-
-  /// Pauses the demands of declined or expired offers. The pause doubles each time.
-  ///
-  /// It stays short while a framework declines each node for the first time, so that it can search for one.
-  private mutating func pauseDemands(_ ids: [OfferID], at now: Instant) {
-    var pausedDemands: Set<UInt64> = []
-    for id in ids {
-      guard let row = allocator.offers[id],
-        pausedDemands.insert(UInt64(row.framework.rawValue) << 32 | UInt64(row.key)).inserted
-      else { continue }
-      let (first, pauseMax) = (settings.declinePause.microseconds, settings.declinePauseMax.microseconds)
-      let node = nodeIndex(of: row)
-      frameworks[row.framework].changeDemand(row.key, row.shape) { demand in
-        let repeats = node.flatMap { demand.preference.nodeDeclines[$0] }.map { $0 - 1 } ?? .max
-        demand.pausedUntil =
-          now + TimeSpan(microseconds: min(pauseMax, first << min(demand.declines, repeats, 16)))
-        demand.declines += 1
-      }
-    }
   }
 
   mutating func decline(
@@ -232,19 +144,14 @@ extension MasterCore {
     at now: Instant
   ) throws(Refusal) {
     for row in try rows(ids, of: framework) {
-      let node = nodeIndex(of: row)
+      let node = cluster.nodeIndex(of: row)
       frameworks[framework].changeDemand(row.key, row.shape) { demand in
         guard let node else { return demand.preference.rackDeclines[row.rack, default: 0] += 1 }
         demand.preference.nodeDeclines[node, default: 0] += 1
       }
     }
-    pauseDemands(ids, at: now)
-    for id in ids { takeBack(id) }
+    allocator.pauseDemands(ids, at: now, cluster, &frameworks)
+    for id in ids { allocator.takeBack(id, &cluster, &frameworks) }
     frameworks[framework].offerCounts.declined += ids.count
-  }
-
-  /// The index in `OfferedNodes` of a pinned offer's node.
-  func nodeIndex(of offer: OfferTable.OutstandingOffer) -> Int? {
-    offer.node.flatMap { cluster.nodes.index(of: $0, in: offer.rack) }
   }
 }

@@ -2,48 +2,10 @@ import ReeveModel
 
 // Offers of one slice on several nodes. They are accepted or rescinded as a whole.
 extension MasterCore {
-  mutating func offerGang(
-    on nodes: [Int],
-    for key: UInt32,
-    in search: inout NodeSearch,
-    at now: Instant,
-    into effects: inout [MasterEffect]
-  ) {
-    let (name, charges) = (search.request.name, allocator.offers.newChargeNumber())
-    for node in nodes { _ = charge(1, to: node, for: .slices(charges), in: &search) }
-    allocator.plan.addOffers(1, on: nodes)
-    frameworks[name.framework].offer(1, of: key, name.shape, cluster.shapes.amounts(of: name.shape))
-    let row = OfferTable.OutstandingOffer(
-      framework: name.framework,
-      key: key,
-      shape: name.shape,
-      resources: cluster.shapes.resources(of: name.shape),
-      count: 1,
-      rack: cluster.nodes.rows[nodes[0]].rack,
-      node: cluster.nodes.rooms[nodes[0]].number,
-      members: nodes,
-      charges: charges,
-      createdAt: now
-    )
-    var offer = makeOffer(row)
-    offer.nodes = nodes.map { cluster.nodes.rows[$0].attributes.node }
-    if let session = frameworks[name.framework].session { effects.append(.offered(session, [offer])) }
-  }
-
-  /// The racks on which an offer has resources.
-  func racks(of offer: OfferTable.OutstandingOffer) -> [RackNumber] {
-    offer.members.isEmpty ? [offer.rack] : Set(offer.members.map { cluster.nodes.rows[$0].rack }).sorted()
-  }
-
   /// Rescinds the offers for gangs of which a node has left the service or its rack.
   mutating func rescindIncompleteOffers(into effects: inout [MasterEffect]) {
-    guard allocator.plan.hasOffers else { return }
-    let ids = allocator.offers.all { offer in
-      offer.members.contains {
-        !cluster.nodes.rows[$0].isInService || !cluster.nodes.takesMembers($0, in: cluster.state.registry)
-      }
-    }
-    rescind(ids, for: .nodeLost, into: &effects)
+    let ids = allocator.incompleteOffers(cluster)
+    if !ids.isEmpty { rescind(ids, for: .nodeLost, into: &effects) }
   }
 
   /// Gives the task of an accept the nodes of its slice, and refuses tasks that want another number.

@@ -44,7 +44,7 @@ extension MasterCore {
     if let role = request.role, let roles = limits.roles { try check(role: role, among: roles, of: user) }
     for i in request.templates.indices { try check(request.templates[i], against: limits, of: user) }
     if request.growth != .zero, let number, let quota = limits.resources {
-      let used = account(of: number).used
+      let used = allocator.account(of: number, cluster, frameworks).used
       guard quota.count(of: ResourceSet(request.growth), usage: used) == 0 else { return }
       throw Refusal(
         limit: "limit",

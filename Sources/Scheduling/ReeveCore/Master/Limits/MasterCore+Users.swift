@@ -36,9 +36,12 @@ extension MasterCore {
     commit(.limitChanged(.user(record)), into: &effects)
     let isDefault = record.name == UserRecord.defaultName
     for number in cluster.state.frameworks.live where number != .batch {
-      guard countWithinLimit(of: .zero, in: cluster.state.frameworks[number].job) == 0 else { continue }
-      rescind(allocator.offers.all { $0.framework == number }, for: .beyondLimit, into: &effects)
-      dropReservations { $0.framework == number }
+      guard
+        allocator.countWithinLimit(of: .zero, in: cluster.state.frameworks[number].job, cluster, frameworks)
+          == 0
+      else { continue }
+      rescind(allocator.offerIDs { $0.framework == number }, for: .beyondLimit, into: &effects)
+      allocator.dropReservations(&cluster, &frameworks) { $0.framework == number }
     }
     guard isDefault || hasUnfinishedTasks(record.name) else { return }
     limitUnfinishedTasks(into: &effects)

@@ -11,7 +11,7 @@ extension MasterCore {
   /// Begins a new round of the producers, and keeps their requeued readers from starting meanwhile.
   mutating func remakeOutputs(_ recovery: OutputRecovery, at now: Now, into effects: inout [MasterEffect]) {
     for (user, budget) in recovery.budgets {
-      allocator.pacer.charge(budget.spent, to: user, at: now.boot)
+      queue.pacer.charge(budget.spent, to: user, at: now.boot)
     }
     guard !recovery.readers.isEmpty else { return }
     // Other results of this turn may have stopped the job.

@@ -12,11 +12,11 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) throws(Refusal) {
     let job = cluster.state.jobs.job(of: task)
-    guard allocator.pacer.pauseEnd(for: job, in: cluster.state.jobs, at: now.boot) == nil else {
+    guard queue.pacer.pauseEnd(for: job, in: cluster.state.jobs, at: now.boot) == nil else {
       throw Refusal(.rateLimited, "the master is busy with the files of this user", hint: "try again")
     }
     let recordedBytes = cluster.state.outputs[task]?.wireBytesMax ?? 0
-    allocator.pacer.charge(
+    queue.pacer.charge(
       LaunchCost.fileSteps * files.count + 2 * recordedBytes,
       to: cluster.state.jobs.user(of: job),
       at: now.boot
@@ -82,7 +82,7 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
-    allocator.pacer.charge(outdated.steps, to: user, at: now.boot)
+    queue.pacer.charge(outdated.steps, to: user, at: now.boot)
     let stopped = runs(outdated.tasks) { state, _ in !state.isTerminal }.tasks.filter { task in
       cluster.state.active[task].map { $0.killReason == .none }
         ?? (cluster.state.retryStates[task] != nil)
@@ -103,7 +103,7 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) -> [ReferredOutput] {
-    let lookup = allocator.pacer.lookUp(taskIndex, in: job, nodes: nodes, cluster.state, at: now.boot)
+    let lookup = queue.pacer.lookUp(taskIndex, in: job, nodes: nodes, cluster.state, at: now.boot)
     record(lookup.readFiles, into: &effects)
     guard let first = cluster.state.repeats[cluster.state.jobs[job].task(taskIndex)]?.firstValidCheckpoint,
       first != .none

@@ -165,4 +165,31 @@ extension Cluster {
   mutating func define(_ shape: ShapeNumber, on rack: RackNumber) {
     racks.define(shape, in: shapes, on: rack)
   }
+
+  /// The racks on which an offer has resources.
+  func racks(of offer: OfferTable.OutstandingOffer) -> [RackNumber] {
+    offer.members.isEmpty ? [offer.rack] : Set(offer.members.map { nodes.rows[$0].rack }).sorted()
+  }
+
+  /// The index in `OfferedNodes` of a pinned offer's node.
+  func nodeIndex(of offer: OfferTable.OutstandingOffer) -> Int? {
+    offer.node.flatMap { nodes.index(of: $0, in: offer.rack) }
+  }
+
+  /// Adds consecutive attempts to their predicted nodes, after their assignment was committed.
+  mutating func predict(
+    _ placements: ArraySlice<PredictedPlacement>,
+    of tasks: [TaskNumber],
+    from first: AttemptID,
+    at now: Instant
+  ) {
+    var index = 0
+    for placement in placements {
+      for _ in 0..<placement.count {
+        let name = TaskAttempt(attempt: first.advanced(by: index), task: tasks[index])
+        occupancy.add(name, on: nodes.rooms[placement.node].number, since: now, isPredicted: true, state)
+        index += 1
+      }
+    }
+  }
 }

@@ -14,7 +14,8 @@ extension MasterCore {
   /// Checks a shape against the nodes and the pools. If there are no nodes, the pools alone decide.
   func neverFits(_ shape: Shape, field: String, _ nodes: inout NodeFeasibility) -> Refusal? {
     guard shape.nodes == 1 else {
-      return neverFits(shape.ofMember, field: field, &nodes) ?? lacksNodes(for: shape, field: field)
+      return neverFits(shape.ofMember, field: field, &nodes)
+        ?? allocation.lacksNodes(for: shape, field: field)
     }
     let table = cluster.state.pools.table
     if table.canRun(shape) { return nil }

@@ -91,7 +91,10 @@ extension MasterCore {
       if isNew { shapes.append(run.shape) }
       let (lane, sum) = (work(in: run), sums[run.shape] ?? (count: 0, seconds: 0))
       let user = cluster.state.jobs.user(of: run.front.job)
-      let count = min(lane.count, countWithinLimit(of: run, besides: planned[user] ?? .zero))
+      let count = min(
+        lane.count,
+        allocator.countWithinLimit(of: run, besides: planned[user] ?? .zero, cluster, frameworks)
+      )
       planned[user, default: .zero] += cluster.shapes.amounts(of: run.shape) * count
       let seconds = count == lane.count ? lane.seconds : lane.seconds * Double(count) / Double(lane.count)
       sums[run.shape] = (sum.count + count, sum.seconds + seconds)
@@ -124,7 +127,13 @@ extension MasterCore {
       for demand in frameworks[number].demands where demand.declines == 0 && demands.count < Self.demandsMax {
         let shape = cluster.shapes[demand.shape]
         let (job, user) = (cluster.state.frameworks[number].job, cluster.state.frameworks[number].info.user)
-        let userCount = countWithinLimit(of: shape.amounts, in: job, besides: planned[user] ?? .zero)
+        let userCount = allocator.countWithinLimit(
+          of: shape.amounts,
+          in: job,
+          besides: planned[user] ?? .zero,
+          cluster,
+          frameworks
+        )
         let count = min(demand.open, userCount, role.countWithinLimit(of: shape.amounts, usage: usage))
         guard count > 0, cluster.state.pools.table.canRun(shape) else { continue }
         usage += shape.amounts * count

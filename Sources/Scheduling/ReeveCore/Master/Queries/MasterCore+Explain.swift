@@ -153,7 +153,7 @@ extension MasterCore {
         code: .waitsAtRack,
         sentence:
           "Waiting for a free slot in rack \(view.rack.quoted) (tasks with the same request waiting "
-          + "there: \(waiting))." + suitableNodes(for: view.shape, only: rack).withoutRoom
+          + "there: \(waiting))." + allocation.suitableNodes(for: view.shape, only: rack).withoutRoom
       )
       : Explanation(task: view, code: .starting, sentence: "Rack \(view.rack.quoted) is starting the task.")
   }
@@ -223,6 +223,71 @@ extension MasterCore {
       task: cluster.state.jobs[job].name(at: taskIndex),
       state: cluster.state.jobs[job].states[taskIndex]
     )
+  }
+
+  func explainQueued(_ taskView: TaskView, _ job: JobNumber, at now: Now) -> Explanation {
+    var view = taskView
+    let isAlone = queue.suspicion.covers(view.number, in: cluster.state)
+    if isAlone { view.placement.isExclusive = true }
+    let (task, user) = (
+      cluster.state.candidate(view.number, in: job, queue.factors), cluster.state.jobs.user(of: job)
+    )
+    let index = cluster.state.jobs[job].taskIndex(view.number)
+    let chain = queue.factors.chains.run(in: index..<index + 1, of: job, in: cluster.state).seconds
+    var range = ReadyTaskRange(
+      rank: queue.ready.policy.rank(of: task),
+      first: view.number,
+      job: job,
+      chain: chain
+    )
+    let cappedPriority = cluster.state.cappedPriority(task.priority, in: job)
+    range.excessPriority = task.priority - cappedPriority
+    let tasksAhead = queue.ready.count(before: range, of: user)
+    let funnels = cluster.state.registry.rackList.map { allocation.funnel(of: $0, for: view.shape) }
+    var explanation = allocation.queueExplanation(view, tasksAhead: tasksAhead, funnels, at: now)
+    if let sentence = allocation.limitSentence(
+      for: cluster.chargedAmounts(of: view.number),
+      in: job,
+      rank: range.rank
+    ) {
+      (explanation.code, explanation.sentence) = (.limit, sentence)
+    }
+    if range.excessPriority > 0, cluster.state.policy.looksAtPriorities {
+      explanation.sentence +=
+        " Against other users, its priority counts as \(cappedPriority), the highest of its user."
+    }
+    explanation = withPools(explanation, for: view.shape, at: now)
+    switch cluster.state.retryStates[view.number] {
+    case .some(let retryState) where retryState.reason == .preempted:
+      explanation.sentence += " " + preempted(retryState)
+    case .some(let retryState) where retryState.reason == .interrupted:
+      explanation.sentence += " " + interrupted(retryState)
+    case .some(let retryState) where retryState.reason == .outOfMemory && view.memoryMax != nil:
+      explanation.sentence += " The task ran out of memory and is retried with more."
+    default: break
+    }
+    if isAlone { explanation.sentence += " The task lost several nodes, so it needs a node for itself." }
+    explanation.ahead = tasksAhead
+    explanation.terms = queue.ready.policy.terms(of: task, at: now.wall, share: queue.ready.share(of: user))
+    explanation.racks = funnels
+    return explanation
+  }
+
+  /// Explains why a preempted task waits again.
+  private func preempted(_ retryState: RetryState) -> String {
+    guard retryState.preemptions > 0 else {
+      return "The task was stopped and requeued, for example because its node was drained."
+    }
+    let times =
+      retryState.preemptions == 1 ? "" : " (\(retryState.preemptions) preemptions in total)"
+    guard cluster.state.jobs.number(of: retryState.preemptor) != nil else {
+      return "The task was preempted\(times)."
+    }
+    let job = cluster.state.jobs.job(of: retryState.preemptor)
+    let taskIndex = cluster.state.jobs[job].taskIndex(retryState.preemptor)
+    let name = cluster.state.fullName(of: retryState.preemptor)
+    return
+      "The task was preempted for \(name) (priority \(allocator.urgency(at: taskIndex, of: job, cluster, queue)))\(times)."
   }
 }
 

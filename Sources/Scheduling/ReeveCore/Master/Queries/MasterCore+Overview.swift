@@ -62,4 +62,48 @@ extension MasterCore {
       return view
     }
   }
+
+  func frameworkViews(at now: Instant) -> [FrameworkView] {
+    let (fairAmounts, total) = (allocation.fairDivision(), cluster.total)
+    // An ended framework whose tasks still stop gives way to a new one with its ID.
+    let table = cluster.state.frameworks
+    return table.live.filter { $0 == .batch || table[table[$0].info.qualifiedID] == $0 }.map { number in
+      let row = cluster.state.frameworks[number]
+      let (share, fairShare) = (allocation.share(of: number, in: total), fairAmounts.frameworks[number] ?? 0)
+      let (code, sentence) = allocation.explainNoOffer(number, has: share, due: fairShare, at: now)
+      var view = FrameworkView(
+        info: row.info,
+        state: number == .batch || frameworks[number].session != nil ? .connected : .away,
+        leaves: leaves(number).map { max(.zero, $0 - now) } ?? .zero,
+        used: row.used,
+        offered: frameworks[number].offered.standard,
+        share: share,
+        fairShare: fairShare,
+        demands: allocation.demandViews(of: number, at: now),
+        job: jobProgress(of: number),
+        code: code,
+        sentence: sentence
+      )
+      view.history = usage.history(ofFramework: row.info.qualifiedID, at: now)
+      view.offerCounts = frameworks[number].offerCounts
+      return view
+    }
+  }
+
+  private func jobProgress(of number: FrameworkNumber) -> JobProgress {
+    guard number == .batch else { return progress(of: cluster.state.frameworks[number].job) }
+    // Only ready and active tasks are counted, because adding up all jobs would delay other queries.
+    var counts = TaskCounts()
+    counts[.queued] = queue.ready.readyShapes.reduce(0) { $0 + queue.ready.readyCount($1) }
+    for rack in cluster.state.registry.racks {
+      counts[.assigned] += rack.waitingCount
+      counts[.running] += rack.runningCount
+    }
+    for other in cluster.state.frameworks.live where other != .batch {
+      let frameworkCounts = cluster.state.jobs.counts(of: cluster.state.frameworks[other].job)
+      counts[.assigned] -= frameworkCounts[.assigned]
+      counts[.running] -= frameworkCounts[.running]
+    }
+    return JobProgress(id: cluster.state.frameworks[number].info.id, counts: counts)
+  }
 }

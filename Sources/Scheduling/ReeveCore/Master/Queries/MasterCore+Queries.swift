@@ -18,8 +18,8 @@ extension MasterCore {
     case .waitingJobs(let job, let limit, let onlyStuck):
       waitingJobs(job, limit: limit, onlyStuck: onlyStuck, at: now)
     case .frameworks: .frameworks(frameworkViews(at: now.boot))
-    case .offers: .offers(offerViews(at: now.boot))
-    case .roles: .roles(roleViews(at: now.boot))
+    case .offers: .offers(allocation.offerViews(at: now.boot))
+    case .roles: .roles(allocation.roleViews(with: usage, at: now.boot))
     case .users: .users(userViews(named: nil, at: now))
     case .user(let name): .users(userViews(named: name, at: now))
     case .overview: .overview(overview(at: now.wall))
@@ -289,7 +289,7 @@ extension MasterCore {
         rack: cluster.state.registry[node.rack].name,
         drain: cluster.state.registry.drains[number]
       )
-      view.plannedFor = plannedOwner(of: number)
+      view.plannedFor = allocation.plannedOwner(of: number)
       return view
     }
   }

@@ -5,7 +5,7 @@ extension MasterCore {
   ///
   /// A change of the policy requeues all tasks. Without the limit, other requests would wait meanwhile.
   mutating func enqueueReadyTasks(at now: Now) {
-    cluster.refreshNodes(reserved: allocator.plan.nodes, at: now.boot)
+    allocator.refreshNodes(at: now.boot, &cluster)
     if !queue.readersByProducer.isEmpty { releaseReaders() }
     for task in queue.retryDue(at: now.boot) { markChanged(task) }
     queue.beginDue(atMost: settings.piecesMax, in: cluster.state, at: now)
@@ -29,6 +29,6 @@ extension MasterCore {
     queue.rebuild(from: cluster.state, at: now)
     frameworks.clearReturned()
     data.windows = [:]
-    for node in allocator.plan.nodes.members() { allocator.plan.release(node) }
+    allocator.releaseHolds { _ in true }
   }
 }

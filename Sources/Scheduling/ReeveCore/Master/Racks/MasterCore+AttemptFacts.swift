@@ -27,7 +27,13 @@ extension MasterCore {
     AttemptFacts(
       attempt: attempt,
       role: cluster.roleNumber(of: active.job),
-      priority: rackPriority(of: task, at: cluster.state.jobs[active.job].taskIndex(task), in: active.job),
+      priority: allocator.rackPriority(
+        of: task,
+        at: cluster.state.jobs[active.job].taskIndex(task),
+        in: active.job,
+        cluster,
+        queue
+      ),
       nodes: UInt16(clamping: cluster.state.gangs[task]?.members.count ?? 1)
     )
   }

@@ -53,7 +53,7 @@ extension MasterCore {
     }
     applyDefaultMemory(to: reopened, into: &effects)
     commit(.roundBegan(reopened), into: &effects)
-    allocator.pacer.forgetValues()
+    queue.pacer.forgetValues()
     let blocked = runs(queued) { state, _ in state == .blocked }
     if !blocked.isEmpty {
       dequeue(blocked)

@@ -45,17 +45,10 @@ extension MasterCore {
     let (id, user, fileID) = (spec.id, spec.user, cluster.state.fileID(ofNew: spec))
     for i in spec.templates.indices {
       spec.templates[i].inputs = spec.templates[i].inputs.map { input in
-        guard let fileID, input.hasPrefix("\(id):") else { return withFileID(input, of: user) }
+        guard let fileID, input.hasPrefix("\(id):") else { return cluster.state.withFileID(input, of: user) }
         return fileID.text + input.dropFirst(id.text.count)
       }
     }
-  }
-
-  /// Replaces the job's ID in `JOB:PATH` by the name of its data set.
-  func withFileID(_ input: String, of user: String) -> String {
-    let set = DataName.set(of: input, in: JobID(""))
-    guard let job = cluster.state.jobs[JobID(set), of: user] else { return input }
-    return cluster.state.jobs[job].spec.fileID.text + input.dropFirst(set.count)
   }
 
   /// Whether another job reuses results of the job of these tasks.
@@ -154,5 +147,14 @@ extension JobTable {
     guard self[job].spec.files.isDeleted else { return [] }
     let keptJobs = self[job].spec.files.keptIDs.compactMap { self[files: $0] }
     return ([job] + keptJobs).filter { self[$0].spec.files.isDeleted && reusers(of: $0).isEmpty }
+  }
+}
+
+extension ClusterState {
+  /// Replaces the job's ID in `JOB:PATH` by the name of its data set.
+  func withFileID(_ input: String, of user: String) -> String {
+    let set = DataName.set(of: input, in: JobID(""))
+    guard let job = jobs[JobID(set), of: user] else { return input }
+    return jobs[job].spec.fileID.text + input.dropFirst(set.count)
   }
 }

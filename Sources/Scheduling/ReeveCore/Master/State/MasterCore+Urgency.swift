@@ -59,14 +59,6 @@ extension MasterCore {
     }
   }
 
-  /// Priority of a task against other users: its own, or a higher one that it inherits.
-  func urgency(at taskIndex: Int, of job: JobNumber) -> Int32 {
-    cluster.state.cappedPriority(
-      cluster.state.urgency(at: taskIndex, of: job, queue.factors.priorities),
-      in: job
-    )
-  }
-
   /// Task that a priority is inherited from. `nil`: the priority is the task's own.
   func prioritySource(at taskIndex: Int, of job: Job) -> TaskView.PrioritySource? {
     guard queue.factors.priorities.has(job.number), !job.states[taskIndex].isTerminal,
@@ -75,6 +67,16 @@ extension MasterCore {
     let task = queue.factors.priorities.source(of: value, at: taskIndex, of: job, in: cluster.state)
     guard cluster.state.jobs.number(of: task) != nil else { return nil }
     return TaskView.PrioritySource(priority: value.priority, task: cluster.state.fullName(of: task))
+  }
+
+  /// Reports the priorities of active attempts to their racks, except 0.
+  mutating func sendPriorities() {
+    for (task, activeTask) in cluster.state.active.sorted(by: { $0.key < $1.key }) {
+      let taskIndex = cluster.state.jobs[activeTask.job].taskIndex(task)
+      if allocator.rackPriority(of: task, at: taskIndex, in: activeTask.job, cluster, queue) != 0 {
+        sendKnownAttempts(task, activeTask, to: activeTask.rack)
+      }
+    }
   }
 }
 

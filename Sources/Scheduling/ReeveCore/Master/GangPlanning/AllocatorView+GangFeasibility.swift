@@ -1,7 +1,7 @@
 import ReeveModel
 
 // Checks whether a cluster has enough nodes for a gang.
-extension MasterCore {
+extension AllocatorView {
   /// The reason why a gang can never start, although a member would fit. `nil`: it can, or that is unknown.
   func lacksNodes(for shape: Shape, field: String) -> Refusal? {
     guard shape.nodes > 1 else { return nil }

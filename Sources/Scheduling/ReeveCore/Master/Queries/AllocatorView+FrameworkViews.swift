@@ -1,52 +1,8 @@
 import ReeveModel
 
 // Views of frameworks, offers and roles.
-extension MasterCore {
-  func frameworkViews(at now: Instant) -> [FrameworkView] {
-    let (fairAmounts, total) = (fairDivision(), cluster.total)
-    // An ended framework whose tasks still stop gives way to a new one with its ID.
-    let table = cluster.state.frameworks
-    return table.live.filter { $0 == .batch || table[table[$0].info.qualifiedID] == $0 }.map { number in
-      let row = cluster.state.frameworks[number]
-      let (share, fairShare) = (share(of: number, in: total), fairAmounts.frameworks[number] ?? 0)
-      let (code, sentence) = explainNoOffer(number, has: share, due: fairShare, at: now)
-      var view = FrameworkView(
-        info: row.info,
-        state: number == .batch || frameworks[number].session != nil ? .connected : .away,
-        leaves: leaves(number).map { max(.zero, $0 - now) } ?? .zero,
-        used: row.used,
-        offered: frameworks[number].offered.standard,
-        share: share,
-        fairShare: fairShare,
-        demands: demandViews(of: number, at: now),
-        job: jobProgress(of: number),
-        code: code,
-        sentence: sentence
-      )
-      view.history = usage.history(ofFramework: row.info.qualifiedID, at: now)
-      view.offerCounts = frameworks[number].offerCounts
-      return view
-    }
-  }
-
-  private func jobProgress(of number: FrameworkNumber) -> JobProgress {
-    guard number == .batch else { return progress(of: cluster.state.frameworks[number].job) }
-    // Only ready and active tasks are counted, because adding up all jobs would delay other queries.
-    var counts = TaskCounts()
-    counts[.queued] = queue.ready.readyShapes.reduce(0) { $0 + queue.ready.readyCount($1) }
-    for rack in cluster.state.registry.racks {
-      counts[.assigned] += rack.waitingCount
-      counts[.running] += rack.runningCount
-    }
-    for other in cluster.state.frameworks.live where other != .batch {
-      let frameworkCounts = cluster.state.jobs.counts(of: cluster.state.frameworks[other].job)
-      counts[.assigned] -= frameworkCounts[.assigned]
-      counts[.running] -= frameworkCounts[.running]
-    }
-    return JobProgress(id: cluster.state.frameworks[number].info.id, counts: counts)
-  }
-
-  private func demandViews(of number: FrameworkNumber, at now: Instant) -> [FrameworkView.DemandView] {
+extension AllocatorView {
+  func demandViews(of number: FrameworkNumber, at now: Instant) -> [FrameworkView.DemandView] {
     guard number != .batch else {
       return queue.ready.readyShapes.map { shape in
         FrameworkView.DemandView(
@@ -78,11 +34,11 @@ extension MasterCore {
   }
 
   /// The dominant share of a framework's use and offers.
-  private func share(of number: FrameworkNumber, in total: ResourceSet) -> Double {
+  func share(of number: FrameworkNumber, in total: ResourceSet) -> Double {
     (cluster.state.frameworks[number].used + frameworks[number].offered).dominantShare(of: total)
   }
 
-  private func explainNoOffer(
+  func explainNoOffer(
     _ number: FrameworkNumber,
     has share: Double,
     due fairShare: Double,
@@ -112,8 +68,8 @@ extension MasterCore {
         .resting, "The framework didn't answer offers that others needed. It gets new ones after a delay."
       )
     }
-    if account.offeredCount >= Self.offeredSlicesMax
-      || allocator.reservations.count(of: number) >= Self.pinnedSlicesMax
+    if account.offeredCount >= Allocator.offeredSlicesMax
+      || allocator.reservations.count(of: number) >= Allocator.pinnedSlicesMax
     {
       return (.offered, "The framework has the maximum number of offered slices. Waiting for its answer.")
     }
@@ -161,12 +117,12 @@ extension MasterCore {
         nodes: cluster.shapes[row.shape].nodes,
         count: row.count,
         age: max(.zero, now - row.createdAt),
-        expires: max(.zero, row.createdAt + settings.offerExpiry - now)
+        expires: max(.zero, row.createdAt + allocator.settings.offerExpiry - now)
       )
     }
   }
 
-  func roleViews(at now: Instant) -> [RoleView] {
+  func roleViews(with usage: UsageRecorder, at now: Instant) -> [RoleView] {
     let (fairAmounts, total) = (fairDivision(), cluster.total)
     return cluster.state.frameworks.roleNames.map { name in
       let members = cluster.state.frameworks.live.filter { cluster.state.frameworks[$0].info.role == name }

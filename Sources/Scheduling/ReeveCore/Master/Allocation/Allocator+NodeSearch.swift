@@ -19,7 +19,7 @@ struct NodeSearch {
 }
 
 // Predicts the nodes that racks will choose. The rack with the best node gets the task.
-extension MasterCore {
+extension Allocator {
   /// Moves a request's own reserved nodes before all others, and those of other requests behind them.
   private static let reservationPenalty = 1e6
 
@@ -28,7 +28,9 @@ extension MasterCore {
   mutating func searchNodes(
     for request: AllocationRequest,
     by preference: NodePreference? = nil,
-    in round: inout AllocationRound
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
   ) -> NodeSearch? {
     let rule = cluster.rule(for: request.shape)
     var candidates = cluster.nodes.fittingNodes(for: request.shape, in: cluster.shapes, by: rule)
@@ -39,20 +41,20 @@ extension MasterCore {
       candidates.removeAll { !cluster.isAllowed($0.index, for: request) }
       guard !candidates.isEmpty else { return nil }
     }
-    refreshGangPlan(in: &round)
+    refreshGangPlan(&cluster)
     if !round.unreserved.isEmpty {
       // A request that the present reservations already stop passes no other.
       guard
         candidates.contains(where: {
-          !isBound(request, byReservationOn: $0.index, round)
-            || backfillCount(of: request, on: $0.index, in: &round) > 0
+          !isBound(request, byReservationOn: $0.index)
+            || backfillCount(of: request, on: $0.index, &cluster) > 0
         })
       else { return nil }
-      reserveNodes(before: request, in: &round)
+      reserveNodes(before: request, &cluster, queue, frameworks)
     }
-    if allocator.plan.count > 0 || preference != nil {
+    if holds.count > 0 || preference != nil {
       for index in candidates.indices {
-        candidates[index].score = biasedScore(of: candidates[index], for: request, preference)
+        candidates[index].score = biasedScore(of: candidates[index], for: request, preference, cluster)
       }
     }
     var search = NodeSearch(
@@ -62,27 +64,28 @@ extension MasterCore {
       preference: preference,
       candidates: Heap(candidates)
     )
-    return bestNode(in: &search, &round) == nil ? nil : search
+    return bestNode(in: &search, &cluster) == nil ? nil : search
   }
 
   private func biasedScore(
     of scored: ScoredNode,
     for request: AllocationRequest,
-    _ preference: NodePreference?
+    _ preference: NodePreference?,
+    _ cluster: Cluster
   ) -> Double {
     let node = scored.index
-    guard allocator.plan.nodes[node] else {
+    guard holds.nodes[node] else {
       return preference?.score(of: scored, in: cluster.nodes.rows[node].rack) ?? scored.score
     }
-    return scored.score + (allocator.plan[node]?.request == request.key ? -1 : 1) * Self.reservationPenalty
+    return scored.score + (holds[node]?.request == request.key ? -1 : 1) * Self.reservationPenalty
   }
 
   /// The best node, with the number of tasks that go there before the choice is repeated. `nil`: all are full.
-  mutating func bestNode(in search: inout NodeSearch, _ round: inout AllocationRound) -> (
+  mutating func bestNode(in search: inout NodeSearch, _ cluster: inout Cluster) -> (
     node: Int, room: Int
   )? {
     while let node = search.candidates.min?.index {
-      let room = room(on: node, in: &search, &round)
+      let room = room(on: node, in: &search, &cluster)
       if room > 0 {
         return (node, min(room, cluster.nodes.rooms[node].runLength(of: search.needs, by: search.rule)))
       }
@@ -92,38 +95,36 @@ extension MasterCore {
   }
 
   /// Number of tasks that can start on a node of the search.
-  mutating func room(on node: Int, in search: inout NodeSearch, _ round: inout AllocationRound) -> Int {
+  mutating func room(on node: Int, in search: inout NodeSearch, _ cluster: inout Cluster) -> Int {
     let count = cluster.nodes.limit(cluster.nodes.rooms[node].count(of: search.needs), on: node)
-    guard count > 0, isBound(search.request, byReservationOn: node, round) else { return count }
+    guard count > 0, isBound(search.request, byReservationOn: node) else { return count }
     let backfillAllowance =
-      search.backfillAllowance[node] ?? backfillCount(of: search.request, on: node, in: &round)
+      search.backfillAllowance[node] ?? backfillCount(of: search.request, on: node, &cluster)
     if backfillAllowance > 0 { search.backfillAllowance[node] = backfillAllowance }
     return min(count, backfillAllowance)
   }
 
   /// Charges tasks to a node. A reservation that doesn't bind them ends.
-  /// - Parameters:
-  ///   - count: the number of tasks.
-  ///   - node: a node with room for them.
-  ///   - owner: the reason for the charge. `nil`: the next message to the node's rack.
-  ///   - search: the search that has found the node.
+  ///
+  /// Without an owner, the charge belongs to the next message to the node's rack.
   /// - Returns: the placement, with a cause if the node is or was reserved.
   mutating func charge(
     _ count: Int,
     to node: Int,
     for owner: NodeCharge.Owner? = nil,
-    in search: inout NodeSearch
+    in search: inout NodeSearch,
+    _ cluster: inout Cluster
   ) -> PredictedPlacement {
     var placement = PredictedPlacement(node: node, count: count)
-    if allocator.plan.nodes[node] {
+    if holds.nodes[node] {
       if let backfillAllowance = search.backfillAllowance[node] {
         (search.backfillAllowance[node], placement.cause) = (backfillAllowance - count, .beside)
       } else if owner != .round {
-        placement.cause = allocator.plan[node]?.request == search.request.key ? .gathered : .bestFit
+        placement.cause = holds[node]?.request == search.request.key ? .gathered : .bestFit
         forfeitGangPlan(on: node, takenBy: search.request.key)
-        allocator.plan.release(node)
+        holds.release(node)
       }
-    } else if allocator.plan.isClosedToRack(node) {
+    } else if holds.isClosedToRack(node) {
       placement.cause = .beside
     }
     let rack = cluster.nodes.rows[node].rack
@@ -136,21 +137,26 @@ extension MasterCore {
     cluster.nodes.charge(charge, search.needs, to: rack)
     if search.candidates.min?.index == node, cluster.nodes.rooms[node].fits(search.needs) {
       var scored = cluster.nodes.score(node, for: search.needs, by: search.rule)
-      scored.score = biasedScore(of: scored, for: search.request, search.preference)
+      scored.score = biasedScore(of: scored, for: search.request, search.preference, cluster)
       search.candidates.replaceMin(with: scored)
     }
     return placement
   }
 
   /// Notes that a request was next and can't start. Requests that suit no node are ignored.
-  mutating func block(_ request: AllocationRequest, in round: inout AllocationRound) {
+  mutating func block(
+    _ request: AllocationRequest,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) {
     guard !cluster.suitableNodes(for: request.shape).isEmpty else { return }
     // Keeping a reserved node passes the owner's earlier tasks and more urgent ones, so these choose first.
-    if let run = request.run, !allocator.plan.nodes(of: request.key).isEmpty,
+    if let run = request.run, !holds.nodes(of: request.key).isEmpty,
       round.hasUnreservedLane(before: run)
     {
-      reserveNodes(before: request, in: &round)
+      reserveNodes(before: request, &cluster, queue, frameworks)
     }
-    round.block(request, reserved: allocator.plan.nodes(of: request.key))
+    round.block(request, reserved: holds.nodes(of: request.key))
   }
 }

@@ -5,7 +5,7 @@ import ReeveModel
 // See Zaharia et al., "Delay Scheduling", EuroSys 2010. A free node first gets a task whose inputs it has. If the
 // window has none, the node stays idle until the lane's deadline. It then gets a task whose inputs are in its
 // rack, or else the first task. The rack doesn't wait again, because each launch comes with a suggested node.
-extension MasterCore {
+extension Allocator {
   /// The longest time for which other jobs or shorter chains pass the first task of a lane.
   private static let passingMax = TimeSpan.seconds(30)
   /// A copy of inputs that this many waiting tasks read pays off at once, so the lane waits only briefly.
@@ -31,9 +31,9 @@ extension MasterCore {
     of run: ReadyQueue.LaneRun,
     in search: inout NodeSearch,
     waitingUpTo wait: TimeSpan,
-    _ round: inout AllocationRound,
-    at now: Now,
-    into effects: inout [MasterEffect]
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue,
+    _ data: inout DataLocality
   ) -> Bool {
     var matching = LaneMatching(
       run: run,
@@ -46,29 +46,24 @@ extension MasterCore {
     let delay = matchTasks(
       &matching,
       in: &search,
-      waitingUpTo: allocator.plan.nodes(of: search.request.key).isEmpty ? wait : .zero,
-      &round
+      waitingUpTo: holds.nodes(of: search.request.key).isEmpty ? wait : .zero,
+      &cluster,
+      &queue,
+      data
     )
     data.windows[run.laneIndex] = matching.window
     let placed = matching.placed.sorted {
       cluster.nodes.rows[$0.placement.node].rack < cluster.nodes.rows[$1.placement.node].rack
     }
-    assign(
-      placed.map(\.task),
-      of: search.request,
-      to: placed.map(\.placement),
-      in: &round,
-      at: now,
-      into: &effects
-    )
+    assign(placed.map(\.task), of: search.request, to: placed.map(\.placement), cluster)
     guard !matching.hasProgress else { return true }
     if let delay { data.noteDelay(of: run.shape, because: delay.reason, until: delay.until) }
     round.postponed.insert(search.request.key)
     // Tasks of the same rank may use the idle nodes, as in the paper. Less urgent ones must not take them.
     if run.nextRank.map({ $0 > run.front.rank || delay?.reason == .locatingData }) ?? false {
       var count = min(countMax, queue.ready.count(at: run.laneIndex))
-      while count > 0, let (node, room) = bestNode(in: &search, &round) {
-        count -= charge(min(count, room), to: node, for: .round, in: &search).count
+      while count > 0, let (node, room) = bestNode(in: &search, &cluster) {
+        count -= charge(min(count, room), to: node, for: .round, in: &search, &cluster).count
       }
     }
     return false
@@ -79,11 +74,13 @@ extension MasterCore {
     _ matching: inout LaneMatching,
     in search: inout NodeSearch,
     waitingUpTo wait: TimeSpan,
-    _ round: inout AllocationRound
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue,
+    _ data: DataLocality
   ) -> (reason: Explanation.ReasonCode, until: Instant)? {
     let (run, readiness) = (matching.run, queue.readiness(as: matching.run.shape, in: cluster))
     var hasPassed = false
-    while matching.placed.count < matching.tasksMax, let best = bestNode(in: &search, &round),
+    while matching.placed.count < matching.tasksMax, let best = bestNode(in: &search, &cluster),
       let frontRange = queue.ready.run(at: run.laneIndex)?.front,
       run.endPosition.map({ frontRange.position < $0 }) ?? true,
       let id = matching.window.groupOf[frontRange.first], let askedAt = matching.window.groups[id]?.askedAt
@@ -94,14 +91,14 @@ extension MasterCore {
       let nearNodes = (matching.window.groups[id]?.nearNodes ?? []).filter(cluster.nodes.isDependable)
       // Spreading leaves each node room for the tasks whose inputs only it has.
       let rule = matching.window.groups.count > 1 ? .spread : search.rule
-      if let node = bestNode(among: nearNodes, by: rule, matching, in: &search, &round) {
-        place(frontRange, on: node, isNear: true, &matching, readiness, in: &search)
+      if let node = bestNode(among: nearNodes, by: rule, matching, in: &search, &cluster) {
+        place(frontRange, on: node, isNear: true, &matching, readiness, in: &search, &cluster, &queue)
       } else if nearNodes.isEmpty || matching.window.groups[id]?.names.first?.isImage == true {
         // No task waits for a node with its image, because a pull serves all later tasks, too.
-        place(frontRange, on: best.node, isNear: false, &matching, readiness, in: &search)
+        place(frontRange, on: best.node, isNear: false, &matching, readiness, in: &search, &cluster, &queue)
       } else if !hasPassed {
         hasPassed = true
-        fillNodes(passing: frontRange, &matching, readiness, in: &search, &round)
+        fillNodes(passing: frontRange, &matching, readiness, in: &search, &cluster, &queue, data)
       } else {
         let since = matching.window.idleSince ?? round.now
         matching.window.idleSince = since
@@ -109,8 +106,16 @@ extension MasterCore {
           since
           + (matching.window.groups[id]?.count ?? 0 < Self.manyReaders ? wait : min(wait, Self.briefWait))
         guard deadline <= round.now else { return (.localityWait, deadline) }
-        let (task, node) = nearestPair(frontRange, id, best: best.node, &matching, in: &search, &round)
-        place(task, on: node, isNear: false, &matching, readiness, in: &search)
+        let (task, node) = nearestPair(
+          frontRange,
+          id,
+          best: best.node,
+          &matching,
+          in: &search,
+          &cluster,
+          data
+        )
+        place(task, on: node, isNear: false, &matching, readiness, in: &search, &cluster, &queue)
       }
     }
     return nil
@@ -122,15 +127,17 @@ extension MasterCore {
     _ matching: inout LaneMatching,
     _ readiness: ReadyCheck,
     in search: inout NodeSearch,
-    _ round: inout AllocationRound
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue,
+    _ data: DataLocality
   ) {
     var nodes = matching.freeNodes
     while !nodes.isEmpty {
       nodes = nodes.filter { node in
-        guard matching.placed.count < matching.tasksMax, room(on: node, in: &search, &round) > 0,
-          let task = task(near: node, passing: frontRange, in: &matching.window, at: round.now)
+        guard matching.placed.count < matching.tasksMax, room(on: node, in: &search, &cluster) > 0,
+          let task = task(near: node, passing: frontRange, in: &matching.window, at: round.now, data)
         else { return false }
-        place(task, on: node, isNear: true, &matching, readiness, in: &search)
+        place(task, on: node, isNear: true, &matching, readiness, in: &search, &cluster, &queue)
         return true
       }
     }
@@ -143,7 +150,8 @@ extension MasterCore {
     near node: Int,
     passing frontRange: ReadyTaskRange,
     in window: inout InputWindow,
-    at now: Instant
+    at now: Instant,
+    _ data: DataLocality
   ) -> ReadyTaskRange? {
     guard let (task, id) = window.firstTask(near: node), task.rank <= frontRange.rank,
       data.isLocated(id, in: window, at: now)
@@ -161,7 +169,8 @@ extension MasterCore {
     best: Int,
     _ matching: inout LaneMatching,
     in search: inout NodeSearch,
-    _ round: inout AllocationRound
+    _ cluster: inout Cluster,
+    _ data: DataLocality
   ) -> (ReadyTaskRange, Int) {
     var bytes: [RackNumber: Int64] = [:]
     for holder in matching.window.groups[id]?.holders ?? [] {
@@ -174,13 +183,13 @@ extension MasterCore {
         by: search.rule,
         matching,
         in: &search,
-        &round
+        &cluster
       ) {
         return (frontRange, node)
       }
     }
     let inRack = cluster.nodes.nodes(of: cluster.nodes.rows[best].rack).compactMap {
-      task(near: $0, passing: frontRange, in: &matching.window, at: round.now)
+      task(near: $0, passing: frontRange, in: &matching.window, at: round.now, data)
     }
     return (inRack.min() ?? frontRange, best)
   }
@@ -190,11 +199,11 @@ extension MasterCore {
     by rule: PlacementRule,
     _ matching: borrowing LaneMatching,
     in search: inout NodeSearch,
-    _ round: inout AllocationRound
+    _ cluster: inout Cluster
   ) -> Int? {
     var best: ScoredNode?
     for node in nodes where matching.isFree[node] {
-      guard room(on: node, in: &search, &round) > 0 else { continue }
+      guard room(on: node, in: &search, &cluster) > 0 else { continue }
       let scored = cluster.nodes.score(node, for: search.needs, by: rule)
       best = min(best ?? scored, scored)
     }
@@ -208,13 +217,15 @@ extension MasterCore {
     isNear: Bool,
     _ matching: inout LaneMatching,
     _ readiness: ReadyCheck,
-    in search: inout NodeSearch
+    in search: inout NodeSearch,
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue
   ) {
     guard let id = matching.window.groupOf[task.first] else { return }
     matching.window.remove(task.first)
     matching.hasProgress = true
     guard queue.ready.accept(task, of: matching.run, isReady: readiness.isReady) else { return }
-    var placement = charge(1, to: node, in: &search)
+    var placement = charge(1, to: node, in: &search, &cluster)
     placement.cause = isNear ? .nearData : placement.cause ?? (search.rule == .pack ? .bestFit : .leastLoaded)
     matching.placed.append((task.first, placement))
     if readiness.isPaced(task.job) { matching.tasksMax = matching.placed.count }

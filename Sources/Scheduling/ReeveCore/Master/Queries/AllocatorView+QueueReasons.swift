@@ -1,52 +1,8 @@
 import ReeveModel
 
 // Explanations of queued tasks. The reasons are checked in the allocator's order.
-extension MasterCore {
-  func explainQueued(_ taskView: TaskView, _ job: JobNumber, at now: Now) -> Explanation {
-    var view = taskView
-    let isAlone = queue.suspicion.covers(view.number, in: cluster.state)
-    if isAlone { view.placement.isExclusive = true }
-    let (task, user) = (
-      cluster.state.candidate(view.number, in: job, queue.factors), cluster.state.jobs.user(of: job)
-    )
-    let index = cluster.state.jobs[job].taskIndex(view.number)
-    let chain = queue.factors.chains.run(in: index..<index + 1, of: job, in: cluster.state).seconds
-    var range = ReadyTaskRange(
-      rank: queue.ready.policy.rank(of: task),
-      first: view.number,
-      job: job,
-      chain: chain
-    )
-    let cappedPriority = cluster.state.cappedPriority(task.priority, in: job)
-    range.excessPriority = task.priority - cappedPriority
-    let tasksAhead = queue.ready.count(before: range, of: user)
-    let funnels = cluster.state.registry.rackList.map { funnel(of: $0, for: view.shape) }
-    var explanation = queueExplanation(view, tasksAhead: tasksAhead, funnels, at: now)
-    if let sentence = limitSentence(for: chargedAmounts(of: view.number), in: job, rank: range.rank) {
-      (explanation.code, explanation.sentence) = (.limit, sentence)
-    }
-    if range.excessPriority > 0, cluster.state.policy.looksAtPriorities {
-      explanation.sentence +=
-        " Against other users, its priority counts as \(cappedPriority), the highest of its user."
-    }
-    explanation = withPools(explanation, for: view.shape, at: now)
-    switch cluster.state.retryStates[view.number] {
-    case .some(let retryState) where retryState.reason == .preempted:
-      explanation.sentence += " " + preempted(retryState)
-    case .some(let retryState) where retryState.reason == .interrupted:
-      explanation.sentence += " " + interrupted(retryState)
-    case .some(let retryState) where retryState.reason == .outOfMemory && view.memoryMax != nil:
-      explanation.sentence += " The task ran out of memory and is retried with more."
-    default: break
-    }
-    if isAlone { explanation.sentence += " The task lost several nodes, so it needs a node for itself." }
-    explanation.ahead = tasksAhead
-    explanation.terms = queue.ready.policy.terms(of: task, at: now.wall, share: queue.ready.share(of: user))
-    explanation.racks = funnels
-    return explanation
-  }
-
-  private func queueExplanation(
+extension AllocatorView {
+  func queueExplanation(
     _ view: TaskView,
     tasksAhead: Int,
     _ racks: [Explanation.RackFunnel],
@@ -228,7 +184,7 @@ extension MasterCore {
       matching: matching(healthyNodes).count,
       largeEnough: largeEnough(healthyNodes),
       fitsNow: cluster.room(for: shape, on: rack).reduce(0) {
-        allocator.plan.nodes[$1.node] ? $0 : min($0 + (shape.isGang ? 1 : $1.count), NodeCapacity.countMax)
+        allocator.holds.nodes[$1.node] ? $0 : min($0 + (shape.isGang ? 1 : $1.count), NodeCapacity.countMax)
       },
       free: cluster.nodes.sums(of: rack).free
     )
@@ -243,6 +199,26 @@ extension MasterCore {
         ? ""
         : ", a \(view.placement.antiAffinityDomain.word) without other tasks of the group "
           + "\(antiAffinity.quoted)")
+  }
+
+  /// Explains why the limit of a job's owner allows no further task. `nil`: it does.
+  func limitSentence(for amounts: ResourceSet, in job: JobNumber, rank: Double = -.infinity) -> String? {
+    guard let user = cluster.state.limitedUser(of: job) else { return nil }
+    let name = cluster.state.jobs.users[user].name
+    let command = "An operator can change this with `reeve users set \(name.shellWord)"
+    guard !cluster.state.limits[name].isDisabled, let quota = cluster.state.limits.quota(of: name) else {
+      return "User \(name.quoted) is disabled. \(command) --enable`."
+    }
+    let planned = allocator.limitedTasks[user].flatMap { $0.rank < rank ? $0.amounts : nil } ?? .zero
+    guard allocator.countWithinLimit(of: amounts, in: job, besides: planned, cluster, frameworks) == 0 else {
+      return nil
+    }
+    let reason =
+      allocator.countWithinLimit(of: amounts, in: job, cluster, frameworks) == 0
+      ? "The task needs \(quota.words(of: amounts))." : "The rest is kept for a task that comes first."
+    return
+      "User \(name.quoted) is limited to \(quota.words) and uses \(quota.words(of: allocator.account(of: user, cluster, frameworks).used)). "
+      + "\(reason) \(command) --limit`."
   }
 }
 

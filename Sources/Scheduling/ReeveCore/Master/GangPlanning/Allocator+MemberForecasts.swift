@@ -1,15 +1,15 @@
 import ReeveModel
 
 // Forecasts when nodes have room for the members of a blocked gang.
-extension MasterCore {
+extension Allocator {
   /// The forecasts for each set of nodes that has enough of them without an endless attempt in the way.
-  mutating func memberForecasts(for request: AllocationRequest, in round: inout AllocationRound)
+  mutating func memberForecasts(for request: AllocationRequest, _ cluster: inout Cluster)
     -> [[MemberForecast]]
   {
     let (task, now) = (request.run?.front.first, round.now)
-    var gang = allocator.gangs.waiting.removeValue(forKey: request.key) ?? WaitingGang(task: task, since: now)
+    var gang = gangs.waiting.removeValue(forKey: request.key) ?? WaitingGang(task: task, since: now)
     if gang.task != task { gang = WaitingGang(task: task, since: now) }
-    defer { allocator.gangs.waiting[request.key] = gang }
+    defer { gangs.waiting[request.key] = gang }
     // Many gangs can be without a plan, so only the first ones are examined in each round.
     if gang.obstacle != nil, round.forecastsLeft < AllocationRound.forecastsMax / 2,
       now < gang.forecastsExpire
@@ -21,17 +21,17 @@ extension MasterCore {
     }
     let needs = cluster.shapes.needs(of: request.shape)
     var (domains, obstacle) = ([[MemberForecast]](), MemberForecast?.none)
-    for nodes in gangDomains(for: request) {
+    for nodes in gangDomains(for: request, &cluster) {
       var forecasts: [MemberForecast] = []
       for node in nodes {
-        var forecast = memberForecast(on: node, for: needs, of: &gang, at: now)
+        var forecast = memberForecast(on: node, for: needs, of: &gang, at: now, &cluster)
         if let endless = forecast.endlessFrom, endless <= now {
           obstacle = obstacle ?? forecast
           continue
         }
         forecast.ready = forecast.ready.map { max($0, now) }
         forecasts.append(
-          isPromised(node, before: request, round) ? MemberForecast(node: node, shortage: 1) : forecast
+          isPromised(node, before: request, cluster) ? MemberForecast(node: node, shortage: 1) : forecast
         )
       }
       if forecasts.count >= cluster.shapes[request.shape].nodes { domains.append(forecasts) }
@@ -47,11 +47,12 @@ extension MasterCore {
     on node: Int,
     for needs: TaskNeeds,
     of gang: inout WaitingGang,
-    at now: Instant
+    at now: Instant,
+    _ cluster: inout Cluster
   ) -> MemberForecast {
     let revision = cluster.revision(of: node)
     if let cached = gang.forecasts[node], cached.revision == revision { return cached.forecast }
-    let forecast = memberTimeline(of: node, at: now).forecast(
+    let forecast = memberTimeline(of: node, at: now, &cluster).forecast(
       forMember: needs,
       on: node,
       waitingSince: gang.since
@@ -61,18 +62,18 @@ extension MasterCore {
   }
 
   /// The timeline of a node, in which the attempts that are being stopped end now.
-  mutating func memberTimeline(of node: Int, at now: Instant) -> ReleaseTimeline {
+  mutating func memberTimeline(of node: Int, at now: Instant, _ cluster: inout Cluster) -> ReleaseTimeline {
     var occupants = cluster.occupants(of: node, at: now)
-    for index in occupants.indices where isStopping(occupants[index].name.task) {
+    for index in occupants.indices where isStopping(occupants[index].name.task, cluster) {
       (occupants[index].latestEnd, occupants[index].endlessFrom) = (now, nil)
     }
     return ReleaseTimeline(of: cluster.nodes.rooms[node], with: occupants, at: now)
   }
 
   /// Whether the attempt of a task has been told to stop, or is a gang whose members are ending.
-  func isStopping(_ task: TaskNumber) -> Bool {
+  func isStopping(_ task: TaskNumber, _ cluster: Cluster) -> Bool {
     guard let active = cluster.state.active[task] else { return false }
-    return active.killReason != .none || allocator.gangs.victims[task] == active.attempt
+    return active.killReason != .none || gangs.victims[task] == active.attempt
       || cluster.state.gangs[task]?.ends.isEmpty == false
   }
 }

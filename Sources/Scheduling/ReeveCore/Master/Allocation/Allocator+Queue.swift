@@ -1,35 +1,31 @@
 import ReeveModel
 
 // Assigns the tasks of the queue in the order of its policy.
-extension MasterCore {
-  /// The users whom their lead has moved back in the last turn.
-  package var yieldingUsers: [String] {
-    queue.ready.queues.filter { $0.lead.penalty != nil }.map { cluster.state.jobs.users[$0.user].name }
-  }
-
+extension Allocator {
   /// Assigns the next tasks of the queue that can start now, or that can join a backlog.
   /// - Returns: `false` if no task is left that could be assigned in this round.
   mutating func assignFromQueue(
-    in round: inout AllocationRound,
-    at now: Now,
-    into effects: inout [MasterEffect]
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue,
+    _ frameworks: inout FrameworkSessions,
+    _ data: inout DataLocality
   )
     -> Bool
   {
     while let run = queue.ready.first {
-      guard round.passedLaneCount < Allocator.shallowDepth || allocator.nextDeepRound <= now.boot else {
+      guard round.passedLaneCount < Allocator.shallowDepth || nextDeepRound <= round.now else {
         round.isCutShort = true
         return false
       }
       // No room may be kept for a task that isn't ready any more.
       if queue.dropStale(run, in: cluster) { continue }
-      if weighOwner(of: run, in: &round) { return true }
-      let userCount = userAllowance(for: run)
-      let allowance = userCount == 0 ? 0 : min(userCount, allowance(for: run, in: round))
+      if weighOwner(of: run, cluster) { return true }
+      let userCount = userAllowance(for: run, &cluster, frameworks)
+      let allowance = userCount == 0 ? 0 : min(userCount, allowance(for: run, &cluster, frameworks))
       // A lane that users share never pauses.
       let mayPause = queue.ready.distinguishesUsers || cluster.state.jobs[run.front.job].isPaced
       if allowance > 0,
-        !mayPause || !allocator.pauses(ownerOf: run.front.job, in: cluster.state.jobs, at: now.boot)
+        !mayPause || !pauses(ownerOf: run.front.job, cluster, queue)
       {
         let request = AllocationRequest(
           name: StarvationTable.Name(framework: .batch, key: nil, shape: run.shape),
@@ -38,7 +34,7 @@ extension MasterCore {
         // Anti-affinity between racks is read from the state, so each task is committed before the next.
         let countMax =
           cluster.shapes[run.shape].placement.rackAntiAffinity == nil ? min(allowance, run.tasksMax) : 1
-        if place(countMax, of: request, run, in: &round, at: now, into: &effects) { return true }
+        if place(countMax, of: request, run, &cluster, &queue, &frameworks, &data) { return true }
       }
       queue.ready.passOver(run)
       round.passedLaneCount += 1
@@ -52,44 +48,43 @@ extension MasterCore {
     _ countMax: Int,
     of request: AllocationRequest,
     _ run: ReadyQueue.LaneRun,
-    in round: inout AllocationRound,
-    at now: Now,
-    into effects: inout [MasterEffect]
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue,
+    _ frameworks: inout FrameworkSessions,
+    _ data: inout DataLocality
   ) -> Bool {
-    if cluster.shapes.isGang(run.shape) { return placeGang(of: request, in: &round, at: now, into: &effects) }
+    if cluster.shapes.isGang(run.shape) { return placeGang(of: request, &cluster, &queue, &frameworks) }
     let wait = run.readsData ? cluster.localityWait : nil
-    if wait != nil { data.extendWindow(of: run, in: &queue.ready, &cluster, &allocator.pacer, at: now.boot) }
-    if var search = searchNodes(for: request, in: &round) {
+    if wait != nil { data.extendWindow(of: run, in: &queue.ready, &cluster, &queue.pacer, at: round.now) }
+    if var search = searchNodes(for: request, &cluster, queue, frameworks) {
       if let wait {
-        return placeNearInputs(
-          countMax,
-          of: run,
-          in: &search,
-          waitingUpTo: wait,
-          &round,
-          at: now,
-          into: &effects
-        )
+        return placeNearInputs(countMax, of: run, in: &search, waitingUpTo: wait, &cluster, &queue, &data)
       }
-      let (tasks, placements) = takeTasks(countMax, in: &search, &round)
-      assign(tasks, of: request, to: placements, in: &round, at: now, into: &effects)
+      let (tasks, placements) = takeTasks(countMax, in: &search, &cluster, &queue, &frameworks)
+      assign(tasks, of: request, to: placements, cluster)
       return true
     }
     if wait != nil { data.windows[run.laneIndex]?.noteFullCluster() }
     if queue.ready.yieldLead(of: run) { return true }
-    if joinBacklog(countMax, of: request, run, in: &round, at: now, into: &effects) { return true }
-    block(request, in: &round)
+    if joinBacklog(countMax, of: request, run, &cluster, &queue, frameworks, &data) { return true }
+    block(request, &cluster, queue, frameworks)
     return false
   }
 
   /// Takes up to `countMax` ready tasks of a request, as far as they fit, and charges them to the best nodes.
   /// - Returns: the tasks in their order, and their placements grouped by rack.
-  mutating func takeTasks(_ countMax: Int, in search: inout NodeSearch, _ round: inout AllocationRound) -> (
+  mutating func takeTasks(
+    _ countMax: Int,
+    in search: inout NodeSearch,
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue,
+    _ frameworks: inout FrameworkSessions
+  ) -> (
     tasks: [TaskNumber], placements: [PredictedPlacement]
   ) {
     let (request, readiness) = (search.request, queue.readiness(as: search.request.shape, in: cluster))
     var (tasks, placements) = ([TaskNumber](), [PredictedPlacement]())
-    while tasks.count < countMax, let (node, room) = bestNode(in: &search, &round) {
+    while tasks.count < countMax, let (node, room) = bestNode(in: &search, &cluster) {
       // A task can be in the queue twice, and its state only changes with the commit.
       let (count, last) = (min(room, countMax - tasks.count), tasks.last)
       let isReady: (TaskNumber, ReadyTaskRange) -> Bool = { $0 != last && readiness.isReady($0, $1) }
@@ -101,7 +96,7 @@ extension MasterCore {
         }
       guard !takenTasks.isEmpty else { break }
       tasks += takenTasks
-      placements.append(charge(takenTasks.count, to: node, in: &search))
+      placements.append(charge(takenTasks.count, to: node, in: &search, &cluster))
       if let last = tasks.last, readiness.isPaced(cluster.state.jobs.job(of: last)) { break }
     }
     // The tasks are equal, so any of them can take any placement.
@@ -113,36 +108,20 @@ extension MasterCore {
     _ tasks: [TaskNumber],
     of request: AllocationRequest,
     to placements: [PredictedPlacement],
-    in round: inout AllocationRound,
-    at now: Now,
-    into effects: inout [MasterEffect]
+    _ cluster: Cluster
   ) {
     var (remainingPlacements, unassignedTasks) = (placements[...], tasks[...])
     while let rack = remainingPlacements.first.map({ cluster.nodes.rows[$0.node].rack }) {
       let rackPlacements = remainingPlacements.prefix { cluster.nodes.rows[$0.node].rack == rack }
       remainingPlacements = remainingPlacements.dropFirst(rackPlacements.count)
-      var attempt = cluster.state.firstFreeAttempt
-      assign(
-        Array(unassignedTasks.prefix(rackPlacements.reduce(0) { $0 + $1.count })),
-        to: rack,
-        at: now,
-        into: &effects
-      )
-      for placement in rackPlacements {
-        round.launches.append((attempt, placement))
-        let node = cluster.nodes.rooms[placement.node].number
-        for task in unassignedTasks.prefix(placement.count) {
-          cluster.occupancy.add(
-            TaskAttempt(attempt: attempt, task: task),
-            on: node,
-            since: now.boot,
-            isPredicted: true,
-            cluster.state
-          )
-          attempt = attempt.advanced(by: 1)
-        }
-        unassignedTasks = unassignedTasks.dropFirst(placement.count)
-      }
+      let count = rackPlacements.reduce(0) { $0 + $1.count }
+      decide(.assign(Array(unassignedTasks.prefix(count)), rack, rackPlacements))
+      unassignedTasks = unassignedTasks.dropFirst(count)
+    }
+    var attempt = cluster.state.firstFreeAttempt
+    for placement in placements {
+      round.launches.append((attempt, placement))
+      attempt = attempt.advanced(by: placement.count)
     }
     round.shares.addUsage(cluster.shapes.amounts(of: request.shape) * tasks.count, request.name.framework)
   }

@@ -1,7 +1,7 @@
 import ReeveModel
 
 // Explanations of gangs that wait for nodes, and of the tasks that wait because of them.
-extension MasterCore {
+extension AllocatorView {
   /// Explains why a queued gang doesn't start, although a member suits some node.
   func explainGang(_ view: TaskView, tasksAhead: Int, _ racks: [Explanation.RackFunnel], at now: Now)
     -> Explanation
@@ -18,7 +18,7 @@ extension MasterCore {
       sentences.append("Without --same-rack, enough nodes would be free.")
     }
     var explanation = Explanation(task: view, code: tasksAhead > 0 ? .priority : .resources, sentence: "")
-    if let plan = gangPlan, plan.request.run?.front.first == view.number {
+    if let plan = allocator.gangPlan, plan.request.run?.front.first == view.number {
       let wait = plan.start.map { max(.zero, $0 - now.boot) }
       explanation.plannedStart = wait.map {
         WallTime(microseconds: now.machineWall.microseconds + $0.microseconds)
@@ -41,7 +41,7 @@ extension MasterCore {
       sentences.append(sentence)
     } else if tasksAhead > 0 {
       sentences.append("\(tasksAhead == 1 ? "1 task is" : "\(tasksAhead) tasks are") ahead in the queue.")
-    } else if let plan = gangPlan {
+    } else if let plan = allocator.gangPlan {
       sentences.append("Nodes are reserved for \(ownerName(of: plan.request.key)) first.")
     } else if freeCount >= shape.nodes {
       explanation.code = .notYetConsidered
@@ -88,8 +88,9 @@ extension MasterCore {
   func plannedOwner(of number: NodeNumber) -> String {
     guard let key = allocator.gangs.plan?.request.key,
       let node = cluster.nodes.index(of: number, in: cluster.state.registry[number].rack),
-      allocator.plan[node]?.request == key
+      allocator.holds[node]?.request == key
     else { return "" }
-    return key.lane == nil ? jobID(of: key.name.framework).text : ownerName(of: key)
+    return key.lane == nil
+      ? cluster.state.jobs[cluster.state.frameworks[key.name.framework].job].spec.id.text : ownerName(of: key)
   }
 }

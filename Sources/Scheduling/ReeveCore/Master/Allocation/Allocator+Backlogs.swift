@@ -1,7 +1,7 @@
 import ReeveModel
 
 // Backlogs: short tasks wait at a rack, so that it can fill a free slot without a round trip.
-extension MasterCore {
+extension Allocator {
   /// Sends tasks that fit on no node now to the rack whose backlog is furthest below its target.
   ///
   /// No task joins a backlog while a framework waits, because the backlog would take all resources that become
@@ -11,17 +11,19 @@ extension MasterCore {
     _ countMax: Int,
     of request: AllocationRequest,
     _ run: ReadyQueue.LaneRun,
-    in round: inout AllocationRound,
-    at now: Now,
-    into effects: inout [MasterEffect]
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue,
+    _ frameworks: FrameworkSessions,
+    _ data: inout DataLocality
   ) -> Bool {
-    guard round.blockedDemands.isEmpty, var choice = rackWithBacklog(for: run, in: &round),
-      allocator.contenders.allSatisfy({ $0 == .batch }),
-      allocator.plan.nodes(of: request.key).count < waitingCount(of: request), preemption(for: run) == nil
+    guard round.blockedDemands.isEmpty, var choice = rackWithBacklog(for: run, &cluster, data),
+      contenders.allSatisfy({ $0 == .batch }),
+      holds.nodes(of: request.key).count < waitingCount(of: request, cluster, queue, frameworks),
+      preemption(for: run, &cluster, queue) == nil
     else { return false }
     if !round.unreserved.isEmpty {
-      reserveNodes(before: request, in: &round)
-      guard let unreserved = rackWithBacklog(for: run, in: &round) else { return false }
+      reserveNodes(before: request, &cluster, queue, frameworks)
+      guard let unreserved = rackWithBacklog(for: run, &cluster, data) else { return false }
       choice = unreserved
     }
     let sharingInputs =
@@ -40,58 +42,64 @@ extension MasterCore {
       count: tasks.count
     )
     cluster.nodes.charge(charge, cluster.shapes.needs(of: run.shape), to: choice.rack)
-    assign(tasks, to: choice.rack, at: now, into: &effects)
+    decide(.assign(tasks, choice.rack, []))
     round.shares.addUsage(cluster.shapes.amounts(of: run.shape) * tasks.count, .batch)
     return true
   }
 
-  private mutating func rackWithBacklog(for run: ReadyQueue.LaneRun, in round: inout AllocationRound) -> (
+  private mutating func rackWithBacklog(
+    for run: ReadyQueue.LaneRun,
+    _ cluster: inout Cluster,
+    _ data: DataLocality
+  ) -> (
     rack: RackNumber, room: Int
   )? {
     let now = round.now
     let racks =
       round.racksWithBacklogRoom
-      ?? cluster.state.registry.rackList.filter { backlogRoom(on: $0, at: now) > 0 }
+      ?? cluster.state.registry.rackList.filter { backlogRoom(on: $0, at: now, &cluster) > 0 }
     round.racksWithBacklogRoom = racks
     guard !racks.isEmpty else { return nil }
     let needs = cluster.shapes.needs(of: run.shape)
     let nearRacks = run.readsData ? data.racks(near: run, in: cluster, at: now) : nil
     var best: (rack: RackNumber, room: Int)?
     for rack in racks where nearRacks?.contains(rack) ?? true {
-      let room = backlogRoom(on: rack, at: now)
+      let room = backlogRoom(on: rack, at: now, &cluster)
       guard room > best?.room ?? 0, cluster.racks[rack].mayWait(run.shape, needs, at: now),
-        cluster.hasRoomForTask(run.shape, on: rack, besides: allocator.plan.nodes)
+        cluster.hasRoomForTask(run.shape, on: rack, besides: holds.nodes)
       else { continue }
       best = (rack, room)
     }
     return best
   }
 
-  private mutating func backlogRoom(on rack: RackNumber, at now: Instant) -> Int {
+  private mutating func backlogRoom(on rack: RackNumber, at now: Instant, _ cluster: inout Cluster) -> Int {
     cluster.racks[rack].backlogTarget(at: now) - cluster.state.registry[rack].waitingCount
   }
 
   /// Recalls tasks from backlogs that could start elsewhere, or beside a reservation.
   ///
   /// Idle racks get tasks through the master, never from each other.
-  mutating func recallForIdleNodes(at now: Instant) {
+  mutating func recallForIdleNodes(at now: Instant, _ cluster: inout Cluster, _ queue: SchedulingQueue) {
     for rack in cluster.state.registry.rackList
     where cluster.racks[rack].mayRecall(every: settings.recallInterval, at: now) {
       for waiting in cluster.racks[rack].backlog
       where cluster.shapes.has(waiting.shape) && queue.ready.readyCount(waiting.shape) == 0 {
-        let count = idleRoom(for: waiting.shape, besides: rack)
+        let count = idleRoom(for: waiting.shape, besides: rack, &cluster)
         if count > 0 { cluster.racks.recall(waiting.shape, min(count, waiting.count), on: rack, at: now) }
       }
     }
   }
 
   /// Number of tasks of a shape that fit on nodes which a rack's backlog can't use.
-  private mutating func idleRoom(for shape: ShapeNumber, besides rack: RackNumber) -> Int {
+  private mutating func idleRoom(for shape: ShapeNumber, besides rack: RackNumber, _ cluster: inout Cluster)
+    -> Int
+  {
     var count = 0
     for node in cluster.nodes.fittingNodes(for: shape, in: cluster.shapes, by: .pack).lazy.map(\.index) {
       let other = cluster.nodes.rows[node].rack
       // Tasks that wait although they fit are waiting for a node with their data.
-      if other == rack, !allocator.plan.isClosedToRack(node) { return 0 }
+      if other == rack, !holds.isClosedToRack(node) { return 0 }
       count += min(
         cluster.nodes.rooms[node].count(of: cluster.shapes.needs(of: shape)),
         cluster.antiAffinityLimit(shape, on: other)
@@ -100,16 +108,14 @@ extension MasterCore {
     return count
   }
 
-  /// Recalls the backlogs of all racks, including tasks that are on their way there.
-  mutating func recallAll() {
-    for rack in cluster.state.registry.rackList
-    where cluster.racks[rack].isSynchronized && cluster.state.registry[rack].waitingCount > 0 {
-      cluster.racks.recallAll(of: .any, on: rack)
-    }
-  }
-
   /// Notes the tasks that a rack has returned, so that it doesn't get them again at once.
-  mutating func noteReturns(_ returned: [TaskAttempt], from rack: RackNumber, at now: Instant) {
+  mutating func noteReturns(
+    _ returned: [TaskAttempt],
+    from rack: RackNumber,
+    at now: Instant,
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue
+  ) {
     guard !returned.isEmpty else { return }
     let current = returned.compactMap { cluster.state.current($0.task, $0.attempt) }
     let templates = Set(current.lazy.filter { $0.killReason == .none }.map(\.template))
@@ -121,12 +127,5 @@ extension MasterCore {
       of: templates.compactMap { cluster.shapes.existingNumber(cluster.state.shape(of: $0)) },
       at: now
     )
-  }
-
-  /// The next time at which a delayed recall may leave, or a rack that returned its tasks gets new ones.
-  var backlogDeadline: Instant? {
-    // A lazy closure that used `self` would copy the whole core.
-    let (now, interval) = (leadership.decidedAt, settings.recallInterval)
-    return cluster.racks.rows.lazy.compactMap { $0.nextDeadline(after: now, recallInterval: interval) }.min()
   }
 }

@@ -42,7 +42,7 @@ struct SuitableNodes {
   }
 }
 
-extension MasterCore {
+extension AllocatorView {
   /// Finds the suitable nodes. `only` limits the nodes in service to one rack.
   func suitableNodes(for shape: Shape, only: RackNumber? = nil) -> SuitableNodes {
     var suitable = SuitableNodes()

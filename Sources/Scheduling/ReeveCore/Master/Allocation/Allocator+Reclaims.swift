@@ -20,7 +20,7 @@ struct AnnouncedReclaim: Sendable {
 }
 
 // Resources that are reclaimed for roles below their guarantee.
-extension MasterCore {
+extension Allocator {
   /// The maximum number of tasks for which resources are reclaimed at a time, and the pause after that.
   private static let reclaimedMax = 16
   private static let reclaimInterval = TimeSpan.seconds(1)
@@ -28,10 +28,14 @@ extension MasterCore {
   private static let announcedMax = 256
 
   /// Reclaims resources from roles above their share, for a request that has waited for `reclaimAfter`.
-  mutating func reclaim(after round: AllocationRound, at now: Now) {
+  mutating func reclaim(
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: inout FrameworkSessions
+  ) {
     // One reclaim runs at a time. Otherwise the same surplus could be taken twice.
     guard frameworks.hasOthers,
-      allocator.reservations.pending.allSatisfy(\.reclaimLimits.isEmpty)
+      reservations.pending.allSatisfy(\.reclaimLimits.isEmpty)
     else { return }
     var dueRequests: [(request: AllocationRequest, count: Int)] = []
     var starving: Set<StarvationTable.Name> = []
@@ -42,36 +46,42 @@ extension MasterCore {
         of: request.name.framework,
         cluster.shapes.amounts(of: request.shape)
       )
-      let count = min(countBelowGuarantee, waitingCount(of: request))
-      guard count > 0, let starvingSince = allocator.starvation[request.name] else { continue }
-      let time = max(starvingSince + settings.reclaimAfter, allocator.reclaims.next)
+      let count = min(countBelowGuarantee, waitingCount(of: request, cluster, queue, frameworks))
+      guard count > 0, let starvingSince = starvation[request.name] else { continue }
+      let time = max(starvingSince + settings.reclaimAfter, reclaims.next)
       starving.insert(request.name)
       // A gang reclaims resources when it gets the plan.
       let isGang = cluster.shapes.isGang(request.shape)
       // Resources that become free at once shouldn't cost a framework its workers.
       if starvingSince + settings.reserveAfter > round.now {
-        allocator.scheduleRound(at: starvingSince + settings.reserveAfter)
-      } else if !isGang, allocator.announcedReclaims[request.name]?.count ?? 0 < min(count, Self.announcedMax)
-      {
-        announceReclaim(of: min(count, Self.announcedMax), for: request, due: time, at: now)
+        scheduleRound(at: starvingSince + settings.reserveAfter)
+      } else if !isGang, announcedReclaims[request.name]?.count ?? 0 < min(count, Self.announcedMax) {
+        announceReclaim(
+          of: min(count, Self.announcedMax),
+          for: request,
+          due: time,
+          &cluster,
+          queue,
+          &frameworks
+        )
       }
       guard !isGang else { continue }
-      if time <= round.now { dueRequests.append((request, count)) } else { allocator.scheduleRound(at: time) }
+      if time <= round.now { dueRequests.append((request, count)) } else { scheduleRound(at: time) }
     }
-    withdrawReclaims(besides: starving)
+    withdrawReclaims(besides: starving, &frameworks)
     guard !dueRequests.isEmpty else { return }
     // Requests and racks take turns, because the surplus on one rack may be useless for one request.
-    let turn = allocator.reclaims.count
-    allocator.reclaims = (round.now + Self.reclaimInterval, turn + 1)
-    allocator.scheduleRound(at: allocator.reclaims.next)
+    let turn = reclaims.count
+    reclaims = (round.now + Self.reclaimInterval, turn + 1)
+    scheduleRound(at: reclaims.next)
     let (request, count) = dueRequests[turn % dueRequests.count]
     var surplus = ReclaimableShares(
       in: cluster,
       besides: Set(dueRequests.map { cluster.state.frameworks[$0.request.name.framework].info.role })
     )
-    let racks = racks(with: surplus, for: request)
+    let racks = racks(with: surplus, for: request, &cluster)
     guard !racks.isEmpty else { return }
-    let announced = allocator.announcedReclaims[request.name]?.takeTasks(atMost: Self.reclaimedMax, on: racks)
+    let announced = announcedReclaims[request.name]?.takeTasks(atMost: Self.reclaimedMax, on: racks)
     var row = ReservationTable.Reservation(
       name: request.name,
       rack: announced?.rack ?? racks[turn / dueRequests.count % racks.count],
@@ -85,12 +95,15 @@ extension MasterCore {
         cluster.antiAffinityLimit(row.shape, on: row.rack)
       )
     where !row.reclaimLimits.isEmpty {
-      reserve(row)
+      reserve(row, &cluster, &frameworks)
     }
   }
 
-  private mutating func racks(with surplus: ReclaimableShares, for request: AllocationRequest) -> [RackNumber]
-  {
+  private mutating func racks(
+    with surplus: ReclaimableShares,
+    for request: AllocationRequest,
+    _ cluster: inout Cluster
+  ) -> [RackNumber] {
     surplus.racks.filter {
       (request.racks.isEmpty || request.racks.contains($0)) && cluster.hasRoomForTask(request.shape, on: $0)
     }
@@ -101,13 +114,17 @@ extension MasterCore {
     of count: Int,
     for request: AllocationRequest,
     due: Instant,
-    at now: Now
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: inout FrameworkSessions
   ) {
     var surplus = ReclaimableShares(
       in: cluster,
       besides: [cluster.state.frameworks[request.name.framework].info.role]
     )
-    let (racks, suitable) = (racks(with: surplus, for: request), cluster.suitableNodes(for: request.shape))
+    let (racks, suitable) = (
+      racks(with: surplus, for: request, &cluster), cluster.suitableNodes(for: request.shape)
+    )
     // Several requests of a role share its guarantee, so they share their victims, too.
     var rows: [ReservationTable.Reservation] = []
     for rack in racks where rows.count < count {
@@ -118,7 +135,7 @@ extension MasterCore {
       )
       let hasSurplus = { [limits] (role: RoleNumber, _: Int32) in limits[role] != nil }
       var sites = cluster.nodes.nodes(of: rack).filter { suitable[$0] && cluster.nodes.isDependable($0) }
-        .map { preemptionSite($0, allowing: hasSurplus, after: [], at: now.boot) }
+        .map { preemptionSite($0, allowing: hasSurplus, after: [], at: round.now, &cluster, queue) }
       while rows.count < count,
         let (site, victims) = sites.cheapest(for: cluster.shapes.needs(of: request.shape), within: limits)
       {
@@ -132,29 +149,39 @@ extension MasterCore {
           limits[victim.role]? -= victim.taskResources
         }
         rows.append(row)
-        sites[site] = preemptionSite(sites[site].node, allowing: hasSurplus, after: rows, at: now.boot)
+        sites[site] = preemptionSite(
+          sites[site].node,
+          allowing: hasSurplus,
+          after: rows,
+          at: round.now,
+          &cluster,
+          queue
+        )
       }
     }
     let reclaim = AnnouncedReclaim(count: count, victims: rows.flatMap(\.victims), racks: rows.map(\.rack))
-    announce(reclaim, for: request, due: due, at: now)
+    announce(reclaim, for: request, due: due, &frameworks)
   }
 
   mutating func announce(
     _ reclaim: AnnouncedReclaim,
     for request: AllocationRequest,
     due: Instant,
-    at now: Now
+    _ frameworks: inout FrameworkSessions
   ) {
-    let deadline = WallTime(microseconds: now.wall.microseconds + (due - now.boot).microseconds)
-    allocator.announcedReclaims[request.name] = reclaim
+    let deadline = WallTime(microseconds: round.wallTime.microseconds + (due - round.now).microseconds)
+    announcedReclaims[request.name] = reclaim
     frameworks.evictions.reclaims.merge(reclaim.victims.map { ($0, deadline) }, uniquingKeysWith: min)
   }
 
   /// Forgets the victims of requests that no longer wait below their guarantee.
-  private mutating func withdrawReclaims(besides starving: Set<StarvationTable.Name>) {
-    guard !allocator.announcedReclaims.keys.allSatisfy(starving.contains) else { return }
-    allocator.announcedReclaims = allocator.announcedReclaims.filter { starving.contains($0.key) }
-    let victims = Set(allocator.announcedReclaims.values.flatMap(\.victims))
+  private mutating func withdrawReclaims(
+    besides starving: Set<StarvationTable.Name>,
+    _ frameworks: inout FrameworkSessions
+  ) {
+    guard !announcedReclaims.keys.allSatisfy(starving.contains) else { return }
+    announcedReclaims = announcedReclaims.filter { starving.contains($0.key) }
+    let victims = Set(announcedReclaims.values.flatMap(\.victims))
     frameworks.evictions.reclaims = frameworks.evictions.reclaims.filter { victims.contains($0.key) }
   }
 }

@@ -4,13 +4,18 @@ import ReeveModel
 //
 // Nodes are reserved only when a later request is about to get resources. Until then the order alone protects
 // a blocked task, and racks can use their backlogs on all nodes.
-extension MasterCore {
+extension Allocator {
   /// The first interval after which a reservation moves if its shortage hasn't fallen.
   private static let firstReviewDelay = TimeSpan.seconds(2)
 
   /// Reserves nodes for the blocked tasks that come before a request.
-  mutating func reserveNodes(before overtaker: AllocationRequest, in round: inout AllocationRound) {
-    refreshGangPlan(in: &round)
+  mutating func reserveNodes(
+    before overtaker: AllocationRequest,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) {
+    refreshGangPlan(&cluster)
     guard !round.unreserved.isEmpty, round.bindingCount < cluster.nodes.rows.count else { return }
     var unreserved: [Int] = []
     for index in round.unreserved {
@@ -18,8 +23,8 @@ extension MasterCore {
       let isProtected =
         blocked.run != nil && overtaker.run != nil
         ? cluster.state.policy.backfills || cluster.shapes.isGang(blocked.shape)
-        : allocator.starvation.hasWaited(blocked.name, for: settings.reserveAfter, at: round.now)
-      if !isProtected || reserveNodes(for: blocked, before: overtaker, in: &round) {
+        : starvation.hasWaited(blocked.name, for: settings.reserveAfter, at: round.now)
+      if !isProtected || reserveNodes(for: blocked, before: overtaker, &cluster, queue, frameworks) {
         unreserved.append(index)
       }
     }
@@ -31,46 +36,49 @@ extension MasterCore {
   private mutating func reserveNodes(
     for blocked: AllocationRequest,
     before overtaker: AllocationRequest,
-    in round: inout AllocationRound
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
   ) -> Bool {
     guard !cluster.shapes.isGang(blocked.shape) else {
       // Another owner may use up its plan in this round. Its next gang must not renew it out of turn.
-      guard mayPlan(blocked, in: round) else { return round.plannedAfter == nil }
-      planGang(blocked, in: &round)
+      guard mayPlan(blocked) else { return round.plannedAfter == nil }
+      planGang(blocked, &cluster)
       return false
     }
     let limit = blocked.run == nil ? .max : cluster.state.policy.reservationsMax ?? .max
     guard round.forecastsLeft > 0, round.bindingCount < min(limit, cluster.nodes.rows.count) else {
       return false
     }
-    let waiting = waitingCount(of: blocked)
-    let reservationCount = min(waiting, count(of: blocked, before: overtaker, in: round))
+    let waiting = waitingCount(of: blocked, cluster, queue, frameworks)
+    let reservationCount = min(waiting, count(of: blocked, before: overtaker, cluster, queue))
     let missingCount = min(
-      reservationCount - allocator.plan.nodes(of: blocked.key).count,
+      reservationCount - holds.nodes(of: blocked.key).count,
       limit - round.bindingCount
     )
     guard missingCount > 0 else { return reservationCount < waiting }
     let allowed = cluster.suitableNodes(for: blocked.shape).members(besides: round.binding).filter {
       cluster.isAllowed($0, for: blocked)
     }
-    let candidates = allowed.filter { !isBound(blocked, byReservationOn: $0, round) }
+    let candidates = allowed.filter { !isBound(blocked, byReservationOn: $0) }
     // Another owner may use up its reservation in this round. Its next task must not renew it out of turn.
-    if candidates.isEmpty { return !allowed.isEmpty && allocator.plan.nodes(of: blocked.key).isEmpty }
+    if candidates.isEmpty { return !allowed.isEmpty && holds.nodes(of: blocked.key).isEmpty }
     let raisesShare = reservationCount < waiting && blocked.key.owner != overtaker.key.owner
-    let best = rankForReservation(candidates, for: blocked.key, raisesShare: raisesShare, in: &round).prefix(
-      missingCount
-    )
+    let best = rankForReservation(candidates, for: blocked.key, raisesShare: raisesShare, &cluster, queue)
+      .prefix(
+        missingCount
+      )
     for forecast in best {
-      if allocator.plan.count >= limit, !allocator.plan.nodes[forecast.node] {
+      if holds.count >= limit, !holds.nodes[forecast.node] {
         // An earlier task takes the reservation of a later one.
         guard
-          let laterNode = allocator.plan.nodes.members().last(where: {
-            !isBound(blocked, byReservationOn: $0, round)
+          let laterNode = holds.nodes.members().last(where: {
+            !isBound(blocked, byReservationOn: $0)
           })
         else { return false }
-        allocator.plan.release(laterNode)
+        holds.release(laterNode)
       }
-      allocator.plan.reserve(
+      holds.reserve(
         forecast.node,
         forecast.reservation(for: blocked.key, reviewedAfter: Self.firstReviewDelay, at: round.now)
       )
@@ -80,22 +88,28 @@ extension MasterCore {
   }
 
   /// Number of tasks of a request that still need a node. Preemptors have one.
-  func waitingCount(of request: AllocationRequest) -> Int {
+  func waitingCount(
+    of request: AllocationRequest,
+    _ cluster: Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) -> Int {
     guard let run = request.run else {
       return min(
         frameworks[request.name.framework].waitingCount(of: request.name),
-        countWithinLimit(of: request)
+        countWithinLimit(of: request, cluster, frameworks)
       )
     }
-    let count = min(queue.ready.count(at: run.laneIndex), countWithinLimit(of: run))
-    return max(0, count - allocator.reservations.pendingCount(for: run.laneIndex))
+    let count = min(queue.ready.count(at: run.laneIndex), countWithinLimit(of: run, cluster, frameworks))
+    return max(0, count - reservations.pendingCount(for: run.laneIndex))
   }
 
   /// Number of tasks of a blocked request that would start before a later request, if they fitted.
   private func count(
     of blocked: AllocationRequest,
     before overtaker: AllocationRequest,
-    in round: AllocationRound
+    _ cluster: Cluster,
+    _ queue: SchedulingQueue
   ) -> Int {
     let framework = blocked.name.framework
     let countByShares = round.shares.lead(
@@ -108,34 +122,34 @@ extension MasterCore {
   }
 
   /// Whether a request must respect the reservation of a node. Otherwise it comes first and may take the node.
-  func isBound(_ request: AllocationRequest, byReservationOn node: Int, _ round: AllocationRound) -> Bool {
-    guard allocator.plan.nodes[node] else { return false }
+  func isBound(_ request: AllocationRequest, byReservationOn node: Int) -> Bool {
+    guard holds.nodes[node] else { return false }
     guard !round.binding[node] else { return true }
-    guard let rank = allocator.plan[node]?.protectedRank, let owner = allocator.plan[node]?.request else {
+    guard let rank = holds[node]?.protectedRank, let owner = holds[node]?.request else {
       return false
     }
     return owner.owner != request.key.owner && (owner.lane == nil || request.run?.cappedRank ?? rank >= rank)
   }
 
   /// Number of tasks of a request that don't delay the task for which a node is reserved.
-  mutating func backfillCount(of request: AllocationRequest, on node: Int, in round: inout AllocationRound)
+  mutating func backfillCount(of request: AllocationRequest, on node: Int, _ cluster: inout Cluster)
     -> Int
   {
-    guard let owner = allocator.plan[node]?.request else { return .max }
-    if let plan = allocator.gangs.plan, plan.request.key == owner {
-      return backfillCount(of: request, on: node, beside: plan, at: round.now)
+    guard let owner = holds[node]?.request else { return .max }
+    if let plan = gangs.plan, plan.request.key == owner {
+      return backfillCount(of: request, on: node, beside: plan, at: round.now, &cluster)
     }
     // Without backfilling, the queue's reservations only protect it against frameworks.
     guard cluster.state.policy.backfills || owner.lane == nil || request.run == nil else { return .max }
     let revision = cluster.revision(of: node)
-    if allocator.plan.windows[node]?.revision != revision {
+    if holds.windows[node]?.revision != revision {
       let limits = round.timeline(of: node, in: &cluster).backfillWindow(
         for: cluster.shapes.needs(of: owner.name.shape)
       )
-      allocator.plan.windows[node] = (limits, revision)
+      holds.windows[node] = (limits, revision)
     }
     let end = request.run?.limit.map { round.now + $0 }
-    return allocator.plan.windows[node]?.limits.admittedCount(
+    return holds.windows[node]?.limits.admittedCount(
       of: cluster.shapes.needs(of: request.shape),
       until: end
     ) ?? 0
@@ -148,20 +162,21 @@ extension MasterCore {
     _ nodes: [Int],
     for request: AllocationRequest.Key,
     raisesShare: Bool,
-    in round: inout AllocationRound
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue
   ) -> [NodeForecast] {
     guard !nodes.isEmpty else { return [] }
     let shape = request.name.shape
     let user = request.lane.flatMap { queue.ready.run(at: $0) }.map {
       cluster.state.jobs.user(of: $0.front.job)
     }
-    let (needs, hopeless) = (cluster.shapes.needs(of: shape), allocator.plan.hopelessNodes(for: shape))
+    let (needs, hopeless) = (cluster.shapes.needs(of: shape), holds.hopelessNodes(for: shape))
     var forecasts: [NodeForecast] = []
     for node in nodes where !hopeless[node] && cluster.nodes.isDependable(node) {
       round.forecastsLeft -= 1
       let timeline = round.timeline(of: node, in: &cluster)
       guard let (wait, validUntil) = timeline.forecast(for: needs) else {
-        allocator.plan.noteHopeless(node, for: shape)
+        holds.noteHopeless(node, for: shape)
         continue
       }
       let isOwn =
@@ -186,39 +201,49 @@ extension MasterCore {
   }
 
   /// Releases reserved nodes that no longer suit their task, and moves reservations that make no progress.
-  mutating func reviewReservedNodes(in round: inout AllocationRound) {
-    allocator.plan.expireHopeless(at: round.now, longRunCount: cluster.occupancy.longRunCount)
-    guard allocator.plan.count > 0 else { return }
-    for node in allocator.plan.nodes.members() {
-      guard let shape = allocator.plan[node]?.request.name.shape else { continue }
+  mutating func reviewReservedNodes(
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) {
+    holds.expireHopeless(at: round.now, longRunCount: cluster.occupancy.longRunCount)
+    guard holds.count > 0 else { return }
+    for node in holds.nodes.members() {
+      guard let shape = holds[node]?.request.name.shape else { continue }
       if !cluster.suitableNodes(for: shape)[node]
         || cluster.antiAffinityLimit(shape, on: cluster.nodes.rows[node].rack) == 0
       {
-        allocator.plan.release(node)
-      } else if let due = allocator.plan[node]?.due, due <= round.now {
-        reviewReservation(on: node, in: &round)
+        holds.release(node)
+      } else if let due = holds[node]?.due, due <= round.now {
+        reviewReservation(on: node, &cluster, queue, frameworks)
       }
     }
   }
 
-  private mutating func reviewReservation(on node: Int, in round: inout AllocationRound) {
-    guard let row = allocator.plan[node],
-      var best = rankForReservation([node], for: row.request, raisesShare: row.raisesShare, in: &round).first
-    else { return allocator.plan.release(node) }
-    allocator.plan[node]?.validUntil = best.validUntil
+  private mutating func reviewReservation(
+    on node: Int,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) {
+    guard let row = holds[node],
+      var best = rankForReservation([node], for: row.request, raisesShare: row.raisesShare, &cluster, queue)
+        .first
+    else { return holds.release(node) }
+    holds[node]?.validUntil = best.validUntil
     guard let reviewAt = row.reviewAt, reviewAt <= round.now else { return }
     // Half of the round's work is left for new reservations.
     if best.shortage >= row.shortage, round.forecastsLeft > AllocationRound.forecastsMax / 2 {
-      let request = request(for: row.request.name, at: round.now)
-      let otherNodes = cluster.suitableNodes(for: request.shape).members(besides: allocator.plan.nodes).filter
-      {
+      let request = request(for: row.request.name, at: round.now, cluster, frameworks)
+      let otherNodes = cluster.suitableNodes(for: request.shape).members(besides: holds.nodes).filter {
         cluster.isAllowed($0, for: request)
       }
       if let other = rankForReservation(
         otherNodes,
         for: row.request,
         raisesShare: best.raisesShare,
-        in: &round
+        &cluster,
+        queue
       )
       .first,
         other.raisesShare == best.raisesShare,
@@ -230,40 +255,44 @@ extension MasterCore {
     let interval = min(row.reviewInterval + row.reviewInterval, Limits.timeLimit)
     var renewedReservation = best.reservation(for: row.request, reviewedAfter: interval, at: round.now)
     renewedReservation.protectedRank = row.protectedRank
-    guard best.node != node else { return allocator.plan[node] = renewedReservation }
-    allocator.plan.release(node)
-    allocator.plan.reserve(best.node, renewedReservation)
+    guard best.node != node else { return holds[node] = renewedReservation }
+    holds.release(node)
+    holds.reserve(best.node, renewedReservation)
   }
 
   /// Releases the nodes that no blocked task needs, and protects the first reservation of each owner.
-  mutating func settleReservedNodes(after round: AllocationRound) {
-    guard allocator.plan.count > 0 else { return }
+  mutating func settleReservedNodes(
+    _ cluster: Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) {
+    guard holds.count > 0 else { return }
     var neededRequests = round.postponed
     var owners: Set<AllocationRequest.Owner> = []
-    for request in round.blocked where !allocator.plan.nodes(of: request.key).isEmpty {
+    for request in round.blocked where !holds.nodes(of: request.key).isEmpty {
       neededRequests.insert(request.key)
       guard !cluster.shapes.isGang(request.shape) else { continue }
-      allocator.plan.trim(request.key, to: waitingCount(of: request))
-      for (index, node) in allocator.plan.nodes(of: request.key).enumerated() {
+      holds.trim(request.key, to: waitingCount(of: request, cluster, queue, frameworks))
+      for (index, node) in holds.nodes(of: request.key).enumerated() {
         let isFirst = index == 0 && owners.insert(request.key.owner).inserted
-        allocator.plan[node]?.protectedRank = isFirst ? request.run?.cappedRank ?? 0 : nil
+        holds[node]?.protectedRank = isFirst ? request.run?.cappedRank ?? 0 : nil
       }
     }
-    for key in allocator.plan.nodesByRequest.keys.filter({ !neededRequests.contains($0) }) {
+    for key in holds.nodesByRequest.keys.filter({ !neededRequests.contains($0) }) {
       let isUnvisited = round.isCutShort && key.lane.flatMap(queue.ready.run(at:))?.shape == key.name.shape
-      if !isUnvisited { allocator.plan.trim(key, to: 0) }
+      if !isUnvisited { holds.trim(key, to: 0) }
     }
   }
 
   /// Tells racks which of their nodes are reserved, and suggests the nodes of this round's launches there.
-  mutating func announceReservedNodes(after round: AllocationRound) {
-    for rack in Set(allocator.plan.changedNodes.map { cluster.nodes.rows[$0].rack }) {
-      let reserved = cluster.nodes.nodes(of: rack).filter { allocator.plan.isClosedToRack($0) }
+  mutating func announceReservedNodes(_ cluster: inout Cluster) {
+    for rack in Set(holds.changedNodes.map { cluster.nodes.rows[$0].rack }) {
+      let reserved = cluster.nodes.nodes(of: rack).filter { holds.isClosedToRack($0) }
       cluster.racks.reserve(reserved.map { cluster.nodes.rooms[$0].number }, on: rack)
     }
-    allocator.plan.changedNodes.removeAll(keepingCapacity: true)
+    holds.changedNodes.removeAll(keepingCapacity: true)
     for (first, placement) in round.launches
-    where placement.cause != nil || allocator.plan.isClosedToRack(placement.node) {
+    where placement.cause != nil || holds.isClosedToRack(placement.node) {
       cluster.suggest(placement, from: first)
     }
   }

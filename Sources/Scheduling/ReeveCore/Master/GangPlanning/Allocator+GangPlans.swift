@@ -1,85 +1,85 @@
-package import ReeveModel
+import ReeveModel
 
 // Plans the start of the first blocked gang, so that later tasks never delay it (EASY backfilling).
 //
 // The plan reserves one node per member, all for the same time. They are chosen again after each change.
-extension MasterCore {
-  /// The gang that has the plan. Its task is `nil` if it belongs to a framework, its start if that is unknown.
-  package var plannedGang: (task: TaskNumber?, start: Instant?, nodes: [NodeNumber])? {
-    gangPlan.map { plan in
-      let nodes = allocator.plan.nodes(of: plan.request.key).map { cluster.nodes.rooms[$0].number }
-      return (plan.request.run?.front.first, plan.start, nodes)
-    }
-  }
-
+extension Allocator {
   var gangPlan: GangPlan? {
-    allocator.gangs.plan.flatMap { allocator.plan.nodes(of: $0.request.key).isEmpty ? nil : $0 }
+    gangs.plan.flatMap { holds.nodes(of: $0.request.key).isEmpty ? nil : $0 }
   }
 
   /// Notes that a gang was next and can't start. Gangs that suit too few nodes are ignored.
   ///
   /// Behind blocked tasks on one node, it only gets a plan when it is passed. Their backlogs need all nodes.
-  mutating func blockGang(_ request: AllocationRequest, in round: inout AllocationRound, at now: Now) {
-    guard !gangDomains(for: request).isEmpty else { return }
-    if mayPlan(request, in: round) {
-      let victimRules = [reclaimRule(for: request, in: round), priorityRule(for: request, at: round.now)]
-        .compactMap(\.self)
+  mutating func blockGang(
+    _ request: AllocationRequest,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: inout FrameworkSessions
+  ) {
+    guard !gangDomains(for: request, &cluster).isEmpty else { return }
+    if mayPlan(request) {
+      let victimRules = [
+        reclaimRule(for: request, cluster, frameworks),
+        priorityRule(for: request, at: round.now, &cluster, queue),
+      ]
+      .compactMap(\.self)
       let isDue =
         request.name.key == nil
-        || allocator.starvation.hasWaited(request.name, for: settings.reserveAfter, at: round.now)
+        || starvation.hasWaited(request.name, for: settings.reserveAfter, at: round.now)
       let hasPlan = gangPlan?.request.key == request.key
       if !victimRules.isEmpty || hasPlan
         || isDue && round.blocked.allSatisfy({ cluster.shapes.isGang($0.shape) })
       {
         // A new plan passes all blocked requests, so these choose first.
         if !hasPlan || request.run.map(round.hasUnreservedLane(before:)) == true {
-          reserveNodes(before: request, in: &round)
+          reserveNodes(before: request, &cluster, queue, frameworks)
         }
-        for rule in victimRules where mayPlan(request, in: round) {
-          preempt(forGang: request, by: rule, in: round, at: now)
+        for rule in victimRules where mayPlan(request) {
+          preempt(forGang: request, by: rule, &cluster, queue, &frameworks)
         }
-        planGang(request, in: &round)
+        planGang(request, &cluster)
       }
     }
     round.block(request, reserved: [])
   }
 
   /// Gives a blocked gang the plan, unless another one comes first.
-  mutating func planGang(_ request: AllocationRequest, in round: inout AllocationRound) {
-    if mayPlan(request, in: round) { choosePlan(for: request, in: &round) }
+  mutating func planGang(_ request: AllocationRequest, _ cluster: inout Cluster) {
+    if mayPlan(request) { choosePlan(for: request, &cluster) }
   }
 
   /// Ends the plan if another task of its owner takes a planned node, because the owner has had its turn.
   ///
   /// Otherwise the plan would keep other users off idle nodes for as long as its owner delays it.
   mutating func forfeitGangPlan(on node: Int, takenBy taker: AllocationRequest.Key) {
-    guard let key = gangPlan?.request.key, allocator.plan[node]?.request == key, key != taker,
+    guard let key = gangPlan?.request.key, holds[node]?.request == key, key != taker,
       key.owner == taker.owner
     else { return }
-    allocator.plan.trim(key, to: 0)
+    holds.trim(key, to: 0)
   }
 
-  func mayPlan(_ request: AllocationRequest, in round: AllocationRound) -> Bool {
+  func mayPlan(_ request: AllocationRequest) -> Bool {
     guard round.plannedAfter == nil else { return false }
-    guard let key = gangPlan?.request.key, let node = allocator.plan.nodes(of: key).first else { return true }
-    return !isBound(request, byReservationOn: node, round)
+    guard let key = gangPlan?.request.key, let node = holds.nodes(of: key).first else { return true }
+    return !isBound(request, byReservationOn: node)
   }
 
   /// Chooses the nodes of the plan again if tasks have started since.
-  mutating func refreshGangPlan(in round: inout AllocationRound) {
+  mutating func refreshGangPlan(_ cluster: inout Cluster) {
     guard let plannedAfter = round.plannedAfter, plannedAfter < round.placementCount, round.plansLeft > 0,
       let plan = gangPlan, plan.isProvisional
     else { return }
     round.plansLeft -= 1
-    choosePlan(for: plan.request, in: &round)
+    choosePlan(for: plan.request, &cluster)
   }
 
   /// The sets of nodes among which a gang can wait for all of its members.
-  mutating func gangDomains(for request: AllocationRequest) -> [[Int]] {
+  mutating func gangDomains(for request: AllocationRequest, _ cluster: inout Cluster) -> [[Int]] {
     let suitable = cluster.suitableNodes(for: request.shape).members()
     var nodes = cluster.nodes.awaitable(
       among: suitable,
-      planned: allocator.plan.nodes(of: request.key),
+      planned: holds.nodes(of: request.key),
       in: cluster.state.registry
     )
     if !request.racks.isEmpty { nodes = nodes.filter { cluster.isAllowed($0, for: request) } }
@@ -87,22 +87,22 @@ extension MasterCore {
   }
 
   /// Whether a node's next free resources belong to a task that comes before a gang.
-  func isPromised(_ node: Int, before request: AllocationRequest, _ round: AllocationRound) -> Bool {
+  func isPromised(_ node: Int, before request: AllocationRequest, _ cluster: Cluster) -> Bool {
     cluster.nodes.rows[node].offer.availability == .preempting
-      || isBound(request, byReservationOn: node, round) && allocator.plan[node]?.request != request.key
+      || isBound(request, byReservationOn: node) && holds[node]?.request != request.key
   }
 
   /// Inside a mutating function, this loop would copy the core for each node.
   @inline(never) private func unpromised(
     among nodes: [Int],
     before request: AllocationRequest,
-    _ round: AllocationRound
-  ) -> [Int] { nodes.filter { !isPromised($0, before: request, round) } }
+    _ cluster: Cluster
+  ) -> [Int] { nodes.filter { !isPromised($0, before: request, cluster) } }
 
-  private mutating func choosePlan(for request: AllocationRequest, in round: inout AllocationRound) {
+  private mutating func choosePlan(for request: AllocationRequest, _ cluster: inout Cluster) {
     let count = cluster.shapes[request.shape].nodes
-    let reserved = Set(allocator.plan.nodes(of: request.key))
-    let choices = memberForecasts(for: request, in: &round).map { forecasts in
+    let reserved = Set(holds.nodes(of: request.key))
+    let choices = memberForecasts(for: request, &cluster).map { forecasts in
       let earliest = forecasts.earliest(count, preferring: reserved)
       let shortage = earliest.reduce(0.0) { $0 + $1.shortage }
       let newCount = earliest.count { !reserved.contains($0.node) }
@@ -110,13 +110,13 @@ extension MasterCore {
       return (all: forecasts, earliest: earliest, order: (start, shortage, newCount))
     }
     guard let best = choices.min(by: { $0.order < $1.order }), let last = best.earliest.last else {
-      return reserve([], forGang: request, in: &round)
+      return reserve([], forGang: request)
     }
     let timely = last.ready.map { start in best.all.filter { $0.ready.map { $0 <= start } ?? false } }
-    let chosen = busiest(count, of: (timely ?? best.earliest).map(\.node), for: request)
-    let nodes = unpromised(among: chosen, before: request, round)
-    if let former = allocator.gangs.plan?.request, former.key != request.key {
-      reserve([], forGang: former, in: &round)
+    let chosen = busiest(count, of: (timely ?? best.earliest).map(\.node), for: request, cluster)
+    let nodes = unpromised(among: chosen, before: request, cluster)
+    if let former = gangs.plan?.request, former.key != request.key {
+      reserve([], forGang: former)
     }
     let unlimited = best.earliest.last { $0.endlessFrom != nil }
     let plan = GangPlan(
@@ -126,14 +126,16 @@ extension MasterCore {
       last: unlimited ?? last,
       isProvisional: nodes.count < count || timely?.count ?? 0 > count
     )
-    reserve(nodes, forGang: request, in: &round)
-    if plan.start != allocator.gangs.plan?.start { for node in nodes { allocator.plan.windows[node] = nil } }
-    (allocator.gangs.plan, round.plannedAfter) = (plan, round.placementCount)
-    if let time = best.earliest.compactMap(\.endlessFrom).min() { allocator.scheduleRound(at: time) }
+    reserve(nodes, forGang: request)
+    if plan.start != gangs.plan?.start { for node in nodes { holds.windows[node] = nil } }
+    (gangs.plan, round.plannedAfter) = (plan, round.placementCount)
+    if let time = best.earliest.compactMap(\.endlessFrom).min() { scheduleRound(at: time) }
   }
 
   /// Chooses among nodes that are all ready in time. The free ones that are left over are in few racks.
-  private func busiest(_ count: Int, of nodes: [Int], for request: AllocationRequest) -> [Int] {
+  private func busiest(_ count: Int, of nodes: [Int], for request: AllocationRequest, _ cluster: Cluster)
+    -> [Int]
+  {
     guard nodes.count > count else { return nodes }
     let needs = cluster.shapes.needs(of: request.shape)
     var freeCounts: [RackNumber: Int] = [:]
@@ -144,7 +146,7 @@ extension MasterCore {
     let mayMove = cluster.racks.rows.allSatisfy { $0.backlog.isEmpty }
     let keys = nodes.map { node -> (Int, Double, Int, RackNumber) in
       let (room, rack) = (cluster.nodes.rooms[node], cluster.nodes.rows[node].rack)
-      let isKept = !mayMove && allocator.plan[node]?.request == request.key
+      let isKept = !mayMove && holds[node]?.request == request.key
       let shortage = room.claimed.exclusiveCount > 0 ? 1 : room.shortage(of: needs)
       return (isKept ? 0 : 1, -shortage, freeCounts[rack] ?? 0, rack)
     }
@@ -154,19 +156,18 @@ extension MasterCore {
   /// Replaces the reserved nodes of a gang.
   private mutating func reserve(
     _ nodes: [Int],
-    forGang request: AllocationRequest,
-    in round: inout AllocationRound
+    forGang request: AllocationRequest
   ) {
     let kept = Set(nodes)
-    for node in allocator.plan.nodes(of: request.key) {
+    for node in holds.nodes(of: request.key) {
       round.unbind(node)
-      if !kept.contains(node) { allocator.plan.release(node) }
+      if !kept.contains(node) { holds.release(node) }
     }
     for node in nodes {
-      if allocator.plan[node]?.request != request.key {
-        allocator.plan.reserve(node, ReservationPlan.ReservedNode(request: request.key))
+      if holds[node]?.request != request.key {
+        holds.reserve(node, ReservationPlan.ReservedNode(request: request.key))
       }
-      allocator.plan[node]?.protectedRank = request.run?.cappedRank ?? 0
+      holds[node]?.protectedRank = request.run?.cappedRank ?? 0
       round.bind(node)
     }
   }
@@ -176,28 +177,32 @@ extension MasterCore {
     of request: AllocationRequest,
     on node: Int,
     beside plan: GangPlan,
-    at now: Instant
+    at now: Instant,
+    _ cluster: inout Cluster
   ) -> Int {
     if let limit = request.run?.limit, plan.backfillEnd.map({ now + limit <= $0 }) ?? true { return .max }
     let revision = cluster.revision(of: node)
-    if allocator.plan.windows[node]?.revision != revision {
+    if holds.windows[node]?.revision != revision {
       let needs = cluster.shapes.needs(of: plan.request.shape)
-      let window = memberTimeline(of: node, at: now).backfillWindow(for: needs, notBefore: plan.start)
-      allocator.plan.windows[node] = (window, revision)
+      let window = memberTimeline(of: node, at: now, &cluster).backfillWindow(
+        for: needs,
+        notBefore: plan.start
+      )
+      holds.windows[node] = (window, revision)
     }
-    return allocator.plan.windows[node]?.limits.spare.count(of: cluster.shapes.needs(of: request.shape)) ?? 0
+    return holds.windows[node]?.limits.spare.count(of: cluster.shapes.needs(of: request.shape)) ?? 0
   }
 
   /// Forgets the gangs that no longer wait, and the victims that have ended.
-  mutating func settleGangs(after round: AllocationRound) {
-    guard allocator.gangs.plan != nil || !allocator.gangs.waiting.isEmpty || !allocator.gangs.victims.isEmpty
+  mutating func settleGangs(_ cluster: Cluster) {
+    guard gangs.plan != nil || !gangs.waiting.isEmpty || !gangs.victims.isEmpty
     else { return }
-    allocator.gangs.plan = gangPlan
-    allocator.gangs.victims = allocator.gangs.victims.filter {
+    gangs.plan = gangPlan
+    gangs.victims = gangs.victims.filter {
       cluster.state.current($0.key, $0.value) != nil
     }
     guard !round.isCutShort else { return }
     let blocked = Set(round.blocked.map(\.key))
-    allocator.gangs.waiting = allocator.gangs.waiting.filter { blocked.contains($0.key) }
+    gangs.waiting = gangs.waiting.filter { blocked.contains($0.key) }
   }
 }

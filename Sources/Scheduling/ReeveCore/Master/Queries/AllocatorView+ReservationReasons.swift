@@ -1,15 +1,15 @@
 import ReeveModel
 
 // Explanations of queued tasks that leave resources idle, or that can't use idle ones.
-extension MasterCore {
+extension AllocatorView {
   /// The rack and shape of the first pending reservation or reserved node of some requests.
   func reservation(where isWanted: (StarvationTable.Name) -> Bool) -> (rack: RackNumber, shape: ShapeNumber)?
   {
     if let row = allocator.reservations.pending.first(where: { isWanted($0.name) }) {
       return (row.rack, row.shape)
     }
-    for node in allocator.plan.nodes.members() {
-      if let name = allocator.plan[node]?.request.name, isWanted(name) {
+    for node in allocator.holds.nodes.members() {
+      if let name = allocator.holds[node]?.request.name, isWanted(name) {
         return (cluster.nodes.rows[node].rack, name.shape)
       }
     }
@@ -33,7 +33,7 @@ extension MasterCore {
         sentence: "\(next)Tasks \(victims) are being preempted for it in rack \(rack)."
       )
     }
-    for (key, nodes) in allocator.plan.nodesByRequest where key.name.shape == shape {
+    for (key, nodes) in allocator.holds.nodesByRequest where key.name.shape == shape {
       guard let index = key.lane.flatMap({ position(of: view, in: $0, among: nodes.count) }) else { continue }
       return Explanation(
         task: view,
@@ -54,7 +54,7 @@ extension MasterCore {
   /// Explains that the rest of the role's limit is kept for another task.
   func reservedLimit(_ view: TaskView) -> Explanation? {
     guard let shape = allocator.limitedShape, shape != cluster.shapes.existingNumber(view.shape),
-      countBesideReservedLimit(of: view.shape.amounts) == 0
+      allocator.countBesideReservedLimit(of: view.shape.amounts, cluster, frameworks) == 0
     else { return nil }
     let role = cluster.state.frameworks.role(of: .batch)
     let owner = name(ofTask: queue.ready.runs.filter { $0.shape == shape }.min()?.front.first)
@@ -76,10 +76,10 @@ extension MasterCore {
 
   /// Names the request for which a node is reserved. `nil`: there is none.
   func reservationSentence(of node: Int) -> String? {
-    guard let request = allocator.plan[node]?.request else { return nil }
+    guard let request = allocator.holds[node]?.request else { return nil }
     let shape = cluster.shapes[request.name.shape]
     let mayBackfill =
-      shape.nodes > 1 ? cluster.state.policy.backfills : allocator.plan.windows[node]?.limits.start != nil
+      shape.nodes > 1 ? cluster.state.policy.backfills : allocator.holds.windows[node]?.limits.start != nil
     return "Node \(name(of: node)) is reserved for \(ownerName(of: request)), which comes first and needs "
       + "\(shape.nodes > 1 ? shape.nodesText : shape.amounts.words)."
       + (mayBackfill ? " With a short enough time limit, this task could start first." : "")
@@ -114,7 +114,7 @@ extension MasterCore {
   func offered(_ view: TaskView) -> Explanation? {
     let needs = TaskNeeds(view.resources, view.placement)
     let blocking = allocator.offers.all { offer in
-      racks(of: offer).flatMap { cluster.nodes.racks[$0.index - 1].charges }.contains { charge in
+      cluster.racks(of: offer).flatMap { cluster.nodes.racks[$0.index - 1].charges }.contains { charge in
         guard charge.owner == offer.charges.map({ .slices($0) }), let node = charge.node else { return false }
         var room = cluster.nodes.rooms[node]
         room.reset(to: cluster.nodes.rows[node].offer, isInService: true)

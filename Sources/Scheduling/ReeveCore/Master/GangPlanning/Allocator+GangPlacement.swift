@@ -1,62 +1,75 @@
 import ReeveModel
 
 // Chooses the nodes of gangs that can start now.
-extension MasterCore {
+extension Allocator {
   /// Assigns the first gang of a request, or offers its nodes. If it doesn't fit, the request is blocked.
   /// - Returns: whether the order of the requests has changed.
   mutating func placeGang(
     of request: AllocationRequest,
     by preference: NodePreference? = nil,
-    in round: inout AllocationRound,
-    at now: Now,
-    into effects: inout [MasterEffect]
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue,
+    _ frameworks: inout FrameworkSessions
   ) -> Bool {
     let unplannedRun = gangPlan?.request.key == request.key ? nil : request.run
     // A gang yields even if it fits, because all tasks of another user may have ended at once.
     if let unplannedRun, queue.ready.yieldLead(of: unplannedRun) { return true }
-    guard case (var search, let nodes)? = searchGangNodes(for: request, by: preference, in: &round) else {
+    guard
+      case (var search, let nodes)? = searchGangNodes(
+        for: request,
+        by: preference,
+        &cluster,
+        queue,
+        frameworks
+      )
+    else {
       if let unplannedRun, queue.ready.yieldTurn(of: unplannedRun) { return true }
-      blockGang(request, in: &round, at: now)
+      blockGang(request, &cluster, queue, &frameworks)
       return false
     }
     if let key = request.name.key {
-      offerGang(on: nodes, for: key, in: &search, at: now.boot, into: &effects)
+      offerGang(on: nodes, for: key, in: &search, at: round.now, &cluster, &frameworks)
     } else {
-      guard let task = takeGang(of: request) else { return true }
+      guard let task = takeGang(of: request, cluster, &queue, &frameworks) else { return true }
       if gangPlan?.request.key == request.key {
-        allocator.gangs.launched.append(TaskAttempt(attempt: cluster.state.firstFreeAttempt, task: task))
+        gangs.launched.append(TaskAttempt(attempt: cluster.state.firstFreeAttempt, task: task))
       }
       for node in nodes {
-        _ = charge(1, to: node, in: &search)
+        _ = charge(1, to: node, in: &search, &cluster)
         cluster.racks[cluster.nodes.rows[node].rack].noteGangStart()
       }
-      assignGang(task, to: nodes.map { cluster.nodes.rooms[$0].number }, at: now, into: &effects)
+      decide(.assignGang(task, nodes.map { cluster.nodes.rooms[$0].number }))
     }
     round.shares.addUsage(cluster.shapes.amounts(of: request.shape), request.name.framework)
     round.gangCount += 1
-    allocator.plan.trim(request.key, to: 0)
-    allocator.gangs.waiting[request.key] = nil
+    holds.trim(request.key, to: 0)
+    gangs.waiting[request.key] = nil
     return true
   }
 
   /// Lets the allocator wait for all members of some gangs, if further gangs are queued.
-  mutating func pauseAllocation(forEndsOf tasks: [TaskNumber], at now: Instant) {
+  mutating func pauseAllocation(
+    forEndsOf tasks: [TaskNumber],
+    at now: Instant,
+    _ cluster: Cluster,
+    _ queue: SchedulingQueue
+  ) {
     guard queue.ready.readyShapes.contains(where: cluster.shapes.isGang) else { return }
     for task in tasks {
       guard let gang = cluster.state.gangs[task], gang.ends.isEmpty else { continue }
-      allocator.gangs.pause.add(TaskAttempt(attempt: gang.first, task: task), at: now)
+      gangs.pause.add(TaskAttempt(attempt: gang.first, task: task), at: now)
     }
   }
 
   /// Keeps the nodes of a planned gang that a rack has returned, until its last member has ended.
   ///
   /// Otherwise later tasks would take them before the gang is back in the queue.
-  mutating func chargeReturnedGangs() {
-    guard !allocator.gangs.launched.isEmpty else { return }
-    allocator.gangs.launched = allocator.gangs.launched.filter {
+  mutating func chargeReturnedGangs(_ cluster: inout Cluster) {
+    guard !gangs.launched.isEmpty else { return }
+    gangs.launched = gangs.launched.filter {
       cluster.state.current($0.task, $0.attempt)?.hasStarted == false
     }
-    for task in allocator.gangs.launched.map(\.task) {
+    for task in gangs.launched.map(\.task) {
       guard let gang = cluster.state.gangs[task], gang.ends.contains(where: \.isReturnedMember) else {
         continue
       }
@@ -70,7 +83,12 @@ extension MasterCore {
     }
   }
 
-  private mutating func takeGang(of request: AllocationRequest) -> TaskNumber? {
+  private mutating func takeGang(
+    of request: AllocationRequest,
+    _ cluster: Cluster,
+    _ queue: inout SchedulingQueue,
+    _ frameworks: inout FrameworkSessions
+  ) -> TaskNumber? {
     let (isReady, framework) = (
       queue.readiness(as: request.shape, in: cluster).isReady, request.name.framework
     )
@@ -84,16 +102,18 @@ extension MasterCore {
   private mutating func searchGangNodes(
     for request: AllocationRequest,
     by preference: NodePreference?,
-    in round: inout AllocationRound
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
   ) -> (NodeSearch, nodes: [Int])? {
     let shape = cluster.shapes[request.shape]
     let fitting = cluster.nodes.fittingNodes(for: request.shape, in: cluster.shapes, by: .pack).map(\.index)
     // A gang that doesn't fit passes no other request, so it must cause no reservations.
     guard !cluster.nodes.domains(of: fitting, for: shape).isEmpty,
-      var search = searchNodes(for: request, by: preference, in: &round)
+      var search = searchNodes(for: request, by: preference, &cluster, queue, frameworks)
     else { return nil }
     let usable = search.rankedNodes.filter {
-      cluster.nodes.takesMembers($0, in: cluster.state.registry) && room(on: $0, in: &search, &round) > 0
+      cluster.nodes.takesMembers($0, in: cluster.state.registry) && room(on: $0, in: &search, &cluster) > 0
     }
     let dependable = usable.filter { cluster.nodes.isDependable($0) }
     let preferred = dependable.filter { preference?.racks.contains(cluster.nodes.rows[$0].rack) ?? false }

@@ -1,0 +1,45 @@
+import ReeveModel
+
+// The priorities by which tasks preempt each other.
+extension Allocator {
+  /// Priority of a task against other users: its own, or a higher one that it inherits.
+  func urgency(at taskIndex: Int, of job: JobNumber, _ cluster: Cluster, _ queue: SchedulingQueue) -> Int32 {
+    cluster.state.cappedPriority(
+      cluster.state.urgency(at: taskIndex, of: job, queue.factors.priorities),
+      in: job
+    )
+  }
+
+  func priority(of task: TaskNumber, _ cluster: Cluster, _ queue: SchedulingQueue) -> Int32 {
+    let job = cluster.state.jobs.job(of: task)
+    return urgency(at: cluster.state.jobs[job].taskIndex(task), of: job, cluster, queue)
+  }
+
+  /// The priority reported to racks for all tasks with the same template as this one. `nil`: it can differ.
+  func commonPriority(at taskIndex: Int, in job: JobNumber, _ cluster: Cluster, _ queue: SchedulingQueue)
+    -> Int32?
+  {
+    guard cluster.state.policy.order == .priority else { return 0 }
+    guard !cluster.state.policy.preempts || cluster.state.retryStates.isEmpty,
+      cluster.state.jobs[job].priorities.isEmpty, !queue.factors.priorities.has(job)
+    else { return nil }
+    return cluster.state.cappedPriority(cluster.state.jobs[job].priority(at: taskIndex), in: job)
+  }
+
+  /// The priority reported to racks. It is `.max` after `preemptionsMax` preemptions, so that the task is
+  /// spared.
+  func rackPriority(
+    of task: TaskNumber,
+    at taskIndex: Int,
+    in job: JobNumber,
+    _ cluster: Cluster,
+    _ queue: SchedulingQueue
+  ) -> Int32 {
+    if !cluster.state.retryStates.isEmpty, let retryState = cluster.state.retryStates[task],
+      retryState.preemptions >= settings.preemptionsMax
+    {
+      return .max
+    }
+    return urgency(at: taskIndex, of: job, cluster, queue)
+  }
+}

@@ -1,0 +1,19 @@
+import ReeveModel
+
+/// The allocator and its inputs, for queries. Don't keep it across a commit, which would then copy all jobs.
+struct AllocatorView {
+  let allocator: Allocator
+  let cluster: Cluster
+  let queue: SchedulingQueue
+  let frameworks: FrameworkSessions
+  let data: DataLocality
+  let leadership: Leadership
+
+  /// The gang that has the plan. Its task is `nil` if it belongs to a framework, its start if that is unknown.
+  var plannedGang: (task: TaskNumber?, start: Instant?, nodes: [NodeNumber])? {
+    allocator.gangPlan.map { plan in
+      let nodes = allocator.holds.nodes(of: plan.request.key).map { cluster.nodes.rooms[$0].number }
+      return (plan.request.run?.front.first, plan.start, nodes)
+    }
+  }
+}
