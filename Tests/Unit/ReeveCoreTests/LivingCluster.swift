@@ -87,7 +87,7 @@ struct LivingCluster {
 
   mutating func join(
     _ id: String,
-    _ role: String = Role.defaultName,
+    _ role: String = "external",
     wants count: Int,
     of shape: Resources,
     nodes: Int = 1,

@@ -6,7 +6,7 @@ extension MasterStory {
   package mutating func subscribe(
     _ id: String,
     on session: SessionNumber,
-    role: String = Role.defaultName,
+    role: String = "external",
     failover: TimeSpan = .seconds(60)
   ) {
     turn(.frameworkSubscribed(session, FrameworkInfo(id: JobID(id), role: role, failover: failover)))

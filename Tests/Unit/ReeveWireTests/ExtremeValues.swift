@@ -134,7 +134,7 @@ struct ExtremeValues {
       return quotas[random.one(0, 1, 2)]
     }
     return RoleChange(
-      name: one(Role.batchName, Role.defaultName, name()),
+      name: one(Role.batchName, "external", name()),
       weight: end(of: RoleChange.weights),
       guarantee: quota(&self),
       limit: quota(&self)

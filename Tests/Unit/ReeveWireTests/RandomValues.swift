@@ -177,6 +177,7 @@ extension RandomValues {
   /// Sets optional fields. The wire format doesn't check the indices of an array.
   private mutating func enrich(_ spec: inout JobSpec) {
     spec.failuresMax = u32()
+    spec.role = spec.user + "-team"
     spec.isHeld = bool()
     spec.mayWaitForNodes = bool()
     spec.localFiles.isComplete = bool()

@@ -723,9 +723,9 @@ public nonisolated struct Reeve_Api_V1_PriorityTerm: Sendable {
   fileprivate var _unit: Double? = nil
 }
 
-/// A group of frameworks with a common share of the cluster.
+/// Jobs and frameworks with a common share of the cluster, such as those of a team.
 ///
-/// The queue has the role "batch". Frameworks that name no role have the role "default".
+/// The role "batch" always exists. It is the default role of users without `UserLimits.roles`.
 public nonisolated struct Reeve_Api_V1_Role: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1106,7 +1106,8 @@ public nonisolated struct Reeve_Api_V1_UserLimits: Sendable {
   /// Clears the value of `maxPriority`. Subsequent reads from it will return its default value.
   public mutating func clearMaxPriority() {self._maxPriority = nil}
 
-  /// Up to 100 roles that the user's frameworks may have. "*": all that an operator has set. Default: "default".
+  /// Up to 100 roles that the user's jobs and frameworks may have. They must exist. "*": all roles. Default: "batch".
+  /// The first one is the user's default role. If the first one is "*", the default role is "batch".
   public var roles: [String] = []
 
   /// The memory request and limit of tasks that have no limit, from 1 MiB to 2^60. -1: they stay unlimited, or get

@@ -760,6 +760,8 @@ extension Reeve_Api_V1_ClusterService {
         /// > Source IDL Documentation:
         /// >
         /// > Resets a role to weight 1, without guarantee and limit. Fails with NOT_FOUND if it has no settings.
+        /// > 
+        /// > Only "batch" exists without settings. For other roles, the call fails while a user or an unfinished job has them.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_ResetRoleRequest` message.
@@ -1630,6 +1632,8 @@ extension Reeve_Api_V1_ClusterService {
         /// > Source IDL Documentation:
         /// >
         /// > Resets a role to weight 1, without guarantee and limit. Fails with NOT_FOUND if it has no settings.
+        /// > 
+        /// > Only "batch" exists without settings. For other roles, the call fails while a user or an unfinished job has them.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_ResetRoleRequest` message.
@@ -2619,6 +2623,8 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
     /// > Source IDL Documentation:
     /// >
     /// > Resets a role to weight 1, without guarantee and limit. Fails with NOT_FOUND if it has no settings.
+    /// > 
+    /// > Only "batch" exists without settings. For other roles, the call fails while a user or an unfinished job has them.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_Api_V1_ResetRoleRequest` message.
@@ -3565,6 +3571,8 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
     /// > Source IDL Documentation:
     /// >
     /// > Resets a role to weight 1, without guarantee and limit. Fails with NOT_FOUND if it has no settings.
+    /// > 
+    /// > Only "batch" exists without settings. For other roles, the call fails while a user or an unfinished job has them.
     ///
     /// - Parameters:
     ///   - message: request message to send.

@@ -463,7 +463,8 @@ public nonisolated struct Reeve_Api_V1_Subscribe: Sendable {
   /// A name for people, up to 256 bytes. Default: the ID.
   public var displayName: String = String()
 
-  /// The role, which decides the framework's share of the cluster. Default: "default".
+  /// The role, which decides the framework's share of the cluster. Default: your default role.
+  /// A framework that subscribes again without a role keeps its role, if you may still use that.
   public var role: String = String()
 
   /// How long the tasks continue after the session has ended, up to 3,650 days. Subscribe again within this

@@ -287,6 +287,10 @@ public nonisolated struct Reeve_Api_V1_JobSpec: Sendable {
   /// Clears the value of `localFiles`. Subsequent reads from it will return its default value.
   public mutating func clearLocalFiles() {self._localFiles = nil}
 
+  /// The role whose share, guarantee and limit apply to the tasks. It must be among your `UserLimits.roles`.
+  /// Default: your default role, or the role of the job that you resume.
+  public var role: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1094,6 +1098,12 @@ public nonisolated struct Reeve_Api_V1_Job: @unchecked Sendable {
     set {_uniqueStorage()._changedInputRepeats = newValue}
   }
 
+  /// The role whose share, guarantee and limit apply to the tasks.
+  public var role: String {
+    get {_storage._role}
+    set {_uniqueStorage()._role = newValue}
+  }
+
   /// Only in the response to a request with `resume`: the tasks that are reused, and those that run.
   public var resumeReport: Reeve_Api_V1_ResumeReport {
     get {_storage._resumeReport ?? Reeve_Api_V1_ResumeReport()}
@@ -1400,7 +1410,7 @@ nonisolated extension Reeve_Api_V1_JobState: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{3}max_failures\0\u{1}hold\0\u{3}allow_pending\0\u{1}open\0\u{1}defaults\0\u{1}tasks\0\u{3}local_files\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{3}max_failures\0\u{1}hold\0\u{3}allow_pending\0\u{1}open\0\u{1}defaults\0\u{1}tasks\0\u{3}local_files\0\u{1}role\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1417,6 +1427,7 @@ nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf
       case 7: try { try decoder.decodeSingularMessageField(value: &self._defaults) }()
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.tasks) }()
       case 9: try { try decoder.decodeSingularMessageField(value: &self._localFiles) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.role) }()
       default: break
       }
     }
@@ -1454,6 +1465,9 @@ nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf
     try { if let v = self._localFiles {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
     } }()
+    if !self.role.isEmpty {
+      try visitor.visitSingularStringField(value: self.role, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1467,6 +1481,7 @@ nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf
     if lhs._defaults != rhs._defaults {return false}
     if lhs.tasks != rhs.tasks {return false}
     if lhs._localFiles != rhs._localFiles {return false}
+    if lhs.role != rhs.role {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2172,7 +2187,7 @@ nonisolated extension Reeve_Api_V1_CheckpointPolicy: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Job"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}state\0\u{3}task_counts\0\u{1}open\0\u{3}create_time\0\u{3}end_time\0\u{3}files_expire_time\0\u{3}cancelling_users\0\u{1}locality\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}stopped\0\u{3}power_cut_task_count\0\u{1}progress\0\u{3}framework_id\0\u{3}lost_output_repeats\0\u{3}changed_input_repeats\0\u{4}\u{9}resume_report\0\u{3}reused_by\0\u{4}\u{6}option_warnings\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}state\0\u{3}task_counts\0\u{1}open\0\u{3}create_time\0\u{3}end_time\0\u{3}files_expire_time\0\u{3}cancelling_users\0\u{1}locality\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}stopped\0\u{3}power_cut_task_count\0\u{1}progress\0\u{3}framework_id\0\u{3}lost_output_repeats\0\u{3}changed_input_repeats\0\u{1}role\0\u{4}\u{8}resume_report\0\u{3}reused_by\0\u{4}\u{6}option_warnings\0")
 
   fileprivate class _StorageClass {
     var _jobID: String = String()
@@ -2196,6 +2211,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _frameworkID: String = String()
     var _lostOutputRepeats: Int32 = 0
     var _changedInputRepeats: Int32 = 0
+    var _role: String = String()
     var _resumeReport: Reeve_Api_V1_ResumeReport? = nil
     var _reusedBy: String = String()
     var _optionWarnings: [String] = []
@@ -2230,6 +2246,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
       _frameworkID = source._frameworkID
       _lostOutputRepeats = source._lostOutputRepeats
       _changedInputRepeats = source._changedInputRepeats
+      _role = source._role
       _resumeReport = source._resumeReport
       _reusedBy = source._reusedBy
       _optionWarnings = source._optionWarnings
@@ -2272,6 +2289,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 19: try { try decoder.decodeSingularStringField(value: &_storage._frameworkID) }()
         case 20: try { try decoder.decodeSingularInt32Field(value: &_storage._lostOutputRepeats) }()
         case 21: try { try decoder.decodeSingularInt32Field(value: &_storage._changedInputRepeats) }()
+        case 22: try { try decoder.decodeSingularStringField(value: &_storage._role) }()
         case 30: try { try decoder.decodeSingularMessageField(value: &_storage._resumeReport) }()
         case 31: try { try decoder.decodeSingularStringField(value: &_storage._reusedBy) }()
         case 37: try { try decoder.decodeRepeatedStringField(value: &_storage._optionWarnings) }()
@@ -2350,6 +2368,9 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._changedInputRepeats != 0 {
         try visitor.visitSingularInt32Field(value: _storage._changedInputRepeats, fieldNumber: 21)
       }
+      if !_storage._role.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._role, fieldNumber: 22)
+      }
       try { if let v = _storage._resumeReport {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
       } }()
@@ -2389,6 +2410,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._frameworkID != rhs_storage._frameworkID {return false}
         if _storage._lostOutputRepeats != rhs_storage._lostOutputRepeats {return false}
         if _storage._changedInputRepeats != rhs_storage._changedInputRepeats {return false}
+        if _storage._role != rhs_storage._role {return false}
         if _storage._resumeReport != rhs_storage._resumeReport {return false}
         if _storage._reusedBy != rhs_storage._reusedBy {return false}
         if _storage._optionWarnings != rhs_storage._optionWarnings {return false}

@@ -133,6 +133,9 @@ public nonisolated struct Reeve_Api_V1_JobFileOptions: Sendable {
   /// Other jobs, or their tasks, that the first tasks of the file wait for. Default: none.
   public var dependencies: [Reeve_Api_V1_Dependency] = []
 
+  /// The role of the job, like JobSpec.role. Default: as in the file.
+  public var role: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -922,7 +925,7 @@ nonisolated extension Reeve_Api_V1_CreateJobRequest: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_Api_V1_JobFileOptions: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobFileOptions"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}params\0\u{1}env\0\u{1}secrets\0\u{1}priority\0\u{3}begin_time\0\u{1}dependencies\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}params\0\u{1}env\0\u{1}secrets\0\u{1}priority\0\u{3}begin_time\0\u{1}dependencies\0\u{1}role\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -936,6 +939,7 @@ nonisolated extension Reeve_Api_V1_JobFileOptions: SwiftProtobuf.Message, SwiftP
       case 4: try { try decoder.decodeSingularInt32Field(value: &self._priority) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._beginTime) }()
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.dependencies) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.role) }()
       default: break
       }
     }
@@ -964,6 +968,9 @@ nonisolated extension Reeve_Api_V1_JobFileOptions: SwiftProtobuf.Message, SwiftP
     if !self.dependencies.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.dependencies, fieldNumber: 6)
     }
+    if !self.role.isEmpty {
+      try visitor.visitSingularStringField(value: self.role, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -974,6 +981,7 @@ nonisolated extension Reeve_Api_V1_JobFileOptions: SwiftProtobuf.Message, SwiftP
     if lhs._priority != rhs._priority {return false}
     if lhs._beginTime != rhs._beginTime {return false}
     if lhs.dependencies != rhs.dependencies {return false}
+    if lhs.role != rhs.role {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

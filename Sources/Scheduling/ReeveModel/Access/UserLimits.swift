@@ -15,7 +15,7 @@ package struct UserLimits: Hashable, Sendable {
   package var longestMicros: Int64?
   /// The highest priority that counts against other users.
   package var priority: Int32?
-  /// The roles that the user's frameworks may have. `anyRole` stands for all that an operator has set.
+  /// The roles that the user may use, starting with the default one. `anyRole` stands for all that exist.
   package var roles: [String]?
   /// The calls per second over gRPC and HTTP, at least 1.
   package var requestsPerSecond: Int64?
@@ -34,10 +34,16 @@ package struct UserLimits: Hashable, Sendable {
     var limits = UserLimits()
     (limits.pendingTasks, limits.storedBytes) = (2 * Int64(Limits.tasks), builtInStoredBytes)
     limits.archivedBytes = builtInDiskBytes
-    (limits.priority, limits.roles) = (0, [Role.defaultName])
+    (limits.priority, limits.roles) = (0, [Role.batchName])
     limits.requestsPerSecond = 200
     return limits
   }()
+
+  /// The role of a user's jobs and frameworks that name none.
+  package static func defaultRole(among roles: [String]) -> String {
+    guard let first = roles.first, first != anyRole else { return Role.batchName }
+    return first
+  }
 
   package var limitsMemory: Bool { resources?.standard.memory ?? .max != .max }
 

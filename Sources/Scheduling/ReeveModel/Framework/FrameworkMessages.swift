@@ -4,6 +4,7 @@ package struct FrameworkInfo: Hashable, Sendable {
   package var id: JobID
   /// The name for display.
   package var name: String
+  /// Empty in a request: the master chooses it.
   package var role: String
   package var user: String
   /// How long its tasks continue after its stream has ended. Zero: they are stopped at once.
@@ -15,7 +16,7 @@ package struct FrameworkInfo: Hashable, Sendable {
   package init(
     id: JobID,
     name: String = "",
-    role: String = Role.defaultName,
+    role: String = "",
     user: String = "",
     failover: TimeSpan = .zero
   ) {

@@ -1,4 +1,4 @@
-/// A group of frameworks with a common share of the cluster, proportional to its weight.
+/// Jobs and frameworks with a common share of the cluster, proportional to its weight.
 package struct Role: Hashable, Sendable {
   package var name: String
   /// Above zero. A role of weight 2 gets twice the share of a role of weight 1.
@@ -20,9 +20,7 @@ package struct Role: Hashable, Sendable {
     self.limit = limit
   }
 
-  /// The role of frameworks that don't name one.
-  package static let defaultName = "default"
-  /// The role of the built-in queue.
+  /// The role of users for which no operator has chosen another. It always exists.
   package static let batchName = "batch"
 
   /// Whether the role uses less than its guarantee of every resource.

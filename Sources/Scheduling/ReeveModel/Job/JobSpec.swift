@@ -9,6 +9,8 @@ package struct JobSpec: Hashable, Sendable {
   package var key: String
   package var name: String
   package var user: String
+  /// The role whose share the tasks use. The master fills an empty one, except in the job of a framework.
+  package var role = ""
   /// Sorted by name, without repeats.
   package var labels: [TaskTemplate.Variable]
   /// Number of failed tasks after which the job is stopped. 0: no limit.
@@ -146,6 +148,7 @@ extension JobSpec {
   package var wireBytesMax: Int {
     let texts =
       id.text.utf8.count + key.utf8.count + name.utf8.count + user.utf8.count + addition.utf8.count
+      + role.utf8.count
     let strings = arguments.strings
     let columns =
       taskNames.bytes.count + Self.bytesMax(of: entryCount, upTo: taskNames.bytes.count)

@@ -91,6 +91,7 @@ extension JobSpec {
   private func validateHead() throws(Refusal) {
     try validateLine(name, field: "name")
     try validateLine(user, field: "user")
+    if !role.isEmpty { try TaskName.validate(role, of: "role", field: "role") }
     try labels.validateLabels(field: "labels")
     if !addition.isEmpty { try validateAddition() }
   }

@@ -4,6 +4,7 @@ package struct JobProgress: Hashable, Sendable {
   package var number = JobNumber(0)
   package var name: String
   package var user: String
+  package var role = ""
   package var labels: [TaskTemplate.Variable]
   package var submitted: WallTime
   /// `.none`: not ended yet.

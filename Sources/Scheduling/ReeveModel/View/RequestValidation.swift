@@ -89,7 +89,7 @@ extension FrameworkInfo {
         hint: "choose another ID"
       )
     }
-    try TaskName.validate(role, of: "role", field: "role")
+    if !role.isEmpty { try TaskName.validate(role, of: "role", field: "role") }
     try validateLine(name, field: "name")
     try validateLine(user, field: "user")
   }

@@ -15,6 +15,7 @@ extension Reeve_V1_JobSpec {
     key = spec.key
     name = spec.name
     user = spec.user
+    role = spec.role
     labels = spec.labels.map { Reeve_V1_Variable($0) }
     templates = [Reeve_V1_TaskTemplate](spec.templates)
     failuresMax = spec.failuresMax
@@ -50,6 +51,7 @@ extension JobSpec {
       labels: wire.labels.map { TaskTemplate.Variable(wire: $0) }
     )
     key = wire.key
+    role = wire.role
     failuresMax = wire.failuresMax
     isHeld = wire.held
     mayWaitForNodes = wire.mayWaitForNodes

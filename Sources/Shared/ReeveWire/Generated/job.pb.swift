@@ -883,6 +883,12 @@ package nonisolated struct Reeve_V1_JobSpec: @unchecked Sendable {
     set {_uniqueStorage()._localFilesComplete = newValue}
   }
 
+  /// empty in a request: the master chooses it
+  package var role: String {
+    get {_storage._role}
+    set {_uniqueStorage()._role = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2375,7 +2381,7 @@ nonisolated extension Reeve_V1_TimeWarning: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobSpec"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}templates\0\u{1}tasks\0\u{3}failures_max\0\u{1}held\0\u{3}may_wait_for_nodes\0\u{3}outer_dependencies\0\u{1}open\0\u{1}addition\0\u{3}local_files\0\u{3}local_files_complete\0\u{2}8files\0\u{2}\u{14}key\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}templates\0\u{1}tasks\0\u{3}failures_max\0\u{1}held\0\u{3}may_wait_for_nodes\0\u{3}outer_dependencies\0\u{1}open\0\u{1}addition\0\u{3}local_files\0\u{3}local_files_complete\0\u{1}role\0\u{2}7files\0\u{2}\u{14}key\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -2394,6 +2400,7 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _files: Reeve_V1_JobFiles? = nil
     var _localFiles: [Reeve_V1_LocalFile] = []
     var _localFilesComplete: Bool = false
+    var _role: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2420,6 +2427,7 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
       _files = source._files
       _localFiles = source._localFiles
       _localFilesComplete = source._localFilesComplete
+      _role = source._role
     }
   }
 
@@ -2452,6 +2460,7 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 12: try { try decoder.decodeSingularStringField(value: &_storage._addition) }()
         case 13: try { try decoder.decodeRepeatedMessageField(value: &_storage._localFiles) }()
         case 14: try { try decoder.decodeSingularBoolField(value: &_storage._localFilesComplete) }()
+        case 15: try { try decoder.decodeSingularStringField(value: &_storage._role) }()
         case 70: try { try decoder.decodeSingularMessageField(value: &_storage._files) }()
         case 90: try { try decoder.decodeSingularStringField(value: &_storage._key) }()
         default: break
@@ -2508,6 +2517,9 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._localFilesComplete != false {
         try visitor.visitSingularBoolField(value: _storage._localFilesComplete, fieldNumber: 14)
       }
+      if !_storage._role.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._role, fieldNumber: 15)
+      }
       try { if let v = _storage._files {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
       } }()
@@ -2539,6 +2551,7 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._files != rhs_storage._files {return false}
         if _storage._localFiles != rhs_storage._localFiles {return false}
         if _storage._localFilesComplete != rhs_storage._localFilesComplete {return false}
+        if _storage._role != rhs_storage._role {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -108,6 +108,18 @@ import Testing
     #expect(operations == [.start(count: 3, key: "1-1")])
   }
 
+  @Test mutating func `the jobs and frameworks of a role order machines within one limit`() {
+    let limit = Resources(cpuMillis: 12_000, memory: .max, disk: .max)
+    master.order(.role(RoleChange(name: "r", limit: .amounts(limit))))
+    var job = JobSpec.of(100)
+    job.role = "r"
+    master.submit(job)
+    master.subscribe("f", on: SessionNumber(11), role: "r")
+    master.demand(100, of: .cores(1), on: SessionNumber(11))
+    wait()
+    #expect(operations == [.start(count: 3, key: "1-1")])
+  }
+
   @Test mutating func `a job is accepted if a pool could run it`() {
     #expect(refusal(of: .of(1, id: "large", cores: 5))?.code == .exceedsLargestNode)
     _ = master.place("n1")

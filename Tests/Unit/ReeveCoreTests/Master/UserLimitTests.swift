@@ -32,7 +32,7 @@ import Testing
   private mutating func addFrameworksOfEve() -> [SessionNumber] {
     let sessions = [SessionNumber(11), SessionNumber(12), SessionNumber(13)]
     for session in sessions {
-      var info = FrameworkInfo(id: JobID("f\(session.rawValue)"), role: Role.defaultName)
+      var info = FrameworkInfo(id: JobID("f\(session.rawValue)"))
       info.user = "eve"
       master.turn(.frameworkSubscribed(session, info))
       master.demand(100, of: .cores(1), on: session)

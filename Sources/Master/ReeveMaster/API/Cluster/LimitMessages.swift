@@ -93,6 +93,6 @@ extension UserLimits {
     }
     try Refusal.check(count: message.roles.count, of: "entries", atMost: Self.rolesMax, field: "roles")
     for role in message.roles { try TaskName.validate(role, of: "role", field: "roles") }
-    if !message.roles.isEmpty { roles = Set(message.roles).sorted() }
+    if let first = message.roles.first { roles = [first] + Set(message.roles).subtracting([first]).sorted() }
   }
 }

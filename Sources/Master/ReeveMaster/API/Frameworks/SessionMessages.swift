@@ -11,7 +11,7 @@ extension FrameworkInfo {
     self.init(
       id: JobID(message.frameworkID),
       name: message.displayName,
-      role: message.role.isEmpty ? Role.defaultName : message.role,
+      role: message.role,
       failover: try TimeSpan(timeout: message.failoverTimeout, field: "failover_timeout")
     )
     try validate()

@@ -9,6 +9,7 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
+    var info = info
     do throws(Refusal) {
       let existingNumber = cluster.state.frameworks[info.qualifiedID].flatMap {
         cluster.state.frameworks[$0].isRemoved ? nil : $0
@@ -19,6 +20,13 @@ extension MasterCore {
           field: "framework",
           "framework \"\(info.id)\" was removed while it was disconnected",
           hint: "start it again; its earlier tasks are in job \"\(job)\""
+        )
+      }
+      if info.role.isEmpty {
+        let earlier = existingNumber.map { cluster.state.frameworks[$0].info.role }
+        info.role = RoleAccess(of: info.user, in: cluster.state).defaultRole(
+          continuing: earlier,
+          isFramework: true
         )
       }
       try admit(info, replacing: existingNumber)

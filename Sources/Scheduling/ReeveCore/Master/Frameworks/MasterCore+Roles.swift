@@ -69,6 +69,7 @@ extension MasterCore {
         hint: "list all roles with `reeve roles`"
       )
     }
+    if name != Role.batchName { try cluster.state.checkUnused(role: name) }
     commit(.roleForgotten(name), into: &effects)
     return 0
   }

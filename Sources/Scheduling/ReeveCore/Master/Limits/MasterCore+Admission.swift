@@ -10,8 +10,6 @@ struct AddedWork {
   var reopenedBytes = 0
   /// The resources that running tasks get in addition.
   var growth = Resources.zero
-  /// The role of a framework.
-  var role: String?
 }
 
 // The one check of requests against the limits of their user.
@@ -41,7 +39,6 @@ extension MasterCore {
       )
     }
     try admit(bytes: request.storedBytes, reopening: request.reopenedBytes, of: user)
-    if let role = request.role, let roles = limits.roles { try check(role: role, among: roles, of: user) }
     for i in request.templates.indices { try check(request.templates[i], against: limits, of: user) }
     if request.growth != .zero, let number, let quota = limits.resources {
       let used = allocator.account(of: number, cluster, frameworks).used
@@ -57,17 +54,11 @@ extension MasterCore {
     }
   }
 
-  private func check(role: String, among roles: [String], of user: String) throws(Refusal) {
-    let exists = role == Role.defaultName || cluster.state.frameworks.roles[role] != nil
-    if roles.contains(role) || exists && roles.contains(UserLimits.anyRole) { return }
-    let allowed = roles.map { $0 == UserLimits.anyRole ? "a role from `reeve roles`" : $0.quoted }
-    throw Refusal(
-      limit: "roles",
-      of: user,
-      field: "role",
-      "can't \(exists ? "use" : "create") the role \(role.quoted)",
-      advice: "use \(allowed.joined(separator: " or "))"
-    )
+  /// Admits more tasks in a role. An operator may have withdrawn it since their job began.
+  private func admit(role: String, of user: String, isFramework: Bool) throws(Refusal) {
+    if let refusal = RoleAccess(of: user, in: cluster.state).refusal(of: role, isFramework: isFramework) {
+      throw refusal
+    }
   }
 
   private func check(_ template: TaskTemplate, against limits: UserLimits, of user: String) throws(Refusal) {
@@ -125,8 +116,9 @@ extension MasterCore {
 
   /// Admits a job, an addition, or with `role` the tasks of an accept. These start at once.
   func admit(_ spec: JobSpec, role: String? = nil) throws(Refusal) {
+    try admit(role: role ?? spec.role, of: spec.user, isFramework: role != nil)
     guard !cluster.state.limits.records.isEmpty else { return }
-    var request = AddedWork(templates: spec.templates, role: role)
+    var request = AddedWork(templates: spec.templates)
     if role == nil { request.pendingTasks = spec.files.reused.runs.reduce(spec.count) { $0 - Int($1.count) } }
     try admit(request, of: spec.user)
     try admit(bytes: spec.submittedBytes, of: spec.user)
@@ -136,10 +128,8 @@ extension MasterCore {
   func admit(_ info: FrameworkInfo, replacing known: FrameworkNumber?) throws(Refusal) {
     let table = cluster.state.frameworks
     guard known.map({ table[$0].info.role }) != info.role else { return }
-    try admit(
-      AddedWork(storedBytes: known == nil ? JobSpec(id: info.id).storedBytes : 0, role: info.role),
-      of: info.user
-    )
+    try admit(AddedWork(storedBytes: known == nil ? JobSpec(id: info.id).storedBytes : 0), of: info.user)
+    try admit(role: info.role, of: info.user, isFramework: true)
     guard known == nil, cluster.state.limits[info.user].isOrdinary,
       table.live.count(where: { table[$0].info.user == info.user }) >= Self.frameworksPerUserMax
     else { return }
@@ -162,8 +152,12 @@ extension MasterCore {
     by change: ResourceChange,
     reopening reopened: [TaskRange] = []
   ) throws(Refusal) {
-    guard !cluster.state.limits.records.isEmpty else { return }
     let jobs = cluster.state.jobs
+    let reopenedByJob = jobs.taskIndices(of: reopened.distinct)
+    for (job, _) in reopenedByJob where jobs[job].framework == .batch {
+      try admit(role: cluster.state.role(ofJob: job), of: jobs[job].spec.user, isFramework: false)
+    }
+    guard !cluster.state.limits.records.isEmpty else { return }
     var requests: [String: AddedWork] = [:]
     for (tasks, change) in [(resized, change), (reopened.subtracting(resized), ResourceChange())] {
       var seen: Set<TemplateNumber> = []
@@ -182,7 +176,7 @@ extension MasterCore {
       }
     }
     var seenJobs: Set<JobNumber> = []
-    for (job, ranges) in jobs.taskIndices(of: reopened.distinct) {
+    for (job, ranges) in reopenedByJob {
       let (spec, head) = (jobs[job].spec, jobs[job].head)
       requests[spec.user]?.pendingTasks += ranges.reduce(0) { $0 + $1.count }
       if jobs.isOver(head), seenJobs.insert(head).inserted {

@@ -5,6 +5,9 @@ extension MasterCore {
   mutating func set(_ change: UserChange, at now: Now, into effects: inout [MasterEffect]) throws(Refusal)
     -> Int
   {
+    for role in change.limits.roles ?? [] where role != UserLimits.anyRole {
+      guard cluster.state.frameworks.hasRole(role) else { throw .unknownRole(role, field: "limits.roles") }
+    }
     let record = change.applied(to: cluster.state.limits[change.name])
     if let time = change.limits.defaultMicros, time != .max,
       let longest = cluster.state.limits.limits(of: record).longestMicros, time > longest

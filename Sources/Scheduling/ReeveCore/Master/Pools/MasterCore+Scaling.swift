@@ -13,7 +13,11 @@ extension MasterCore {
       }
     }
     noteNeededFiles(on: &observation.nodes, at: now, into: &effects)
-    if !leadership.isDiskLow { observation.demands = backlogDemands() + queueDemands() + frameworkDemands() }
+    if !leadership.isDiskLow {
+      var usageByRole: [String: ResourceSet] = [:]
+      observation.demands = backlogDemands() + queueDemands(usageByRole: &usageByRole)
+      observation.demands += frameworkDemands(usageByRole: &usageByRole)
+    }
     var scalerEffects: [ScalerEffect] = []
     membership.scaler.handle(.observed(observation), at: now, into: &scalerEffects)
     membership.scaler.decide(at: now, into: &scalerEffects)
@@ -77,7 +81,7 @@ extension MasterCore {
   }
 
   /// The ready tasks that some pool could run, in the order of the queue.
-  private func queueDemands() -> [MachineDemand] {
+  private func queueDemands(usageByRole: inout [String: ResourceSet]) -> [MachineDemand] {
     var shapes: [ShapeNumber] = []
     var sums: [ShapeNumber: (count: Int, seconds: Double)] = [:]
     var planned: [UserNumber: ResourceSet] = [:]
@@ -91,24 +95,25 @@ extension MasterCore {
       if isNew { shapes.append(run.shape) }
       let (lane, sum) = (work(in: run), sums[run.shape] ?? (count: 0, seconds: 0))
       let user = cluster.state.jobs.user(of: run.front.job)
+      let role = cluster.state.frameworks.role(named: cluster.state.role(ofJob: run.front.job))
+      let usage = usageByRole[role.name] ?? frameworks.usage(ofRole: role.name, in: cluster.state.frameworks)
+      let amounts = cluster.shapes.amounts(of: run.shape)
       let count = min(
         lane.count,
-        allocator.countWithinLimit(of: run, besides: planned[user] ?? .zero, cluster, frameworks)
+        countMax(of: cluster.shapes[run.shape]) - sum.count,
+        allocator.countWithinLimit(of: run, besides: planned[user] ?? .zero, cluster, frameworks),
+        role.countWithinLimit(of: amounts, usage: usage)
       )
-      planned[user, default: .zero] += cluster.shapes.amounts(of: run.shape) * count
+      planned[user, default: .zero] += amounts * count
+      usageByRole[role.name] = usage + amounts * count
       let seconds = count == lane.count ? lane.seconds : lane.seconds * Double(count) / Double(lane.count)
       sums[run.shape] = (sum.count + count, sum.seconds + seconds)
     }
-    let role = cluster.state.frameworks.role(of: .batch)
-    var usage = frameworks.usage(ofRole: role.name, in: cluster.state.frameworks)
     return shapes.compactMap { number in
-      let (shape, sum) = (cluster.shapes[number], sums[number] ?? (count: 0, seconds: 0))
-      let count = min(sum.count, role.countWithinLimit(of: shape.amounts, usage: usage), countMax(of: shape))
-      guard count > 0 else { return nil }
-      usage += shape.amounts * count
+      guard let sum = sums[number], sum.count > 0 else { return nil }
       return MachineDemand(
-        shape,
-        count: count,
+        cluster.shapes[number],
+        count: sum.count,
         time: .microseconds(Int64(sum.seconds / Double(sum.count) * 1e6))
       )
     }
@@ -117,8 +122,8 @@ extension MasterCore {
   /// The demands of connected frameworks, within the limits of their roles. Their run times are unknown.
   ///
   /// A demand whose last offer was declined doesn't count, because a new machine would be declined, too.
-  private func frameworkDemands() -> [MachineDemand] {
-    var (demands, usageByRole) = ([MachineDemand](), [String: ResourceSet]())
+  private func frameworkDemands(usageByRole: inout [String: ResourceSet]) -> [MachineDemand] {
+    var demands: [MachineDemand] = []
     var planned: [String: ResourceSet] = [:]
     for number in cluster.state.frameworks.live where number != .batch {
       let role = cluster.state.frameworks.role(of: number)

@@ -90,6 +90,7 @@ extension MasterCore {
       if !job.spec.files.isDeleted { progress.keptUntil = WallTime(microseconds: min(until, Limits.bytes)) }
     }
     progress.number = number
+    progress.role = cluster.state.role(ofJob: number)
     progress.locality = job.locality
     progress.usage = job.usage
     progress.repeats = cluster.state.repeatCounts(of: number)

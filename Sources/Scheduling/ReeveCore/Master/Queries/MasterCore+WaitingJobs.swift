@@ -68,8 +68,10 @@ extension MasterCore {
     }
     let shapes = Set(queue.ready.readyShapes.filter { !canStart(cluster.shapes[$0], at: now) })
     var tasks: [JobNumber: TaskNumber] = [:]
-    for lane in queue.ready.runs where shapes.contains(lane.shape) || cluster.isStuckAtLimit(lane.front.first)
-    {
+    for lane in queue.ready.runs {
+      let role = cluster.state.frameworks.role(named: cluster.state.role(ofJob: lane.front.job))
+      let exceedsRole = !role.allows(.zero, and: cluster.shapes.amounts(of: lane.shape))
+      guard shapes.contains(lane.shape) || exceedsRole || cluster.isStuckAtLimit(lane.front.first) else { continue }
       let readiness = queue.readiness(as: lane.shape, in: cluster)
       for range in queue.ready.tasks(at: lane.laneIndex).someRanges(Self.stuckRangesMax) {
         let head = cluster.state.jobs[range.job].head
@@ -80,7 +82,6 @@ extension MasterCore {
   }
 
   private func canStart(_ shape: Shape, at now: Now) -> Bool {
-    guard cluster.state.frameworks.role(of: .batch).allows(.zero, and: shape.amounts) else { return false }
     guard shape.nodes == 1 else { return allocation.canStart(gang: shape) }
     let registry = cluster.state.registry
     for rack in registry.rackList where cluster.racks[rack].isSynchronized {

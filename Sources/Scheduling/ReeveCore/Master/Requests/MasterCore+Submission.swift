@@ -19,6 +19,7 @@ extension MasterCore {
       }
       let isResumption = spec.hasFiles && !isRepeatedCall(spec)
       if isResumption { try prepareResumption(&spec) }
+      spec.role = try cluster.state.role(ofSubmitted: spec, isResumption: isResumption)
       let duplicate = isResumption ? false : try isDuplicate(spec)
       if !duplicate { try acceptJob(spec, journalHasSpace: journalHasSpace, at: now, into: &effects) }
       var submission = Submission(

@@ -31,5 +31,8 @@ extension ClusterState {
   }
 
   /// Role whose share the job's tasks count towards.
-  func role(ofJob job: JobNumber) -> String { frameworks[jobs[job].framework].info.role }
+  func role(ofJob job: JobNumber) -> String {
+    let role = jobs[job].spec.role
+    return role.isEmpty ? frameworks[jobs[job].framework].info.role : role
+  }
 }

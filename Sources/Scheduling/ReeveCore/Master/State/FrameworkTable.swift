@@ -48,6 +48,9 @@ package struct FrameworkTable: Equatable, Sendable {
   /// Framework that owns the tasks of a job.
   func framework(ofJob head: JobNumber) -> FrameworkNumber { byJob[head] ?? .batch }
 
+  /// Whether jobs and users can get this role.
+  func hasRole(_ name: String) -> Bool { name == Role.batchName || roles[name] != nil }
+
   package func role(named name: String) -> Role { roles[name] ?? Role(name: name) }
 
   func role(of number: FrameworkNumber) -> Role { role(named: self[number].info.role) }

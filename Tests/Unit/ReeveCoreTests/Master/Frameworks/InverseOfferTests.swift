@@ -72,7 +72,7 @@ import Testing
     master.order(
       .role(
         RoleChange(
-          name: "default",
+          name: "external",
           guarantee: .amounts(Resources(cpuMillis: 8_000, memory: .max, disk: .max))
         )
       )

@@ -60,7 +60,7 @@ import Testing
   @Test mutating func `a slice above the limit of its role is refused`() {
     master.order(
       .role(
-        RoleChange(name: "default", limit: .amounts(Resources(cpuMillis: 1_000, memory: .max, disk: .max)))
+        RoleChange(name: "external", limit: .amounts(Resources(cpuMillis: 1_000, memory: .max, disk: .max)))
       )
     )
     master.demand(1, of: .cores(2), on: 11)

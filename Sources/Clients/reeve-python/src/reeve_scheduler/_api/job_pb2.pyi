@@ -61,7 +61,7 @@ class Dependency(_message.Message):
     def __init__(self, task_id: _Optional[str] = ..., job_id: _Optional[str] = ..., condition: _Optional[_Union[DependencyCondition, str]] = ..., each: bool = ...) -> None: ...
 
 class Job(_message.Message):
-    __slots__ = ["cancelling_users", "changed_input_repeats", "create_time", "end_time", "exit_code", "files_expire_time", "framework_id", "job_id", "labels", "locality", "lost_output_repeats", "name", "open", "option_warnings", "power_cut_task_count", "progress", "reason", "resume_report", "reused_by", "signal", "state", "stopped", "task_counts", "user"]
+    __slots__ = ["cancelling_users", "changed_input_repeats", "create_time", "end_time", "exit_code", "files_expire_time", "framework_id", "job_id", "labels", "locality", "lost_output_repeats", "name", "open", "option_warnings", "power_cut_task_count", "progress", "reason", "resume_report", "reused_by", "role", "signal", "state", "stopped", "task_counts", "user"]
     class LabelsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -88,6 +88,7 @@ class Job(_message.Message):
     REASON_FIELD_NUMBER: _ClassVar[int]
     RESUME_REPORT_FIELD_NUMBER: _ClassVar[int]
     REUSED_BY_FIELD_NUMBER: _ClassVar[int]
+    ROLE_FIELD_NUMBER: _ClassVar[int]
     SIGNAL_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     STOPPED_FIELD_NUMBER: _ClassVar[int]
@@ -112,12 +113,13 @@ class Job(_message.Message):
     reason: _common_pb2.FailureReason
     resume_report: ResumeReport
     reused_by: str
+    role: str
     signal: int
     state: JobState
     stopped: bool
     task_counts: TaskCounts
     user: str
-    def __init__(self, job_id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., state: _Optional[_Union[JobState, str]] = ..., task_counts: _Optional[_Union[TaskCounts, _Mapping]] = ..., open: bool = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., files_expire_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., cancelling_users: _Optional[_Iterable[str]] = ..., locality: _Optional[_Union[JobLocality, _Mapping]] = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., stopped: bool = ..., power_cut_task_count: _Optional[int] = ..., progress: _Optional[_Union[JobProgress, _Mapping]] = ..., framework_id: _Optional[str] = ..., lost_output_repeats: _Optional[int] = ..., changed_input_repeats: _Optional[int] = ..., resume_report: _Optional[_Union[ResumeReport, _Mapping]] = ..., reused_by: _Optional[str] = ..., option_warnings: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, job_id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., state: _Optional[_Union[JobState, str]] = ..., task_counts: _Optional[_Union[TaskCounts, _Mapping]] = ..., open: bool = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., files_expire_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., cancelling_users: _Optional[_Iterable[str]] = ..., locality: _Optional[_Union[JobLocality, _Mapping]] = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., stopped: bool = ..., power_cut_task_count: _Optional[int] = ..., progress: _Optional[_Union[JobProgress, _Mapping]] = ..., framework_id: _Optional[str] = ..., lost_output_repeats: _Optional[int] = ..., changed_input_repeats: _Optional[int] = ..., role: _Optional[str] = ..., resume_report: _Optional[_Union[ResumeReport, _Mapping]] = ..., reused_by: _Optional[str] = ..., option_warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class JobLocality(_message.Message):
     __slots__ = ["node_local_starts", "rack_local_starts", "remote_bytes", "remote_starts"]
@@ -146,7 +148,7 @@ class JobProgress(_message.Message):
     def __init__(self, unit: _Optional[str] = ..., total: _Optional[int] = ..., running: _Optional[int] = ..., completed: _Optional[int] = ..., failed: _Optional[int] = ...) -> None: ...
 
 class JobSpec(_message.Message):
-    __slots__ = ["allow_pending", "defaults", "hold", "labels", "local_files", "max_failures", "name", "open", "tasks"]
+    __slots__ = ["allow_pending", "defaults", "hold", "labels", "local_files", "max_failures", "name", "open", "role", "tasks"]
     class LabelsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -162,6 +164,7 @@ class JobSpec(_message.Message):
     MAX_FAILURES_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     OPEN_FIELD_NUMBER: _ClassVar[int]
+    ROLE_FIELD_NUMBER: _ClassVar[int]
     TASKS_FIELD_NUMBER: _ClassVar[int]
     allow_pending: bool
     defaults: TaskSpec
@@ -171,8 +174,9 @@ class JobSpec(_message.Message):
     max_failures: int
     name: str
     open: bool
+    role: str
     tasks: _containers.RepeatedCompositeFieldContainer[TaskSpec]
-    def __init__(self, name: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., max_failures: _Optional[int] = ..., hold: bool = ..., allow_pending: bool = ..., open: bool = ..., defaults: _Optional[_Union[TaskSpec, _Mapping]] = ..., tasks: _Optional[_Iterable[_Union[TaskSpec, _Mapping]]] = ..., local_files: _Optional[_Union[LocalFiles, _Mapping]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., max_failures: _Optional[int] = ..., hold: bool = ..., allow_pending: bool = ..., open: bool = ..., defaults: _Optional[_Union[TaskSpec, _Mapping]] = ..., tasks: _Optional[_Iterable[_Union[TaskSpec, _Mapping]]] = ..., local_files: _Optional[_Union[LocalFiles, _Mapping]] = ..., role: _Optional[str] = ...) -> None: ...
 
 class LocalFile(_message.Message):
     __slots__ = ["modify_time", "name", "parameter", "size_bytes"]

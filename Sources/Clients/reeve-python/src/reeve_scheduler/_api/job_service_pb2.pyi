@@ -153,7 +153,7 @@ class HoldJobRequest(_message.Message):
     def __init__(self, job_id: _Optional[str] = ...) -> None: ...
 
 class JobFileOptions(_message.Message):
-    __slots__ = ["begin_time", "dependencies", "env", "params", "priority", "secrets"]
+    __slots__ = ["begin_time", "dependencies", "env", "params", "priority", "role", "secrets"]
     class EnvEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -173,14 +173,16 @@ class JobFileOptions(_message.Message):
     ENV_FIELD_NUMBER: _ClassVar[int]
     PARAMS_FIELD_NUMBER: _ClassVar[int]
     PRIORITY_FIELD_NUMBER: _ClassVar[int]
+    ROLE_FIELD_NUMBER: _ClassVar[int]
     SECRETS_FIELD_NUMBER: _ClassVar[int]
     begin_time: _timestamp_pb2.Timestamp
     dependencies: _containers.RepeatedCompositeFieldContainer[_job_pb2.Dependency]
     env: _containers.ScalarMap[str, str]
     params: _containers.ScalarMap[str, str]
     priority: int
+    role: str
     secrets: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, params: _Optional[_Mapping[str, str]] = ..., env: _Optional[_Mapping[str, str]] = ..., secrets: _Optional[_Iterable[str]] = ..., priority: _Optional[int] = ..., begin_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., dependencies: _Optional[_Iterable[_Union[_job_pb2.Dependency, _Mapping]]] = ...) -> None: ...
+    def __init__(self, params: _Optional[_Mapping[str, str]] = ..., env: _Optional[_Mapping[str, str]] = ..., secrets: _Optional[_Iterable[str]] = ..., priority: _Optional[int] = ..., begin_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., dependencies: _Optional[_Iterable[_Union[_job_pb2.Dependency, _Mapping]]] = ..., role: _Optional[str] = ...) -> None: ...
 
 class JobGraph(_message.Message):
     __slots__ = ["entries", "omitted_count"]
