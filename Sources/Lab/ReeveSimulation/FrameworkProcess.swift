@@ -69,12 +69,12 @@ enum SimulatedFrameworkMessage: Sendable {
 }
 
 extension Workload {
-  /// Creates frameworks of two roles. At least one node can take their tasks.
+  /// Creates frameworks in the default role or another one. At least one node can take their tasks.
   mutating func makeFrameworks() -> [FrameworkProcess] {
     (0..<random.pick([0, 0, 1, 2, 4])).map { i in
       let info = FrameworkInfo(
         id: JobID("fw\(i)"),
-        role: random.pick(["default", "other"]),
+        role: random.pick(["", "other"]),
         failover: random.chance(0.8) ? .seconds(1_000) : random.span(.zero, .seconds(20))
       )
       var template = template(isTooLarge: false, isEndless: false)

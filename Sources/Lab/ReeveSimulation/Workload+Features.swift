@@ -150,7 +150,7 @@ extension Workload {
     // Each task fits into this limit by itself.
     let limit = nodes.reduce(Resources.zero) { $0.maximum($1.total) } * (hasGangs ? Self.gangNodesMax : 1)
     return RoleChange(
-      name: random.pick(["default", "other", Role.batchName]),
+      name: random.pick(Self.teamRoles + [Role.batchName]),
       weight: Double(random.within(1...4)),
       guarantee: random.chance(0.8) ? .amounts(guarantee) : RoleChange.Quota.none,
       limit: random.chance(0.3) ? .amounts(limit) : RoleChange.Quota.none

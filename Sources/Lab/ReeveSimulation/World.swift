@@ -66,6 +66,7 @@ struct World {
     self.options = options
     faults = FaultPlan(options, &chance)
     var workload = Workload(options, &chance)
+    if options.seed % 4 == 3 { workload.addTeams() }
     // Each rack may have a second process for a while. Standby processes have no rack of their own.
     let spares = [String](repeating: "", count: chance.below(3))
     rackNames = workload.racks.count

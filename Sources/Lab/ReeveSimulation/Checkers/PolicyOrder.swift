@@ -1,6 +1,6 @@
 import ReeveModel
 
-/// Checks that tasks of one shape are assigned by rank, job and chain. `UserOrder` compares different users.
+/// Checks that tasks of one shape and role are assigned by rank, job and chain. `UserOrder` compares users.
 ///
 /// All entries that make a task ready come before the assignment in the journal. The ledger is therefore up
 /// to date.

@@ -36,10 +36,10 @@ extension ReferenceLedger {
     }
   }
 
-  /// Whether each of two tasks can start wherever the other one can.
+  /// Whether each of two tasks can start wherever the other one can. Each role has its own limit and order.
   func areInterchangeable(_ a: Int, _ b: Int) -> Bool {
     tasks[a].shapeIndex == tasks[b].shapeIndex && tasks[a].readsData == tasks[b].readsData
-      && tasks[a].runsAlone == tasks[b].runsAlone
+      && tasks[a].runsAlone == tasks[b].runsAlone && tasks[a].role == tasks[b].role
       && (!policy.backfills || tasks[a].template.timeLimit == tasks[b].template.timeLimit)
   }
 
@@ -61,6 +61,7 @@ extension ReferenceLedger {
 
   /// Whether a task certainly comes first. Among equal ranks, a user without attempts comes before others.
   func isAhead(_ a: Int, of b: Int) -> Bool {
+    guard tasks[a].role == tasks[b].role else { return false }
     guard ordersUsers, tasks[a].user != tasks[b].user else {
       return precedes(a, b)
     }
@@ -68,10 +69,11 @@ extension ReferenceLedger {
     return first == second ? usage(of: tasks[a].user) == .zero : first < second
   }
 
-  /// The resources of a user's attempts.
-  func usage(of user: String) -> ResourceSet {
+  /// The resources of a user's attempts in a role. `nil`: in all roles.
+  func usage(of user: String, in role: String? = nil) -> ResourceSet {
     tasks.indices.reduce(into: .zero) { sum, index in
-      guard tasks[index].state.hasAttempt, tasks[index].user == user else { return }
+      guard tasks[index].state.hasAttempt, tasks[index].user == user, role == nil || tasks[index].role == role
+      else { return }
       sum += tasks[index].assignedTemplate.shape.amounts
     }
   }

@@ -44,6 +44,8 @@ extension ReferenceLedger {
     var job: JobID
     var part: JobNumber
     var user: String
+    /// Empty for the tasks of frameworks.
+    var role: String
     var isOfFramework: Bool
     var templateIndex: Int
     /// Equal for tasks of equal shapes.

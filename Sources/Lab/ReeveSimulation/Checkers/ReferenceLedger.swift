@@ -243,6 +243,7 @@ struct ReferenceLedger: Sendable {
         job: spec.id,
         part: job.number,
         user: spec.user,
+        role: spec.role,
         isOfFramework: frameworkJobs.contains(spec.id),
         templateIndex: Int(spec.taskTemplates[entry]),
         shapeIndex: shapes[Int(spec.taskTemplates[entry])],

@@ -125,5 +125,5 @@ struct UserOrder: Checker {
 
 extension ReferenceLedger.LedgerTask {
   /// The tasks of one account have a common share.
-  fileprivate var account: String { user }
+  fileprivate var account: String { "\(role) \(user)" }
 }

@@ -36,7 +36,9 @@ struct PassingCheck: Sendable {
 
   mutating func inspect(_ cluster: SettledCluster) -> String? {
     // Shares and limits decide between roles.
-    guard cluster.ledger.policy.backfills, !cluster.hasLimit, cluster.frameworkShapes.isEmpty else {
+    guard cluster.ledger.policy.backfills, !cluster.hasLimit, cluster.frameworkShapes.isEmpty,
+      cluster.queueRoles.count <= 1
+    else {
       watched = nil
       return nil
     }

@@ -78,7 +78,7 @@ struct PreemptionCheck: Sendable {
       // A preemption that has begun stays on its node.
       guard let highest = priorities.max(), preemption.victims.isEmpty,
         disturbedAt + Self.reportTime < cluster.now,
-        cluster.frameworkShapes.isEmpty
+        cluster.frameworkShapes.isEmpty, cluster.queueRoles.count <= 1
       else { continue }
       let nodes = eligibleNodes(for: preemption, in: cluster).filter {
         canFree(preemption.shape, on: $0, below: preemption.priority, cluster.ledger)

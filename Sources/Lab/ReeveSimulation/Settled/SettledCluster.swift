@@ -10,11 +10,12 @@ struct SettledCluster {
   let registry: NodeRegistry
   /// The attempts that have a process on any machine.
   let running: Set<AttemptID>
-  let queueRole: Role
+  /// The roles of the unfinished tasks in the queue.
+  let queueRoles: [Role]
   /// The shapes of the frameworks that still have work.
   let frameworkShapes: [Shape]
 
-  var hasLimit: Bool { queueRole.limit != .unlimited }
+  var hasLimit: Bool { queueRoles.contains { $0.limit != .unlimited } }
 
   /// Whether a launch may hold resources without a process, because it waits for lost inputs.
   var awaitsInputs: Bool {

@@ -41,13 +41,18 @@ extension World {
     guard faults.settlesAt <= now, master.lifecycle.isUp, master.ledSince + FaultPlan.settlingTime <= now,
       areRacksRegistered
     else { return nil }
+    let tasks = invariants.ledger.tasks
+    var roles: [String] = []
+    for i in tasks.indices where !tasks[i].state.isTerminal && !tasks[i].isOfFramework {
+      if !roles.contains(tasks[i].role) { roles.append(tasks[i].role) }
+    }
     return SettledCluster(
       now: now,
       nodes: agents.indices.compactMap(settledNode),
       ledger: invariants.ledger,
       registry: master.core.state.registry,
       running: Set(agents.flatMap { $0.machine.running.map { $0.spawn.attempt } }),
-      queueRole: master.core.state.frameworks.role(named: Role.batchName),
+      queueRoles: roles.map { master.core.state.frameworks.role(named: $0) },
       frameworkShapes: frameworks.filter { !$0.isDone }.map { $0.template.shape }
     )
   }
