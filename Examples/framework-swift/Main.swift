@@ -55,7 +55,7 @@ import ReeveFramework
 /// The command line options.
 struct Arguments {
   var id = "words-\(UInt32.random(in: 0 ... .max))"
-  var role = "default"
+  var role = ""
   var state = FileManager.default.temporaryDirectory.appending(
     path: "reeve-words-\(UInt32.random(in: 0 ... .max))"
   )

@@ -35,8 +35,8 @@ extension ClusterTests.ParallelTests {
     {
       try await TemporaryCluster.run(nodes: 2, racks: 1, cpus: 4) { cluster in
         // With the whole cluster, the framework could finish before it is killed.
-        #expect(try await cluster.reeve("roles", "set", "default", "--limit", "cpus=1").status == 0)
-        let first = try cluster.begin(example, role: "default", id: "killed")
+        #expect(try await cluster.reeve("roles", "set", "batch", "--limit", "cpus=1").status == 0)
+        let first = try cluster.begin(example, role: "batch", id: "killed")
         try await waitUntil("some of its tasks run", within: Self.exampleTimeout) {
           try await cluster.started(of: "killed") > 0
         }
@@ -44,8 +44,8 @@ extension ClusterTests.ParallelTests {
         first.endNow()
         let away = try await cluster.reeve("frameworks", "-o", "jsonl").stdout
         #expect(away.contains("killed"))
-        #expect(try await cluster.reeve("roles", "set", "default", "--limit", "cpus=8").status == 0)
-        let ended = try await cluster.begin(example, role: "default", id: "killed").end(
+        #expect(try await cluster.reeve("roles", "set", "batch", "--limit", "cpus=8").status == 0)
+        let ended = try await cluster.begin(example, role: "batch", id: "killed").end(
           within: Self.exampleTimeout
         )
         #expect(ended.status == 0, "\(ended)")
@@ -56,7 +56,7 @@ extension ClusterTests.ParallelTests {
 
     @Test func `a framework survives the death of the master`() async throws {
       try await TemporaryCluster.run(nodes: 2, racks: 1, cpus: 4) { cluster in
-        let sweep = try cluster.begin(.c, role: "default", id: "sweep")
+        let sweep = try cluster.begin(.c, role: "batch", id: "sweep")
         try await waitUntil("some of its tasks have ended", within: Self.exampleTimeout) {
           try await cluster.started(of: "sweep") > 2
         }

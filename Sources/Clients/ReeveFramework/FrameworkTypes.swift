@@ -27,14 +27,14 @@ public struct FrameworkOptions: Sendable {
   public var id: String
   /// A name for people, up to 256 bytes. Empty: the ID.
   public var name = ""
-  /// The role, which decides the framework's share of the cluster.
-  public var role = "default"
+  /// The role, which decides the framework's share of the cluster. Empty: your default role.
+  public var role = ""
   /// How long its tasks continue without a session, up to 3,650 days. Zero: they are cancelled at once.
   public var failover = Duration.seconds(60)
   /// The variables for finding the cluster, such as `REEVE_CLUSTER`. `nil`: those of this process.
   public var environment: [String: String]?
 
-  /// Creates options with the role `default`, and a failover time of 60 seconds.
+  /// Creates options with your default role, and a failover time of 60 seconds.
   public init(id: String) { self.id = id }
 }
 

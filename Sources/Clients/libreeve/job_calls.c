@@ -193,6 +193,7 @@ int reeve_submit(reeve_client *client, const struct reeve_job *job, struct reeve
 
   Reeve__Api__V1__JobSpec spec = REEVE__API__V1__JOB_SPEC__INIT;
   spec.name = text(job->name);
+  spec.role = text(job->role);
   spec.tasks = (Reeve__Api__V1__TaskSpec *[]){&task};
   spec.n_tasks = 1;
   Reeve__Api__V1__CreateJobRequest request = REEVE__API__V1__CREATE_JOB_REQUEST__INIT;

@@ -198,7 +198,7 @@ struct reeve_options {
   size_t size;             ///< `sizeof (struct reeve_options)`
   const char *framework;   ///< the framework's ID: 1 to 64 letters, digits, `-`, `_`, `.`
   const char *name;        ///< the display name. NULL: the ID
-  const char *role;        ///< the role whose share of the cluster the framework uses. NULL: `default`
+  const char *role;        ///< the role whose share the framework uses. NULL: your default role
   int64_t failover_micros;  ///< how long tasks keep running after the stream has ended. 0: they are killed at once
   /// HOST:PORT of the masters, comma-separated. The library tries them in turn.
   /// NULL: `REEVE_ADDRESS`, or else the addresses of the login, or else the file `address` in the data directory. The

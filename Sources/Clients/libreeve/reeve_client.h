@@ -57,6 +57,7 @@ struct reeve_job {
   int32_t nodes;     ///< the nodes on which each task runs at once. `resources` apply to each. 0: one node
   int32_t per_node;  ///< the ranks on each node. 0: the command runs once, on the first node
   bool same_rack;    ///< the nodes of a task must be in one rack
+  const char *role;  ///< the role whose share the job uses. NULL: your default role
 };
 
 struct reeve_job_status {

@@ -31,6 +31,7 @@ package struct Summary: Sendable {
       add("hint", "Repeat them with `reeve retry \(job.jobID.shellWord)`.")
     }
     add("user", job.user)
+    if job.role != Role.batchName { add("role", job.role) }
     fields.append(Field("labels", .variables(job.labels)))
     addTime("submitted", job.createTime.wall)
     addEnd(job.endTime.wall, since: job.createTime.wall)

@@ -19,6 +19,7 @@ const texts = {
   sameRack: ['Same rack', null, 'Otherwise the task gets as few racks as possible.'],
   time: ['Time limit', 'none', 'For example 90s, 10m or 2h.'],
   priority: ['Priority', '0', 'A larger number is more urgent.'],
+  role: ['Role', 'your default', 'The job uses the share of this role.'],
   retries: ['Retries', '0', 'Further attempts after a failure.'],
   after: ['Dependencies', 'none', 'IDs of jobs that must complete first.'],
   directory: ['Directory', 'an empty one', 'An absolute path on the node.'],

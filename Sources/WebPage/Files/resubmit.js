@@ -54,14 +54,15 @@ export async function resubmit(page, jobId) {
   const { spec, warnings = [] } = await callRaw('GetJobSpec', { jobId }, page.signal);
   page.same(`reeve show ${quoted(jobId)}`, 'GetJobSpec', { jobId });
   const { tasks = [] } = spec;
-  const { user } = await page.call('GetJob', { jobId });
+  const { user, role } = await page.call('GetJob', { jobId });
   if (user !== caller.user) warnings.push(`The commands and variables of ${user} will run with your rights.`);
   if (tasks.length > stepsMax) warnings.push(`You can change only the first ${stepsMax} of ${count(tasks.length, 'step')}.`);
+  const textOf = (name) => form.elements[name].value.trim();
   const request = () => ({
-    jobId: form.elements.job.value.trim(),
-    spec: { ...spec, name: form.elements.name.value.trim(), tasks: tasks.map((task, i) => edited(task, i, form)) },
+    jobId: textOf('job'),
+    spec: { ...spec, name: textOf('name'), role: textOf('role'), tasks: tasks.map((task, i) => edited(task, i, form)) },
   });
-  const head = h('div.card', h('div.fields', field('job'), field('name', spec.name)));
+  const head = h('div.card', h('div.fields', field('job'), field('name', spec.name), field('role', role)));
   const form = jobForm([head, tasks.slice(0, stepsMax).map(step)], request, locate);
   page.element.append(
     h('h1', 'Submit again with changes'),
@@ -101,7 +102,7 @@ function edited(old, index, form) {
 
 function locate({ field }) {
   const [, index, name] = /tasks\[(\d+)\]\.(?:shell_)?(\w+)/.exec(field) ?? [];
-  if (!name) return { job_id: 'job', 'spec.name': 'name' }[field];
+  if (!name) return { job_id: 'job', 'spec.name': 'name', 'spec.role': 'role' }[field];
   const isNamed = (kind) => settings[kind][0].toLowerCase() === name.replaceAll('_', '').toLowerCase();
   return `${Object.keys(settings).find(isNamed)}-${index}`;
 }

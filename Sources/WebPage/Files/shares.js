@@ -45,7 +45,7 @@ export default async function show(page) {
       hasEnded && h('p.advice', 'Framework ', named(chosen('framework')), " isn't running, so it has no share."),
       card('Frameworks', table(['Framework', ...shareHeads, 'Role', '#Running', 'Demand'], frameworks.map(frameworkRow))),
       offerCard(frameworks.filter(({ jobId }) => jobId), offers),
-      roleCard(roles, frameworks),
+      roleCard(roles, frameworks, waiting),
       userCard(users, frameworks, waiting, policy),
       usageCard(usage.rows),
     );
@@ -165,11 +165,17 @@ function reasonsOf(frameworks) {
   return waiting.map(({ frameworkId, waitMessage }) => [named(frameworkId), ': ', sentence(waitMessage)]);
 }
 
-function roleCard(roles, frameworks) {
+const jobReason = ({ job, explanation }) => [link(`Job ${job.jobId}`, 'jobs', job.jobId), ': ', sentence(explanation.message)];
+
+function roleCard(roles, frameworks, { jobs, omittedCount }) {
   const row = (role) => {
-    const reasons = reasonsOf(frameworks.filter((framework) => framework.role === role.name));
+    const reasons = [
+      ...jobs.filter(({ job }) => job.role === role.name).map(jobReason),
+      ...reasonsOf(frameworks.filter((framework) => framework.jobId && framework.role === role.name)),
+    ];
+    if (!reasons.length && !omittedCount) reasons.push('No demand.');
     return [
-      nameCell(named(role.name), false, reasons.length ? reasons : ['No demand.'], count(role.frameworkCount, 'framework')),
+      nameCell(named(role.name), false, reasons, count(role.frameworkCount, 'framework')),
       ...shareCells(role),
       role.weight,
       ...[role.guarantee, role.limit].map((quota) => (quota ? amountsText(quota) : '–')),
@@ -183,7 +189,6 @@ function userCard(users, frameworks, { jobs, omittedCount }, { userShares }) {
   const external = frameworks.filter(({ jobId }) => jobId);
   const weights = new Map(Object.entries(userShares));
   const names = new Set([...users.map(({ name }) => name), ...jobs.map(({ job }) => job.user), ...external.map(({ user }) => user)]);
-  const jobReason = ({ job, explanation }) => [link(`Job ${job.jobId}`, 'jobs', job.jobId), ': ', sentence(explanation.message)];
   const row = (name) => {
     const user = users.find((user) => user.name === name) ?? { used: { cpus: 0, memoryBytes: 0 } };
     const reasons = [

@@ -7,8 +7,8 @@ import { field, jobForm, variablesOf } from './form.js';
 import { quoted } from './page.js';
 import { resubmit } from './resubmit.js';
 
-// Except for `job` and `name`, these are the keys of a task in a job file.
-const common = 'command job name array cpus memory disk gpus time priority retries after directory env secrets'.split(' ');
+// Except for `job`, `name` and `role`, these are the keys of a task in a job file.
+const common = 'command job name array cpus memory disk gpus time priority role retries after directory env secrets'.split(' ');
 const container = ['image', 'driver', 'mounts', 'network', 'pull'];
 const gang = ['nodes', 'perNode', 'sameRack'];
 const lists = ['after', 'mounts', 'secrets'];
@@ -75,9 +75,9 @@ function valuesOf(form) {
 }
 
 function jobFileOf(form) {
-  const { job, name, after, ...task } = valuesOf(form);
+  const { job, name, role, after, ...task } = valuesOf(form);
   const id = name?.replace(/[\s/]+/g, '-') ?? task.command?.match(/^[\w.-]+/)?.[0];
-  return JSON.stringify({ id: job, name, tasks: [{ id, ...task, after: after?.map((job) => ({ job })) }] });
+  return JSON.stringify({ id: job, name, role, tasks: [{ id, ...task, after: after?.map((job) => ({ job })) }] });
 }
 
 function commandOf(form) {

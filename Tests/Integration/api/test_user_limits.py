@@ -92,7 +92,7 @@ def test_a_task_of_another_user_inherits_only_the_highest_priority():
 
 def test_roles_and_holds_belong_to_operators():
     cluster.reeve("roles", "set", "gold", "--weight", "100")
-    for role in ["invented", "gold", "batch"]:
+    for role in ["invented", "gold"]:
         assert Session(eve.api, framework_id="climber", role=role).end()[1] == "denied"
     limit("--roles", "*")
     assert Session(eve.api, framework_id="climber", role="invented").end()[1] == "denied"
@@ -109,6 +109,20 @@ def test_roles_and_holds_belong_to_operators():
     assert "Only an operator" in eve("explain", "harmful")
     cluster.reeve("release", "harmful")
     await_start("harmful")
+
+
+def test_the_jobs_of_a_team_run_and_count_in_its_role():
+    cluster.reeve("roles", "set", "team", "--limit", "cpus=1")
+    quick = ["--sandbox", "--", "sleep", "0.01"]
+    assert 'the role "team"' in eve.denied("submit", "--role", "team", *quick)
+    limit("--roles", "team,batch")
+    eve("submit", "--id", "too-wide", "--cpus", "2", *quick)
+    eve("run", "--role", "batch", "--cpus", "2", *quick)
+    eve("run", *quick)
+    assert eve.api.GetJob(job_id="too-wide")["role"] == "team"
+    assert 'role "team" is limited to 1 CPU' in eve("explain", "too-wide")
+    assert "team" in cluster.reeve("usage", "--by", "role")
+    assert 'user "eve"' in cluster.try_reeve("roles", "forget", "team").stderr
 
 
 def test_an_older_job_can_be_repeated_and_retried_under_new_limits():

@@ -29,7 +29,8 @@ import Testing
     """
 
   private static let fullMessage = """
-    {"name": "all", "labels": {"a": "b"}, "maxFailures": 4, "hold": true, "allowPending": true, "open": true,
+    {"name": "all", "role": "lab",
+     "labels": {"a": "b"}, "maxFailures": 4, "hold": true, "allowPending": true, "open": true,
      "defaults": {"env": {"C": "3"}},
      "localFiles": {"complete": true, "files": [
        {"name": "a.csv", "sizeBytes": 7, "modifyTime": "1970-01-01T00:00:02Z", "parameter": true}]},
@@ -43,7 +44,8 @@ import Testing
     """
 
   private static let fullFile = """
-    {"name": "all", "labels": {"a": "b"}, "maxFailures": 4, "hold": true, "allowPending": true, "open": true,
+    {"name": "all", "role": "lab",
+     "labels": {"a": "b"}, "maxFailures": 4, "hold": true, "allowPending": true, "open": true,
      "params": {"c": "3"}, "defaults": {"env": {"C": "%{params.c}"}},
      "tasks": [
       {"id": "tile", "command": ["render", "%{value}"], "array": "1-5:2%2", "values": ["x", "y", "z"],

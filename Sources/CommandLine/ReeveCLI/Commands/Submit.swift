@@ -194,6 +194,7 @@ struct Submit: Command {
       name: task.name ?? "",
       labels: try task.jobLabels()
     )
+    job.role = try task.jobRole() ?? ""
     (job.isHeld, job.mayWaitForNodes) = (task.hold, task.allowPending)
     try arrayOptions.apply(to: &job)
     return try completedJob(job, nil)

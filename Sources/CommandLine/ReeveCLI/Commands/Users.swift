@@ -89,9 +89,12 @@ struct SetUser: Command {
       Examples:
         reeve users set --default --limit cpus=64,gpu=2 --max-time 2d
         reeve users set ada --limit none --max-priority 10
+        reeve users set ada --roles imaging,batch
         reeve users set bob --disable
 
       The value `none` lifts a limit. Limits that you don't name stay as they are. Running tasks continue.
+
+      Jobs and frameworks that name no role get the first one of --roles.
       """
   )
 
@@ -118,7 +121,10 @@ struct SetUser: Command {
   )
   var maxPriority: String?
   @Option(
-    help: ArgumentHelp("Comma-separated roles for frameworks, or `*` (default: default)", valueName: "names")
+    help: ArgumentHelp(
+      "Comma-separated roles that the user may use, or `*` (default: batch)",
+      valueName: "names"
+    )
   )
   var roles: String?
   @Option(help: ArgumentHelp("Most requests per second (default: 200)", valueName: "count"))

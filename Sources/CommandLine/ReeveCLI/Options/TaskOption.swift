@@ -63,6 +63,7 @@ extension TaskOptions {
     for option in Self.ofTask { option.fill(&self, other) }
     name = name ?? other.name
     id = id ?? other.id
+    role = role ?? other.role
     labels = other.labels + labels
     hold = hold || other.hold
     allowPending = allowPending || other.allowPending

@@ -30,6 +30,7 @@ extension TaskOptions {
       arguments: EmptyCollection<String>(),
       after: EmptyCollection<UInt32>()
     )
+    job.role = try jobRole() ?? ""
     job.isHeld = hold
     job.mayWaitForNodes = allowPending
     job.externalDependencies = try after.map { try Self.outerDependency($0) }
@@ -55,12 +56,19 @@ extension TaskOptions {
       }
     }
     (options.environment, options.secrets) = (try variables(), secrets)
+    options.role = try jobRole()
     (options.priority, options.beginTime) = (priority, begin)
     options.dependencies = try after.map { try Self.outerDependency($0) }
     return options
   }
 
   static func lastPart(of path: String) -> String { path.split(separator: "/").last.map(String.init) ?? path }
+
+  /// The value of `--role`. An empty one is rejected, because it would silently mean the default.
+  func jobRole() throws -> String? {
+    if let role { try TaskName.validate(role, of: "role", field: "--role") }
+    return role
+  }
 
   func jobLabels() throws -> [TaskTemplate.Variable] {
     Self.sorted(

@@ -179,6 +179,9 @@ struct TaskOptions: ParsableArguments {
   )
   var labels: [String] = []
 
+  @Option(help: ArgumentHelp("Use the share of this role (default: your default role)", valueName: "name"))
+  var role: String?
+
   @Option(
     name: [.customShort("C"), .long],
     help: ArgumentHelp(

@@ -114,6 +114,9 @@ struct JobFileReader {
         }
       case .name: job.name = try text(of: value, "name")
       case .labels: job.labels = try variables(of: value, "labels")
+      case .role:
+        job.role = try text(of: value, word)
+        if job.role.isEmpty { throw invalidValue(value, word, "a role from `reeve roles`, or leave it out") }
       case .maxFailures:
         job.failuresMax = try wholeNumber(value, word, UInt32(Limits.tasks))
         if job.failuresMax == 0 {

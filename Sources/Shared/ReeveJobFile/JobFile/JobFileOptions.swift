@@ -6,6 +6,7 @@ package struct JobFileOptions: Sendable {
   /// Sorted by name, without repeats.
   package var environment: [TaskTemplate.Variable] = []
   package var secrets: [String] = []
+  package var role: String?
   package var priority: Int32?
   package var beginTime: WallTime?
   /// Dependencies for the tasks that wait for no other task of the file. Their entries don't count.
@@ -21,6 +22,7 @@ package struct JobFileOptions: Sendable {
 
 extension JobFileReader {
   mutating func apply(_ options: JobFileOptions) throws(Refusal) {
+    if let role = options.role { job.role = role }
     let templateBytes = JobSpec.bytesMax(of: options.environment) + 16 * options.secrets.count
     let bytes = job.templates.count * templateBytes + job.entryCount * options.dependencies.count * 48
     guard bytes <= JobFileOptions.addedBytesMax else {

@@ -80,6 +80,8 @@ extension JobKey {
         "description": "Labels for finding the job, such as {team: imaging}.",
         "$ref": "#/$defs/variables",
       ]
+    case .role:
+      ["description": "Role whose share the job uses (default: your default role).", "$ref": "#/$defs/text"]
     case .maxFailures:
       [
         "description": "Cancel the tasks that haven't started when this many tasks have failed.",

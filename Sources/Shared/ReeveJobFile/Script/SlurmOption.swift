@@ -84,7 +84,8 @@ enum SlurmOption: String, CaseIterable {
   var reasonToIgnore: String? {
     switch self {
     case .mailType, .mailUser: "Reeve sends no mail"
-    case .partition, .account, .qos, .reservation, .clusters, .wckey: "Reeve has no such feature"
+    case .account: "choose the share of a team with `#REEVE --role`"
+    case .partition, .qos, .reservation, .clusters, .wckey: "Reeve has no such feature"
     case .comment: "give the job a label instead"
     case .distribution: "srun numbers the processes node by node"
     case .contiguous: "Reeve uses as few racks as possible"

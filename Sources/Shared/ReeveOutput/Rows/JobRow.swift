@@ -36,6 +36,7 @@ package struct JobRow: Row {
       Field("progress", job.hasProgress ? .object(job.progress.fields) : .null),
       Field("lostOutputRepeats", .integer(job.lostOutputRepeats)),
       Field("changedInputRepeats", .integer(job.changedInputRepeats)),
+      Field("role", .word(job.role)),
     ]
   }
 
@@ -46,7 +47,7 @@ package struct JobRow: Row {
 
   package static var wideColumns: [Table.Column] {
     ["PENDING", "RUNNING", "CANCELLED", "SKIPPED"].map { Table.Column($0, isNumber: true) }
-      + ["USER", "SUBMITTED", "ENDED", "LABELS"].map { Table.Column($0) }
+      + ["USER", "ROLE", "SUBMITTED", "ENDED", "LABELS"].map { Table.Column($0) }
   }
 
   package func cells(at now: WallTime) -> [String] {
@@ -63,7 +64,7 @@ package struct JobRow: Row {
     [
       "\(job.taskCounts.pending)", "\(job.taskCounts.running)", "\(job.taskCounts.stopped)",
       "\(job.taskCounts.skipped)",
-      job.user,
+      job.user, Cell.word(job.role),
       Cell.time(job.createTime.wall), Cell.time(job.endTime.wall),
       Cell.words(job.labels.sortedByKey.map { "\($0.key)=\($0.value)" }),
     ]

@@ -33,6 +33,7 @@ package struct UserRow: Row {
       Field("defaultMemory", limits.hasDefaultMemoryBytes ? .integer(limits.defaultMemoryBytes) : .null),
       Field("maxPriority", limits.hasMaxPriority ? .integer(limits.maxPriority) : .null),
       Field("roles", .strings(roles)),
+      Field("defaultRole", .text(UserLimits.defaultRole(among: roles))),
       Field("maxRequests", limits.hasMaxRequestsPerSecond ? .integer(limits.maxRequestsPerSecond) : .null),
     ]
     return fields + Share.fields(of: user.history)
@@ -66,6 +67,7 @@ package struct UserRow: Row {
       limits.hasDefaultMemoryBytes ? Amounts.size(limits.defaultMemoryBytes) : "none",
       limits.hasMaxPriority ? "\(limits.maxPriority)" : "none",
       roles.joined(separator: ","),
+      UserLimits.defaultRole(among: roles),
       limits.hasMaxRequestsPerSecond ? "\(limits.maxRequestsPerSecond)/s" : "none",
     ]
   }
@@ -83,8 +85,7 @@ package struct UserRow: Row {
 
   private static let limitNames = [
     "limit", "max pending", "max stored", "max archived", "default time", "max time", "task memory",
-    "max priority", "roles",
-    "max requests",
+    "max priority", "roles", "default role", "max requests",
   ]
   private var limits: Reeve_Api_V1_UserLimits { user.limits }
   private var roles: [String] { limits.roles.isEmpty ? [UserLimits.anyRole] : limits.roles }

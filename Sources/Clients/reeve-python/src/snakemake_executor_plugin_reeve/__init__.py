@@ -44,6 +44,9 @@ class ExecutorSettings(ExecutorSettingsBase):
     overhead_mb: Optional[int] = field(  # noqa: UP045 (Snakemake can't parse the other form)
         default=None, metadata={"help": "The memory to add to each rule for Snakemake itself (default: measured)."}
     )
+    role: Optional[str] = field(  # noqa: UP045
+        default=None, metadata={"help": "The role whose share the workflow uses (default: your default role)."}
+    )
 
 
 class Executor(RemoteExecutor):
@@ -111,7 +114,7 @@ class Executor(RemoteExecutor):
         self._variables_path = os.path.join(self.tmpdir, "variables")
         with open(self._variables_path, "w", opener=lambda path, flags: os.open(path, flags, 0o600)) as file:
             try:
-                job = WorkflowJob(self.logger, self._settings.allow_pending, self._variables_path)
+                job = WorkflowJob(self.logger, self._settings.allow_pending, self._settings.role, self._variables_path)
             except reeve.ReeveError as error:
                 raise WorkflowError(f"cannot submit to Reeve: {error}") from None
             print(*launcher.encode(inheritance.variables({}), self.envvars()), sep="\n", file=file)

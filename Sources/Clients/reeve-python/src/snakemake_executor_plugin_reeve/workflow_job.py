@@ -40,12 +40,12 @@ class WorkflowJob:
     Raises `ReeveError` if the job can't be opened.
     """
 
-    def __init__(self, logger: Logger, allow_pending: bool, private_path: str) -> None:
+    def __init__(self, logger: Logger, allow_pending: bool, role: str | None, private_path: str) -> None:
         self._logger, self._allow_pending = logger, allow_pending
         self._cluster = Cluster.find()
         self._client, self._submitter = Client(self._cluster), Client(self._cluster, connect_timeout=_OUTAGE_MAX)
         self._limit_words = ""
-        self._id = self._open()
+        self._id = self._open(role)
         self._watchdog = subprocess.Popen(
             ["/bin/sh", "-c", _WATCHDOG, "reeve-watchdog", private_path, sys.executable, "-P", "-c", _CANCEL, self._id],
             stdin=subprocess.PIPE,
@@ -146,13 +146,14 @@ class WorkflowJob:
             self._submitter.close()
             self._watcher.join()
 
-    def _open(self) -> str:
+    def _open(self, role: str | None) -> str:
         directory = hashlib.sha256(os.getcwdb()).hexdigest()[:16]
         # The watchdog can't cancel a job if its whole machine fails.
         for other in self._client.jobs(state=["pending", "running"], label=f"snakemake={directory}"):
             hint = f"if its Snakemake is gone, run `reeve cancel {other}`"
             self._logger.warning(f"Reeve job {other} from this directory hasn't ended\nhint: {hint}")
-        submit = partial(self._client.submit_graph, [], name="snakemake", labels={"snakemake": directory}, open=True)
+        labels = {"snakemake": directory}
+        submit = partial(self._client.submit_graph, [], name="snakemake", labels=labels, role=role, open=True)
         return self._new_wait().call(submit).id
 
     def _new_wait(self, job_id: str = "") -> LimitWait:

@@ -11,7 +11,7 @@ struct ListRoles: Command {
     commandName: "list",
     abstract: "List roles and their shares",
     discussion: """
-      Each framework belongs to a role, and the queue belongs to `batch`. Roles share the cluster by their \
+      Each job and framework belongs to one role, by default to `batch`. Roles share the cluster by their \
       weights (Dominant Resource Fairness). SHARE 1H and FAIR 1H are averages of the last hour under the \
       current leader.
       """

@@ -8,6 +8,7 @@ extension Reeve_Api_V1_Job {
     jobID = job.id.text
     name = job.name
     user = job.user
+    role = job.role
     frameworkID = job.framework?.text ?? ""
     labels = job.labels.byName
     state = Reeve_Api_V1_JobState(job)

@@ -24,6 +24,7 @@ package struct JobSpecBuilder: Sendable {
   package init(_ spec: Reeve_Api_V1_JobSpec, addition: String = "") throws(Refusal) {
     job.addition = addition
     job.name = spec.name
+    job.role = spec.role
     job.labels = [TaskTemplate.Variable](spec.labels)
     job.failuresMax = UInt32(
       try Refusal.check(spec.maxFailures, in: 0...Int32(Limits.tasks), field: "max_failures")
@@ -196,6 +197,10 @@ extension JobFileOptions {
     do throws(Refusal) { try template.apply(settings) } catch { throw error.below("file_options") }
     (parameters, environment) = (message.params, [TaskTemplate.Variable](message.env))
     (secrets, beginTime) = (message.secrets, template.beginTime)
+    if !message.role.isEmpty {
+      try TaskName.validate(message.role, of: "role", field: "file_options.role")
+      role = message.role
+    }
     if message.hasPriority { priority = message.priority }
     for (i, dependency) in message.dependencies.enumerated() {
       do throws(Refusal) { dependencies.append(try ExternalDependency(dependency, entry: 0)) } catch {

@@ -29,6 +29,7 @@ extension Reeve_Api_V1_GetJobSpecResponse {
     var (job, bytes) = (Reeve_Api_V1_JobSpec(), JobSpec.bytesMax(of: inherited))
     (job.name, job.labels, job.maxFailures) = (head.name, head.labels.byName, Int32(head.failuresMax))
     (job.hold, job.allowPending) = (head.isHeld, parts.contains(where: \.mayWaitForNodes))
+    if head.role != Role.batchName { job.role = head.role }
     if isOwner, isShared, !inherited.isEmpty { job.defaults.inheritedEnv = inherited.byName }
     for part in parts {
       for entry in 0..<part.entryCount {

@@ -93,6 +93,7 @@ class Client:
         path: FilePath,
         *,
         id: str = "",
+        role: str | None = None,
         upload: FilePath | None = None,
         params: Mapping[str, object] | None = None,
         env: Mapping[str, object] | None = None,
@@ -114,6 +115,7 @@ class Client:
         uploads = [] if upload is None else send_directory(self._connection, upload, text.encode())
         request = submission.create_job_from_file(text, id, uploads)
         request.file_options.CopyFrom(options)
+        request.file_options.role = role or ""
         request.submitter.local_files.CopyFrom(local_files.of_job_file(request))
         request.MergeFrom(jobs_pb.CreateJobRequest(resume=submission.encode_resume(resume)))
         return decode_job(self._connection.call("JobService/CreateJob", request, job_pb2.Job))

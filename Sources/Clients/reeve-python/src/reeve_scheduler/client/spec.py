@@ -168,6 +168,7 @@ class JobSettings(Settings, total=False):
     Attributes:
         id: An ID of your choice. If you submit the same job with it again, you get the first one (default: a number).
         name: A name for display.
+        role: The role whose share, guarantee and limit apply (default: your default role).
         hold: Whether the tasks wait for `Client.release`.
         allow_pending: Whether to accept tasks that fit on no current node.
         max_failures: The number of failed tasks at which the others are cancelled (default: no limit).
@@ -180,6 +181,7 @@ class JobSettings(Settings, total=False):
 
     id: str | None
     name: str | None
+    role: str | None
     hold: bool | None
     allow_pending: bool | None
     max_failures: int | None

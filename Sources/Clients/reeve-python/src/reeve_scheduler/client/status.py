@@ -132,6 +132,8 @@ class Job:
     """How often a completed task ran again, because one of its outputs was lost."""
     changed_input_repeats: int = 0
     """How often a task ran again, because a task that it had read from gave other results."""
+    role: str = ""
+    """The role whose share the tasks use."""
 
     @property
     def ended(self) -> bool:
@@ -273,6 +275,7 @@ def decode_job(job: job_pb2.Job) -> Job:
         id=job.job_id,
         name=job.name,
         user=job.user,
+        role=job.role,
         state=decode_word(job_pb2.JobState, JobState, job.state),
         counts=TaskCounts(
             counts.total, counts.pending, counts.running, counts.completed, counts.failed, counts.cancelled
