@@ -3,10 +3,20 @@ import Testing
 
 /// Rules that `Sources/README.md` explains.
 @Suite("Architecture rules", .timeLimit(.minutes(5))) struct ArchitectureTests {
-  @Test(arguments: ["MasterCore", "RackCore", "AgentCore"])
-  func `a core has at most ten stored properties`(core: String) throws {
-    let file = try #require(try SourceTree.files(["swift"]).first { $0.path.hasSuffix("/\(core).swift") })
-    let body = file.lines.drop { !$0.hasPrefix("package struct \(core)") }.prefix { $0 != "}" }
+  @Test func `the master's core has at most 8,500 lines`() throws {
+    let files = try SourceTree.files(ofTarget: "ReeveCore").filter { $0.name.hasPrefix("MasterCore") }
+    let count = files.reduce(0) { $0 + $1.lines.count }
+    #expect(count > 0 && count <= 8_500, "it has \(count) lines: move rules into components")
+  }
+
+  /// Swift has no access level for a type in several files.
+  @Test func `only the allocator and its view touch the allocator's state`() throws {
+    for file in try SourceTree.files(ofTarget: "ReeveCore") where !file.name.hasPrefix("Allocator") {
+      for (number, line) in file.lines(with: ["allocator."]) where line.contains(/allocator\.\w+(?:[.\[?]| = )/) {
+        Issue.record("\(file.path):\(number + 1): call a method, or use AllocatorView: \(line)")
+      }
+    }
+  }
     let count = body.count { line in
       let isProperty = line.contains(/^  (?:package |private )?(?:private\(set\) )?(?:var|let)\b/)
       // A computed property has a brace before any value.

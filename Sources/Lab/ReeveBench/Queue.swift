@@ -53,7 +53,7 @@ struct QueueScenario: Scenario {
           limit: nil
         )
       }
-      queue.weigh(in: ResourceSet(Resources(cpuMillis: 1 << 40))) { _ in UserAccount() }
+      queue.resetShares(in: ResourceSet(Resources(cpuMillis: 1 << 40)), weight: { _ in 1 })
       var pickedCount = 0
       let start = ContinuousClock.now
       while let run = queue.first { pickedCount += queue.accept(run, count: 1) { _, _ in true }.count }

@@ -80,13 +80,6 @@ package enum JournalEntry: Hashable, Sendable {
 }
 
 extension JournalEntry {
-  /// Whether the entry can change the frameworks or roles, and therefore the shares.
-  package var changesSharing: Bool {
-    switch self {
-    case .frameworkSubscribed, .frameworkRemoved, .roleSet, .roleForgotten, .limitChanged(.user): true
-    default: false
-    }
-  }
 }
 
 /// A job with its assigned numbers.

@@ -70,9 +70,9 @@ extension ReferenceLedger {
   }
 
   /// The resources of a user's attempts in a role. `nil`: in all roles.
-  func usage(of user: String, in role: String? = nil) -> ResourceSet {
+  func usage(of user: String) -> ResourceSet {
     tasks.indices.reduce(into: .zero) { sum, index in
-      guard tasks[index].state.hasAttempt, tasks[index].user == user, role == nil || tasks[index].role == role
+      guard tasks[index].state.hasAttempt, tasks[index].user == user
       else { return }
       sum += tasks[index].assignedTemplate.shape.amounts
     }

@@ -82,8 +82,6 @@ struct IdleNodeCheck: Sendable {
       .idleForReservation
     case .limit where cluster.hasLimit, .reserved where cluster.hasLimit, .arrayLimit where task.mayWait:
       .idleForQuota
-    // A task that a reservation keeps off one node may wait in a backlog for another.
-    case .waitsAtRack where isAwaited: .idleForReservation
     case .offered where !cluster.frameworkShapes.isEmpty: .idleForReservation
     case .backOff where task.mayWait && isRecent, .awaitsNode where task.state == .assigned: .idleForDelay
     case .dependency where task.mayWait && task.readsData && cluster.hasOpenProducer(for: task): .idleForDelay

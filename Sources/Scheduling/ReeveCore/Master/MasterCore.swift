@@ -134,6 +134,7 @@ package struct MasterCore: Core {
       handle(access, by: user, for: request, at: now, into: &effects)
     case .asked(let request, let query):
       enqueueReadyTasks(at: now)
+      if leadership.isLeading { allocator.weighAccounts(cluster, &queue, frameworks) }
       effects.append(.answered(request, answer(query, at: now)))
     case .copiesWanted(let request, let selection): effects.append(.copied(request, copies(selection)))
     case .viewsWanted(let request, let tasks):
@@ -196,13 +197,17 @@ package struct MasterCore: Core {
   }
 
   package var nextDeadline: Instant? {
-    [
+    let now = leadership.decidedAt
+    guard queue.pending.isEmpty else { return now + .microseconds(1) }
+    let deadlines = [
       subscriptions.nextDeadline, backlogDeadline, acknowledgeDeadline, queue.backoffs.nextDeadline,
       queue.beginTimes.nextDeadline, (nextReassignment?.due).map(leadership.clock.step), frameworkDeadline,
       allocator.nextDeadline, queue.powerCuts.nextDeadline, cluster.archive.nextDeadline,
-      membership.nextEviction, membership.nextLookupDeadline, data.nextDeadline,
-      membership.scaler.nextDeadline, queue.pending.isEmpty ? nil : leadership.decidedAt + .microseconds(1),
-    ].compactMap { $0 }.filter { $0 > leadership.decidedAt }.min()
+      membership.nextEviction, membership.nextLookupDeadline, data.nextDeadline, membership.scaler.nextDeadline,
+    ]
+    var earliest: Instant?
+    for case let deadline? in deadlines where deadline > now { earliest = min(earliest ?? deadline, deadline) }
+    return earliest
   }
 
   private var acknowledgeDeadline: Instant? {
@@ -211,15 +216,11 @@ package struct MasterCore: Core {
 
   /// Changes the state and journals the change. This is the only way to change it while leading.
   mutating func commit(_ entry: JournalEntry, into effects: inout [MasterEffect]) {
-    let frameworkCount = cluster.state.frameworks.live.count
     usage.recordEntry(entry, before: cluster.state)
     cluster.apply(entry, queued: &queue.pending)
     noteUrgency(entry)
     cluster.archive.needsReview = true
     frameworks.evictions.recordEntry(entry, drains: cluster.state.registry.drains)
-    if entry.changesSharing || cluster.state.frameworks.live.count != frameworkCount {
-      allocator.forgetShares()
-    }
     effects.append(.record(entry))
   }
 

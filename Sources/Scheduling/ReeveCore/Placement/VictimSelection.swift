@@ -16,7 +16,7 @@ package struct VictimSelection: Sendable {
     package var device: Int?
     /// The number of nodes of the attempt's task. A member takes its whole gang with it.
     package var nodes: Int
-    /// Lost work on all nodes, in core-microseconds. An attempt without CPU counts as 0.001 cores.
+    /// Lost work on all nodes, in core-microseconds of its dominant resource. It counts at least as 0.001 cores.
     package var work: Double
     /// Sequence number of the launch. Within a priority, later launches have higher numbers.
     package var sequence: UInt64
@@ -26,6 +26,7 @@ package struct VictimSelection: Sendable {
       role: RoleNumber,
       priority: Int32,
       needs: TaskNeeds,
+      on node: NodeCapacity,
       device: Int? = nil,
       nodes: Int = 1,
       ranFor: TimeSpan,
@@ -33,7 +34,7 @@ package struct VictimSelection: Sendable {
     ) {
       (self.index, self.role, self.priority) = (index, role, priority)
       (self.needs, self.device, self.nodes, self.sequence) = (needs, device, nodes, sequence)
-      work = Double(max(0, ranFor.microseconds)) * Double(max(1, needs.resources.cpuMillis)) / 1_000
+      work = Double(max(0, ranFor.microseconds)) * max(1, node.cpuEquivalent(of: needs)) / 1_000
       work *= Double(nodes)
     }
 
@@ -166,5 +167,15 @@ extension VictimSelection.Preemptible {
     let shares = needs.resources.shares(of: shortfall)
     let gain = min(1, shares.cpus) + min(1, shares.memory) + min(1, shares.disk)
     return gain > 0 ? work / gain : .infinity
+  }
+}
+
+extension NodeCapacity {
+  /// The thousandths of a CPU that are the same part of the node as a task's dominant resource.
+  fileprivate func cpuEquivalent(of needs: TaskNeeds) -> Double {
+    let gpuShare = gpuCount > 0 ? Double(needs.gpuMillis) / Double(1_000 * gpuCount) : 0
+    let shares = needs.resources.shares(of: total)
+    let share = needs.isExclusive ? 1 : max(gpuShare, shares.memory, shares.disk)
+    return max(Double(needs.resources.cpuMillis), share * Double(total.cpuMillis))
   }
 }

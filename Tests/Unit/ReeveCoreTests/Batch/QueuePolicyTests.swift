@@ -123,7 +123,7 @@ import Testing
       )
       queue.add(run, shape: shapes.number(of: Shape(resources)), ResourceSet(resources), of: user, limit: nil)
     }
-    queue.weigh(in: ResourceSet(total)) { UserAccount(entitledShare: dues[$0] ?? 1) }
+    queue.resetShares(in: ResourceSet(total), weight: { dues[$0] ?? 1 })
     var free = total
     var taken: [UserNumber: Int] = [:]
     while let run = queue.first {

@@ -119,7 +119,7 @@ import Testing
     _ = id()
     _ = try #require(submit(spec)).get()
     let third = TaskRange(first: 5, count: 1)
-    #expect(try master.core.select(TaskSelector(job: "2.3")).get() == [third])
-    #expect(try master.core.select(TaskSelector(job: "2", task: "t0.3")).get() == [third])
+    #expect(try master.core.state.select(TaskSelector(job: "2.3")).get() == [third])
+    #expect(try master.core.state.select(TaskSelector(job: "2", task: "t0.3")).get() == [third])
   }
 }

@@ -55,6 +55,7 @@ import Testing
         role: 1,
         priority: Int32($0),
         needs: task(gpuMillis: 500),
+        on: room,
         device: $0 % 2,
         ranFor: .seconds(1),
         sequence: 1

@@ -18,6 +18,7 @@ import Testing
       role: role,
       priority: priority,
       needs: TaskNeeds(resources),
+      on: NodeCapacity(number: 1, total: Resources(cpuMillis: 64_000, memory: 1 << 40)),
       ranFor: ranFor,
       sequence: UInt64(index)
     )

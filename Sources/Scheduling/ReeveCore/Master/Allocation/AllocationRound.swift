@@ -1,34 +1,6 @@
 import DequeModule
 import ReeveModel
 
-/// Equal tasks that compete for nodes: a lane of the queue, or a demand or the returned tasks of a framework.
-struct AllocationRequest: Sendable {
-  /// Identifies a request from round to round.
-  struct Key: Hashable, Sendable {
-    var name: StarvationTable.Name
-    var lane: ReadyQueue.LaneIndex?
-
-    var owner: Owner { Owner(framework: name.framework, userQueue: lane?.queue) }
-  }
-
-  /// A framework, or a user of the queue.
-  struct Owner: Hashable, Sendable {
-    var framework: FrameworkNumber
-    var userQueue: Int?
-  }
-
-  let name: StarvationTable.Name
-  /// `nil`: the request belongs to a framework.
-  var run: ReadyQueue.LaneRun?
-  /// The only racks that the tasks may use. Empty: all.
-  var racks: [RackNumber] = []
-  /// The only nodes that they may use. `nil`: all.
-  var nodes: Set<Int>?
-
-  var key: Key { Key(name: name, lane: run?.laneIndex) }
-  var shape: ShapeNumber { name.shape }
-}
-
 /// Tasks that the master expects to start on one node.
 struct PredictedPlacement: Sendable {
   /// Index in `OfferedNodes`.
@@ -47,32 +19,43 @@ struct AllocationRound: Sendable {
   var decisions = Deque<AllocationDecision>()
   /// Reservations that racks have granted for ready tasks, the last one first.
   var grants: [ReservationID] = []
-  var shares = DRFSorter(of: .zero)
-  /// The framework of the last turn.
-  var served: FrameworkNumber?
+  /// The requests of each framework that weren't passed over yet.
+  var frameworkRequests: [FrameworkNumber: ArraySlice<RequestKey>] = [:]
+  /// Why each lane was passed over.
+  var reasons: [(key: RequestKey, reason: WaitReason)] = []
+  /// The first request that waits for each limit. Later ones leave enough for it.
+  var heldLimits: [LimitOwner: LimitHold] = [:]
+  var frameworkGPURequests: [AllocationRequest] = []
+  /// The waiting tasks with GPUs, the most urgent first, and their accounts.
+  var gpuDemands: [GPUDemand] = []
+  var gpuAccounts: Set<Int> = []
+  /// `nil`: not needed yet.
+  var nodesBySpareRoom: [SpareRoom: NodeBitset]?
   /// The slices to offer, with the number of their charges.
   var slices: [Slices: (count: Int, charges: UInt64)] = [:]
   /// The placements of this round, each with its first attempt.
   var launches: [(first: AttemptID, placement: PredictedPlacement)] = []
   /// The number of gangs that were assigned or offered.
   var gangCount = 0
-  /// The value of `placementCount` when a gang last got the plan. `nil`: none has in this round.
-  var plannedAfter: Int?
-  /// How often the plan may still be revised. Each time examines all suitable nodes.
+  /// The gangs that have got a plan, in fair order, each with the value of `placementCount` at that time.
+  var planned: [(request: AllocationRequest, placementCount: Int)] = []
+  /// How many more plans may be made, and revised. Each examines all suitable nodes.
   var plansLeft = 16
+  var revisionsLeft = 16
 
   /// Requests that fitted on no node, in fair order.
   private(set) var blocked: [AllocationRequest] = []
-  private(set) var blockedDemands: Set<StarvationTable.Name> = []
+  /// The frameworks of these requests.
+  private(set) var contenders: Set<FrameworkNumber> = []
   /// Indices in `blocked` of the requests that may need more reservations.
   var unreserved: [Int] = []
   /// Lanes that wait for their inputs. They keep their reservations.
-  var postponed: Set<AllocationRequest.Key> = []
+  var postponed: Set<RequestKey> = []
   /// Nodes that are reserved for the blocked requests. All later requests must respect that.
   private(set) var binding = NodeBitset()
   private(set) var bindingCount = 0
 
-  var passedLaneCount = 0
+  var passedLaneCount: Int { reasons.count }
   /// Whether the round has ended before the last lane of the queue.
   var isCutShort = false
   var forecastsLeft = forecastsMax
@@ -97,16 +80,10 @@ struct AllocationRound: Sendable {
   }
 
   var placementCount: Int { launches.count + slices.count + gangCount }
-  var blockedLaneCount: Int { blocked.count - blockedDemands.count }
-
-  /// Frameworks with a request that fitted on no node.
-  var contenders: Set<FrameworkNumber> {
-    Set(blockedDemands.map(\.framework) + (blockedLaneCount > 0 ? [.batch] : []))
-  }
 
   /// Notes that a request was next and fitted on no node.
   mutating func block(_ request: AllocationRequest, reserved nodes: [Int]) {
-    guard request.run != nil || blockedDemands.insert(request.name).inserted else { return }
+    if blocked.last?.key.framework != request.key.framework { contenders.insert(request.key.framework) }
     unreserved.append(blocked.count)
     blocked.append(request)
     for node in nodes { bind(node) }

@@ -16,8 +16,8 @@ extension Allocator {
     _ frameworks: FrameworkSessions,
     _ data: inout DataLocality
   ) -> Bool {
-    guard round.blockedDemands.isEmpty, var choice = rackWithBacklog(for: run, &cluster, data),
-      contenders.allSatisfy({ $0 == .batch }),
+    guard var choice = rackWithBacklog(for: run, &cluster, data),
+      round.contenders.allSatisfy({ $0 == .batch }), contenders.allSatisfy({ $0 == .batch }),
       holds.nodes(of: request.key).count < waitingCount(of: request, cluster, queue, frameworks),
       preemption(for: run, &cluster, queue) == nil
     else { return false }
@@ -43,7 +43,13 @@ extension Allocator {
     )
     cluster.nodes.charge(charge, cluster.shapes.needs(of: run.shape), to: choice.rack)
     decide(.assign(tasks, choice.rack, []))
-    round.shares.addUsage(cluster.shapes.amounts(of: run.shape) * tasks.count, .batch)
+    noteGrant(of: tasks.count, to: request, cluster, &queue)
+    let runTime = cluster.state.runTimes[cluster.state.kind(of: cluster.state.template(of: tasks[0]))]
+    queue.ready.shares.setHasShortTasks(
+      runTime.map { $0 < cluster.racks[choice.rack].shortRunTime } ?? false,
+      of: request.account
+    )
+    queue.ready.shares.markBacklog(cluster.shapes.amounts(of: run.shape) * tasks.count, of: request.account)
     return true
   }
 
@@ -66,7 +72,7 @@ extension Allocator {
     for rack in racks where nearRacks?.contains(rack) ?? true {
       let room = backlogRoom(on: rack, at: now, &cluster)
       guard room > best?.room ?? 0, cluster.racks[rack].mayWait(run.shape, needs, at: now),
-        cluster.hasRoomForTask(run.shape, on: rack, besides: holds.nodes)
+        cluster.hasRoomForTask(run.shape, on: rack, besides: holds.closedNodes)
       else { continue }
       best = (rack, room)
     }
@@ -113,16 +119,12 @@ extension Allocator {
     _ returned: [TaskAttempt],
     from rack: RackNumber,
     at now: Instant,
-    _ cluster: inout Cluster,
-    _ queue: inout SchedulingQueue
+    _ cluster: inout Cluster
   ) {
     guard !returned.isEmpty else { return }
     let current = returned.compactMap { cluster.state.current($0.task, $0.attempt) }
     let templates = Set(current.lazy.filter { $0.killReason == .none }.map(\.template))
     guard !templates.isEmpty else { return }
-    for job in Set(returned.compactMap { cluster.state.jobs.number(of: $0.task) }) {
-      queue.ready.restoreTurn(of: cluster.state.jobs.user(of: job))
-    }
     cluster.racks[rack].noteReturn(
       of: templates.compactMap { cluster.shapes.existingNumber(cluster.state.shape(of: $0)) },
       at: now

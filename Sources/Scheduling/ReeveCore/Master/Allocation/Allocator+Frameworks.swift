@@ -6,80 +6,50 @@ extension Allocator {
   static let offeredSlicesMax = 16_384
   static let pinnedSlicesMax = 1_024
 
-  /// Assigns a framework's returned tasks, or sets slices aside for an offer.
-  /// - Returns: whether the framework received anything.
-  mutating func assignOrOffer(
-    to framework: FrameworkNumber,
+  /// Sets up to `countMax` slices aside for an offer.
+  mutating func offerSlices(
+    _ countMax: Int,
+    to request: AllocationRequest,
     _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions,
     _ data: inout DataLocality
-  ) -> Bool {
-    let job = cluster.state.frameworks[framework].job
-    if pauses(ownerOf: job, cluster, queue) { return false }
-    for shape in frameworks[framework].returned.shapes {
-      let name = StarvationTable.Name(framework: framework, key: nil, shape: shape)
-      if cluster.shapes.isGang(shape) {
-        let request = AllocationRequest(name: name)
-        guard self.allowance(for: request, &cluster, frameworks) > 0,
-          placeGang(of: request, &cluster, &queue, &frameworks)
-        else { continue }
-        return true
-      }
-      guard
-        case (var search, let allowance)? = searchWithinShare(
-          for: AllocationRequest(name: name),
-          &cluster,
-          queue,
-          frameworks
-        )
-      else { continue }
-      let (tasks, placements) = takeTasks(allowance, in: &search, &cluster, &queue, &frameworks)
-      assign(tasks, of: search.request, to: placements, cluster)
-      for task in tasks { frameworks[framework].recordChangedTask(task) }
-      return true
+  ) throws(WaitReason) {
+    let framework = request.key.framework
+    guard let demand = frameworks[framework].demand(named: request.key) else { throw .paused }
+    var count = min(countMax, demand.open, Self.offeredSlicesMax - frameworks[framework].offeredCount)
+    if demand.declared.isPinned { count = min(count, pinnedSlicesLeft(for: framework)) }
+    guard count > 0 else { throw .paused }
+    guard locateInputs(of: demand, by: framework, at: round.now, &cluster, &frameworks, &data) else {
+      throw .locatingInputs
     }
-    let slicesLeft = Self.offeredSlicesMax - frameworks[framework].offeredCount
-    guard slicesLeft > 0, !frameworks[framework].isSilenced(at: round.now) else { return false }
-    // A loop over the array itself would copy it for each offer.
-    for index in frameworks[framework].demands.indices
-    where frameworks[framework].demands[index].isOn(at: round.now) {
-      let demand = frameworks[framework].demands[index]
-      let name = StarvationTable.Name(framework: framework, key: demand.declared.key, shape: demand.shape)
-      guard !round.blockedDemands.contains(name),
-        !demand.declared.isPinned || pinnedSlicesLeft(for: framework) > 0,
-        locateInputs(of: demand, by: framework, at: round.now, &cluster, &frameworks, &data)
-      else { continue }
-      var preference = demand.preference
-      preference.racks = demand.declared.racks.compactMap(cluster.state.registry.rack(named:))
-      let request = request(for: name, at: round.now, cluster, frameworks)
-      if !request.racks.isEmpty || request.nodes != nil {
-        scheduleRound(at: demand.declaredAt + demand.declared.wait)
-      }
-      if cluster.shapes.isGang(demand.shape) {
-        guard self.allowance(for: request, &cluster, frameworks) > 0,
-          placeGang(of: request, by: preference, &cluster, &queue, &frameworks)
-        else { continue }
-        return true
-      }
-      guard
-        case (var search, let allowance)? = searchWithinShare(
-          for: request,
-          by: preference.isEmpty ? nil : preference,
-          &cluster,
-          queue,
-          frameworks
-        )
-      else { continue }
-      var remainingCount = min(allowance, demand.open, slicesLeft)
-      if demand.declared.isPinned { remainingCount = min(remainingCount, pinnedSlicesLeft(for: framework)) }
-      while remainingCount > 0, let (node, room) = bestNode(in: &search, &cluster) {
-        setAside(min(remainingCount, room), of: demand.declared, on: node, in: &search, &cluster, &frameworks)
-        remainingCount -= min(remainingCount, room)
-      }
-      return true
+    if request.scope.isRestricted { scheduleRound(at: demand.declaredAt + demand.declared.wait) }
+    var preference = demand.preference
+    preference.racks = demand.declared.racks.compactMap { cluster.state.registry.rack(named: $0) }
+    if cluster.shapes.isGang(demand.shape) {
+      var located = request
+      let holders = (preference.inputShares ?? [:]).filter { $0.value == 1 }.keys
+      located.scope.nearRacks = Set(
+        preference.racks.isEmpty ? holders.map { cluster.nodes.rows[$0].rack } : preference.racks
+      )
+      return try placeGang(of: located, by: preference, &cluster, &queue, &frameworks)
     }
-    return false
+    do throws(WaitReason) {
+      var search = try searchNodes(
+        for: request,
+        by: preference.isEmpty ? nil : preference,
+        &cluster,
+        queue,
+        frameworks
+      )
+      while count > 0, let (node, room) = bestNode(in: &search, &cluster) {
+        setAside(min(count, room), of: demand.declared, on: node, in: &search, &cluster, &queue, &frameworks)
+        count -= min(count, room)
+      }
+    } catch {
+      block(request, &cluster, &queue, frameworks)
+      throw error
+    }
   }
 
   private func pinnedSlicesLeft(for framework: FrameworkNumber) -> Int {
@@ -93,19 +63,20 @@ extension Allocator {
     on node: Int,
     in search: inout NodeSearch,
     _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) {
-    let (name, rack) = (search.request.name, cluster.nodes.rows[node].rack)
+    let (name, rack) = (search.request.key, cluster.nodes.rows[node].rack)
     let amounts = cluster.shapes.amounts(of: name.shape)
-    round.shares.addUsage(amounts * count, name.framework)
+    noteGrant(of: count, to: search.request, cluster, &queue)
     // A node that was freed for the framework is pinned, too. Otherwise the backlog could take it.
     let wasFreed = holds[node]?.request == search.request.key
     if demand.isPinned || wasFreed && count <= pinnedSlicesLeft(for: name.framework) {
-      var row = ReservationTable.Reservation(name: name, rack: rack)
+      var row = ReservationTable.Reservation(name: name, rack: rack, account: search.request.account)
       if charge(count, to: node, in: &search, &cluster).cause != nil || search.preference != nil {
         row.predictedNode = node
       }
-      for _ in 0..<count { reserve(row, &cluster, &frameworks) }
+      for _ in 0..<count { reserve(row, &cluster, &queue, &frameworks) }
       return
     }
     let slices = AllocationRound.Slices(
@@ -120,52 +91,15 @@ extension Allocator {
     frameworks[name.framework].offer(count, of: demand.key, name.shape, amounts)
   }
 
-  /// The nodes for a framework's request, and the number of slices that it may have before another's turn.
-  private mutating func searchWithinShare(
-    for request: AllocationRequest,
-    by preference: NodePreference? = nil,
-    _ cluster: inout Cluster,
-    _ queue: SchedulingQueue,
-    _ frameworks: FrameworkSessions
-  ) -> (NodeSearch, allowance: Int)? {
-    let allowance = allowance(for: request, &cluster, frameworks)
-    guard allowance > 0 else { return nil }
-    if let search = searchNodes(for: request, by: preference, &cluster, queue, frameworks) {
-      return (search, allowance)
-    }
-    block(request, &cluster, queue, frameworks)
-    return nil
-  }
-
-  private func allowance(
-    for request: AllocationRequest,
-    _ cluster: inout Cluster,
-    _ frameworks: FrameworkSessions
-  ) -> Int {
-    let name = request.name
-    guard !round.blockedDemands.contains(name) else { return 0 }
-    return min(
-      round.shares.allowance(of: name.framework, for: cluster.shapes.amounts(of: name.shape)),
-      countWithinLimit(of: request, cluster, frameworks)
-    )
-  }
-
-  /// A framework's request. It is limited to the preferred racks and nodes while these are worth waiting for.
-  func request(
-    for name: StarvationTable.Name,
-    at now: Instant,
-    _ cluster: Cluster,
-    _ frameworks: FrameworkSessions
-  ) -> AllocationRequest {
+  /// Limits a demand to its preferred racks and nodes while these are worth waiting for.
+  func scope(of name: RequestKey, _ cluster: Cluster, _ frameworks: FrameworkSessions) -> NodeScope {
     guard let demand = frameworks[name.framework].demand(named: name),
-      demand.declaredAt + demand.declared.wait > now
-    else {
-      return AllocationRequest(name: name)
-    }
+      demand.declaredAt + demand.declared.wait > round.now
+    else { return NodeScope() }
     let racks = demand.declared.racks.compactMap(cluster.state.registry.rack(named:))
     let nodes = (demand.preference.inputShares ?? [:]).keys.filter {
       cluster.nodes.isDependable($0) && (racks.isEmpty || racks.contains(cluster.nodes.rows[$0].rack))
     }
-    return AllocationRequest(name: name, racks: racks, nodes: nodes.isEmpty ? nil : Set(nodes))
+    return NodeScope(racks: racks, nodes: nodes.isEmpty ? nil : Set(nodes))
   }
 }

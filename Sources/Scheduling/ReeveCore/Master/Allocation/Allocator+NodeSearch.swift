@@ -24,33 +24,41 @@ extension Allocator {
   private static let reservationPenalty = 1e6
 
   /// Finds the nodes for a request, after reserving nodes for the blocked requests that it would pass.
-  /// - Returns: `nil` if the tasks can start on no node now.
   mutating func searchNodes(
     for request: AllocationRequest,
     by preference: NodePreference? = nil,
     _ cluster: inout Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
-  ) -> NodeSearch? {
+  ) throws(WaitReason) -> NodeSearch {
     let rule = cluster.rule(for: request.shape)
     var candidates = cluster.nodes.fittingNodes(for: request.shape, in: cluster.shapes, by: rule)
-    guard !candidates.isEmpty else { return nil }
-    if !request.racks.isEmpty || request.nodes != nil
-      || cluster.shapes[request.shape].placement.rackAntiAffinity != nil
-    {
+    guard !candidates.isEmpty else { throw .noRoom }
+    if request.scope.isRestricted || cluster.shapes[request.shape].placement.rackAntiAffinity != nil {
       candidates.removeAll { !cluster.isAllowed($0.index, for: request) }
-      guard !candidates.isEmpty else { return nil }
     }
-    refreshGangPlan(&cluster)
+    guard let firstNode = candidates.first?.index else { throw .noRoom }
+    refreshGangPlans(&cluster, queue, frameworks)
     if !round.unreserved.isEmpty {
-      // A request that the present reservations already stop passes no other.
-      guard
-        candidates.contains(where: {
-          !isBound(request, byReservationOn: $0.index)
-            || backfillCount(of: request, on: $0.index, &cluster) > 0
-        })
-      else { return nil }
-      reserveNodes(before: request, &cluster, queue, frameworks)
+      // A request that the present holds already stop passes no other.
+      let open = candidates.map { $0.index }.filter { node in
+        countBesideGPURoom(of: request, on: node, cluster) > 0
+          && (!isBound(request, byReservationOn: node) || backfillCount(of: request, on: node, &cluster) > 0)
+      }
+      guard open.count >= cluster.shapes[request.shape].nodes else {
+        throw obstacle(
+          to: request,
+          on: candidates.first { !open.contains($0.index) }?.index ?? firstNode,
+          cluster
+        )
+      }
+      reserveNodes(
+        before: request,
+        staysInGPURooms: open.allSatisfy { countInGPURoom(of: request, on: $0, cluster) > 0 },
+        &cluster,
+        queue,
+        frameworks
+      )
     }
     if holds.count > 0 || preference != nil {
       for index in candidates.indices {
@@ -64,7 +72,16 @@ extension Allocator {
       preference: preference,
       candidates: Heap(candidates)
     )
-    return bestNode(in: &search, &cluster) == nil ? nil : search
+    guard bestNode(in: &search, &cluster) != nil else { throw obstacle(to: request, on: firstNode, cluster) }
+    return search
+  }
+
+  /// The reason why a request can't use a node on which it fits.
+  func obstacle(to request: AllocationRequest, on node: Int, _ cluster: Cluster) -> WaitReason {
+    if let room = holds.gpuRooms[node], countBesideGPURoom(of: request, on: node, cluster) == 0 {
+      return .gpuRoom(node, for: room.owner)
+    }
+    return holds[node].map { .heldNode(node, for: $0.request) } ?? .noRoom
   }
 
   private func biasedScore(
@@ -96,7 +113,10 @@ extension Allocator {
 
   /// Number of tasks that can start on a node of the search.
   mutating func room(on node: Int, in search: inout NodeSearch, _ cluster: inout Cluster) -> Int {
-    let count = cluster.nodes.limit(cluster.nodes.rooms[node].count(of: search.needs), on: node)
+    var count = cluster.nodes.limit(cluster.nodes.rooms[node].count(of: search.needs), on: node)
+    if search.request.gpuDuty != nil {
+      count = min(count, countBesideGPURoom(of: search.request, on: node, cluster))
+    }
     guard count > 0, isBound(search.request, byReservationOn: node) else { return count }
     let backfillAllowance =
       search.backfillAllowance[node] ?? backfillCount(of: search.request, on: node, &cluster)
@@ -121,12 +141,12 @@ extension Allocator {
         (search.backfillAllowance[node], placement.cause) = (backfillAllowance - count, .beside)
       } else if owner != .round {
         placement.cause = holds[node]?.request == search.request.key ? .gathered : .bestFit
-        forfeitGangPlan(on: node, takenBy: search.request.key)
-        holds.release(node)
+        holds.override(on: node)
       }
     } else if holds.isClosedToRack(node) {
-      placement.cause = .beside
+      placement.cause = search.needs.gpuMillis > 0 && holds.gpuRooms[node] != nil ? nil : .beside
     }
+    if search.needs.gpuMillis > 0 { holds.useGPURoom(on: node, for: search.needs, count: count) }
     let rack = cluster.nodes.rows[node].rack
     let charge = NodeCharge(
       owner: owner ?? .batch(cluster.racks[rack].nextBatch),
@@ -147,7 +167,7 @@ extension Allocator {
   mutating func block(
     _ request: AllocationRequest,
     _ cluster: inout Cluster,
-    _ queue: SchedulingQueue,
+    _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
     guard !cluster.suitableNodes(for: request.shape).isEmpty else { return }
@@ -157,6 +177,8 @@ extension Allocator {
     {
       reserveNodes(before: request, &cluster, queue, frameworks)
     }
+    for node in holds.nodes(of: request.key) { holds[node]?.leavesGPURoom = request.gpuDuty != nil }
+    queue.ready.shares.noteWait(of: request.account)
     round.block(request, reserved: holds.nodes(of: request.key))
   }
 }

@@ -108,7 +108,7 @@ extension Allocator {
     _ cluster: inout Cluster,
     _ frameworks: inout FrameworkSessions
   ) {
-    let (name, charges) = (search.request.name, offers.newChargeNumber())
+    let (name, charges) = (search.request.key, offers.newChargeNumber())
     for node in nodes { _ = charge(1, to: node, for: .slices(charges), in: &search, &cluster) }
     holds.addOffers(1, on: nodes)
     frameworks[name.framework].offer(1, of: key, name.shape, cluster.shapes.amounts(of: name.shape))

@@ -7,11 +7,11 @@ extension Allocator {
   /// `preemptAfter`.
   ///
   /// The priorities set by users count, not the ranks that the policy computes from them. Ranks change with
-  /// time, so that two tasks could preempt each other in turn. Only tasks of the queue are preempted, because
+  /// time, so that two tasks could preempt each other in turn. Only tasks of the same role are preempted, because
   /// shares decide between roles.
   mutating func preempt(
     _ cluster: inout Cluster,
-    _ queue: SchedulingQueue,
+    _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) {
     guard cluster.state.policy.preempts else { return }
@@ -21,7 +21,7 @@ extension Allocator {
     for request in round.blocked {
       guard let run = request.run else { continue }
       if !cluster.shapes.isGang(run.shape), let preemption = preemption(for: run, &cluster, queue),
-        let starvingSince = starvation[request.name],
+        let starvingSince = starvation[request.key],
         let retryAt = failedPreemptions.nextSearch(
           for: run.shape,
           priority: preemption.below,
@@ -41,7 +41,7 @@ extension Allocator {
             preemption,
             besides: forbiddenNodes,
             &cluster,
-            queue,
+            &queue,
             &frameworks
           )
           holds.trim(request.key, to: waitingCount(of: request, cluster, queue, frameworks))
@@ -61,7 +61,7 @@ extension Allocator {
     _ preemption: ReservationRequest.Preemption,
     besides forbiddenNodes: NodeBitset,
     _ cluster: inout Cluster,
-    _ queue: SchedulingQueue,
+    _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) -> Int {
     let tasks = preemptors(in: run, withPriority: preemption.below, cluster, queue, frameworks)
@@ -69,6 +69,7 @@ extension Allocator {
     let nodes = cluster.suitableNodes(for: run.shape).members(besides: forbiddenNodes).filter { node in
       let rack = cluster.nodes.rows[node].rack
       return cluster.nodes.isDependable(node) && cluster.isAllowed(node, for: request)
+        && countBesideGPURoom(of: request, on: node, cluster) > 0
         && cluster.racks[rack].mayPreempt(preemption)
         && failedPreemptions.mayBeAsked(rack, for: run.shape)
     }
@@ -87,14 +88,14 @@ extension Allocator {
         break
       }
       var row = ReservationTable.Reservation(
-        name: request.name,
+        name: request.key,
         rack: cluster.nodes.rows[nodes[site]].rack,
-        lane: run.laneIndex,
+        account: request.account,
         predictedNode: nodes[site]
       )
       row.victims = victims.indices.map { AttemptID(sites[site].candidates[$0].sequence) }
       (row.preemption, row.preemptingTask) = (preemption, task)
-      reserve(row, &cluster, &frameworks)
+      reserve(row, &cluster, &queue, &frameworks)
       sites[site] = preemptionSite(
         nodes[site],
         allowing: preemption.allows,
@@ -118,19 +119,19 @@ extension Allocator {
     let countMax = cluster.shapes[run.shape].placement.rackAntiAffinity == nil ? Self.preemptorsMax : 1
     let pending = reservations.pendingCount(for: run.laneIndex)
     guard pending < min(countMax, queue.ready.count(at: run.laneIndex)) else { return [] }
-    let (role, readiness) = (
-      cluster.state.frameworks.role(of: .batch), queue.readiness(as: run.shape, in: cluster)
-    )
-    let allowedCount = role.countWithinLimit(
-      of: cluster.shapes.amounts(of: run.shape),
-      usage: frameworks.usage(ofRole: role.name, in: cluster.state.frameworks)
+    let readiness = queue.readiness(as: run.shape, in: cluster)
+    let allowedCount = countWithinLimit(
+      of: run.shape,
+      inRole: queue.ready.queues[run.laneIndex.queue].member.role,
+      cluster,
+      queue
     )
     var seenTasks: Set<TaskNumber> = []
     let tasks = queue.ready.tasks(at: run.laneIndex).firstTasks(countMax).filter {
       readiness.isReady($0.first, $0) && priority(of: $0.first, cluster, queue) >= priorityMin
         && seenTasks.insert($0.first).inserted
     }
-    return tasks.prefix(countWithinLimit(of: run, cluster, frameworks)).dropFirst(pending).prefix(
+    return tasks.prefix(countWithinLimit(of: run, cluster, queue, frameworks)).dropFirst(pending).prefix(
       allowedCount
     ).map(\.first)
   }
@@ -147,7 +148,6 @@ extension Allocator {
     _ cluster: inout Cluster,
     _ queue: SchedulingQueue
   ) -> PreemptionSite {
-    let queueRole = cluster.roleNumbers.number(of: Role.batchName)
     let earlierRequests = pending.filter { $0.predictedNode == node }
     var (room, candidates) = (cluster.nodes.rooms[node], [VictimSelection.Preemptible]())
     for occupant in cluster.occupants(of: node, at: now) {
@@ -160,9 +160,7 @@ extension Allocator {
         room.remove(occupant.needs)
         continue
       }
-      let role =
-        cluster.state.jobs[active.job].framework == .batch
-        ? queueRole : cluster.roleNumber(of: active.job)
+      let role = cluster.roleNumber(of: active.job)
       let priority = rackPriority(
         of: occupant.name.task,
         at: cluster.state.jobs[active.job].taskIndex(occupant.name.task),
@@ -177,6 +175,7 @@ extension Allocator {
           role: role,
           priority: priority,
           needs: occupant.needs,
+          on: room,
           nodes: occupant.nodes,
           ranFor: active.hasStarted ? now - occupant.since : .zero,
           sequence: active.attempt.rawValue
@@ -242,7 +241,7 @@ extension Allocator {
   ) -> Bool {
     guard let lane = row.lane else { return true }
     guard let run = queue.firstReady(at: lane, in: cluster), run.shape == row.shape,
-      countWithinLimit(of: run, cluster, frameworks) > 0
+      countWithinLimit(of: run, cluster, queue, frameworks) > 0
     else { return false }
     return row.preemption.map {
       cluster.state.policy.preempts && priority(of: run.front.first, cluster, queue) >= $0.below

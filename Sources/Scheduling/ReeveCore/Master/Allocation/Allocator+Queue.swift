@@ -1,74 +1,73 @@
 import ReeveModel
 
-// Assigns the tasks of the queue in the order of its policy.
+// Assigns ready tasks: those of a lane, and those that a rack has returned to a framework.
 extension Allocator {
-  /// Assigns the next tasks of the queue that can start now, or that can join a backlog.
-  /// - Returns: `false` if no task is left that could be assigned in this round.
-  mutating func assignFromQueue(
-    _ cluster: inout Cluster,
-    _ queue: inout SchedulingQueue,
-    _ frameworks: inout FrameworkSessions,
-    _ data: inout DataLocality
-  )
-    -> Bool
-  {
-    while let run = queue.ready.first {
-      guard round.passedLaneCount < Allocator.shallowDepth || nextDeepRound <= round.now else {
-        round.isCutShort = true
-        return false
-      }
-      // No room may be kept for a task that isn't ready any more.
-      if queue.dropStale(run, in: cluster) { continue }
-      if weighOwner(of: run, cluster) { return true }
-      let userCount = userAllowance(for: run, &cluster, frameworks)
-      let allowance = userCount == 0 ? 0 : min(userCount, allowance(for: run, &cluster, frameworks))
-      // A lane that users share never pauses.
-      let mayPause = queue.ready.distinguishesUsers || cluster.state.jobs[run.front.job].isPaced
-      if allowance > 0,
-        !mayPause || !pauses(ownerOf: run.front.job, cluster, queue)
-      {
-        let request = AllocationRequest(
-          name: StarvationTable.Name(framework: .batch, key: nil, shape: run.shape),
-          run: run
-        )
-        // Anti-affinity between racks is read from the state, so each task is committed before the next.
-        let countMax =
-          cluster.shapes[run.shape].placement.rackAntiAffinity == nil ? min(allowance, run.tasksMax) : 1
-        if place(countMax, of: request, run, &cluster, &queue, &frameworks, &data) { return true }
-      }
-      queue.ready.passOver(run)
-      round.passedLaneCount += 1
-    }
-    return false
-  }
-
-  /// Assigns up to `countMax` tasks of a run.
-  /// - Returns: whether the queue has changed.
-  private mutating func place(
+  /// Assigns up to `countMax` tasks that can start now, or that can join a backlog.
+  mutating func assignTasks(
     _ countMax: Int,
     of request: AllocationRequest,
-    _ run: ReadyQueue.LaneRun,
     _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions,
     _ data: inout DataLocality
-  ) -> Bool {
-    if cluster.shapes.isGang(run.shape) { return placeGang(of: request, &cluster, &queue, &frameworks) }
-    let wait = run.readsData ? cluster.localityWait : nil
-    if wait != nil { data.extendWindow(of: run, in: &queue.ready, &cluster, &queue.pacer, at: round.now) }
-    if var search = searchNodes(for: request, &cluster, queue, frameworks) {
-      if let wait {
-        return placeNearInputs(countMax, of: run, in: &search, waitingUpTo: wait, &cluster, &queue, &data)
-      }
-      let (tasks, placements) = takeTasks(countMax, in: &search, &cluster, &queue, &frameworks)
-      assign(tasks, of: request, to: placements, cluster)
-      return true
+  ) throws(WaitReason) {
+    guard request.run != nil || frameworks[request.key.framework].waitingCount(of: request.key) > 0 else {
+      throw .paused
     }
-    if wait != nil { data.windows[run.laneIndex]?.noteFullCluster() }
-    if queue.ready.yieldLead(of: run) { return true }
-    if joinBacklog(countMax, of: request, run, &cluster, &queue, frameworks, &data) { return true }
-    block(request, &cluster, queue, frameworks)
-    return false
+    let wait = request.run?.readsData == true ? cluster.localityWait : nil
+    if wait != nil, let run = request.run {
+      data.extendWindow(of: run, in: &queue.ready, &cluster, &queue.pacer, at: round.now)
+    }
+    if cluster.shapes.isGang(request.shape) {
+      return try placeGang(
+        of: wait == nil ? request : locateGang(request, &cluster, &queue, &frameworks, &data),
+        &cluster,
+        &queue,
+        &frameworks
+      )
+    }
+    // Anti-affinity between racks is read from the state, so each task is committed before the next.
+    let count = cluster.shapes[request.shape].placement.rackAntiAffinity == nil ? countMax : 1
+    var search: NodeSearch
+    do throws(WaitReason) {
+      search = try searchNodes(for: request, &cluster, queue, frameworks)
+    } catch {
+      if let run = request.run {
+        if wait != nil { data.windows[run.laneIndex]?.noteFullCluster() }
+        if joinBacklog(count, of: request, run, &cluster, &queue, frameworks, &data) {
+          return
+        }
+      }
+      block(request, &cluster, &queue, frameworks)
+      throw error
+    }
+    if let wait, let run = request.run {
+      return try placeNearInputs(count, of: run, in: &search, waitingUpTo: wait, &cluster, &queue, &data)
+    }
+    let (tasks, placements) = takeTasks(count, in: &search, &cluster, &queue, &frameworks)
+    assign(tasks, of: request, to: placements, cluster, &queue)
+    if request.run == nil { for task in tasks { frameworks[request.key.framework].recordChangedTask(task) } }
+  }
+
+  /// Adds the racks that have a gang's inputs. Until they have answered, the gang is blocked.
+  private mutating func locateGang(
+    _ request: AllocationRequest,
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue,
+    _ frameworks: inout FrameworkSessions,
+    _ data: inout DataLocality
+  ) throws(WaitReason) -> AllocationRequest {
+    guard let run = request.run, let racks = data.racks(near: run, in: cluster, at: round.now) else {
+      return request
+    }
+    guard !racks.isEmpty else {
+      data.wake(at: round.now + DataLocality.timeout)
+      blockGang(request, &cluster, &queue, &frameworks)
+      throw .locatingInputs
+    }
+    var located = request
+    located.scope.nearRacks = racks
+    return located
   }
 
   /// Takes up to `countMax` ready tasks of a request, as far as they fit, and charges them to the best nodes.
@@ -92,7 +91,7 @@ extension Allocator {
         if let run = request.run {
           queue.ready.accept(run, count: count, isReady: isReady, isPaced: readiness.isPaced)
         } else {
-          frameworks[request.name.framework].returned.takeTasks(count, of: request.shape, isReady: isReady)
+          frameworks[request.key.framework].returned.takeTasks(count, of: request.shape, isReady: isReady)
         }
       guard !takenTasks.isEmpty else { break }
       tasks += takenTasks
@@ -108,7 +107,8 @@ extension Allocator {
     _ tasks: [TaskNumber],
     of request: AllocationRequest,
     to placements: [PredictedPlacement],
-    _ cluster: Cluster
+    _ cluster: Cluster,
+    _ queue: inout SchedulingQueue
   ) {
     var (remainingPlacements, unassignedTasks) = (placements[...], tasks[...])
     while let rack = remainingPlacements.first.map({ cluster.nodes.rows[$0.node].rack }) {
@@ -123,6 +123,6 @@ extension Allocator {
       round.launches.append((attempt, placement))
       attempt = attempt.advanced(by: placement.count)
     }
-    round.shares.addUsage(cluster.shapes.amounts(of: request.shape) * tasks.count, request.name.framework)
+    noteGrant(of: tasks.count, to: request, cluster, &queue)
   }
 }

@@ -30,32 +30,31 @@ extension Allocator {
   /// Reclaims resources from roles above their share, for a request that has waited for `reclaimAfter`.
   mutating func reclaim(
     _ cluster: inout Cluster,
-    _ queue: SchedulingQueue,
+    _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) {
     // One reclaim runs at a time. Otherwise the same surplus could be taken twice.
-    guard frameworks.hasOthers,
+    guard queue.ready.shares.roles.count > 1,
       reservations.pending.allSatisfy(\.reclaimLimits.isEmpty)
     else { return }
     var dueRequests: [(request: AllocationRequest, count: Int)] = []
-    var starving: Set<StarvationTable.Name> = []
-    for request in round.blocked.prefix(round.shares.hasGuarantees ? Allocator.shallowDepth : 0) {
+    var starving: Set<RequestKey> = []
+    for request in round.blocked.prefix(queue.ready.shares.hasGuarantees ? Allocator.shallowDepth : 0) {
       // Others shouldn't lose their work for offers that are never answered.
-      guard request.name.key == nil || frameworks[request.name.framework].silenceCount == 0 else { continue }
-      let countBelowGuarantee = round.shares.countWithinGuarantee(
-        of: request.name.framework,
-        cluster.shapes.amounts(of: request.shape)
-      )
+      guard request.key.demandKey == nil || frameworks[request.key.framework].silenceCount == 0 else {
+        continue
+      }
+      let countBelowGuarantee = countWithinGuarantee(of: request, cluster, queue)
       let count = min(countBelowGuarantee, waitingCount(of: request, cluster, queue, frameworks))
-      guard count > 0, let starvingSince = starvation[request.name] else { continue }
+      guard count > 0, let starvingSince = starvation[request.key] else { continue }
       let time = max(starvingSince + settings.reclaimAfter, reclaims.next)
-      starving.insert(request.name)
+      starving.insert(request.key)
       // A gang reclaims resources when it gets the plan.
       let isGang = cluster.shapes.isGang(request.shape)
       // Resources that become free at once shouldn't cost a framework its workers.
       if starvingSince + settings.reserveAfter > round.now {
         scheduleRound(at: starvingSince + settings.reserveAfter)
-      } else if !isGang, announcedReclaims[request.name]?.count ?? 0 < min(count, Self.announcedMax) {
+      } else if !isGang, announcedReclaims[request.key]?.count ?? 0 < min(count, Self.announcedMax) {
         announceReclaim(
           of: min(count, Self.announcedMax),
           for: request,
@@ -77,15 +76,15 @@ extension Allocator {
     let (request, count) = dueRequests[turn % dueRequests.count]
     var surplus = ReclaimableShares(
       in: cluster,
-      besides: Set(dueRequests.map { cluster.state.frameworks[$0.request.name.framework].info.role })
+      besides: Set(dueRequests.map { cluster.state.role(ofJob: $0.request.job) })
     )
     let racks = racks(with: surplus, for: request, &cluster)
     guard !racks.isEmpty else { return }
-    let announced = announcedReclaims[request.name]?.takeTasks(atMost: Self.reclaimedMax, on: racks)
+    let announced = announcedReclaims[request.key]?.takeTasks(atMost: Self.reclaimedMax, on: racks)
     var row = ReservationTable.Reservation(
-      name: request.name,
+      name: request.key,
       rack: announced?.rack ?? racks[turn / dueRequests.count % racks.count],
-      lane: request.run?.laneIndex
+      account: request.account
     )
     row.reclaimLimits = surplus.reclaimLimits(from: row.rack, &cluster.roleNumbers)
     for _
@@ -95,7 +94,7 @@ extension Allocator {
         cluster.antiAffinityLimit(row.shape, on: row.rack)
       )
     where !row.reclaimLimits.isEmpty {
-      reserve(row, &cluster, &frameworks)
+      reserve(row, &cluster, &queue, &frameworks)
     }
   }
 
@@ -105,7 +104,8 @@ extension Allocator {
     _ cluster: inout Cluster
   ) -> [RackNumber] {
     surplus.racks.filter {
-      (request.racks.isEmpty || request.racks.contains($0)) && cluster.hasRoomForTask(request.shape, on: $0)
+      (request.scope.racks.isEmpty || request.scope.racks.contains($0))
+        && cluster.hasRoomForTask(request.shape, on: $0)
     }
   }
 
@@ -120,7 +120,7 @@ extension Allocator {
   ) {
     var surplus = ReclaimableShares(
       in: cluster,
-      besides: [cluster.state.frameworks[request.name.framework].info.role]
+      besides: [cluster.state.role(ofJob: request.job)]
     )
     let (racks, suitable) = (
       racks(with: surplus, for: request, &cluster), cluster.suitableNodes(for: request.shape)
@@ -140,8 +140,9 @@ extension Allocator {
         let (site, victims) = sites.cheapest(for: cluster.shapes.needs(of: request.shape), within: limits)
       {
         var row = ReservationTable.Reservation(
-          name: request.name,
+          name: request.key,
           rack: rack,
+          account: request.account,
           predictedNode: sites[site].node
         )
         for victim in victims.indices.map({ sites[site].candidates[$0] }) {
@@ -170,13 +171,13 @@ extension Allocator {
     _ frameworks: inout FrameworkSessions
   ) {
     let deadline = WallTime(microseconds: round.wallTime.microseconds + (due - round.now).microseconds)
-    announcedReclaims[request.name] = reclaim
+    announcedReclaims[request.key] = reclaim
     frameworks.evictions.reclaims.merge(reclaim.victims.map { ($0, deadline) }, uniquingKeysWith: min)
   }
 
   /// Forgets the victims of requests that no longer wait below their guarantee.
   private mutating func withdrawReclaims(
-    besides starving: Set<StarvationTable.Name>,
+    besides starving: Set<RequestKey>,
     _ frameworks: inout FrameworkSessions
   ) {
     guard !announcedReclaims.keys.allSatisfy(starving.contains) else { return }

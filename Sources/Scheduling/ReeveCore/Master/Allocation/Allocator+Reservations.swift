@@ -7,6 +7,7 @@ extension Allocator {
   mutating func reserve(
     _ row: ReservationTable.Reservation,
     _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) {
     let request = ReservationRequest(
@@ -16,6 +17,12 @@ extension Allocator {
       reclaimLimits: row.reclaimLimits,
       preemption: row.preemption
     )
+    if row.key == nil {
+      queue.ready.shares.addCommitted(
+        cluster.shapes.amounts(of: row.shape),
+        to: queue.ready.shares.accounts[row.account].role
+      )
+    }
     cluster.define(row.shape, on: row.rack)
     cluster.racks.reserve(request, on: row.rack)
     frameworks[row.framework].offer(1, of: row.key, row.shape, cluster.shapes.amounts(of: row.shape))

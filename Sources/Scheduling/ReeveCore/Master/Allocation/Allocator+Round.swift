@@ -28,6 +28,7 @@ extension Allocator {
     _ queue: inout SchedulingQueue,
     _ data: inout DataLocality
   ) {
+    if !round.isCutShort { earlierReasons = round.reasons }
     round = AllocationRound(at: now.boot, wallTime: now.wall)
     refreshNodes(at: now.boot, &cluster)
     queue.ready.beginRound()
@@ -51,49 +52,64 @@ extension Allocator {
           beginSharing(&cluster, &queue, frameworks)
         }
       case .sharing:
-        if let served = round.served { weighOwners(after: served, cluster, &queue) }
-        round.served = round.shares.next
-        guard let framework = round.served else {
+        if let (request, length) = nextRequest(cluster, &queue, frameworks) {
+          serve(request, atMost: length, &cluster, &queue, &frameworks, &data)
+        } else {
           endRound(&cluster, &queue, &frameworks)
-          continue
         }
-        let didAllocate =
-          framework == .batch
-          ? assignFromQueue(&cluster, &queue, &frameworks, &data)
-          : assignOrOffer(to: framework, &cluster, &queue, &frameworks, &data)
-        if !didAllocate { round.shares.close(framework) }
       case .ended: return nil
       }
     }
     return round.decisions.popFirst()
   }
 
-  /// Puts the frameworks into fair order.
   private mutating func beginSharing(
     _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
-    (limitedShape, limitedTasks, nextRound, round.phase) = (nil, [:], nil, .sharing)
+    (nextRound, round.phase) = (nil, .sharing)
     queue.pacer.removePaidAccounts(at: round.now)
-    let table = cluster.state.frameworks
-    round.shares = sorter ?? DRFSorter(of: .zero)
-    if sorter == nil {
-      for number in table.live { round.shares.add(number, of: cluster.state.competingRole(of: number)) }
-      sorter = round.shares
-    }
-    round.shares.begin(of: cluster.total)
-    for (index, number) in table.live.enumerated() {
-      let hasDemand =
-        number == .batch
-        ? !queue.ready.isEmpty
-        : frameworks[number].hasDemand(at: round.now) || !frameworks[number].returned.isEmpty
-      round.shares.update(index, usage: table[number].used + frameworks[number].offered, hasDemand: hasDemand)
-    }
-    round.shares.open()
+    weighAccounts(cluster, &queue, frameworks)
+    enterFrameworks(cluster, &queue, frameworks)
     chargeReturnedGangs(&cluster)
+    holdRoomForGPUs(&cluster, &queue, frameworks)
     reviewReservedNodes(&cluster, queue, frameworks)
-    weighOwners(cluster, &queue, frameworks)
+  }
+
+  /// Gives a request its turn. The first rule that allows it no task passes it over.
+  private mutating func serve(
+    _ request: AllocationRequest,
+    atMost turnLength: Int,
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue,
+    _ frameworks: inout FrameworkSessions,
+    _ data: inout DataLocality
+  ) {
+    do throws(WaitReason) {
+      let count = min(turnLength, try allowance(for: request, &cluster, &queue, frameworks))
+      try checkPace(of: request, cluster, queue)
+      var request = request
+      applyGPURooms(to: &request, &cluster, queue)
+      if request.key.demandKey != nil {
+        try offerSlices(count, to: request, &cluster, &queue, &frameworks, &data)
+      } else {
+        try assignTasks(count, of: request, &cluster, &queue, &frameworks, &data)
+      }
+    } catch {
+      passOver(request, because: error, cluster, &queue)
+    }
+  }
+
+  private mutating func checkPace(of request: AllocationRequest, _ cluster: Cluster, _ queue: SchedulingQueue)
+    throws(WaitReason)
+  {
+    // A lane that users share never pauses.
+    guard request.run == nil || queue.ready.distinguishesUsers || cluster.state.jobs[request.job].isPaced,
+      let end = queue.pacer.pauseEnd(for: request.job, in: cluster.state.jobs, at: round.now)
+    else { return }
+    scheduleRound(at: end)
+    throw .paused
   }
 
   /// Makes room for the requests that are still blocked.
@@ -104,10 +120,12 @@ extension Allocator {
   ) {
     round.phase = .ended
     offer(round.slices, at: round.now, cluster)
-    recordBlockedRequests(countsWaits: frameworks.hasOthers || cluster.state.policy.preempts)
+    recordBlockedRequests(
+      countsWaits: frameworks.hasOthers || queue.ready.shares.roles.count > 1 || cluster.state.policy.preempts
+    )
     dropUnneededPreemptions(&cluster, &queue, &frameworks)
-    preempt(&cluster, queue, &frameworks)
-    reclaim(&cluster, queue, &frameworks)
+    preempt(&cluster, &queue, &frameworks)
+    reclaim(&cluster, &queue, &frameworks)
     settleReservedNodes(cluster, queue, frameworks)
     settleGangs(cluster)
     announceReservedNodes(&cluster)
@@ -119,7 +137,7 @@ extension Allocator {
   private mutating func recordBlockedRequests(countsWaits: Bool) {
     contenders = round.contenders
     starvation.update(
-      blocked: countsWaits ? round.blocked.map(\.name) : [],
+      blocked: countsWaits ? round.blocked.map(\.key) : [],
       isComplete: !round.isCutShort,
       at: round.now
     )

@@ -10,26 +10,22 @@ struct Allocator: Sendable {
   var reservations = ReservationTable()
   var starvation = StarvationTable()
   var failedPreemptions = FailedPreemptions()
-  /// All live frameworks, without their use. `nil`: the sorter must be rebuilt.
-  var sorter: DRFSorter?
   /// Frameworks with demand that fitted on no rack in the last allocation.
   var contenders: Set<FrameworkNumber> = []
-  var holds = ReservationPlan()
+  var holds = HoldTable()
   var gangs = GangPlanner()
   /// The current round, or the last one.
   var round = AllocationRound()
-  /// The first task of the queue that waits for its role's limit. Later tasks leave enough of that for it.
-  var limitedShape: ShapeNumber?
-  /// The first task of each user that waits for the user's limit.
-  var limitedTasks: [UserNumber: (rank: Double, amounts: ResourceSet)] = [:]
-  /// The part of the queue's limit that endless attempts use.
-  var endlessUse = (amounts: ResourceSet.zero, validUntil: Instant(microseconds: .min))
+  /// The part of each limit that endless attempts use.
+  var endlessUse = (amounts: [LimitOwner: ResourceSet](), validUntil: Instant(microseconds: .min))
+  /// The reasons of the last round that has reached all lanes.
+  var earlierReasons: [(key: RequestKey, reason: WaitReason)] = []
   /// The earliest time for a round that passes more than `shallowDepth` lanes.
   var nextDeepRound = Instant(microseconds: .min)
   /// The earliest time for the next reclaim, and the number of earlier ones.
   var reclaims = (next: Instant(microseconds: .min), count: 0)
   /// The requests that are going to reclaim resources.
-  var announcedReclaims: [StarvationTable.Name: AnnouncedReclaim] = [:]
+  var announcedReclaims: [RequestKey: AnnouncedReclaim] = [:]
   /// The time at which the last round has left something to do.
   var nextRound: Instant?
 
@@ -42,15 +38,6 @@ struct Allocator: Sendable {
 }
 
 extension Allocator {
-  /// Whether the owner of a job must pause. A round then follows the pause.
-  mutating func pauses(ownerOf job: JobNumber, _ cluster: Cluster, _ queue: SchedulingQueue) -> Bool {
-    guard let end = queue.pacer.pauseEnd(for: job, in: cluster.state.jobs, at: round.now) else {
-      return false
-    }
-    scheduleRound(at: end)
-    return true
-  }
-
   mutating func scheduleRound(at time: Instant) { nextRound = min(nextRound ?? time, time) }
 
   /// The next time at which a round is needed without an event.
@@ -105,11 +92,8 @@ extension Allocator {
 
   func isClosedToRack(_ node: Int) -> Bool { holds.isClosedToRack(node) }
 
-  /// Call this after a change of roles or frameworks.
-  mutating func forgetShares() { sorter = nil }
-
   mutating func releaseHolds(where isVoid: (FrameworkNumber) -> Bool) {
-    let nodes = holds.nodesByRequest.filter { isVoid($0.key.name.framework) }.values.joined()
+    let nodes = holds.byOwner.filter { isVoid($0.key.framework) }.values.flatMap { $0.nodes }
     for node in nodes.sorted() { holds.release(node) }
   }
 
@@ -126,17 +110,17 @@ extension Allocator {
     forgetGangVictims(on: rack, at: now, cluster)
     dropReservations(&cluster, &frameworks) { $0.rack == rack }
     for node in cluster.nodes.nodes(of: rack) { holds.release(node) }
+    holds.replaceGPURooms(by: holds.gpuRooms.filter { cluster.nodes.rows[$0.key].rack != rack })
   }
 
   /// The shapes that a later round may look up.
   func referencedShapes() -> [ShapeNumber] {
     var shapes = offers.rows.values.map { $0.shape }
     shapes += reservations.rows.values.map { $0.shape }
-    shapes += holds.nodesByRequest.keys.map { $0.name.shape }
-    shapes += gangs.waiting.keys.map { $0.name.shape }
+    shapes += holds.byOwner.keys.map { $0.shape }
+    shapes += gangs.waiting.keys.map { $0.shape }
     shapes += announcedReclaims.keys.map { $0.shape }
-    if let plan = gangs.plan { shapes.append(plan.request.shape) }
-    if let shape = limitedShape { shapes.append(shape) }
+    shapes += holds.gpuRooms.values.map { $0.owner.shape }
     return shapes
   }
 

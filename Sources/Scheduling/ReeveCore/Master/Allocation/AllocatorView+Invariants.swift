@@ -10,17 +10,17 @@ extension AllocatorView {
       allocator.gangs.pause.deadline == nil
     else { return [] }
     let keys =
-      allocator.holds.nodesByRequest.keys
-      + allocator.reservations.pending.map { AllocationRequest.Key(name: $0.name, lane: $0.lane) }
+      allocator.holds.byOwner.keys
+      + allocator.reservations.pending.map { $0.name }
     return keys.compactMap { key in
       guard let lane = key.lane else { return nil }
-      if let run = queue.ready.run(at: lane), run.shape == key.name.shape {
+      if let run = queue.ready.run(at: lane), run.shape == key.shape {
         let readiness = queue.readiness(as: run.shape, in: cluster)
         if queue.ready.tasks(at: lane).firstTasks(.max).contains(where: { readiness.isReady($0.first, $0) }) {
           return nil
         }
       }
-      return "room is kept for shape \(key.name.shape), which no task needs"
+      return "room is kept for shape \(key.shape), which no task needs"
     }
   }
 

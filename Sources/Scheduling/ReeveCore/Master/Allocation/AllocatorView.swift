@@ -9,9 +9,14 @@ struct AllocatorView {
   let data: DataLocality
   let leadership: Leadership
 
-  /// The gang that has the plan. Its task is `nil` if it belongs to a framework, its start if that is unknown.
+  /// The plans of gangs, the oldest first.
+  var plans: [GangPlan] {
+    allocator.holds.byOwner.values.sorted { $0.number < $1.number }.compactMap { $0.plan }
+  }
+
+  /// The gang with the oldest plan. Its task is `nil` if it belongs to a framework, its start if that is unknown.
   var plannedGang: (task: TaskNumber?, start: Instant?, nodes: [NodeNumber])? {
-    allocator.gangPlan.map { plan in
+    plans.first.map { plan in
       let nodes = allocator.holds.nodes(of: plan.request.key).map { cluster.nodes.rooms[$0].number }
       return (plan.request.run?.front.first, plan.start, nodes)
     }

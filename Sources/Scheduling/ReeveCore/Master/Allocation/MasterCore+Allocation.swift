@@ -17,11 +17,6 @@ extension MasterCore {
     allocation.plannedGang
   }
 
-  /// The users whom their lead has moved back in the last turn.
-  package var yieldingUsers: [String] {
-    queue.ready.queues.filter { $0.lead.penalty != nil }.map { cluster.state.jobs.users[$0.user].name }
-  }
-
   /// Allocates the free resources of all racks, in fair order, until no request fits.
   mutating func allocate(at now: Now, into effects: inout [MasterEffect]) {
     expireOffers(at: now.boot, into: &effects)

@@ -21,7 +21,7 @@ struct OfferTable: Sendable {
     var createdAt: Instant
 
     /// The demand that the offer is for.
-    var name: StarvationTable.Name { StarvationTable.Name(framework: framework, key: key, shape: shape) }
+    var name: RequestKey { RequestKey(.demand(framework, key: key), shape) }
   }
 
   private(set) var rows: [OfferID: OutstandingOffer] = [:]

@@ -13,7 +13,10 @@ struct ReclaimableShares: Sendable {
   init(in cluster: Cluster, besides roles: Set<String>) {
     let (state, total) = (cluster.state, cluster.total)
     var usageByRole: [String: ResourceSet] = [:]
-    for number in state.frameworks.live {
+    state.jobs.users.forEachJobUse {
+      if !roles.contains($1.role) { usageByRole[$1.role, default: .zero] += $1.used }
+    }
+    for number in state.frameworks.live where number != .batch {
       let row = state.frameworks[number]
       if !roles.contains(row.info.role) { usageByRole[row.info.role, default: .zero] += row.used }
     }

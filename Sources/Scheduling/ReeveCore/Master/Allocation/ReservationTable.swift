@@ -5,10 +5,10 @@ import ReeveModel
 struct ReservationTable: Sendable {
   struct Reservation: Sendable {
     /// The demand to offer it for, or the ready tasks to assign to it.
-    let name: StarvationTable.Name
+    let name: RequestKey
     var rack: RackNumber
-    /// The lane of the tasks, if they are in the queue.
-    var lane: ReadyQueue.LaneIndex?
+    /// Index in `ShareTree`.
+    let account: Int
     /// The index in `OfferedNodes` of the node that the rack is expected to choose.
     var predictedNode: Int?
     /// The attempts that are expected to end for the reservation.
@@ -24,7 +24,8 @@ struct ReservationTable: Sendable {
     var preemptingTask = TaskNumber(0)
 
     var framework: FrameworkNumber { name.framework }
-    var key: UInt32? { name.key }
+    var lane: ReadyQueue.LaneIndex? { name.lane }
+    var key: UInt32? { name.demandKey }
     var shape: ShapeNumber { name.shape }
   }
 
@@ -56,7 +57,7 @@ struct ReservationTable: Sendable {
   }
 
   func all(where isWanted: (Reservation) -> Bool) -> [ReservationID] {
-    rows.filter { isWanted($0.value) }.map(\.key)
+    rows.isEmpty ? [] : rows.filter { isWanted($0.value) }.map(\.key)
   }
 
   /// The reservations whose racks are preempting attempts.
@@ -81,23 +82,16 @@ struct RoleNumbers: Sendable {
 
 /// When each request was next in line and first didn't fit.
 struct StarvationTable: Sendable {
-  struct Name: Hashable, Sendable {
-    var framework: FrameworkNumber
-    /// The key of a framework's demand. `nil`: ready tasks.
-    var key: UInt32?
-    var shape: ShapeNumber
-  }
+  private var starvingSince: [RequestKey: Instant] = [:]
 
-  private var starvingSince: [Name: Instant] = [:]
+  subscript(name: RequestKey) -> Instant? { starvingSince[name] }
 
-  subscript(name: Name) -> Instant? { starvingSince[name] }
-
-  func hasWaited(_ name: Name, for span: TimeSpan, at now: Instant) -> Bool {
+  func hasWaited(_ name: RequestKey, for span: TimeSpan, at now: Instant) -> Bool {
     starvingSince[name].map { $0 + span <= now } ?? false
   }
 
   /// Adds the blocked requests of a round. If the round has seen all requests, the others are removed.
-  mutating func update(blocked: [Name], isComplete: Bool, at now: Instant) {
+  mutating func update(blocked: [RequestKey], isComplete: Bool, at now: Instant) {
     guard !blocked.isEmpty || !starvingSince.isEmpty else { return }
     if isComplete {
       starvingSince = Dictionary(blocked.map { ($0, starvingSince[$0] ?? now) }) { first, _ in first }

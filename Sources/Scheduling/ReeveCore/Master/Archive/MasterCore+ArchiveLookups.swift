@@ -130,7 +130,7 @@ extension MasterCore {
       for selector in selectors { missing.add(selector) }
       guard case .retry = command else { break }
       var names = EntryFinder()
-      let tasks: [TaskRange] = selectors.flatMap { (try? select($0, &names).get()) ?? [] }
+      let tasks: [TaskRange] = selectors.flatMap { (try? cluster.state.select($0, &names).get()) ?? [] }
       missing.addSources(of: tasks, marked: cluster.state.writes.marked)
     case .frameworkSubscribed(_, let info, nil): missing.add(info.id, of: info.user)
     case .frameworkSaid(let session, _, let request):

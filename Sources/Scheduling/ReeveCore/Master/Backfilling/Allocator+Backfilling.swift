@@ -8,27 +8,50 @@ extension Allocator {
   /// The first interval after which a reservation moves if its shortage hasn't fallen.
   private static let firstReviewDelay = TimeSpan.seconds(2)
 
-  /// Reserves nodes for the blocked tasks that come before a request.
+  /// Reserves nodes for the blocked tasks whose room a request could take.
   mutating func reserveNodes(
     before overtaker: AllocationRequest,
+    staysInGPURooms: Bool = false,
     _ cluster: inout Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
-    refreshGangPlan(&cluster)
+    refreshGangPlans(&cluster, queue, frameworks)
     guard !round.unreserved.isEmpty, round.bindingCount < cluster.nodes.rows.count else { return }
+    let nodes = cluster.suitableNodes(for: overtaker.shape)
     var unreserved: [Int] = []
     for index in round.unreserved {
       let blocked = round.blocked[index]
-      let isProtected =
-        blocked.run != nil && overtaker.run != nil
-        ? cluster.state.policy.backfills || cluster.shapes.isGang(blocked.shape)
-        : starvation.hasWaited(blocked.name, for: settings.reserveAfter, at: round.now)
-      if !isProtected || reserveNodes(for: blocked, before: overtaker, &cluster, queue, frameworks) {
+      let isPassed =
+        !(staysInGPURooms && blocked.gpuDuty != nil)
+        && holdableNodes(for: blocked, &cluster).intersects(nodes)
+      if !isPassed || !deservesHold(blocked, before: overtaker, cluster)
+        || reserveNodes(for: blocked, before: overtaker, &cluster, queue, frameworks)
+      {
         unreserved.append(index)
       }
     }
     round.unreserved = unreserved
+  }
+
+  /// The policy decides between the jobs of a role. Others get holds at the latest after `reserveAfter`.
+  private func deservesHold(
+    _ blocked: AllocationRequest,
+    before overtaker: AllocationRequest,
+    _ cluster: Cluster
+  ) -> Bool {
+    if blocked.run != nil && overtaker.run != nil {
+      if cluster.state.policy.backfills || cluster.shapes.isGang(blocked.shape) { return true }
+      if blocked.role == overtaker.role { return false }
+    }
+    return starvation.hasWaited(blocked.key, for: settings.reserveAfter, at: round.now)
+  }
+
+  /// The nodes for which a request can wait.
+  func holdableNodes(for request: AllocationRequest, _ cluster: inout Cluster) -> NodeBitset {
+    var nodes = cluster.suitableNodes(for: request.shape)
+    if let duty = request.gpuDuty { nodes.subtract(duty.excludedNodes) }
+    return nodes
   }
 
   /// Reserves a node for each task of a request that comes before another request.
@@ -41,9 +64,7 @@ extension Allocator {
     _ frameworks: FrameworkSessions
   ) -> Bool {
     guard !cluster.shapes.isGang(blocked.shape) else {
-      // Another owner may use up its plan in this round. Its next gang must not renew it out of turn.
-      guard mayPlan(blocked) else { return round.plannedAfter == nil }
-      planGang(blocked, &cluster)
+      planGang(blocked, &cluster, queue, frameworks)
       return false
     }
     let limit = blocked.run == nil ? .max : cluster.state.policy.reservationsMax ?? .max
@@ -57,13 +78,14 @@ extension Allocator {
       limit - round.bindingCount
     )
     guard missingCount > 0 else { return reservationCount < waiting }
-    let allowed = cluster.suitableNodes(for: blocked.shape).members(besides: round.binding).filter {
+    let allowed = holdableNodes(for: blocked, &cluster).members(besides: round.binding).filter {
       cluster.isAllowed($0, for: blocked)
     }
     let candidates = allowed.filter { !isBound(blocked, byReservationOn: $0) }
     // Another owner may use up its reservation in this round. Its next task must not renew it out of turn.
     if candidates.isEmpty { return !allowed.isEmpty && holds.nodes(of: blocked.key).isEmpty }
     let raisesShare = reservationCount < waiting && blocked.key.owner != overtaker.key.owner
+ && (blocked.account == overtaker.account || queue.ready.shares.isBehind(blocked.account, by: cluster.shapes.amounts(of: blocked.shape)))
     let best = rankForReservation(candidates, for: blocked.key, raisesShare: raisesShare, &cluster, queue)
       .prefix(
         missingCount
@@ -80,28 +102,14 @@ extension Allocator {
       }
       holds.reserve(
         forecast.node,
-        forecast.reservation(for: blocked.key, reviewedAfter: Self.firstReviewDelay, at: round.now)
+        forecast.reservation(for: blocked.key, reviewedAfter: Self.firstReviewDelay, at: round.now),
+        role: blocked.role,
+        account: blocked.account
       )
+      holds[forecast.node]?.leavesGPURoom = blocked.gpuDuty != nil
       round.bind(forecast.node)
     }
     return best.count == missingCount && reservationCount < waiting
-  }
-
-  /// Number of tasks of a request that still need a node. Preemptors have one.
-  func waitingCount(
-    of request: AllocationRequest,
-    _ cluster: Cluster,
-    _ queue: SchedulingQueue,
-    _ frameworks: FrameworkSessions
-  ) -> Int {
-    guard let run = request.run else {
-      return min(
-        frameworks[request.name.framework].waitingCount(of: request.name),
-        countWithinLimit(of: request, cluster, frameworks)
-      )
-    }
-    let count = min(queue.ready.count(at: run.laneIndex), countWithinLimit(of: run, cluster, frameworks))
-    return max(0, count - reservations.pendingCount(for: run.laneIndex))
   }
 
   /// Number of tasks of a blocked request that would start before a later request, if they fitted.
@@ -111,40 +119,62 @@ extension Allocator {
     _ cluster: Cluster,
     _ queue: SchedulingQueue
   ) -> Int {
-    let framework = blocked.name.framework
-    let countByShares = round.shares.lead(
-      of: framework,
-      over: overtaker.name.framework,
-      in: cluster.shapes.amounts(of: blocked.shape)
+    let amounts = cluster.shapes.amounts(of: blocked.shape)
+    let levelCount = queue.ready.shares.count(
+      of: amounts,
+      levelling: blocked.account,
+      with: overtaker.account
     )
-    guard let run = blocked.run, let laterRun = overtaker.run else { return countByShares }
-    return queue.ready.count(of: run, before: laterRun, atMost: min(countByShares, cluster.nodes.rows.count))
+    guard let run = blocked.run, let laterRun = overtaker.run, blocked.role == overtaker.role else {
+      return levelCount
+    }
+    let isSameQueue = blocked.member == overtaker.member
+    let isMoreUrgent = queue.ready.shares.fullSharePenalty == 0 && run.cappedRank < laterRun.cappedRank
+    let count = queue.ready.tasks(at: run.laneIndex).count(
+      before: isSameQueue ? laterRun.front.position : run.front.position.endOfRank,
+      atMost: min(cluster.nodes.rows.count, isSameQueue || isMoreUrgent ? .max : levelCount)
+    )
+    return max(1, count)
   }
 
   /// Whether a request must respect the reservation of a node. Otherwise it comes first and may take the node.
   func isBound(_ request: AllocationRequest, byReservationOn node: Int) -> Bool {
     guard holds.nodes[node] else { return false }
     guard !round.binding[node] else { return true }
-    guard let rank = holds[node]?.protectedRank, let owner = holds[node]?.request else {
-      return false
-    }
-    return owner.owner != request.key.owner && (owner.lane == nil || request.run?.cappedRank ?? rank >= rank)
+    guard let rank = holds[node]?.protectedRank, let owner = holds[node]?.request,
+      owner.owner != request.key.owner,
+      let hold = holds.byOwner[owner]
+    else { return false }
+    return owner.lane == nil || hold.role != request.role || request.run?.cappedRank ?? rank >= rank
   }
 
   /// Number of tasks of a request that don't delay the task for which a node is reserved.
-  mutating func backfillCount(of request: AllocationRequest, on node: Int, _ cluster: inout Cluster)
-    -> Int
-  {
-    guard let owner = holds[node]?.request else { return .max }
-    if let plan = gangs.plan, plan.request.key == owner {
+  mutating func backfillCount(of request: AllocationRequest, on node: Int, _ cluster: inout Cluster) -> Int {
+    guard let row = holds[node] else { return .max }
+    return max(
+      backfillCount(of: request, on: node, heldFor: row.request, &cluster),
+      row.leavesGPURoom ? countInGPURoom(of: request, on: node, cluster) : 0
+    )
+  }
+
+  private mutating func backfillCount(
+    of request: AllocationRequest,
+    on node: Int,
+    heldFor owner: RequestKey,
+    _ cluster: inout Cluster
+  ) -> Int {
+    if cluster.shapes.isGang(owner.shape), let plan = holds.plan(of: owner) {
       return backfillCount(of: request, on: node, beside: plan, at: round.now, &cluster)
     }
-    // Without backfilling, the queue's reservations only protect it against frameworks.
-    guard cluster.state.policy.backfills || owner.lane == nil || request.run == nil else { return .max }
+    // Without backfilling, a hold doesn't bind the jobs of its own role.
+    guard
+      cluster.state.policy.backfills || owner.lane == nil || request.run == nil
+        || holds.byOwner[owner]?.role != request.role
+    else { return .max }
     let revision = cluster.revision(of: node)
     if holds.windows[node]?.revision != revision {
       let limits = round.timeline(of: node, in: &cluster).backfillWindow(
-        for: cluster.shapes.needs(of: owner.name.shape)
+        for: cluster.shapes.needs(of: owner.shape)
       )
       holds.windows[node] = (limits, revision)
     }
@@ -160,13 +190,13 @@ extension Allocator {
   /// With `raisesShare`, nodes come last on which the task would only replace one of the same owner.
   private mutating func rankForReservation(
     _ nodes: [Int],
-    for request: AllocationRequest.Key,
+    for request: RequestKey,
     raisesShare: Bool,
     _ cluster: inout Cluster,
     _ queue: SchedulingQueue
   ) -> [NodeForecast] {
     guard !nodes.isEmpty else { return [] }
-    let shape = request.name.shape
+    let shape = request.shape
     let user = request.lane.flatMap { queue.ready.run(at: $0) }.map {
       cluster.state.jobs.user(of: $0.front.job)
     }
@@ -182,7 +212,7 @@ extension Allocator {
       let isOwn =
         raisesShare
         && timeline.hasSlot(for: needs) {
-          cluster.state.jobs[$0].framework == request.name.framework
+          cluster.state.jobs[$0].framework == request.framework
             && (user == nil || cluster.state.jobs.user(of: $0) == user)
         }
       forecasts.append(
@@ -209,7 +239,7 @@ extension Allocator {
     holds.expireHopeless(at: round.now, longRunCount: cluster.occupancy.longRunCount)
     guard holds.count > 0 else { return }
     for node in holds.nodes.members() {
-      guard let shape = holds[node]?.request.name.shape else { continue }
+      guard let shape = holds[node]?.request.shape else { continue }
       if !cluster.suitableNodes(for: shape)[node]
         || cluster.antiAffinityLimit(shape, on: cluster.nodes.rows[node].rack) == 0
       {
@@ -226,7 +256,7 @@ extension Allocator {
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
-    guard let row = holds[node],
+    guard let row = holds[node], let hold = holds.byOwner[row.request],
       var best = rankForReservation([node], for: row.request, raisesShare: row.raisesShare, &cluster, queue)
         .first
     else { return holds.release(node) }
@@ -234,9 +264,9 @@ extension Allocator {
     guard let reviewAt = row.reviewAt, reviewAt <= round.now else { return }
     // Half of the round's work is left for new reservations.
     if best.shortage >= row.shortage, round.forecastsLeft > AllocationRound.forecastsMax / 2 {
-      let request = request(for: row.request.name, at: round.now, cluster, frameworks)
-      let otherNodes = cluster.suitableNodes(for: request.shape).members(besides: holds.nodes).filter {
-        cluster.isAllowed($0, for: request)
+      let (shape, scope) = (row.request.shape, scope(of: row.request, cluster, frameworks))
+      let otherNodes = cluster.suitableNodes(for: shape).members(besides: holds.closedNodes).filter {
+        cluster.isAllowed($0, for: shape, within: scope)
       }
       if let other = rankForReservation(
         otherNodes,
@@ -254,10 +284,12 @@ extension Allocator {
     }
     let interval = min(row.reviewInterval + row.reviewInterval, Limits.timeLimit)
     var renewedReservation = best.reservation(for: row.request, reviewedAfter: interval, at: round.now)
-    renewedReservation.protectedRank = row.protectedRank
+    (renewedReservation.protectedRank, renewedReservation.leavesGPURoom) = (
+      row.protectedRank, row.leavesGPURoom
+    )
     guard best.node != node else { return holds[node] = renewedReservation }
     holds.release(node)
-    holds.reserve(best.node, renewedReservation)
+    holds.reserve(best.node, renewedReservation, role: hold.role, account: hold.account)
   }
 
   /// Releases the nodes that no blocked task needs, and protects the first reservation of each owner.
@@ -268,7 +300,7 @@ extension Allocator {
   ) {
     guard holds.count > 0 else { return }
     var neededRequests = round.postponed
-    var owners: Set<AllocationRequest.Owner> = []
+    var owners: Set<ShareTree.Member.Source> = []
     for request in round.blocked where !holds.nodes(of: request.key).isEmpty {
       neededRequests.insert(request.key)
       guard !cluster.shapes.isGang(request.shape) else { continue }
@@ -278,8 +310,8 @@ extension Allocator {
         holds[node]?.protectedRank = isFirst ? request.run?.cappedRank ?? 0 : nil
       }
     }
-    for key in holds.nodesByRequest.keys.filter({ !neededRequests.contains($0) }) {
-      let isUnvisited = round.isCutShort && key.lane.flatMap(queue.ready.run(at:))?.shape == key.name.shape
+    for key in holds.byOwner.keys.filter({ !neededRequests.contains($0) }) {
+      let isUnvisited = round.isCutShort && key.lane.flatMap(queue.ready.run(at:))?.shape == key.shape
       if !isUnvisited { holds.trim(key, to: 0) }
     }
   }
@@ -307,11 +339,11 @@ private struct NodeForecast {
   var validUntil: Instant?
 
   func reservation(
-    for request: AllocationRequest.Key,
+    for request: RequestKey,
     reviewedAfter interval: TimeSpan,
     at now: Instant
-  ) -> ReservationPlan.ReservedNode {
-    ReservationPlan.ReservedNode(
+  ) -> HeldNode {
+    HeldNode(
       request: request,
       raisesShare: raisesShare,
       shortage: shortage,

@@ -25,7 +25,6 @@ extension Allocator {
   }
 
   /// Assigns up to `countMax` tasks from the window of a lane.
-  /// - Returns: whether any task has left the queue. Otherwise the lane waits for its inputs.
   mutating func placeNearInputs(
     _ countMax: Int,
     of run: ReadyQueue.LaneRun,
@@ -34,7 +33,7 @@ extension Allocator {
     _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue,
     _ data: inout DataLocality
-  ) -> Bool {
+  ) throws(WaitReason) {
     var matching = LaneMatching(
       run: run,
       tasksMax: countMax,
@@ -55,9 +54,9 @@ extension Allocator {
     let placed = matching.placed.sorted {
       cluster.nodes.rows[$0.placement.node].rack < cluster.nodes.rows[$1.placement.node].rack
     }
-    assign(placed.map(\.task), of: search.request, to: placed.map(\.placement), cluster)
-    guard !matching.hasProgress else { return true }
-    if let delay { data.noteDelay(of: run.shape, because: delay.reason, until: delay.until) }
+    assign(placed.map(\.task), of: search.request, to: placed.map(\.placement), cluster, &queue)
+    guard !matching.hasProgress else { return }
+    if let delay { data.wake(at: delay.until) }
     round.postponed.insert(search.request.key)
     // Tasks of the same rank may use the idle nodes, as in the paper. Less urgent ones must not take them.
     if run.nextRank.map({ $0 > run.front.rank || delay?.reason == .locatingData }) ?? false {
@@ -66,7 +65,7 @@ extension Allocator {
         count -= charge(min(count, room), to: node, for: .round, in: &search, &cluster).count
       }
     }
-    return false
+    throw delay.map { $0.reason == .locatingData ? .locatingInputs : .awaitingInputNodes } ?? .noRoom
   }
 
   /// - Returns: why and until when the lane leaves nodes idle. `nil`: it doesn't.

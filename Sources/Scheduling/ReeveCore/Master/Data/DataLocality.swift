@@ -13,8 +13,6 @@ struct DataLocality: Sendable {
   private var lastAnswered: UInt64 = 0
   /// Number of tasks and names that may still enter windows in this round, and at all.
   private var entryBudget = (inRound: 0, inMemory: 0)
-  /// The shapes whose tasks left nodes idle in the last round, with the reason.
-  private(set) var delays: [ShapeNumber: Explanation.ReasonCode] = [:]
   private(set) var nextDeadline: Instant?
 
   /// A node finds no task of its own in about one of this many cases.
@@ -54,7 +52,7 @@ struct DataLocality: Sendable {
 
   /// Begins a round of the allocator, and drops the windows of lanes that have no tasks in them.
   mutating func beginRound(_ ready: ReadyQueue, _ racks: RackSessions, at now: Instant) {
-    (delays, nextDeadline, entryBudget) = ([:], nil, (Self.entriesPerRound, Self.entriesMax))
+    (nextDeadline, entryBudget) = (nil, (Self.entriesPerRound, Self.entriesMax))
     guard !windows.isEmpty || !openQueries.isEmpty else { return }
     for lane in windows.keys.filter({ ready.count(at: $0) == 0 }) { windows[lane] = nil }
     entryBudget.inMemory -= windows.values.reduce(0) { $0 + $1.size }
@@ -148,17 +146,7 @@ struct DataLocality: Sendable {
     return nodes.isEmpty ? nil : Set(nodes.map { cluster.nodes.rows[$0].rack })
   }
 
-  /// Notes that the tasks of a shape leave nodes idle, at most until a deadline.
-  mutating func noteDelay(
-    of shape: ShapeNumber,
-    because reason: Explanation.ReasonCode,
-    until deadline: Instant
-  ) {
-    delays[shape] = reason
-    wake(at: deadline)
-  }
-
-  private mutating func wake(at time: Instant) { nextDeadline = min(nextDeadline ?? time, time) }
+  mutating func wake(at time: Instant) { nextDeadline = min(nextDeadline ?? time, time) }
 }
 
 /// Computes the names of the files that tasks read, or of their image.

@@ -87,13 +87,13 @@ struct FrameworkSession: Sendable {
     return demandIndex
   }
 
-  func demand(named name: StarvationTable.Name) -> OpenDemand? {
-    name.key.flatMap { demandIndex(of: $0, name.shape) }.map { demands[$0] }
+  func demand(named name: RequestKey) -> OpenDemand? {
+    name.demandKey.flatMap { demandIndex(of: $0, name.shape) }.map { demands[$0] }
   }
 
   /// Number of slices of a demand, or of returned tasks, that need a node.
-  func waitingCount(of name: StarvationTable.Name) -> Int {
-    name.key == nil ? returned.count(of: name.shape) : demand(named: name)?.open ?? 0
+  func waitingCount(of name: RequestKey) -> Int {
+    name.demandKey == nil ? returned.count(of: name.shape) : demand(named: name)?.open ?? 0
   }
 
   mutating func changeDemand(_ key: UInt32, _ shape: ShapeNumber, _ body: (inout OpenDemand) -> Void) {
@@ -108,9 +108,14 @@ struct FrameworkSession: Sendable {
     if let key { changeDemand(key, shape) { $0.offered += count } }
   }
 
-  /// The shapes of its returned tasks and of the demands that may get an offer now.
-  func wantedShapes(at now: Instant) -> [ShapeNumber] {
-    returned.shapes + demands.lazy.filter { $0.isOn(at: now) }.map(\.shape)
+  /// Its returned tasks, and the demands that may get an offer now.
+  func requests(of framework: FrameworkNumber, at now: Instant) -> [RequestKey] {
+    var keys = returned.shapes.map { RequestKey(.returned(framework), $0) }
+    guard session != nil, !isSilenced(at: now) else { return keys }
+    for index in demands.indices where demands[index].isOn(at: now) {
+      keys.append(RequestKey(.demand(framework, key: demands[index].declared.key), demands[index].shape))
+    }
+    return keys
   }
 
   /// Whether any demand may get an offer now.
@@ -246,11 +251,14 @@ struct FrameworkSessions: Sendable {
   /// The shapes of all demands and returned tasks.
   var shapes: [ShapeNumber] { rows.values.flatMap { $0.returned.shapes + $0.demands.map(\.shape) } }
 
-  /// The use and offers of a role's frameworks.
-  func usage(ofRole name: String, in table: FrameworkTable) -> ResourceSet {
-    table.live.reduce(.zero) { sum, number in
-      table[number].info.role == name ? sum + table[number].used + self[number].offered : sum
+  /// The attempts and offers of a role's jobs and frameworks.
+  func usage(ofRole name: String, in state: ClusterState) -> ResourceSet {
+    var usage = ResourceSet.zero
+    state.jobs.users.forEachJobUse { if $1.role == name { usage += $1.used } }
+    for number in state.frameworks.live where number != .batch && state.frameworks[number].info.role == name {
+      usage += state.frameworks[number].used + self[number].offered
     }
+    return usage
   }
 
   /// Keeps one entry for each framework of the table. New ones count as disconnected from the given time.

@@ -69,11 +69,11 @@ extension MasterCore {
   {
     let demandedShapes = Set(
       frameworks[framework].demands.map {
-        StarvationTable.Name(framework: framework, key: $0.declared.key, shape: $0.shape)
+        RequestKey(.demand(framework, key: $0.declared.key), $0.shape)
       }
     )
-    func isUndemanded(_ name: StarvationTable.Name) -> Bool {
-      name.framework == framework && name.key != nil && !demandedShapes.contains(name)
+    func isUndemanded(_ name: RequestKey) -> Bool {
+      name.framework == framework && name.demandKey != nil && !demandedShapes.contains(name)
     }
     let pinnedKeys = Set(frameworks[framework].demands.lazy.filter(\.declared.isPinned).map(\.declared.key))
     // If a demand is now pinned, its offers without a node no longer match it.

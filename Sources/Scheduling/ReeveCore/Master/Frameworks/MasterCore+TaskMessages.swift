@@ -9,7 +9,8 @@ extension MasterCore {
     -> Int
   {
     let id = cluster.state.frameworks[framework].info.id
-    let runs = (try? select(TaskSelector(job: jobReference(of: framework), task: name)).get()) ?? []
+    let runs =
+      (try? cluster.state.select(TaskSelector(job: jobReference(of: framework), task: name)).get()) ?? []
     guard let task = runs.first?.first else {
       throw Refusal(
         .notFound,

@@ -114,7 +114,9 @@ extension MasterCore {
     var finder = EntryFinder()
     for name in names {
       guard !finder.budget.isExhausted else { throw Refusal.tooManySelectors }
-      if case .success(let runs) = select(TaskSelector(job: job, task: name), &finder), !runs.isEmpty {
+      if case .success(let runs) = cluster.state.select(TaskSelector(job: job, task: name), &finder),
+        !runs.isEmpty
+      {
         matchingRanges += runs
       } else {
         unknownTasks.append(TaskUpdate(id: 0, task: name, state: nil))

@@ -3,35 +3,25 @@ import ReeveModel
 // Chooses the nodes of gangs that can start now.
 extension Allocator {
   /// Assigns the first gang of a request, or offers its nodes. If it doesn't fit, the request is blocked.
-  /// - Returns: whether the order of the requests has changed.
   mutating func placeGang(
     of request: AllocationRequest,
     by preference: NodePreference? = nil,
     _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
-  ) -> Bool {
-    let unplannedRun = gangPlan?.request.key == request.key ? nil : request.run
-    // A gang yields even if it fits, because all tasks of another user may have ended at once.
-    if let unplannedRun, queue.ready.yieldLead(of: unplannedRun) { return true }
-    guard
-      case (var search, let nodes)? = searchGangNodes(
-        for: request,
-        by: preference,
-        &cluster,
-        queue,
-        frameworks
-      )
-    else {
-      if let unplannedRun, queue.ready.yieldTurn(of: unplannedRun) { return true }
-      blockGang(request, &cluster, queue, &frameworks)
-      return false
+  ) throws(WaitReason) {
+    var (search, nodes): (NodeSearch, [Int])
+    do throws(WaitReason) {
+      (search, nodes) = try searchGangNodes(for: request, by: preference, &cluster, queue, frameworks)
+    } catch {
+      blockGang(request, &cluster, &queue, &frameworks)
+      throw error
     }
-    if let key = request.name.key {
+    if let key = request.key.demandKey {
       offerGang(on: nodes, for: key, in: &search, at: round.now, &cluster, &frameworks)
     } else {
-      guard let task = takeGang(of: request, cluster, &queue, &frameworks) else { return true }
-      if gangPlan?.request.key == request.key {
+      guard let task = takeGang(of: request, cluster, &queue, &frameworks) else { return }
+      if holds.plan(of: request.key) != nil {
         gangs.launched.append(TaskAttempt(attempt: cluster.state.firstFreeAttempt, task: task))
       }
       for node in nodes {
@@ -40,21 +30,22 @@ extension Allocator {
       }
       decide(.assignGang(task, nodes.map { cluster.nodes.rooms[$0].number }))
     }
-    round.shares.addUsage(cluster.shapes.amounts(of: request.shape), request.name.framework)
+    noteGrant(of: 1, to: request, cluster, &queue)
     round.gangCount += 1
     holds.trim(request.key, to: 0)
     gangs.waiting[request.key] = nil
-    return true
   }
 
-  /// Lets the allocator wait for all members of some gangs, if further gangs are queued.
+  /// Lets the allocator wait for all members of some gangs, if further gangs wait.
   mutating func pauseAllocation(
     forEndsOf tasks: [TaskNumber],
     at now: Instant,
     _ cluster: Cluster,
-    _ queue: SchedulingQueue
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
   ) {
-    guard queue.ready.readyShapes.contains(where: cluster.shapes.isGang) else { return }
+    guard (queue.ready.readyShapes + frameworks.shapes).contains(where: cluster.shapes.isGang)
+    else { return }
     for task in tasks {
       guard let gang = cluster.state.gangs[task], gang.ends.isEmpty else { continue }
       gangs.pause.add(TaskAttempt(attempt: gang.first, task: task), at: now)
@@ -90,7 +81,7 @@ extension Allocator {
     _ frameworks: inout FrameworkSessions
   ) -> TaskNumber? {
     let (isReady, framework) = (
-      queue.readiness(as: request.shape, in: cluster).isReady, request.name.framework
+      queue.readiness(as: request.shape, in: cluster).isReady, request.key.framework
     )
     if let run = request.run { return queue.ready.accept(run, count: 1, isReady: isReady).first }
     let task = frameworks[framework].returned.takeTasks(1, of: request.shape, isReady: isReady).first
@@ -98,28 +89,50 @@ extension Allocator {
     return task
   }
 
-  /// The nodes for all members, by rank. `nil`: too few have room now.
+  /// The nodes for all members, by rank.
   private mutating func searchGangNodes(
     for request: AllocationRequest,
     by preference: NodePreference?,
     _ cluster: inout Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
-  ) -> (NodeSearch, nodes: [Int])? {
+  ) throws(WaitReason) -> (NodeSearch, [Int]) {
     let shape = cluster.shapes[request.shape]
     let fitting = cluster.nodes.fittingNodes(for: request.shape, in: cluster.shapes, by: .pack).map(\.index)
     // A gang that doesn't fit passes no other request, so it must cause no reservations.
-    guard !cluster.nodes.domains(of: fitting, for: shape).isEmpty,
-      var search = searchNodes(for: request, by: preference, &cluster, queue, frameworks)
-    else { return nil }
+    guard !cluster.nodes.domains(of: fitting, for: shape).isEmpty else { throw .noRoom }
+    var search = try searchNodes(for: request, by: preference, &cluster, queue, frameworks)
     let usable = search.rankedNodes.filter {
       cluster.nodes.takesMembers($0, in: cluster.state.registry) && room(on: $0, in: &search, &cluster) > 0
     }
     let dependable = usable.filter { cluster.nodes.isDependable($0) }
-    let preferred = dependable.filter { preference?.racks.contains(cluster.nodes.rows[$0].rack) ?? false }
-    for candidates in [preferred, dependable, usable] {
-      if let nodes = cluster.nodes.inFewestRacks(among: candidates, for: shape) { return (search, nodes) }
+    let near = dependable.filter { request.scope.nearRacks.contains(cluster.nodes.rows[$0].rack) }
+    for candidates in [near, dependable, usable] {
+      guard let nodes = cluster.nodes.inFewestRacks(among: candidates, for: shape) else { continue }
+      guard !awaitsPlan(request, ratherThan: nodes, &cluster, queue) else {
+        throw .awaitingRack
+      }
+      return (search, nodes)
     }
-    return nil
+    throw Set(fitting).subtracting(usable).min().map { obstacle(to: request, on: $0, cluster) } ?? .noRoom
+  }
+
+  /// Whether a gang that could start waits for the fewer racks of its plan.
+  private mutating func awaitsPlan(
+    _ request: AllocationRequest,
+    ratherThan nodes: [Int],
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue
+  ) -> Bool {
+    guard let hold = holds.byOwner[request.key], hold.plan?.isCompact == true,
+      let gang = gangs.waiting[request.key],
+      cluster.nodes.rackCount(of: hold.nodes) < cluster.nodes.rackCount(of: nodes),
+      !cluster.state.policy.preempts || request.run.flatMap({ preemption(for: $0, &cluster, queue) }) == nil
+    else { return false }
+    let deadline = gang.rackDeadline ?? gang.latestStart(ratherThan: round.now, limit: request.run?.limit)
+    gangs.waiting[request.key]?.rackDeadline = deadline
+    guard round.now < deadline else { return false }
+    scheduleRound(at: deadline)
+    return true
   }
 }

@@ -1,88 +1,107 @@
 import ReeveModel
 
-// Plans the start of the first blocked gang, so that later tasks never delay it (EASY backfilling).
+// Plans the starts of blocked gangs, so that later tasks never delay them (backfilling).
 //
-// The plan reserves one node per member, all for the same time. They are chosen again after each change.
+// A plan holds one node per member, all for the same time. They are chosen again after each change.
 extension Allocator {
-  var gangPlan: GangPlan? {
-    gangs.plan.flatMap { holds.nodes(of: $0.request.key).isEmpty ? nil : $0 }
-  }
+  /// For the fewest racks, a gang accepts this multiple of its wait, or of the work that its victims lose.
+  static let rackTolerance = 3.0
 
   /// Notes that a gang was next and can't start. Gangs that suit too few nodes are ignored.
   ///
-  /// Behind blocked tasks on one node, it only gets a plan when it is passed. Their backlogs need all nodes.
+  /// Behind a blocked request for the same nodes, it only gets a plan when it is passed. Backlogs need all nodes.
   mutating func blockGang(
     _ request: AllocationRequest,
     _ cluster: inout Cluster,
-    _ queue: SchedulingQueue,
+    _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) {
-    guard !gangDomains(for: request, &cluster).isEmpty else { return }
-    if mayPlan(request) {
-      let victimRules = [
-        reclaimRule(for: request, cluster, frameworks),
-        priorityRule(for: request, at: round.now, &cluster, queue),
-      ]
-      .compactMap(\.self)
-      let isDue =
-        request.name.key == nil
-        || starvation.hasWaited(request.name, for: settings.reserveAfter, at: round.now)
-      let hasPlan = gangPlan?.request.key == request.key
-      if !victimRules.isEmpty || hasPlan
-        || isDue && round.blocked.allSatisfy({ cluster.shapes.isGang($0.shape) })
-      {
-        // A new plan passes all blocked requests, so these choose first.
-        if !hasPlan || request.run.map(round.hasUnreservedLane(before:)) == true {
-          reserveNodes(before: request, &cluster, queue, frameworks)
-        }
-        for rule in victimRules where mayPlan(request) {
-          preempt(forGang: request, by: rule, &cluster, queue, &frameworks)
-        }
-        planGang(request, &cluster)
-      }
+    let nodes = holdableNodes(for: request, &cluster)
+    guard !cluster.nodes.domains(of: nodes.members(), for: cluster.shapes[request.shape]).isEmpty else {
+      return
     }
-    round.block(request, reserved: [])
+    let victimRules = [
+      reclaimRule(for: request, cluster, queue, frameworks),
+      priorityRule(for: request, at: round.now, &cluster, queue),
+    ].compactMap(\.self)
+    let hasPlan = holds.plan(of: request.key) != nil
+    let isDue =
+      request.key.demandKey == nil
+      || starvation.hasWaited(request.key, for: settings.reserveAfter, at: round.now)
+    if mayPlan(request, cluster),
+      !victimRules.isEmpty || hasPlan
+        || isDue
+          && !round.blocked.contains(where: { holdableNodes(for: $0, &cluster).intersects(nodes) })
+    {
+      // A new plan passes all blocked requests, so these choose first.
+      if !hasPlan || request.run.map({ round.hasUnreservedLane(before: $0) }) == true {
+        reserveNodes(before: request, &cluster, queue, frameworks)
+      }
+      for rule in victimRules where mayPlan(request, cluster) {
+        preempt(forGang: request, by: rule, &cluster, queue, &frameworks)
+      }
+      planGang(request, &cluster, queue, frameworks)
+    }
+    queue.ready.shares.noteWait(of: request.account)
+    round.block(request, reserved: holds.nodes(of: request.key).filter { !round.binding[$0] })
   }
 
-  /// Gives a blocked gang the plan, unless another one comes first.
-  mutating func planGang(_ request: AllocationRequest, _ cluster: inout Cluster) {
-    if mayPlan(request) { choosePlan(for: request, &cluster) }
-  }
-
-  /// Ends the plan if another task of its owner takes a planned node, because the owner has had its turn.
-  ///
-  /// Otherwise the plan would keep other users off idle nodes for as long as its owner delays it.
-  mutating func forfeitGangPlan(on node: Int, takenBy taker: AllocationRequest.Key) {
-    guard let key = gangPlan?.request.key, holds[node]?.request == key, key != taker,
-      key.owner == taker.owner
-    else { return }
-    holds.trim(key, to: 0)
-  }
-
-  func mayPlan(_ request: AllocationRequest) -> Bool {
-    guard round.plannedAfter == nil else { return false }
-    guard let key = gangPlan?.request.key, let node = holds.nodes(of: key).first else { return true }
-    return !isBound(request, byReservationOn: node)
-  }
-
-  /// Chooses the nodes of the plan again if tasks have started since.
-  mutating func refreshGangPlan(_ cluster: inout Cluster) {
-    guard let plannedAfter = round.plannedAfter, plannedAfter < round.placementCount, round.plansLeft > 0,
-      let plan = gangPlan, plan.isProvisional
-    else { return }
+  /// Gives a blocked gang a plan, unless earlier ones need its nodes.
+  mutating func planGang(
+    _ request: AllocationRequest,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) {
+    guard mayPlan(request, cluster) else { return }
+    guard choosePlan(for: request, &cluster, queue, frameworks) else { return }
+    round.planned.append((request, round.placementCount))
     round.plansLeft -= 1
-    choosePlan(for: plan.request, &cluster)
+    guard round.planned.count == cluster.state.policy.reservationsMax ?? .max else {
+      return
+    }
+    // An earlier gang takes the plan of a later one.
+    for (key, hold) in holds.byOwner
+    where hold.plan != nil && !round.planned.contains(where: { $0.request.key == key }) {
+      if !isBound(request, byReservationOn: hold.nodes[0]) { holds.trim(key, to: 0) }
+    }
   }
 
-  /// The sets of nodes among which a gang can wait for all of its members.
+  private func mayPlan(_ request: AllocationRequest, _ cluster: Cluster) -> Bool {
+    round.plansLeft > 0
+      && round.planned.count < cluster.state.policy.reservationsMax ?? .max
+      && !round.planned.contains { $0.request.key == request.key }
+  }
+
+  /// Chooses the nodes of plans again if tasks have started since.
+  mutating func refreshGangPlans(
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) {
+    for index in round.planned.indices
+    where round.planned[index].placementCount < round.placementCount && round.revisionsLeft > 0 {
+      let request = round.planned[index].request
+      guard holds.plan(of: request.key)?.isProvisional ?? true else { continue }
+      round.revisionsLeft -= 1
+      round.planned[index].placementCount = round.placementCount
+      choosePlan(for: request, &cluster, queue, frameworks)
+    }
+  }
+
+  /// The sets of nodes among which a gang can wait for all of its members, besides those of earlier plans.
   mutating func gangDomains(for request: AllocationRequest, _ cluster: inout Cluster) -> [[Int]] {
-    let suitable = cluster.suitableNodes(for: request.shape).members()
+    var taken = NodeBitset()
+    for (earlier, _) in round.planned.prefix(while: { $0.request.key != request.key }) {
+      for node in holds.nodes(of: earlier.key) { taken[node] = true }
+    }
+    let suitable = holdableNodes(for: request, &cluster).members(besides: taken)
     var nodes = cluster.nodes.awaitable(
       among: suitable,
       planned: holds.nodes(of: request.key),
       in: cluster.state.registry
     )
-    if !request.racks.isEmpty { nodes = nodes.filter { cluster.isAllowed($0, for: request) } }
+    if !request.scope.racks.isEmpty { nodes = nodes.filter { cluster.isAllowed($0, for: request) } }
     return cluster.nodes.domains(of: nodes, for: cluster.shapes[request.shape])
   }
 
@@ -99,37 +118,78 @@ extension Allocator {
     _ cluster: Cluster
   ) -> [Int] { nodes.filter { !isPromised($0, before: request, cluster) } }
 
-  private mutating func choosePlan(for request: AllocationRequest, _ cluster: inout Cluster) {
+  /// - Returns: whether enough nodes are worth waiting for.
+  @discardableResult private mutating func choosePlan(
+    for request: AllocationRequest,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) -> Bool {
     let count = cluster.shapes[request.shape].nodes
-    let reserved = Set(holds.nodes(of: request.key))
-    let choices = memberForecasts(for: request, &cluster).map { forecasts in
-      let earliest = forecasts.earliest(count, preferring: reserved)
-      let shortage = earliest.reduce(0.0) { $0 + $1.shortage }
-      let newCount = earliest.count { !reserved.contains($0.node) }
-      let start = earliest.last?.ready?.microseconds ?? .max
-      return (all: forecasts, earliest: earliest, order: (start, shortage, newCount))
-    }
-    guard let best = choices.min(by: { $0.order < $1.order }), let last = best.earliest.last else {
-      return reserve([], forGang: request)
+    guard let (best, isCompact) = bestChoice(for: request, &cluster, queue, frameworks),
+      let last = best.earliest.last
+    else {
+      // An earlier gang may have waited for these nodes.
+      if holds.plan(of: request.key) != nil { scheduleRound(at: round.now + .microseconds(1)) }
+      reserve([], forGang: request)
+      return false
     }
     let timely = last.ready.map { start in best.all.filter { $0.ready.map { $0 <= start } ?? false } }
     let chosen = busiest(count, of: (timely ?? best.earliest).map(\.node), for: request, cluster)
     let nodes = unpromised(among: chosen, before: request, cluster)
-    if let former = gangs.plan?.request, former.key != request.key {
-      reserve([], forGang: former)
-    }
     let unlimited = best.earliest.last { $0.endlessFrom != nil }
     let plan = GangPlan(
       request: request,
       start: last.ready,
       backfillEnd: unlimited == nil ? best.earliest.compactMap(\.ready).max() ?? round.now : nil,
       last: unlimited ?? last,
-      isProvisional: nodes.count < count || timely?.count ?? 0 > count
+      isProvisional: nodes.count < count || timely?.count ?? 0 > count,
+      isCompact: isCompact
     )
     reserve(nodes, forGang: request)
-    if plan.start != gangs.plan?.start { for node in nodes { holds.windows[node] = nil } }
-    (gangs.plan, round.plannedAfter) = (plan, round.placementCount)
+    holds.setPlan(plan, of: request.key)
     if let time = best.earliest.compactMap(\.endlessFrom).min() { scheduleRound(at: time) }
+    return true
+  }
+
+  /// The nodes for which a gang waits. Each preference applies only if it keeps a start that was planned before.
+  private mutating func bestChoice(
+    for request: AllocationRequest,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) -> (NodeChoice, isCompact: Bool)? {
+    let (count, held) = (cluster.shapes[request.shape].nodes, Set(holds.nodes(of: request.key)))
+    func earliest(of sets: [[MemberForecast]]) -> NodeChoice? {
+      sets.compactMap { NodeChoice(count, among: $0, held: held) }.min { $0.order < $1.order }
+    }
+    guard var best = earliest(of: memberForecasts(for: request, &cluster)),
+      let gang = gangs.waiting[request.key]
+    else { return nil }
+    // With a limit of reservations, the policy is the textbook one.
+    guard cluster.state.policy.reservationsMax == nil else { return (best, false) }
+    let former = holds.plan(of: request.key)
+    let promise = former?.start.map { max($0, best.start ?? $0) }
+    // The owner's next gangs get its own nodes anyway, so only others raise its share.
+    if queue.ready.shares.isBehind(request.account, by: cluster.shapes.amounts(of: request.shape)), waitingCount(of: request, cluster, queue, frameworks) > 1,
+      let others = earliest(of: [best.all.filter { !$0.isOwn }]), others.starts(by: promise),
+      others.start != nil || best.start == nil
+    {
+      best = others
+    }
+    guard gang.rackDeadline.map({ round.now < $0 }) ?? true else { return (best, false) }
+    let sets = cluster.nodes.compactSets(of: best.all, count: count) { $0.node }
+    let nearSets = sets.filter { set in
+      set.contains { request.scope.nearRacks.contains(cluster.nodes.rows[$0.node].rack) }
+    }
+    let isPreempting = gangs.victims.values.contains { $0.gang == request.key }
+    let latest =
+      isPreempting
+      ? best.start : promise ?? best.start.map { gang.latestStart(ratherThan: $0, limit: request.run?.limit) }
+    for case let compact? in [earliest(of: nearSets), earliest(of: sets)] where compact.starts(by: latest) {
+      return (compact, true)
+    }
+    return (best, false)
   }
 
   /// Chooses among nodes that are all ready in time. The free ones that are left over are in few racks.
@@ -158,18 +218,17 @@ extension Allocator {
     _ nodes: [Int],
     forGang request: AllocationRequest
   ) {
-    let kept = Set(nodes)
-    for node in holds.nodes(of: request.key) {
-      round.unbind(node)
-      if !kept.contains(node) { holds.release(node) }
-    }
+    let dropped = Set(holds.nodes(of: request.key)).subtracting(nodes)
+    for node in holds.nodes(of: request.key) { round.unbind(node) }
     for node in nodes {
       if holds[node]?.request != request.key {
-        holds.reserve(node, ReservationPlan.ReservedNode(request: request.key))
+        holds.reserve(node, HeldNode(request: request.key), role: request.role, account: request.account)
       }
       holds[node]?.protectedRank = request.run?.cappedRank ?? 0
+      holds[node]?.leavesGPURoom = request.gpuDuty != nil
       round.bind(node)
     }
+    for node in dropped { holds.release(node) }
   }
 
   /// Number of tasks of a request that leave a planned node ready in time.
@@ -180,7 +239,9 @@ extension Allocator {
     at now: Instant,
     _ cluster: inout Cluster
   ) -> Int {
-    if let limit = request.run?.limit, plan.backfillEnd.map({ now + limit <= $0 }) ?? true { return .max }
+    if let limit = request.run?.limit, plan.backfillEnd.map({ now + limit <= $0 }) ?? true {
+      return .max
+    }
     let revision = cluster.revision(of: node)
     if holds.windows[node]?.revision != revision {
       let needs = cluster.shapes.needs(of: plan.request.shape)
@@ -195,11 +256,10 @@ extension Allocator {
 
   /// Forgets the gangs that no longer wait, and the victims that have ended.
   mutating func settleGangs(_ cluster: Cluster) {
-    guard gangs.plan != nil || !gangs.waiting.isEmpty || !gangs.victims.isEmpty
+    guard !gangs.waiting.isEmpty || !gangs.victims.isEmpty
     else { return }
-    gangs.plan = gangPlan
     gangs.victims = gangs.victims.filter {
-      cluster.state.current($0.key, $0.value) != nil
+      cluster.state.current($0.key, $0.value.attempt) != nil
     }
     guard !round.isCutShort else { return }
     let blocked = Set(round.blocked.map(\.key))

@@ -10,12 +10,18 @@ enum GangVictimRule {
 // Preemption for gangs. The master chooses the victims, because no rack knows whether all members will fit.
 extension Allocator {
   /// `nil`: the gang may reclaim nothing from other roles.
-  func reclaimRule(for request: AllocationRequest, _ cluster: Cluster, _ frameworks: FrameworkSessions)
+  func reclaimRule(
+    for request: AllocationRequest,
+    _ cluster: Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  )
     -> GangVictimRule?
   {
-    let (since, framework) = (starvation[request.name] ?? round.now, request.name.framework)
+    let (since, framework) = (starvation[request.key] ?? round.now, request.key.framework)
     guard since + settings.reserveAfter <= round.now, frameworks[framework].silenceCount == 0,
-      round.shares.countWithinGuarantee(of: framework, cluster.shapes.amounts(of: request.shape)) > 0,
+      countWithinGuarantee(of: request, cluster, queue) > 0,
+      gangs.victims.values.allSatisfy({ $0.gang == request.key }),
       reservations.pending.allSatisfy(\.reclaimLimits.isEmpty)
     else { return nil }
     return .surplus(due: since + settings.reclaimAfter)
@@ -28,7 +34,7 @@ extension Allocator {
     _ cluster: inout Cluster,
     _ queue: SchedulingQueue
   ) -> GangVictimRule? {
-    let since = starvation[request.name] ?? now
+    let since = starvation[request.key] ?? now
     guard let run = request.run, let preemption = preemption(for: run, &cluster, queue) else { return nil }
     guard now < since + settings.preemptAfter else { return .lowerPriority(preemption) }
     scheduleRound(at: since + settings.preemptAfter)
@@ -45,7 +51,7 @@ extension Allocator {
   ) {
     if case .surplus(let due) = rule, round.now < due {
       scheduleRound(at: due)
-      guard announcedReclaims[request.name] == nil else { return }
+      guard announcedReclaims[request.key] == nil else { return }
       let victims = chooseVictims(for: request, by: rule, &cluster, queue).map(\.attempt)
       return announce(
         AnnouncedReclaim(count: 1, victims: victims, racks: []),
@@ -75,7 +81,7 @@ extension Allocator {
       )
     }
     for victim in victims {
-      gangs.victims[victim.task] = victim.attempt
+      gangs.victims[victim.task] = (victim.attempt, request.key)
       if case .surplus = rule {
         frameworks.evictions.reclaims[victim.attempt] = WallTime.none
         decide(.evict(victim, preemptor: nil))
@@ -98,12 +104,12 @@ extension Allocator {
     switch rule {
     case .lowerPriority(let preemption): isPreemptible = preemption.allows
     case .surplus:
-      let role = cluster.state.frameworks[request.name.framework].info.role
+      let role = cluster.state.role(ofJob: request.job)
       limits = ReclaimableShares(in: cluster, besides: [role]).limitsOfAllRacks(&cluster.roleNumbers)
       isPreemptible = { [limits] role, _ in limits[role] != nil }
     }
     let (pending, needs) = (reservations.pending, cluster.shapes.needs(of: request.shape))
-    var best: GangVictimSelection?
+    var (cheapest, compact) = ([GangVictimSelection](), [GangVictimSelection]())
     for domain in gangDomains(for: request, &cluster) {
       let nodes = domain.filter { node in
         cluster.nodes.isDependable(node) && !isPromised(node, before: request, cluster)
@@ -116,9 +122,17 @@ extension Allocator {
       guard let selection = GangVictimSelection(among: sites, for: needs, count: count, within: limits) else {
         continue
       }
-      if best.map({ selection.cost < $0.cost }) ?? true { best = selection }
+      cheapest.append(selection)
+      compact += cluster.nodes.compactSets(of: sites, count: count) { $0.node }.compactMap {
+        GangVictimSelection(among: $0, for: needs, count: count, within: limits)
+      }
     }
-    guard let best, !best.victims.isEmpty else { return [] }
+    guard var best = cheapest.min(by: { $0.cost < $1.cost }), !best.victims.isEmpty else { return [] }
+    if let other = compact.min(by: { $0.cost < $1.cost }), other.cost.priority <= best.cost.priority,
+      other.cost.work <= Self.rackTolerance * best.cost.work
+    {
+      best = other
+    }
     let attempts = Set(best.victims.map { AttemptID($0.sequence) })
     return cluster.state.active.filter { attempts.contains($0.value.attempt) }
       .map { TaskAttempt(attempt: $0.value.attempt, task: $0.key) }.sorted { $0.attempt < $1.attempt }
@@ -126,9 +140,9 @@ extension Allocator {
 
   /// Forgets the victims of a rack whose session is over, because it may not have got the commands.
   mutating func forgetGangVictims(on rack: RackNumber, at now: Instant, _ cluster: Cluster) {
-    let others = gangs.victims.filter { cluster.state.active[$0.key]?.rack != rack }
-    guard others.count < gangs.victims.count else { return }
-    gangs.victims = others
-    if let plan = gangPlan { failedPreemptions.noteInterruption(of: plan.request.shape, at: now) }
+    for (task, victim) in gangs.victims where cluster.state.active[task]?.rack == rack {
+      gangs.victims[task] = nil
+      failedPreemptions.noteInterruption(of: victim.gang.shape, at: now)
+    }
   }
 }

@@ -19,12 +19,11 @@ extension Allocator {
     if gang.forecastsExpire <= now {
       (gang.forecasts, gang.forecastsExpire) = ([:], now + WaitingGang.forecastLifetime)
     }
-    let needs = cluster.shapes.needs(of: request.shape)
     var (domains, obstacle) = ([[MemberForecast]](), MemberForecast?.none)
     for nodes in gangDomains(for: request, &cluster) {
       var forecasts: [MemberForecast] = []
       for node in nodes {
-        var forecast = memberForecast(on: node, for: needs, of: &gang, at: now, &cluster)
+        var forecast = memberForecast(on: node, for: request, of: &gang, at: now, &cluster)
         if let endless = forecast.endlessFrom, endless <= now {
           obstacle = obstacle ?? forecast
           continue
@@ -45,18 +44,20 @@ extension Allocator {
 
   private mutating func memberForecast(
     on node: Int,
-    for needs: TaskNeeds,
+    for request: AllocationRequest,
     of gang: inout WaitingGang,
     at now: Instant,
     _ cluster: inout Cluster
   ) -> MemberForecast {
     let revision = cluster.revision(of: node)
     if let cached = gang.forecasts[node], cached.revision == revision { return cached.forecast }
-    let forecast = memberTimeline(of: node, at: now, &cluster).forecast(
-      forMember: needs,
-      on: node,
-      waitingSince: gang.since
+    let (timeline, needs) = (
+      memberTimeline(of: node, at: now, &cluster), cluster.shapes.needs(of: request.shape)
     )
+    var forecast = timeline.forecast(forMember: needs, on: node, waitingSince: gang.since)
+    let user = cluster.state.jobs.user(of: request.job)
+    forecast.isOwn =
+      forecast.ready != now && timeline.hasSlot(for: needs) { cluster.state.jobs.user(of: $0) == user }
     gang.forecasts[node] = (forecast, revision)
     return forecast
   }
@@ -73,7 +74,7 @@ extension Allocator {
   /// Whether the attempt of a task has been told to stop, or is a gang whose members are ending.
   func isStopping(_ task: TaskNumber, _ cluster: Cluster) -> Bool {
     guard let active = cluster.state.active[task] else { return false }
-    return active.killReason != .none || gangs.victims[task] == active.attempt
+    return active.killReason != .none || gangs.victims[task]?.attempt == active.attempt
       || cluster.state.gangs[task]?.ends.isEmpty == false
   }
 }

@@ -4,7 +4,6 @@ import ReeveModel
 extension AllocatorView {
   /// The reason why a gang can never start, although a member would fit. `nil`: it can, or that is unknown.
   func lacksNodes(for shape: Shape, field: String) -> Refusal? {
-    guard shape.nodes > 1 else { return nil }
     let (registry, table) = (cluster.state.registry, cluster.state.pools.table)
     guard !table.isEmpty || registry.racks.contains(where: { $0.nodeCount > 0 }) else { return nil }
     let count = attainableNodeCount(for: shape)

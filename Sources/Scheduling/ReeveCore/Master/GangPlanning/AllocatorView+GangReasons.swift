@@ -3,7 +3,13 @@ import ReeveModel
 // Explanations of gangs that wait for nodes, and of the tasks that wait because of them.
 extension AllocatorView {
   /// Explains why a queued gang doesn't start, although a member suits some node.
-  func explainGang(_ view: TaskView, tasksAhead: Int, _ racks: [Explanation.RackFunnel], at now: Now)
+  func explainGang(
+    _ view: TaskView,
+    _ recorded: Explanation?,
+    tasksAhead: Int,
+    _ racks: [Explanation.RackFunnel],
+    at now: Now
+  )
     -> Explanation
   {
     let shape = view.shape
@@ -18,12 +24,14 @@ extension AllocatorView {
       sentences.append("Without --same-rack, enough nodes would be free.")
     }
     var explanation = Explanation(task: view, code: tasksAhead > 0 ? .priority : .resources, sentence: "")
-    if let plan = allocator.gangPlan, plan.request.run?.front.first == view.number {
+    if let plan = plans.first(where: { $0.request.run?.front.first == view.number }) {
+      if let recorded, recorded.code == .gathering { sentences.append(recorded.sentence) }
       let wait = plan.start.map { max(.zero, $0 - now.boot) }
       explanation.plannedStart = wait.map {
         WallTime(microseconds: now.machineWall.microseconds + $0.microseconds)
       }
-      explanation.code = allocator.gangs.victims.isEmpty ? .gathering : .preempting
+      explanation.code =
+        allocator.gangs.victims.values.contains { $0.gang == plan.request.key } ? .preempting : .gathering
       sentences.append(
         explanation.code == .preempting
           ? "Other tasks are being preempted for it." : sentence(about: plan, wait: wait)
@@ -34,14 +42,14 @@ extension AllocatorView {
       sentences.append(
         "No nodes are reserved for it, because \(blockerText(obstacle)) has no time limit and may never end."
       )
-    } else if freeCount >= shape.nodes,
-      let sentence = rooms.joined().lazy.compactMap({ self.reservationSentence(of: $0.node) }).first
-    {
+    } else if let recorded {
       explanation.code = .reserved
-      sentences.append(sentence)
+      sentences.append(
+        recorded.code == .reserved ? recorded.sentence : "An earlier task waits for nodes in fewer racks."
+      )
     } else if tasksAhead > 0 {
       sentences.append("\(tasksAhead == 1 ? "1 task is" : "\(tasksAhead) tasks are") ahead in the queue.")
-    } else if let plan = allocator.gangPlan {
+    } else if let plan = plans.first {
       sentences.append("Nodes are reserved for \(ownerName(of: plan.request.key)) first.")
     } else if freeCount >= shape.nodes {
       explanation.code = .notYetConsidered
@@ -86,11 +94,10 @@ extension AllocatorView {
 
   /// The task or framework whose plan includes a node. Empty: none.
   func plannedOwner(of number: NodeNumber) -> String {
-    guard let key = allocator.gangs.plan?.request.key,
-      let node = cluster.nodes.index(of: number, in: cluster.state.registry[number].rack),
-      allocator.holds[node]?.request == key
+    guard let node = cluster.nodes.index(of: number, in: cluster.state.registry[number].rack),
+      let key = allocator.holds[node]?.request, allocator.holds.plan(of: key) != nil
     else { return "" }
     return key.lane == nil
-      ? cluster.state.jobs[cluster.state.frameworks[key.name.framework].job].spec.id.text : ownerName(of: key)
+      ? cluster.state.jobs[cluster.state.frameworks[key.framework].job].spec.id.text : ownerName(of: key)
   }
 }

@@ -1,13 +1,11 @@
 import ReeveModel
 
-/// The gangs that wait for nodes, and the plan of the first one. A new leader plans again.
+/// The gangs that wait for nodes. A new leader plans again.
 struct GangPlanner: Sendable {
-  /// Its nodes are in `ReservationPlan`. It is void if none is left there.
-  var plan: GangPlan?
-  var waiting: [AllocationRequest.Key: WaitingGang] = [:]
+  var waiting: [RequestKey: WaitingGang] = [:]
   /// The attempts that were told to stop for a gang. The journal has them as running until they end.
-  var victims: [TaskNumber: AttemptID] = [:]
-  /// The gangs that had the plan, and whose members haven't all started yet.
+  var victims: [TaskNumber: (attempt: AttemptID, gang: RequestKey)] = [:]
+  /// The gangs that had a plan, and whose members haven't all started yet.
   var launched: [TaskAttempt] = []
   var pause = GangEndPause()
 }
@@ -23,6 +21,8 @@ struct GangPlan: Sendable {
   let last: MemberForecast
   /// Whether the start of another task can change the choice of nodes.
   let isProvisional: Bool
+  /// Whether the gang waits for these nodes because they are in the fewest racks.
+  let isCompact: Bool
 }
 
 /// The first gang of a blocked request.
@@ -31,6 +31,8 @@ struct WaitingGang: Sendable {
   let task: TaskNumber?
   /// When the gang first had its turn.
   let since: Instant
+  /// The end of its wait for fewer racks. `nil`: it hasn't fitted anywhere yet.
+  var rackDeadline: Instant?
   /// By index in `OfferedNodes`, each with the revision of its node.
   var forecasts: [Int: (forecast: MemberForecast, revision: UInt64)] = [:]
   var forecastsExpire = Instant(microseconds: .min)
@@ -39,6 +41,14 @@ struct WaitingGang: Sendable {
 
   /// Revisions miss changed time limits, and gangs that are stopping on other nodes.
   static let forecastLifetime = TimeSpan.seconds(1)
+
+  /// The latest start in the fewest racks that is better than another start. No gang gains more than its time limit.
+  func latestStart(ratherThan start: Instant, limit: TimeSpan?) -> Instant {
+    let extra = TimeSpan.microseconds(
+      Int64((Allocator.rackTolerance - 1) * Double((start - since).microseconds))
+    )
+    return start + min(extra, limit ?? extra)
+  }
 }
 
 /// When a node has room for a member.
@@ -53,12 +63,29 @@ struct MemberForecast: Sendable {
   var shortage = 0.0
   /// The time from which the gang no longer waits for the node. `nil`: never.
   var endlessFrom: Instant?
+  /// Whether the member would only replace a task of the same owner.
+  var isOwn = false
 }
 
-extension [MemberForecast] {
-  /// The `count` nodes that are ready first. Without a known time, those with the smallest shortage.
-  func earliest(_ count: Int, preferring reserved: Set<Int>) -> [MemberForecast] {
-    let keys = map { ($0.ready?.microseconds ?? .max, $0.shortage, reserved.contains($0.node) ? 0 : 1) }
-    return indices.sorted { keys[$0] < keys[$1] }.prefix(count).map { self[$0] }
+/// The nodes of a set that are ready first. Without a known time, those with the smallest shortage.
+struct NodeChoice {
+  let all: [MemberForecast]
+  let earliest: [MemberForecast]
+  /// The better choice is the smaller one.
+  let order: (start: Int64, shortage: Double, newCount: Int)
+
+  /// `nil`: there are fewer than `count` nodes.
+  init?(_ count: Int, among all: [MemberForecast], held: Set<Int>) {
+    guard all.count >= count else { return nil }
+    let keys = all.map { ($0.ready?.microseconds ?? .max, $0.shortage, held.contains($0.node) ? 0 : 1) }
+    let indices = all.indices.sorted { keys[$0] < keys[$1] }.prefix(count)
+    (self.all, earliest) = (all, indices.map { all[$0] })
+    order = indices.reduce((0, 0, 0)) { (keys[$1].0, $0.1 + keys[$1].1, $0.2 + keys[$1].2) }
   }
+
+  /// `nil`: unknown.
+  var start: Instant? { earliest.last?.ready }
+
+  /// Without a deadline, each start will do.
+  func starts(by deadline: Instant?) -> Bool { order.start <= deadline?.microseconds ?? .max }
 }

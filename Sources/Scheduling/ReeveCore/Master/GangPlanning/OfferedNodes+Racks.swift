@@ -38,6 +38,23 @@ extension OfferedNodes {
     }
   }
 
+  /// Parts of a list of nodes that have `count` of them in the fewest racks. Empty: all its racks are needed.
+  ///
+  /// With several racks in a part, only neighbours in size are combined.
+  func compactSets<Item>(of items: [Item], count: Int, node: (Item) -> Int) -> [[Item]] {
+    let groups = Dictionary(grouping: items) { rows[node($0)].rack }.sorted {
+      ($1.value.count, $0.key) < ($0.value.count, $1.key)
+    }
+    var (rackCount, sum) = (0, 0)
+    for group in groups where sum < count { (rackCount, sum) = (rackCount + 1, sum + group.value.count) }
+    guard rackCount < groups.count else { return [] }
+    return (0...groups.count - rackCount).map { groups[$0..<$0 + rackCount].flatMap { $0.value } }.filter {
+      $0.count >= count
+    }
+  }
+
+  func rackCount(of nodes: [Int]) -> Int { Set(nodes.map { rows[$0].rack }).count }
+
   /// The nodes of each rack. Racks are in the order of their first nodes.
   private func groupedByRack(_ nodes: [Int]) -> [[Int]] {
     var (groups, groupIndices) = ([[Int]](), [RackNumber: Int]())

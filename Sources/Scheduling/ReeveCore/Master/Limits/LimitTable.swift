@@ -146,17 +146,18 @@ extension Cluster {
   var largestNodeSize: Resources { nodes.sizes.reduce(Resources.zero) { $0.maximum($1) } }
 
   /// The resources that count towards a user's share and limit, without offers.
-  func chargedAccount(of user: UserNumber) -> UserAccount {
-    var account = state.account(of: user)
-    account.past = pastUsage[user]
-    guard !state.limits.surcharges.isEmpty else { return account }
+  func chargedUse(of user: UserNumber) -> ResourceSet {
+    state.jobs.users[user].used + ResourceSet(surcharge(of: user))
+  }
+
+  /// The resources that a user's attempts take beyond their requests.
+  func surcharge(of user: UserNumber) -> Resources {
+    guard !state.limits.surcharges.isEmpty else { return .zero }
     let name = state.jobs.users[user].name
     guard let surcharge = state.limits.surcharges[name], state.limits.hasSurcharges(name) else {
-      return account
+      return .zero
     }
-    account.used.standard += surcharge.resources
-    if surcharge.nodeCount > 0 { account.used.standard += largestNodeSize * surcharge.nodeCount }
-    return account
+    return surcharge.resources + (surcharge.nodeCount > 0 ? largestNodeSize * surcharge.nodeCount : .zero)
   }
 
   /// The resources that a task of this template adds to its owner's account.

@@ -41,7 +41,7 @@ extension MasterCore {
     try admit(bytes: request.storedBytes, reopening: request.reopenedBytes, of: user)
     for i in request.templates.indices { try check(request.templates[i], against: limits, of: user) }
     if request.growth != .zero, let number, let quota = limits.resources {
-      let used = allocator.account(of: number, cluster, frameworks).used
+      let used = allocator.limitedUse(of: number, cluster, frameworks)
       guard quota.count(of: ResourceSet(request.growth), usage: used) == 0 else { return }
       throw Refusal(
         limit: "limit",

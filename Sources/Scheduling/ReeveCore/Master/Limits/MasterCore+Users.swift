@@ -40,7 +40,13 @@ extension MasterCore {
     let isDefault = record.name == UserRecord.defaultName
     for number in cluster.state.frameworks.live where number != .batch {
       guard
-        allocator.countWithinLimit(of: .zero, in: cluster.state.frameworks[number].job, cluster, frameworks)
+        allocator.countWithinLimit(
+          of: .zero,
+          in: cluster.state.frameworks[number].job,
+          cluster,
+          queue,
+          frameworks
+        )
           == 0
       else { continue }
       rescind(allocator.offerIDs { $0.framework == number }, for: .beyondLimit, into: &effects)

@@ -51,10 +51,14 @@ extension Cluster {
   }
 
   /// Whether a request may use a node and its rack.
-  func isAllowed(_ node: Int, for request: AllocationRequest) -> Bool {
+  func isAllowed(_ node: Int, for shape: ShapeNumber, within scope: NodeScope) -> Bool {
     let rack = nodes.rows[node].rack
-    return (request.racks.isEmpty || request.racks.contains(rack)) && request.nodes?.contains(node) ?? true
-      && antiAffinityLimit(request.shape, on: rack) > 0
+    return (scope.racks.isEmpty || scope.racks.contains(rack)) && scope.nodes?.contains(node) ?? true
+      && antiAffinityLimit(shape, on: rack) > 0
+  }
+
+  func isAllowed(_ node: Int, for request: AllocationRequest) -> Bool {
+    isAllowed(node, for: request.shape, within: request.scope)
   }
 
   /// The nodes of a rack on which a shape fits now, with the number of tasks for each.

@@ -27,4 +27,15 @@ struct NodeBitset: Sendable {
     }
     return nodes
   }
+
+  func intersects(_ other: NodeBitset) -> Bool { zip(words, other.words).contains { $0 & $1 != 0 } }
+
+  mutating func formUnion(_ other: NodeBitset) {
+    while words.count < other.words.count { words.append(0) }
+    for index in other.words.indices { words[index] |= other.words[index] }
+  }
+
+  mutating func subtract(_ other: NodeBitset) {
+    for index in 0..<min(words.count, other.words.count) { words[index] &= ~other.words[index] }
+  }
 }

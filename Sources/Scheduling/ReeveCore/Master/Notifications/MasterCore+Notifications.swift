@@ -39,11 +39,11 @@ extension MasterCore {
     for request: RequestNumber,
     into effects: inout [MasterEffect]
   ) {
-    switch select(selector) {
+    switch cluster.state.select(selector) {
     case .failure(let refusal): effects.append(.followRefused(request, refusal))
     case .success(let runs):
       guard runs.taskCount == 1 else {
-        return effects.append(.followRefused(request, severalTasks(selector, runs)))
+        return effects.append(.followRefused(request, cluster.state.severalTasks(selector, runs)))
       }
       let task = runs[0].first
       if !notifyFollowers(of: task, [request], into: &effects) { subscriptions.follow(task, for: request) }

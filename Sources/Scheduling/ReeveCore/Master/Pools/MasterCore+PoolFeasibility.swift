@@ -15,7 +15,7 @@ extension MasterCore {
   func neverFits(_ shape: Shape, field: String, _ nodes: inout NodeFeasibility) -> Refusal? {
     guard shape.nodes == 1 else {
       return neverFits(shape.ofMember, field: field, &nodes)
-        ?? allocation.lacksNodes(for: shape, field: field)
+        ?? (shape.nodes > 1 ? allocation.lacksNodes(for: shape, field: field) : nil)
     }
     let table = cluster.state.pools.table
     if table.canRun(shape) { return nil }

@@ -96,12 +96,12 @@ extension MasterCore {
       let (lane, sum) = (work(in: run), sums[run.shape] ?? (count: 0, seconds: 0))
       let user = cluster.state.jobs.user(of: run.front.job)
       let role = cluster.state.frameworks.role(named: cluster.state.role(ofJob: run.front.job))
-      let usage = usageByRole[role.name] ?? frameworks.usage(ofRole: role.name, in: cluster.state.frameworks)
+      let usage = usageByRole[role.name] ?? frameworks.usage(ofRole: role.name, in: cluster.state)
       let amounts = cluster.shapes.amounts(of: run.shape)
       let count = min(
         lane.count,
         countMax(of: cluster.shapes[run.shape]) - sum.count,
-        allocator.countWithinLimit(of: run, besides: planned[user] ?? .zero, cluster, frameworks),
+        allocator.countWithinLimit(of: run, besides: planned[user] ?? .zero, cluster, queue, frameworks),
         role.countWithinLimit(of: amounts, usage: usage)
       )
       planned[user, default: .zero] += amounts * count
@@ -128,7 +128,7 @@ extension MasterCore {
     for number in cluster.state.frameworks.live where number != .batch {
       let role = cluster.state.frameworks.role(of: number)
       var usage =
-        usageByRole[role.name] ?? frameworks.usage(ofRole: role.name, in: cluster.state.frameworks)
+        usageByRole[role.name] ?? frameworks.usage(ofRole: role.name, in: cluster.state)
       for demand in frameworks[number].demands where demand.declines == 0 && demands.count < Self.demandsMax {
         let shape = cluster.shapes[demand.shape]
         let (job, user) = (cluster.state.frameworks[number].job, cluster.state.frameworks[number].info.user)
@@ -137,6 +137,7 @@ extension MasterCore {
           in: job,
           besides: planned[user] ?? .zero,
           cluster,
+          queue,
           frameworks
         )
         let count = min(demand.open, userCount, role.countWithinLimit(of: shape.amounts, usage: usage))

@@ -81,14 +81,17 @@ extension AllocatorView {
       )
     }
     let role = cluster.state.frameworks.role(of: number)
-    let usage = frameworks.usage(ofRole: role.name, in: cluster.state.frameworks)
+    let usage = frameworks.usage(ofRole: role.name, in: cluster.state)
     if !shapes.contains(where: { role.allows(usage, and: cluster.shapes.amounts(of: $0)) }) {
       return (.limit, "Role \(role.name.quoted) has reached its limit.")
     }
     if number != .batch {
       let job = cluster.state.frameworks[number].job
-      let sentences = shapes.compactMap { limitSentence(for: cluster.shapes.amounts(of: $0), in: job) }
-      if sentences.count == shapes.count { return (.limit, sentences[0]) }
+      let amounts = shapes.map { cluster.shapes.amounts(of: $0) }
+      if amounts.allSatisfy({ allocator.countWithinLimit(of: $0, in: job, cluster, queue, frameworks) == 0 })
+      {
+        return (.limit, sentence(aboutLimitOf: cluster.state.jobs.user(of: job), needing: amounts[0]))
+      }
     }
     if cluster.total == .zero {
       return (.noRack, "No rack with a node is connected.")
@@ -126,8 +129,8 @@ extension AllocatorView {
     let (fairAmounts, total) = (fairDivision(), cluster.total)
     return cluster.state.frameworks.roleNames.map { name in
       let members = cluster.state.frameworks.live.filter { cluster.state.frameworks[$0].info.role == name }
-      let usedResources = members.reduce(ResourceSet.zero) { $0 + cluster.state.frameworks[$1].used }
-      let offered = members.reduce(ResourceSet.zero) { $0 + frameworks[$1].offered }
+      let offered = members.reduce(ResourceSet.zero) { $1 == .batch ? $0 : $0 + frameworks[$1].offered }
+      let usedResources = frameworks.usage(ofRole: name, in: cluster.state) - offered
       let share = (usedResources + offered).dominantShare(of: total)
       let fairShare = fairAmounts.roles[name] ?? 0
       return RoleView(
@@ -138,48 +141,77 @@ extension AllocatorView {
         share: share,
         fairShare: fairShare,
         history: usage.history(ofRole: name, at: now),
-        blocked: share < fairShare ? smallestBlocked(of: members, at: now) : nil,
+        blocked: share < fairShare ? smallestBlocked(inRole: name) : nil,
         wasted: usage.wasted(ofRole: name)
       )
     }
   }
 
-  /// Smallest shape that these frameworks wait for. `nil`: the last allocation had room for all of them.
-  func smallestBlocked(of members: [FrameworkNumber], at now: Instant) -> BlockedShape? {
-    let total = cluster.total
-    var smallest: (share: Double, shape: BlockedShape)?
-    for number in members where allocator.contenders.contains(number) {
-      for shape in number == .batch ? queue.ready.readyShapes : frameworks[number].wantedShapes(at: now) {
-        let resources = cluster.shapes.resources(of: shape)
-        let share = cluster.shapes.amounts(of: shape).dominantShare(of: total)
-        guard smallest.map({ share < $0.share }) ?? true else { continue }
-        smallest = (
-          share, BlockedShape(framework: cluster.state.frameworks[number].info.id, resources: resources)
+  /// The smallest shape of a role for which the last round had no room.
+  private func smallestBlocked(inRole name: String) -> BlockedShape? {
+    let blocked = allocator.round.blocked.filter {
+      queue.ready.shares.roles[$0.role].role.name == name && cluster.shapes.has($0.shape)
+        && cluster.state.frameworks.rows.has($0.key.framework.index)
+    }
+    let sizes = blocked.map {
+      (key: $0.key, share: cluster.shapes.amounts(of: $0.shape).dominantShare(of: cluster.total))
+    }
+    return sizes.min { $0.share < $1.share }.map {
+      BlockedShape(
+        framework: cluster.state.frameworks[$0.key.framework].info.id,
+        resources: cluster.shapes.resources(of: $0.key.shape)
+      )
+    }
+  }
+
+  /// The jobs of a user, or one of the user's frameworks.
+  private struct Claimant {
+    let framework: FrameworkNumber
+    let user: UserNumber
+    /// The resources in use, and those that are wanted.
+    let demanded: ResourceSet
+  }
+
+  private func claimantsByRole() -> [String: [Claimant]] {
+    // Demand beyond the whole cluster makes no difference.
+    func demand(_ count: Int, _ amounts: ResourceSet) -> ResourceSet {
+      amounts * (min(count - 1, amounts.standard.count(in: cluster.total.standard)) + 1)
+    }
+    var jobs: [String: [UserNumber: ResourceSet]] = [:]
+    cluster.state.jobs.users.forEachJobUse { jobs[$1.role, default: [:]][$0] = $1.used }
+    for userQueue in queue.ready.queues {
+      let role = queue.ready.shares.roles[userQueue.member.role].role.name
+      for lane in userQueue.lanes {
+        guard let job = lane.ready.front?.job else { continue }
+        jobs[role, default: [:]][cluster.state.jobs.user(of: job), default: .zero] += demand(
+          lane.ready.count,
+          lane.resources
         )
       }
     }
-    return smallest?.shape
+    var claimants = jobs.mapValues { users in
+      users.sorted { $0.key < $1.key }.map { Claimant(framework: .batch, user: $0.key, demanded: $0.value) }
+    }
+    for number in cluster.state.frameworks.live where number != .batch {
+      let row = cluster.state.frameworks[number]
+      let demanded = frameworks[number].demands.reduce(row.used + frameworks[number].offered) {
+        $0 + demand($1.open, cluster.shapes.amounts(of: $1.shape))
+      }
+      claimants[row.info.role, default: []].append(
+        Claimant(framework: number, user: cluster.state.jobs.user(of: row.job), demanded: demanded)
+      )
+    }
+    return claimants
   }
 
   /// The fair share of each role by weight, and of each framework within its role.
   func fairDivision() -> (roles: [String: Double], frameworks: [FrameworkNumber: Double]) {
     let total = cluster.total
-    let demandedResources = cluster.state.frameworks.live.map { number in
-      let shapes =
-        number == .batch
-        ? queue.ready.readyShapes.map { (cluster.shapes.amounts(of: $0), queue.ready.readyCount($0)) }
-        : frameworks[number].demands.map { (cluster.shapes.amounts(of: $0.shape), $0.open) }
-      return shapes.reduce(cluster.state.frameworks[number].used + frameworks[number].offered) { sum, shape in
-        // Demand beyond the whole cluster makes no difference.
-        sum + shape.0 * (min(shape.1 - 1, shape.0.standard.count(in: total.standard)) + 1)
-      }
-    }
+    let claimants = claimantsByRole()
     let names = cluster.state.frameworks.roleNames
     let claims = names.map { name in
       let role = cluster.state.frameworks.role(named: name)
-      let totalDemand = zip(cluster.state.frameworks.live, demandedResources).reduce(ResourceSet.zero) {
-        cluster.state.frameworks[$1.0].info.role == name ? $0 + $1.1 : $0
-      }
+      let totalDemand = claimants[name, default: []].reduce(ResourceSet.zero) { $0 + $1.demanded }
       return FairDivision.WeightedDemand(
         weight: role.weight,
         demanded: totalDemand,
@@ -189,20 +221,25 @@ extension AllocatorView {
     let roleShares = FairDivision.shares(of: total, among: claims)
     var frameworkShares: [FrameworkNumber: Double] = [:]
     for ((name, claim), share) in zip(zip(names, claims), roleShares) {
-      let members = zip(cluster.state.frameworks.live, demandedResources).filter {
-        cluster.state.frameworks[$0.0].info.role == name
+      let members = claimants[name, default: []]
+      guard members.contains(where: { $0.framework != .batch }) else {
+        frameworkShares[.batch, default: 0] += share
+        continue
       }
       let demandedShare = claim.demanded.dominantShare(of: total)
-      let users = members.map { cluster.state.frameworks[$0.0].info.user }
-      let countsByUser = users.reduce(into: [String: Double]()) { $0[$1, default: 0] += 1 }
+      let countsByUser = members.reduce(into: [UserNumber: Double]()) { $0[$1.user, default: 0] += 1 }
       let parts = FairDivision.shares(
         of: total,
         available: claim.demanded.scaled(by: demandedShare > 0 ? share / demandedShare : 0),
-        among: zip(members, users).map {
-          FairDivision.WeightedDemand(weight: 1 / (countsByUser[$1] ?? 1), demanded: $0.1)
+        among: members.map {
+          let weight = cluster.state.policy.criteria.entitledShare(of: cluster.state.jobs.users[$0.user].name)
+          return FairDivision.WeightedDemand(
+            weight: weight / (countsByUser[$0.user] ?? 1),
+            demanded: $0.demanded
+          )
         }
       )
-      for (member, part) in zip(members, parts) { frameworkShares[member.0] = part }
+      for (member, part) in zip(members, parts) { frameworkShares[member.framework, default: 0] += part }
     }
     return (Dictionary(uniqueKeysWithValues: zip(names, roleShares)), frameworkShares)
   }

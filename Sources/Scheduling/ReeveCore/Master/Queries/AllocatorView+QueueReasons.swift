@@ -1,15 +1,21 @@
 import ReeveModel
 
-// Explanations of queued tasks. The reasons are checked in the allocator's order.
+// Explanations of queued tasks. They put the allocator's recorded reasons into words.
 extension AllocatorView {
   func queueExplanation(
     _ view: TaskView,
+    in job: JobNumber,
     tasksAhead: Int,
     _ racks: [Explanation.RackFunnel],
     at now: Now
   )
     -> Explanation
   {
+    let reason = recordedReason(for: view, in: job)
+    let recorded = reason.flatMap { words(for: $0, of: view) }.map {
+      Explanation(task: view, code: $0.code, sentence: $0.sentence)
+    }
+    if case .limit(.user)? = reason, let recorded { return recorded }
     if let explanation = noNode(for: view, racks) { return explanation }
     if leadership.isDiskLow {
       return Explanation(
@@ -19,16 +25,10 @@ extension AllocatorView {
       )
     }
     guard view.shape.nodes == 1 else {
-      return beyondLimit(view) ?? reservedLimit(view)
-        ?? explainGang(view, tasksAhead: tasksAhead, racks, at: now)
+      if let recorded, reason?.concernsNodes == false { return recorded }
+      return explainGang(view, recorded, tasksAhead: tasksAhead, racks, at: now)
     }
-    if let explanation = ownReservation(view, tasksAhead: tasksAhead) ?? beyondLimit(view) ?? waitsForInputs(
-      view
-    )
-      ?? reservedLimit(view) ?? reserved(view, racks)
-    {
-      return explanation
-    }
+    if let explanation = ownReservation(view, tasksAhead: tasksAhead) ?? recorded { return explanation }
     let hasRoom = racks.contains { $0.fitsNow > 0 }
     if tasksAhead > 0 {
       let nodes = suitableNodes(for: view.shape)
@@ -145,21 +145,6 @@ extension AllocatorView {
     )
   }
 
-  /// Explains that the task exceeds the limit of its role.
-  private func beyondLimit(_ view: TaskView) -> Explanation? {
-    let role = cluster.state.frameworks.role(of: .batch)
-    let usage = frameworks.usage(ofRole: role.name, in: cluster.state.frameworks)
-    guard !role.allows(usage, and: view.shape.amounts) else { return nil }
-    let change = "Change the limit with `reeve roles set \(role.name) --limit`."
-    let sentence =
-      role.allows(.zero, and: view.shape.amounts)
-      ? "Role \(role.name.quoted) is limited to \(role.limit.words) and uses "
-        + "\(role.limit.words(of: usage)). \(change)"
-      : "The task requests \(view.shape.amounts.words), but role \(role.name.quoted) is limited to "
-        + "\(role.limit.words). \(change)"
-    return Explanation(task: view, code: .limit, sentence: sentence)
-  }
-
   func funnel(of rack: RackNumber, for shape: Shape) -> Explanation.RackFunnel {
     let row = cluster.racks[rack]
     let name = cluster.state.registry[rack].name
@@ -199,26 +184,6 @@ extension AllocatorView {
         ? ""
         : ", a \(view.placement.antiAffinityDomain.word) without other tasks of the group "
           + "\(antiAffinity.quoted)")
-  }
-
-  /// Explains why the limit of a job's owner allows no further task. `nil`: it does.
-  func limitSentence(for amounts: ResourceSet, in job: JobNumber, rank: Double = -.infinity) -> String? {
-    guard let user = cluster.state.limitedUser(of: job) else { return nil }
-    let name = cluster.state.jobs.users[user].name
-    let command = "An operator can change this with `reeve users set \(name.shellWord)"
-    guard !cluster.state.limits[name].isDisabled, let quota = cluster.state.limits.quota(of: name) else {
-      return "User \(name.quoted) is disabled. \(command) --enable`."
-    }
-    let planned = allocator.limitedTasks[user].flatMap { $0.rank < rank ? $0.amounts : nil } ?? .zero
-    guard allocator.countWithinLimit(of: amounts, in: job, besides: planned, cluster, frameworks) == 0 else {
-      return nil
-    }
-    let reason =
-      allocator.countWithinLimit(of: amounts, in: job, cluster, frameworks) == 0
-      ? "The task needs \(quota.words(of: amounts))." : "The rest is kept for a task that comes first."
-    return
-      "User \(name.quoted) is limited to \(quota.words) and uses \(quota.words(of: allocator.account(of: user, cluster, frameworks).used)). "
-      + "\(reason) \(command) --limit`."
   }
 }
 

@@ -3,13 +3,12 @@ import ReeveModel
 // Explanations of queued tasks that leave resources idle, or that can't use idle ones.
 extension AllocatorView {
   /// The rack and shape of the first pending reservation or reserved node of some requests.
-  func reservation(where isWanted: (StarvationTable.Name) -> Bool) -> (rack: RackNumber, shape: ShapeNumber)?
-  {
+  func reservation(where isWanted: (RequestKey) -> Bool) -> (rack: RackNumber, shape: ShapeNumber)? {
     if let row = allocator.reservations.pending.first(where: { isWanted($0.name) }) {
       return (row.rack, row.shape)
     }
     for node in allocator.holds.nodes.members() {
-      if let name = allocator.holds[node]?.request.name, isWanted(name) {
+      if let name = allocator.holds[node]?.request, isWanted(name) {
         return (cluster.nodes.rows[node].rack, name.shape)
       }
     }
@@ -33,7 +32,8 @@ extension AllocatorView {
         sentence: "\(next)Tasks \(victims) are being preempted for it in rack \(rack)."
       )
     }
-    for (key, nodes) in allocator.holds.nodesByRequest where key.name.shape == shape {
+    for (key, hold) in allocator.holds.byOwner where key.shape == shape {
+      let nodes = hold.nodes
       guard let index = key.lane.flatMap({ position(of: view, in: $0, among: nodes.count) }) else { continue }
       return Explanation(
         task: view,
@@ -51,33 +51,78 @@ extension AllocatorView {
     return queue.ready.tasks(at: lane).firstTasks(count).firstIndex { $0.first == view.number }
   }
 
-  /// Explains that the rest of the role's limit is kept for another task.
-  func reservedLimit(_ view: TaskView) -> Explanation? {
-    guard let shape = allocator.limitedShape, shape != cluster.shapes.existingNumber(view.shape),
-      allocator.countBesideReservedLimit(of: view.shape.amounts, cluster, frameworks) == 0
+  /// Why the allocator has last passed over the lane of a task. `nil`: it hasn't reached the lane yet.
+  func recordedReason(for view: TaskView, in job: JobNumber) -> WaitReason? {
+    guard let shape = cluster.shapes.existingNumber(view.shape),
+      let index = queue.ready.queue(of: cluster.state.jobs.user(of: job), in: cluster.state.role(ofJob: job)),
+      let lane = queue.ready.lane(
+        of: queue.laneKey(of: cluster.state.template(of: view.number), shape, in: job, cluster),
+        in: index
+      )
     else { return nil }
-    let role = cluster.state.frameworks.role(of: .batch)
-    let owner = name(ofTask: queue.ready.runs.filter { $0.shape == shape }.min()?.front.first)
-    return Explanation(
-      task: view,
-      code: .reserved,
-      sentence: "The rest of the limit of role \(role.name.quoted) is reserved for \(owner), "
-        + "which is ahead in the queue."
-    )
+    let key = RequestKey(.lane(lane), shape)
+    let reasons = allocator.round.reasons + (allocator.round.isCutShort ? allocator.earlierReasons : [])
+    return reasons.first { $0.key == key }?.reason
   }
 
-  /// Explains that the task would fit without a reservation for another task.
-  func reserved(_ view: TaskView, _ racks: [Explanation.RackFunnel]) -> Explanation? {
-    guard !racks.contains(where: { $0.fitsNow > 0 }) else { return nil }
-    let fitting = cluster.state.registry.rackList.flatMap { cluster.room(for: view.shape, on: $0) }
-    guard let node = fitting.first?.node, let sentence = reservationSentence(of: node) else { return nil }
-    return Explanation(task: view, code: .reserved, sentence: sentence)
+  /// Explains why a task in a backlog doesn't get a node on which it fits. No round sees such a task.
+  func heldRoom(fitting view: TaskView) -> Explanation? {
+    for (node, _) in cluster.state.registry.rackList.flatMap({ cluster.room(for: view.shape, on: $0) }) {
+      let reason: WaitReason? =
+        allocator.holds[node].map { .heldNode(node, for: $0.request) }
+        ?? allocator.holds.gpuRooms[node].map { .gpuRoom(node, for: $0.owner) }
+      guard let (code, sentence) = reason.flatMap({ words(for: $0, of: view) }) else { continue }
+      return Explanation(
+        task: view,
+        code: code,
+        sentence: "Waiting for a free slot in rack \(view.rack.quoted). \(sentence)"
+      )
+    }
+    return nil
   }
 
-  /// Names the request for which a node is reserved. `nil`: there is none.
-  func reservationSentence(of node: Int) -> String? {
-    guard let request = allocator.holds[node]?.request else { return nil }
-    let shape = cluster.shapes[request.name.shape]
+  /// Puts a reason into words. `nil`: the task only waits for room, or the reason is outdated.
+  func words(for reason: WaitReason, of view: TaskView) -> (code: Explanation.ReasonCode, sentence: String)? {
+    switch reason {
+    case .limit(.user(let user)):
+      return (.limit, sentence(aboutLimitOf: user, needing: cluster.chargedAmounts(of: view.number)))
+    case .heldLimit(.user(let user), _): return (.limit, sentence(aboutLimitOf: user, needing: nil))
+    case .limit(.role(let role)):
+      return (.limit, sentence(aboutLimitOfRole: role, needing: view.shape.amounts))
+    case .heldLimit(.role(let role), let owner):
+      let name = queue.ready.shares.roles[role].role.name.quoted
+      return (
+        .reserved,
+        "The rest of the limit of role \(name) is reserved for \(ownerName(of: owner)), which is ahead in the queue."
+      )
+    case .paused:
+      return (
+        .limit,
+        "The tasks of this user start with pauses, because their files and values are costly for the master."
+      )
+    case .locatingInputs:
+      return (.locatingData, "The master is asking the racks for the location of the inputs.")
+    case .awaitingInputNodes:
+      let wait = Quantity.text(cluster.localityWait ?? .zero)
+      return (
+        .localityWait,
+        "The nodes with the inputs are busy. The task waits for them for at most \(wait), "
+          + "and can then start on another node."
+      )
+    case .heldNode(let node, let owner):
+      return cluster.shapes.has(owner.shape) ? (.reserved, sentence(aboutHoldOn: node, for: owner)) : nil
+    case .gpuRoom(let node, let owner):
+      return (
+        .reserved,
+        "Node \(name(of: node)) keeps CPUs and memory for \(ownerName(of: owner)), which can use its idle GPUs."
+      )
+    case .awaitingRack: return (.gathering, "It waits for nodes in fewer racks.")
+    case .noRoom: return nil
+    }
+  }
+
+  private func sentence(aboutHoldOn node: Int, for request: RequestKey) -> String {
+    let shape = cluster.shapes[request.shape]
     let mayBackfill =
       shape.nodes > 1 ? cluster.state.policy.backfills : allocator.holds.windows[node]?.limits.start != nil
     return "Node \(name(of: node)) is reserved for \(ownerName(of: request)), which comes first and needs "
@@ -85,9 +130,32 @@ extension AllocatorView {
       + (mayBackfill ? " With a short enough time limit, this task could start first." : "")
   }
 
-  func ownerName(of request: AllocationRequest.Key) -> String {
-    request.lane.map { name(ofTask: queue.ready.run(at: $0)?.front.first) }
-      ?? "framework \(cluster.state.frameworks[request.name.framework].info.id.text.quoted)"
+  /// Without `amounts`, the rest of the limit is held.
+  func sentence(aboutLimitOf user: UserNumber, needing amounts: ResourceSet?) -> String {
+    let name = cluster.state.jobs.users[user].name
+    let command = "An operator can change this with `reeve users set \(name.shellWord)"
+    guard let (quota, used) = allocator.limit(of: .user(user), cluster, queue, frameworks) else {
+      return "User \(name.quoted) is disabled. \(command) --enable`."
+    }
+    let reason =
+      amounts.map { "The task needs \(quota.words(of: $0))." }
+      ?? "The rest is kept for a task that comes first."
+    return "User \(name.quoted) is limited to \(quota.words) and uses \(quota.words(of: used)). "
+      + "\(reason) \(command) --limit`."
+  }
+
+  private func sentence(aboutLimitOfRole index: Int, needing amounts: ResourceSet) -> String {
+    let (role, usage) = (queue.ready.shares.roles[index].role, queue.ready.shares.roles[index].committed)
+    let change = "Change the limit with `reeve roles set \(role.name) --limit`."
+    return role.allows(.zero, and: amounts)
+      ? "Role \(role.name.quoted) is limited to \(role.limit.words) and uses \(role.limit.words(of: usage)). \(change)"
+      : "The task requests \(amounts.words), but role \(role.name.quoted) is limited to \(role.limit.words). \(change)"
+  }
+
+  func ownerName(of request: RequestKey) -> String {
+    if let lane = request.lane { return name(ofTask: queue.ready.run(at: lane)?.front.first) }
+    guard cluster.state.frameworks.rows.has(request.framework.index) else { return "a framework" }
+    return "framework \(cluster.state.frameworks[request.framework].info.id.text.quoted)"
   }
 
   func name(of node: Int) -> String { cluster.nodes.rows[node].attributes.node.quoted }
@@ -95,19 +163,6 @@ extension AllocatorView {
   func name(ofTask task: TaskNumber?) -> String {
     guard let task, cluster.state.jobs.number(of: task) != nil else { return "another task" }
     return cluster.state.fullName(of: task)
-  }
-
-  /// Explains that tasks of this shape wait for the location of their inputs, or for a node that has them.
-  func waitsForInputs(_ view: TaskView) -> Explanation? {
-    guard let code = cluster.shapes.existingNumber(view.shape).flatMap({ data.delays[$0] }) else {
-      return nil
-    }
-    let sentence =
-      code == .locatingData
-      ? "The master is asking the racks for the location of the inputs."
-      : "The nodes with the inputs are busy. The task waits for them for at most "
-        + "\(Quantity.text(cluster.localityWait ?? .zero)), and can then start on another node."
-    return Explanation(task: view, code: code, sentence: sentence)
   }
 
   /// Explains that the task would fit without an open offer to a framework.

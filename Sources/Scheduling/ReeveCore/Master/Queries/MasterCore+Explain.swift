@@ -3,10 +3,10 @@ import ReeveModel
 // Explanations of a task's state. They read the same data as the allocator.
 extension MasterCore {
   func explain(_ selector: TaskSelector, at now: Now) -> Answer {
-    switch select(selector) {
+    switch cluster.state.select(selector) {
     case .failure(let refusal): return .refused(refusal)
     case .success(let runs):
-      guard runs.taskCount == 1 else { return .refused(severalTasks(selector, runs)) }
+      guard runs.taskCount == 1 else { return .refused(cluster.state.severalTasks(selector, runs)) }
       return .explained(withPriority(explain(runs[0].first, at: now)))
     }
   }
@@ -147,6 +147,7 @@ extension MasterCore {
       return Explanation(task: view, code: .starting, sentence: sentence)
     }
     let waiting = cluster.shapes.existingNumber(view.shape).map { cluster.racks[rack].waiting($0) } ?? 0
+    if waiting > 0, let explanation = allocation.heldRoom(fitting: view) { return explanation }
     return waiting > 0
       ? Explanation(
         task: view,
@@ -242,16 +243,11 @@ extension MasterCore {
     )
     let cappedPriority = cluster.state.cappedPriority(task.priority, in: job)
     range.excessPriority = task.priority - cappedPriority
-    let tasksAhead = queue.ready.count(before: range, of: user)
+    let role = cluster.state.role(ofJob: job)
+    let tasksAhead =
+      queue.ready.queue(of: user, in: role).map { queue.ready.count(before: range, in: $0) } ?? 0
     let funnels = cluster.state.registry.rackList.map { allocation.funnel(of: $0, for: view.shape) }
-    var explanation = allocation.queueExplanation(view, tasksAhead: tasksAhead, funnels, at: now)
-    if let sentence = allocation.limitSentence(
-      for: cluster.chargedAmounts(of: view.number),
-      in: job,
-      rank: range.rank
-    ) {
-      (explanation.code, explanation.sentence) = (.limit, sentence)
-    }
+    var explanation = allocation.queueExplanation(view, in: job, tasksAhead: tasksAhead, funnels, at: now)
     if range.excessPriority > 0, cluster.state.policy.looksAtPriorities {
       explanation.sentence +=
         " Against other users, its priority counts as \(cappedPriority), the highest of its user."
@@ -268,7 +264,10 @@ extension MasterCore {
     }
     if isAlone { explanation.sentence += " The task lost several nodes, so it needs a node for itself." }
     explanation.ahead = tasksAhead
-    explanation.terms = queue.ready.policy.terms(of: task, at: now.wall, share: queue.ready.share(of: user))
+    let share = queue.ready.shares.existingAccount(of: user, in: role).map {
+      queue.ready.shares.accounts[$0].standing.share
+    }
+    explanation.terms = queue.ready.policy.terms(of: task, at: now.wall, share: share ?? 0)
     explanation.racks = funnels
     return explanation
   }

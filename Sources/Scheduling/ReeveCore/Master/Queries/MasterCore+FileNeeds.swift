@@ -36,7 +36,7 @@ extension MasterCore {
     let inputs = inputSets()
     for selector in selectors {
       let id = JobID(selector.job)
-      guard let job = cluster.state.jobs[id] else { throw noJob(selector.job) }
+      guard let job = cluster.state.jobs[id] else { throw cluster.state.noJob(selector.job) }
       guard selector.isWholeJob else {
         throw Refusal(
           .invalid,

@@ -38,7 +38,7 @@ extension MasterCore {
 
   private func listJobs(_ filter: Query.JobFilter, at now: Now) -> Answer {
     if let id = filter.job {
-      guard let number = cluster.state.jobs[id] else { return .refused(noJob(id.text)) }
+      guard let number = cluster.state.jobs[id] else { return .refused(cluster.state.noJob(id.text)) }
       return .jobs([progress(of: number)], next: 0)
     }
     let since = now.wall.microseconds - settings.recent.microseconds
@@ -125,13 +125,13 @@ extension MasterCore {
     var page = TaskPage(after: filter.after, limit: min(max(1, filter.limit), viewsMax))
     do throws(Refusal) {
       if filter.onlyActive {
-        let active = runs(try select(filter.selector).get()) { state, _ in state.hasAttempt }
+        let active = runs(try cluster.state.select(filter.selector).get()) { state, _ in state.hasAttempt }
         return .tasks(views(of: Array(active.tasks.prefix(filter.limit))), next: 0)
       }
       if let node = filter.node {
-        try select(filter.selector, on: node, onto: &page)
+        try cluster.state.select(filter.selector, on: node, onto: &page)
       } else {
-        try select(filter.selector, onto: &page)
+        try cluster.state.select(filter.selector, onto: &page)
       }
     } catch { return .refused(error) }
     var shownTasks = ShownTasks(page.runs.taskCount)

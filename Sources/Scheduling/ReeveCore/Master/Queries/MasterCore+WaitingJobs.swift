@@ -9,7 +9,7 @@ extension MasterCore {
     let stuck = stuckTasks(at: now)
     var heads = stuck.keys.sorted()
     if let id {
-      guard let head = cluster.state.jobs[id] else { return .refused(noJob(id.text)) }
+      guard let head = cluster.state.jobs[id] else { return .refused(cluster.state.noJob(id.text)) }
       heads = onlyStuck && stuck[head] == nil ? [] : [head]
     } else if !onlyStuck {
       heads += pendingJobs().filter { stuck[$0] == nil }
@@ -71,7 +71,9 @@ extension MasterCore {
     for lane in queue.ready.runs {
       let role = cluster.state.frameworks.role(named: cluster.state.role(ofJob: lane.front.job))
       let exceedsRole = !role.allows(.zero, and: cluster.shapes.amounts(of: lane.shape))
-      guard shapes.contains(lane.shape) || exceedsRole || cluster.isStuckAtLimit(lane.front.first) else { continue }
+      guard shapes.contains(lane.shape) || exceedsRole || cluster.isStuckAtLimit(lane.front.first) else {
+        continue
+      }
       let readiness = queue.readiness(as: lane.shape, in: cluster)
       for range in queue.ready.tasks(at: lane.laneIndex).someRanges(Self.stuckRangesMax) {
         let head = cluster.state.jobs[range.job].head

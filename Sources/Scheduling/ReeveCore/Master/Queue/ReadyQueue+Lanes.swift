@@ -24,9 +24,30 @@ extension ReadyQueue {
       limit: kind.limit,
       front: frontRange,
       laneIndex: laneIndex,
-      globalPosition: queues[laneIndex.queue].globalPosition(rank: rank),
+      globalPosition: globalPosition(rank: rank, in: laneIndex.queue),
       cappedRank: rank
     )
+  }
+
+  private func globalPosition(rank: Double, in queue: Int) -> QueuePosition {
+    let account = queues[queue].account
+    return QueuePosition(
+      rank: rank + shares.rankOffset(of: account),
+      tieBreaker: abs(shares.accounts[account].standing.share).bitPattern,
+      task: TaskNumber(0)
+    )
+  }
+
+  /// The queue of a user's tasks in a role.
+  @inline(never) func queue(of user: UserNumber, in role: String) -> Int? {
+    shares.existingAccount(of: distinguishesUsers ? user : UserNumber(0), in: role).flatMap { queueOf[$0] }
+  }
+
+  /// The lane that tasks join. `kind` has their time limit.
+  func lane(of kind: UserQueue.LaneKey, in queue: Int) -> LaneIndex? {
+    var kind = kind
+    if !backfills { kind.limit = nil }
+    return queues[queue].laneIndexByKey[kind].map { LaneIndex(queue: queue, lane: $0) }
   }
 
   /// All tasks of a lane.

@@ -26,14 +26,14 @@ extension SchedulingQueue {
     return dueTasks
   }
 
-  /// Moves pending tasks into the queue, at most `pieces` pieces, and orders the users by their shares.
+  /// Moves pending tasks into the queue, at most `pieces` pieces.
   /// - Returns: Ready tasks of frameworks. They don't enter the queue.
   mutating func enqueuePending(
     atMost pieces: Int,
     in cluster: inout Cluster,
     at now: Now
   ) -> [FrameworkTasks] {
-    ready.countLeads(until: now.boot)
+    ready.shares.addService(until: now.boot)
     var pass = EnqueuePass(pieces: pieces, now: now)
     if !pending.isEmpty {
       var stillPending = pending[...]
@@ -46,9 +46,6 @@ extension SchedulingQueue {
       pending += stillPending
     }
     cluster.updatePastUsage(at: now)
-    if ready.distinguishesUsers {
-      ready.weigh(in: cluster.total) { cluster.chargedAccount(of: $0) }
-    }
     return pass.frameworkTasks
   }
 
@@ -174,18 +171,33 @@ extension SchedulingQueue {
     _ shape: ShapeNumber,
     in cluster: Cluster
   ) {
-    let index = template.submitted.index
+    let kind = laneKey(of: template, shape, in: run.job, cluster)
     ready.add(
       run,
       shape: shape,
       cluster.chargedAmounts(of: template.submitted, in: run.job),
       of: cluster.state.jobs.user(of: run.job),
+      in: cluster.state.role(ofJob: run.job),
+      limit: kind.limit,
+      readsData: kind.readsData,
+      isLimited: kind.limitedUser != nil
+    )
+  }
+
+  func laneKey(of template: TemplateNumber, _ shape: ShapeNumber, in job: JobNumber, _ cluster: Cluster)
+    -> UserQueue.LaneKey
+  {
+    let index = template.submitted.index
+    let isLimited =
+      cluster.state.limitedUser(of: job) != nil
+      || !ready.distinguishesUsers && cluster.state.jobs[job].isPaced
+    return UserQueue.LaneKey(
+      shape: shape,
       limit: cluster.state.templates[index].timeLimit,
       readsData: !cluster.state.templates[index].inputs.isEmpty
         || cluster.state.templates[index].preferredImage(under: cluster.state.policy.placement ?? .pack)
           != nil,
-      isLimited: cluster.state.limitedUser(of: run.job) != nil
-        || !ready.distinguishesUsers && cluster.state.jobs[run.job].isPaced
+      limitedUser: isLimited ? cluster.state.jobs.user(of: job) : nil
     )
   }
 }

@@ -1,6 +1,6 @@
 import ReeveModel
 
-/// Ready tasks of one user, or of all users if the policy doesn't distinguish them.
+/// Ready tasks of one user in a role, or of all its users if the policy doesn't distinguish them.
 ///
 /// Each lane holds tasks with the same shape and time limit. If the first task of a lane doesn't fit, none
 /// does.
@@ -25,50 +25,35 @@ struct UserQueue: Sendable {
 
   /// Lanes by index. Empty lanes are reused.
   private(set) var lanes: [Lane] = []
-  private var laneIndexByKey: [LaneKey: Int] = [:]
+  private(set) var laneIndexByKey: [LaneKey: Int] = [:]
+  /// The lanes with tasks that need GPUs, the oldest first.
+  private(set) var gpuLanes: [Int] = []
   private var vacantLanes: [Int] = []
   private(set) var fronts = WinnerTree()
-  let user: UserNumber
-  /// Offset of all ranks in this queue, in proportion to the user's share.
-  var offset = 0.0
-  /// The resources of the user's tasks, and the user's weight.
-  var account = UserAccount()
-  /// The dominant share of the cluster, divided by the user's weight.
-  var heldShare = 0.0
-  var lead = UserLead()
-  /// The part of `share` that belongs to a gang which has yielded its turn.
-  var yieldedShare = 0.0
-  /// A counter of the queue at the user's last start.
-  var lastServed: UInt64 = 0
+  /// The owner, or user 0 of the role if the policy doesn't distinguish users.
+  let account: Int
+  let member: ShareTree.MemberIndex
 
   /// The weight of priorities in ranks, and the priority that counts as 1.
   private let priorityTerm: (weight: Double, per: Double)
   private var hasExcessPriorities = false
 
-  init(of user: UserNumber, priorityTerm: (weight: Double, per: Double)) {
-    (self.user, self.priorityTerm) = (user, priorityTerm)
+  init(of account: Int, as member: ShareTree.MemberIndex, priorityTerm: (weight: Double, per: Double)) {
+    (self.account, self.member, self.priorityTerm) = (account, member, priorityTerm)
   }
 
   var isEmpty: Bool { laneIndexByKey.isEmpty }
 
-  /// The share with which the user competes.
-  var share: Double { heldShare + yieldedShare + (lead.penalty ?? 0) }
-
-  /// First position of this queue among all users, without lanes that are set aside.
-  var front: QueuePosition? {
+  /// The first lane that isn't set aside, with its rank against other users.
+  var front: (lane: Int, rank: Double)? {
     guard let lane = fronts.winner else { return nil }
-    if hasExcessPriorities { return lanes[lane].ready.front.map { globalPosition(rank: cappedRank(of: $0)) } }
-    return fronts[lane].map { globalPosition(rank: $0.rank) }
+    if hasExcessPriorities { return lanes[lane].ready.front.map { (lane, cappedRank(of: $0)) } }
+    return fronts[lane].map { (lane, $0.rank) }
   }
 
   /// The rank with which tasks compete against other users.
   func cappedRank(of run: ReadyTaskRange) -> Double {
     run.rank + priorityTerm.weight * (Double(run.excessPriority) / priorityTerm.per)
-  }
-
-  /// The position of a task among all users: by rank, then by share, and then the least recently served.
-  func globalPosition(rank: Double) -> QueuePosition {
-    QueuePosition(rank: rank + offset, tieBreaker: share.bitPattern, task: TaskNumber(lastServed))
   }
 
   /// Changes the window of a lane.
@@ -92,6 +77,7 @@ struct UserQueue: Sendable {
     lanes[lane].kind = kind
     lanes[lane].resources = resources
     laneIndexByKey[kind] = lane
+    if resources[CustomResourceAmount.gpuName] > 0 { gpuLanes.append(lane) }
     return lane
   }
 
@@ -121,6 +107,9 @@ struct UserQueue: Sendable {
     refresh(lane)
     guard lanes[lane].ready.isEmpty else { return }
     laneIndexByKey[lanes[lane].kind] = nil
+    if !lanes[lane].resources.custom.isEmpty, let index = gpuLanes.firstIndex(of: lane) {
+      gpuLanes.remove(at: index)
+    }
     vacantLanes.append(lane)
   }
 

@@ -185,7 +185,7 @@ extension MasterCore {
     recordStatuses(report.nodes, on: rack, at: now, into: &effects)
     if !report.data.soughtNames.isEmpty { bind(report.data.soughtNames, for: rack, into: &effects) }
     data.handle(report.data, from: rack, in: &cluster)
-    allocator.noteReturns(report.returned, from: rack, at: now.boot, &cluster, &queue)
+    allocator.noteReturns(report.returned, from: rack, at: now.boot, &cluster)
     if !report.started.isEmpty || !report.ends.isEmpty { cluster.racks[rack].noteProgress() }
     takeBack(report.returned, at: now, into: &effects)
     let lost = report.lost.filter { lost in

@@ -152,9 +152,9 @@ extension MasterCore {
     var selected: [TaskRange] = []
     var names = EntryFinder()
     for selector in selectors {
-      let runs = try select(selector, &names).get()
+      let runs = try cluster.state.select(selector, &names).get()
       if runs.isEmpty, openHead(selector) == nil, liveFramework(selector) == nil {
-        throw noMatchingTasks(selector)
+        throw cluster.state.noMatchingTasks(selector)
       }
       selected += runs
     }
@@ -180,7 +180,7 @@ extension MasterCore {
   /// been lost.
   private func openJob(_ selector: TaskSelector) throws(Refusal) -> JobNumber {
     if let head = openHead(selector) { return head }
-    guard let head = cluster.state.jobs[JobID(selector.job)] else { throw noJob(selector.job) }
+    guard let head = cluster.state.jobs[JobID(selector.job)] else { throw cluster.state.noJob(selector.job) }
     guard cluster.state.jobs[head].framework == .batch else {
       throw isOfFramework(cluster.state.jobs[head].spec.id)
     }

@@ -135,7 +135,7 @@ extension MasterCore {
       firstTemplate: cluster.state.nextTemplate,
       submitted: wall,
       spec: spec,
-      externalTargets: try externalTargets(of: spec),
+      externalTargets: try cluster.state.externalTargets(of: spec),
       constraints: constraints
     )
   }
@@ -159,7 +159,9 @@ extension MasterCore {
 
   /// Whether the same tasks were added to an open job before. Different tasks with this name are rejected.
   private func knownPart(_ spec: JobSpec) throws(Refusal) -> Bool {
-    guard let head = cluster.state.jobs[spec.id, of: spec.user] else { throw noJob(spec.id.text) }
+    guard let head = cluster.state.jobs[spec.id, of: spec.user] else {
+      throw cluster.state.noJob(spec.id.text)
+    }
     guard let openJob = cluster.state.jobs.open(head) else {
       throw Refusal(
         .conflict,
@@ -218,15 +220,6 @@ extension MasterCore {
       field: "job",
       "job \"\(id)\" belongs to a framework, so only the framework can add tasks",
       hint: "choose another ID, or end the framework with `reeve cancel \(id)`"
-    )
-  }
-
-  func noJob(_ id: String) -> Refusal {
-    Refusal(
-      .notFound,
-      field: "job",
-      "job \(id.quoted) not found",
-      hint: cluster.state.jobs.arrayHint(for: id) ?? "list all jobs with `reeve ps --all`"
     )
   }
 

@@ -37,7 +37,7 @@ extension ClusterState {
     registry[rack].hold(holdings[template.index], count)
     let resources = holdings[template.index].resources
     frameworks.hold(resources, times: count, jobs[job].framework)
-    jobs.hold(resources, times: count, of: job)
+    jobs.addAttempts(count, unstarted: count, of: resources, in: job)
     countExclusive(count, of: template, in: job)
   }
 
@@ -50,6 +50,12 @@ extension ClusterState {
     jobs.move(jobs[job].taskIndex(start.task), of: job, to: .running)
     if !awaited.isEmpty { awaited[start.task] = nil }
     registry[rack].noteStart()
+    jobs.addAttempts(
+      0,
+      unstarted: -1,
+      of: holdings[active.values[activeIndex].template.index].resources,
+      in: job
+    )
     moveResources(of: start.task, from: rack, to: registry[start.node].rack)
   }
 
@@ -244,7 +250,7 @@ extension ClusterState {
     let holding = holdings[attempt.template.index]
     registry[attempt.rack].release(holding, hasStarted: attempt.hasStarted)
     frameworks.release(holding.resources, jobs[attempt.job].framework)
-    jobs.release(holding.resources, of: attempt.job)
+    jobs.addAttempts(-1, unstarted: attempt.hasStarted ? 0 : -1, of: holding.resources, in: attempt.job)
     if holding.isExclusive { countExclusive(-1, of: attempt.template, in: attempt.job) }
     if !limits.growth.isEmpty, limits.growth[task] != nil { limits.apply(.growth(task, .zero), in: jobs) }
     return attempt

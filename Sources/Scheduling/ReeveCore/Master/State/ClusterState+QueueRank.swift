@@ -40,14 +40,6 @@ extension ClusterState {
     )
   }
 
-  /// Resources that a user's tasks hold, and the user's configured share.
-  func account(of user: UserNumber) -> UserAccount {
-    UserAccount(
-      used: jobs.users[user].used,
-      entitledShare: policy.criteria.entitledShare(of: jobs.users[user].name)
-    )
-  }
-
   /// Queued tasks of a template, without held ones.
   ///
   /// `tasks` is the range to search. `nil`: the whole job, which takes long if each task has its own template.

@@ -237,16 +237,19 @@ package struct JobTable: Equatable, Sendable {
 
   func user(of job: JobNumber) -> UserNumber { owners[job.index] }
 
-  /// Adds the resources of new attempts to those of the job's user.
-  mutating func hold(_ resources: ResourceSet, times count: Int, of job: JobNumber) {
-    users[user(of: job)].used.add(resources, times: count)
-    users[user(of: job)].attemptCount += count
-  }
-
-  mutating func release(_ resources: ResourceSet, of job: JobNumber) {
+  /// Counts attempts for the job's user, and those among them that haven't started. Negative numbers subtract.
+  mutating func addAttempts(_ count: Int, unstarted: Int, of resources: ResourceSet, in job: JobNumber) {
     let user = user(of: job)
-    users[user].used -= resources
-    users[user].attemptCount -= 1
+    users[user].used.add(resources, times: count)
+    users[user].attemptCount += count
+    guard rows[job.index].framework == .batch else { return }
+    let role = rows[job.index].spec.role
+    users[user].addAttempts(
+      count,
+      unstarted: unstarted,
+      of: resources,
+      in: role.isEmpty ? Role.batchName : role
+    )
   }
 
   /// Allocates memory for `count` jobs in total.

@@ -260,7 +260,7 @@ package struct Restoration: Sendable {
     let holding = NodeRegistry.Holding(of: templates[attempt.template.index])
     registry[attempt.rack].hold(holding, hasStarted: attempt.hasStarted)
     frameworks.hold(holding.resources, times: 1, jobs[job].framework)
-    jobs.hold(holding.resources, times: 1, of: attempt.job)
+    jobs.addAttempts(1, unstarted: attempt.hasStarted ? 0 : 1, of: holding.resources, in: job)
   }
 
   private mutating func restore(_ gang: GangRecord, of task: TaskNumber) throws(SnapshotFlaw) {

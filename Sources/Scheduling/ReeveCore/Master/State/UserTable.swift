@@ -14,12 +14,23 @@ struct StoredBytes: Equatable, Sendable {
   }
 }
 
+/// The attempts of a user's jobs in one role.
+struct JobUse: Equatable, Sendable {
+  let role: String
+  var count = 0
+  var used = ResourceSet.zero
+  /// The part of `used` whose start isn't journaled yet.
+  var unstarted = ResourceSet.zero
+}
+
 /// Users who submitted jobs, with the resources that their tasks hold.
 struct UserTable: Equatable, Sendable {
   struct RegisteredUser: Equatable, Sendable {
     var name: String
     /// Requested resources of the user's attempts.
     var used = ResourceSet.zero
+    /// The part of `used` that belongs to jobs, sorted by role.
+    private(set) var jobUses: [JobUse] = []
     var attemptCount = 0
     var unfinishedCount = 0
     var stored = StoredBytes()
@@ -27,12 +38,33 @@ struct UserTable: Equatable, Sendable {
     var environment: [TaskTemplate.Variable] = []
 
     var pendingCount: Int { unfinishedCount - attemptCount }
+
+    /// Counts attempts of jobs, and those among them that haven't started. Negative numbers subtract.
+    mutating func addAttempts(_ count: Int, unstarted: Int, of resources: ResourceSet, in role: String) {
+      let index = jobUses.firstIndex { $0.role == role } ?? addUse(of: role)
+      jobUses[index].count += count
+      jobUses[index].used.add(resources, times: count)
+      jobUses[index].unstarted.add(resources, times: unstarted)
+      if jobUses[index].count == 0 { jobUses.remove(at: index) }
+    }
+
+    private mutating func addUse(of role: String) -> Int {
+      let index = jobUses.partitioningIndex { $0.role > role }
+      jobUses.insert(JobUse(role: role), at: index)
+      return index
+    }
   }
 
   private var users: [RegisteredUser] = []
   private var numbersByName: [String: UserNumber] = [:]
 
   var all: [UserNumber] { users.indices.map { UserNumber(UInt32($0) + 1) } }
+
+  func forEachJobUse(_ body: (UserNumber, JobUse) -> Void) {
+    for index in users.indices where users[index].attemptCount > 0 {
+      for use in users[index].jobUses { body(UserNumber(UInt32(index) + 1), use) }
+    }
+  }
 
   var countWithJobs: Int { users.count { !$0.name.isEmpty && $0.stored.total > 0 } }
 

@@ -67,7 +67,7 @@ struct UsageRecorder: Sendable {
     let total = cluster.total
     var roles: [String: SharePair] = [:]
     for name in cluster.state.frameworks.roleNames {
-      let usage = frameworks.usage(ofRole: name, in: cluster.state.frameworks)
+      let usage = frameworks.usage(ofRole: name, in: cluster.state)
       roles[name] = SharePair(share: usage.dominantShare(of: total), fairShare: fairShares.roles[name] ?? 0)
     }
     roleShares.recordShares(roles, at: now)
@@ -105,7 +105,7 @@ extension MasterCore {
     for number in cluster.state.jobs.users.all {
       let user = cluster.state.jobs.users[number]
       guard user.used != .zero || user.pendingCount > 0 && queue.ready.hasOwnQueue(number) else { continue }
-      let used = cluster.chargedAccount(of: number).used
+      let used = cluster.chargedUse(of: number)
       let weight: Double = cluster.state.policy.criteria.entitledShare(of: user.name)
       users.append((name: user.name, used: used, weight: weight))
       sum += used

@@ -94,6 +94,7 @@ extension RackCore {
       role: row.role,
       priority: row.priority,
       needs: needs,
+      on: nodes.rooms[row.node],
       device: claim?.device,
       nodes: Int(row.taskNodes),
       ranFor: row.phase == .running

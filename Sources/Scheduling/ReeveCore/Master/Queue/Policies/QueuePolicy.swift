@@ -98,7 +98,6 @@ package struct FairestFirst: QueuePolicy {
   package func terms(of task: Candidate, at now: WallTime, share: Double) -> [Explanation.PriorityPart] {
     [Explanation.PriorityPart(name: PriorityCriteria.Factor.fairShare.word, value: 1 - share, weight: 1)]
   }
-  package var fallback: Double { 1 }
 }
 
 extension PolicySetting {

@@ -1,7 +1,7 @@
 package import ReeveModel
 
 // Selection of tasks by users.
-extension MasterCore {
+extension ClusterState {
   /// Finds the tasks that a selector matches, sorted by number. Each range belongs to one job.
   package func select(_ selector: TaskSelector) -> Result<[TaskRange], Refusal> {
     var names = EntryFinder()
@@ -14,14 +14,14 @@ extension MasterCore {
       guard !names.budget.isExhausted else { throw Refusal.tooManySelectors }
       let parts: [(job: JobNumber, taskIndices: [Range<Int>])] =
         selector.job.isEmpty
-        ? cluster.state.jobs.jobs.map { ($0.number, [0..<$0.count]) } : try taskIndices(of: selector, &names)
+        ? jobs.jobs.map { ($0.number, [0..<$0.count]) } : try taskIndices(of: selector, &names)
       var runs: [TaskRange] = []
       for (job, ranges) in parts {
         names.budget.spend(items: ranges.count)
         guard
-          selector.user == nil || selector.user == cluster.state.jobs[cluster.state.jobs[job].head].spec.user
+          selector.user == nil || selector.user == jobs[jobs[job].head].spec.user
         else { continue }
-        if selector.label != nil { names.budget.spend(steps: 16 * cluster.state.jobs[job].spec.entryCount) }
+        if selector.label != nil { names.budget.spend(steps: 16 * jobs[job].spec.entryCount) }
         if selector.state != nil { names.budget.spend(steps: ranges.reduce(0) { $0 + $1.count } / 4) }
         runs += narrow(ranges, of: job, by: selector)
       }
@@ -40,16 +40,16 @@ extension MasterCore {
       }
       return
     }
-    for i in cluster.state.jobs.index(after: TaskNumber(page.last))..<cluster.state.jobs.jobs.count {
-      let job = cluster.state.jobs.jobs[i].number
-      select([0..<cluster.state.jobs[job].count], of: job, by: selector, onto: &page)
+    for i in jobs.index(after: TaskNumber(page.last))..<jobs.jobs.count {
+      let job = jobs.jobs[i].number
+      select([0..<jobs[job].count], of: job, by: selector, onto: &page)
       if page.next != 0 { return }
     }
   }
 
   /// Adds matching tasks with an attempt on a node. Only active attempts are searched, because they are few.
   func select(_ selector: TaskSelector, on node: String, onto page: inout TaskPage) throws(Refusal) {
-    guard let number = cluster.state.registry.node(named: node) else {
+    guard let number = registry.node(named: node) else {
       throw Refusal(
         .notFound,
         field: "node",
@@ -60,13 +60,13 @@ extension MasterCore {
     let selected: [TaskRange]? =
       try selector.job.isEmpty
       ? nil
-      : taskIndices(of: selector).flatMap { job, ranges in ranges.map { cluster.state.jobs[job].run($0) } }
-    let attemptsOnNode = cluster.state.attemptsOnNodes.filter { [last = page.last] task, attempt in
+      : taskIndices(of: selector).flatMap { job, ranges in ranges.map { jobs[job].run($0) } }
+    let attemptsOnNode = attemptsOnNodes.filter { [last = page.last] task, attempt in
       task.rawValue > last && attempt.node == number
     }
     for task in attemptsOnNode.map(\.task).sorted() {
-      let (job, taskRange) = (cluster.state.jobs.job(of: task), TaskRange(first: task, count: 1))
-      let taskIndices = cluster.state.jobs[job].taskIndices(taskRange)
+      let (job, taskRange) = (jobs.job(of: task), TaskRange(first: task, count: 1))
+      let taskIndices = jobs[job].taskIndices(taskRange)
       if selected?.hasTask(task) == false { continue }
       guard page.scansLeft > 0 else { return page.cut() }
       page.addTasks(narrow([taskIndices], of: job, by: selector), of: taskRange, scanned: 1)
@@ -86,14 +86,14 @@ extension MasterCore {
     by selector: TaskSelector,
     onto page: inout TaskPage
   ) {
-    let first = Int(cluster.state.jobs[job].firstTask.rawValue)
+    let first = Int(jobs[job].firstTask.rawValue)
     for range in indexRanges {
       while true {
         let start = max(range.lowerBound, Int(page.last) + 1 - first)
         guard start < range.upperBound else { break }
         guard page.scansLeft > 0 else { return page.cut() }
         if hasNothing(job, of: selector) {
-          return page.pass(over: cluster.state.jobs[job].run(0..<cluster.state.jobs[job].count))
+          return page.pass(over: jobs[job].run(0..<jobs[job].count))
         }
         // Checking states is cheap, so more tasks are checked at once without a label.
         let (reach, cost) = selector.label == nil ? (Self.statesMax, 32) : (page.scansLeft, 1)
@@ -101,7 +101,7 @@ extension MasterCore {
         let selectedRanges = narrow([part], of: job, by: selector)
         page.addTasks(
           selectedRanges,
-          of: cluster.state.jobs[job].run(part),
+          of: jobs[job].run(part),
           scanned: 1 + selectedRanges.count + part.count / cost
         )
       }
@@ -113,14 +113,14 @@ extension MasterCore {
     of selector: TaskSelector,
     _ names: inout EntryFinder
   ) throws(Refusal) -> [(job: JobNumber, taskIndices: [Range<Int>])] {
-    if let head = cluster.state.jobs[JobID(selector.job)] {
+    if let head = jobs[JobID(selector.job)] {
       if let task = selector.task { return [try taskIndices(ofTask: task, in: head, &names)] }
-      return cluster.state.jobs.parts(of: head).map { ($0, [0..<cluster.state.jobs[$0].count]) }
+      return jobs.parts(of: head).map { ($0, [0..<jobs[$0].count]) }
     }
     if selector.task == nil, let indexed = TaskSelector.indexed(selector.job),
-      let head = cluster.state.jobs[JobID(indexed.name)]
+      let head = jobs[JobID(indexed.name)]
     {
-      names.budget.spend(items: cluster.state.jobs.parts(of: head).count)
+      names.budget.spend(items: jobs.parts(of: head).count)
       return [try taskIndices(indexed.ranges, ofOnlyArrayIn: head)]
     }
     throw noJob(selector.job)
@@ -131,23 +131,23 @@ extension MasterCore {
     in head: JobNumber,
     _ names: inout EntryFinder
   ) throws(Refusal) -> (JobNumber, [Range<Int>]) {
-    if let entryLocation = names.find(name, in: head, of: cluster.state.jobs) {
+    if let entryLocation = names.find(name, in: head, of: jobs) {
       return (
         entryLocation.part,
-        [cluster.state.jobs[entryLocation.part].layout.indices(ofEntry: entryLocation.entry)]
+        [jobs[entryLocation.part].layout.indices(ofEntry: entryLocation.entry)]
       )
     }
     if let indexed = TaskSelector.indexed(name),
-      let entryLocation = names.find(indexed.name, in: head, of: cluster.state.jobs),
-      let array = cluster.state.jobs[entryLocation.part].layout.array(ofEntry: entryLocation.entry)
+      let entryLocation = names.find(indexed.name, in: head, of: jobs),
+      let array = jobs[entryLocation.part].layout.array(ofEntry: entryLocation.entry)
     {
       return (entryLocation.part, try taskIndices(indexed.ranges, of: array, in: entryLocation.part))
     }
     throw Refusal(
       .notFound,
       field: "task",
-      "task \"\(name)\" not found in job \"\(cluster.state.jobs[head].spec.id)\"",
-      hint: "list its tasks with `reeve ps \(state.jobs[head].spec.id)`"
+      "task \"\(name)\" not found in job \"\(jobs[head].spec.id)\"",
+      hint: "list its tasks with `reeve ps \(jobs[head].spec.id)`"
     )
   }
 
@@ -156,9 +156,9 @@ extension MasterCore {
       JobNumber, [Range<Int>]
     )
   {
-    let arrays = cluster.state.jobs.arrays(of: head)
+    let arrays = jobs.arrays(of: head)
     guard arrays.count == 1 else {
-      let id = cluster.state.jobs[head].spec.id
+      let id = jobs[head].spec.id
       throw Refusal(
         .notFound,
         field: "task",
@@ -176,17 +176,17 @@ extension MasterCore {
     of array: Int,
     in number: JobNumber
   ) throws(Refusal) -> [Range<Int>] {
-    let start = cluster.state.jobs[number].layout.arrays[array].start
+    let start = jobs[number].layout.arrays[array].start
     var selectedIndices: [Range<Int>] = []
     for range in ranges {
-      let elements = cluster.state.jobs[number].spec.arrays[array].elements(within: range)
+      let elements = jobs[number].spec.arrays[array].elements(within: range)
       guard !elements.isEmpty else {
         let indices = range.count == 1 ? "\(range.lowerBound)" : "\(range.lowerBound)-\(range.upperBound)"
         throw Refusal(
           .notFound,
           field: "task",
-          "index \(indices) not found in job \"\(cluster.state.jobs[number].spec.id)\"",
-          hint: "list its tasks with `reeve ps \(cluster.state.jobs[number].spec.id)`"
+          "index \(indices) not found in job \"\(jobs[number].spec.id)\"",
+          hint: "list its tasks with `reeve ps \(jobs[number].spec.id)`"
         )
       }
       selectedIndices.append(start + elements.lowerBound..<start + elements.upperBound)
@@ -215,10 +215,10 @@ extension MasterCore {
     for range in indexRanges where !range.isEmpty {
       for run in labelled(range, of: job, selector.label) {
         guard let state = selector.state else {
-          runs.append(cluster.state.jobs[job].run(run), joining: true)
+          runs.append(jobs[job].run(run), joining: true)
           continue
         }
-        runs += cluster.state.jobs[job].runs(in: run) { taskState, _ in taskState.shown == state }
+        runs += jobs[job].runs(in: run) { taskState, _ in taskState.shown == state }
       }
     }
     return runs
@@ -226,12 +226,12 @@ extension MasterCore {
 
   /// Whether the user or the labels of a job rule out all its tasks.
   private func hasNothing(_ number: JobNumber, of selector: TaskSelector) -> Bool {
-    let head = cluster.state.jobs[number].head
-    if let user = selector.user, user != cluster.state.jobs[head].spec.user { return true }
-    guard let label = selector.label, !cluster.state.jobs[head].spec.labels.contains(label) else {
+    let head = jobs[number].head
+    if let user = selector.user, user != jobs[head].spec.user { return true }
+    guard let label = selector.label, !jobs[head].spec.labels.contains(label) else {
       return false
     }
-    let templates = cluster.state.jobs[number].spec.templates
+    let templates = jobs[number].spec.templates
     // With more templates, tasks are checked one by one. A page limits their number.
     return templates.count <= Self.templatesMax && !templates.contains { $0.labels.contains(label) }
   }
@@ -245,10 +245,10 @@ extension MasterCore {
     of number: JobNumber,
     _ label: TaskTemplate.Variable?
   ) -> [Range<Int>] {
-    guard let label, !cluster.state.jobs[cluster.state.jobs[number].head].spec.labels.contains(label) else {
+    guard let label, !jobs[jobs[number].head].spec.labels.contains(label) else {
       return [range]
     }
-    let job = cluster.state.jobs[number]
+    let job = jobs[number]
     var labelledRanges: [Range<Int>] = []
     // The last result is reused, because neighbouring tasks mostly share a template.
     var (template, hasLabel) = (UInt32.max, false)
@@ -289,7 +289,7 @@ extension MasterCore {
   }
 
   func severalTasks(_ selector: TaskSelector, _ runs: [TaskRange]) -> Refusal {
-    guard let first = runs.first, let job = cluster.state.jobs.number(of: first.first) else {
+    guard let first = runs.first, let job = jobs.number(of: first.first) else {
       return Refusal(
         .notFound,
         field: "task",
@@ -301,8 +301,17 @@ extension MasterCore {
       .invalid,
       field: "task",
       "\(selector.description.quoted) selects \(runs.taskCount) tasks",
-      hint: "name one, such as \(state.fullName(of: first.first)), or list them with `reeve "
-        + "ps \(state.fullName(ofJob: job))`"
+      hint: "name one, such as \(fullName(of: first.first)), or list them with `reeve "
+        + "ps \(fullName(ofJob: job))`"
+    )
+  }
+
+  func noJob(_ id: String) -> Refusal {
+    Refusal(
+      .notFound,
+      field: "job",
+      "job \(id.quoted) not found",
+      hint: jobs.arrayHint(for: id) ?? "list all jobs with `reeve ps --all`"
     )
   }
 }

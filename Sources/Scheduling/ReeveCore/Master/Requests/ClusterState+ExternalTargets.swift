@@ -1,11 +1,11 @@
 import ReeveModel
 
 // Targets of external dependencies.
-extension MasterCore {
+extension ClusterState {
   /// Finds the tasks that the external dependencies of a submission refer to.
   func externalTargets(of spec: JobSpec) throws(Refusal) -> [ExternalTarget] {
     guard !spec.externalDependencies.isEmpty else { return [] }
-    var finder = TargetFinder(jobs: cluster.state.jobs, spec: spec)
+    var finder = TargetFinder(jobs: jobs, spec: spec)
     var targets: [ExternalTarget] = []
     let layout = TaskLayout(of: spec)
     for (i, external) in spec.externalDependencies.enumerated() {
@@ -19,14 +19,14 @@ extension MasterCore {
 
   /// Rejects cycles: tasks of an open job can't depend on tasks that wait for the whole job.
   private func refuseCircle(of spec: JobSpec, _ targets: [ExternalTarget]) throws(Refusal) {
-    guard let head = cluster.state.jobs[spec.id, of: spec.user],
-      cluster.state.externalDependents[head]?.wholeEdges.isEmpty == false,
+    guard let head = jobs[spec.id, of: spec.user],
+      externalDependents[head]?.wholeEdges.isEmpty == false,
       // Dependencies within the job can't create a cycle, because there was none before.
-      targets.contains(where: { $0.job < cluster.state.jobs.next && cluster.state.jobs[$0.job].head != head })
+      targets.contains(where: { $0.job < jobs.next && jobs[$0.job].head != head })
     else { return }
-    let waiting = WaitingEntries(forAllOf: head, in: cluster.state)
+    let waiting = WaitingEntries(forAllOf: head, in: self)
     for (external, target) in zip(spec.externalDependencies, targets)
-    where waiting.has(target, in: cluster.state) {
+    where waiting.has(target, in: self) {
       throw Refusal(
         .cycle,
         field: "tasks[\(external.entry)].after",
@@ -46,7 +46,7 @@ extension MasterCore {
     throws(Refusal)
   {
     let layout =
-      target.job < cluster.state.jobs.next ? cluster.state.jobs[target.job].layout : ownLayout
+      target.job < jobs.next ? jobs[target.job].layout : ownLayout
     let count =
       target.isWhole ? 0 : layout.array(at: target.indices.lowerBound).map { layout.arrays[$0].count }
     let arraySize = spec.array(ofEntry: Int(external.entry))?.count

@@ -3,29 +3,11 @@ import ReeveModel
 import ReeveTestSupport
 import Testing
 
-@Suite("Weighted Dominant Resource Fairness") struct DRFSorterTests {
+@Suite("Weighted Dominant Resource Fairness") struct FairDivisionTests {
   /// The example of the paper: 9 CPUs and 18 GB. A needs 1 CPU and 4 GB for each task, B needs 3 CPUs and 1
   /// GB.
-  @Test func `the paper's example gives A three tasks and B two`() {
-    var shares = DRFSorter(of: ResourceSet(Resources(cpuMillis: 9_000, memory: 18)))
+  @Test func `the paper's example gives both two thirds`() {
     let tasks = [Resources(cpuMillis: 1_000, memory: 4), Resources(cpuMillis: 3_000, memory: 1)]
-    shares.add(FrameworkNumber(1), of: Role(name: "a"))
-    shares.add(FrameworkNumber(2), of: Role(name: "b"))
-    for index in 0..<2 { shares.update(index, usage: .zero, hasDemand: true) }
-    shares.open()
-    var free = Resources(cpuMillis: 9_000, memory: 18)
-    var counts = [0, 0]
-    while let next = shares.next {
-      let i = next.index - 1
-      guard tasks[i].fits(in: free) else {
-        shares.close(next)
-        continue
-      }
-      free -= tasks[i]
-      counts[i] += 1
-      shares.addUsage(ResourceSet(tasks[i]), next)
-    }
-    #expect(counts == [3, 2])
     let due = FairDivision.shares(
       of: ResourceSet(Resources(cpuMillis: 9_000, memory: 18)) * 1_000,
       among: tasks.map { FairDivision.WeightedDemand(weight: 1, demanded: ResourceSet($0) * 1_000_000) }
@@ -102,13 +84,6 @@ import Testing
   @Test func `a GPU can be the dominant resource`() {
     let total = ResourceSet(.cores(100), [CustomResourceAmount("gpu", 4)])
     let training = ResourceSet(.cores(1), [CustomResourceAmount("gpu", 2)])
-    var shares = DRFSorter(of: total)
-    shares.add(FrameworkNumber(1), of: Role(name: "a"))
-    shares.add(FrameworkNumber(2), of: Role(name: "b"))
-    shares.update(0, usage: training, hasDemand: true)
-    shares.update(1, usage: ResourceSet(.cores(40)), hasDemand: true)
-    shares.open()
-    #expect(shares.next == FrameworkNumber(2))
     let claims = [1, 3].map { FairDivision.WeightedDemand(weight: $0, demanded: training * 2) }
     #expect(FairDivision.shares(of: total, among: claims) == [0.25, 0.75])
   }

@@ -1,0 +1,85 @@
+import ReeveModel
+
+/// Identifies equal tasks that compete for nodes, from round to round.
+struct RequestKey: Hashable, Sendable {
+  enum Source: Hashable, Sendable {
+    case lane(ReadyQueue.LaneIndex)
+    case demand(FrameworkNumber, key: UInt32)
+    /// Tasks of a framework that a rack has returned. They need no new offer.
+    case returned(FrameworkNumber)
+  }
+
+  let source: Source
+  let shape: ShapeNumber
+
+  init(_ source: Source, _ shape: ShapeNumber) { (self.source, self.shape) = (source, shape) }
+
+  var lane: ReadyQueue.LaneIndex? { if case .lane(let lane) = source { lane } else { nil } }
+  var demandKey: UInt32? { if case .demand(_, let key) = source { key } else { nil } }
+
+  var framework: FrameworkNumber {
+    switch source {
+    case .lane: .batch
+    case .demand(let framework, _), .returned(let framework): framework
+    }
+  }
+
+  var owner: ShareTree.Member.Source { lane.map { .queue($0.queue) } ?? .framework(framework) }
+}
+
+/// A request in its turn.
+struct AllocationRequest: Sendable {
+  let key: RequestKey
+  /// The first tasks of a lane. `nil`: the request belongs to a framework.
+  var run: ReadyQueue.LaneRun?
+  /// The job of the first task, or of the framework.
+  let job: JobNumber
+  let member: ShareTree.MemberIndex
+  let account: Int
+  var scope = NodeScope()
+  /// `nil`: the request may use the room of idle GPUs.
+  var gpuDuty: GPUDuty?
+
+  var shape: ShapeNumber { key.shape }
+  /// Index in `ShareTree`.
+  var role: Int { member.role }
+}
+
+/// The nodes that a request wants.
+struct NodeScope: Sendable {
+  /// The only racks that it may use. Empty: all.
+  var racks: [RackNumber] = []
+  /// The only nodes that it may use. `nil`: all.
+  var nodes: Set<Int>?
+  /// The racks that a gang prefers.
+  var nearRacks: Set<RackNumber> = []
+
+  var isRestricted: Bool { !racks.isEmpty || nodes != nil }
+}
+
+/// The reason why a round has passed over a request.
+enum WaitReason: Error, Sendable {
+  /// The task exceeds the rest of a limit.
+  case limit(LimitOwner)
+  /// The rest of a limit is held for an earlier request.
+  case heldLimit(LimitOwner, for: RequestKey)
+  /// The launches of the user take too much of the master's time, or a framework may get no further offer.
+  case paused
+  case locatingInputs
+  /// Nodes are free, but not those with the inputs.
+  case awaitingInputNodes
+  /// The task fits only into room that is held for another request.
+  case heldNode(Int, for: RequestKey)
+  /// The task fits only into room that idle GPUs need.
+  case gpuRoom(Int, for: RequestKey)
+  /// A gang fits, but its plan has fewer racks.
+  case awaitingRack
+  case noRoom
+
+  var concernsNodes: Bool {
+    switch self {
+    case .heldNode, .gpuRoom, .awaitingRack, .noRoom: true
+    case .limit, .heldLimit, .paused, .locatingInputs, .awaitingInputNodes: false
+    }
+  }
+}

@@ -1,0 +1,189 @@
+import ReeveModel
+
+// Fills the accounts of the share tree, and takes requests in its order.
+extension Allocator {
+  /// Computes the use of all accounts again.
+  func weighAccounts(_ cluster: Cluster, _ queue: inout SchedulingQueue, _ frameworks: FrameworkSessions) {
+    var owners: [(framework: FrameworkNumber, account: Int)] = []
+    for number in cluster.state.frameworks.live where number != .batch {
+      owners.append((number, account(of: number, cluster, &queue)))
+    }
+    let users = cluster.state.jobs.users
+    users.forEachJobUse { _ = queue.ready.shares.account(of: $0, in: $1.role) }
+    let (roles, criteria) = (cluster.state.frameworks.roles, cluster.state.policy.criteria)
+    queue.ready.resetShares(
+      in: cluster.total,
+      roles: { roles[$0] ?? Role(name: $0) },
+      weight: {
+        criteria.shares.isEmpty || $0 == UserNumber(0) ? 1 : criteria.entitledShare(of: users[$0].name)
+      }
+    )
+    let backlogFraction = queue.ready.shares.accounts.count > 1 ? cluster.backlogFraction : 0
+    users.forEachJobUse { user, use in
+      let account = queue.ready.shares.account(of: user, in: use.role)
+      addUse(use.used, to: account, &queue)
+      if backlogFraction > 0 {
+queue.ready.shares.markBacklog(use.unstarted.scaled(by: backlogFraction), of: account)
+      }
+      guard !owners.isEmpty, let index = queue.ready.queue(of: user, in: use.role) else { return }
+      queue.ready.shares[queue.ready.queues[index].member].ownShare += use.used.dominantShare(
+        of: cluster.total
+      )
+    }
+    for (number, account) in owners {
+      addUse(cluster.state.frameworks[number].used + frameworks[number].offered, to: account, &queue)
+    }
+    for id in reservations.all(where: { $0.lane != nil }) {
+      if let row = reservations[id] { addUse(cluster.shapes.amounts(of: row.shape), to: row.account, &queue) }
+    }
+    guard cluster.state.policy.halfLife != nil || !cluster.state.limits.surcharges.isEmpty else { return }
+    for account in queue.ready.shares.accounts.indices {
+      let user = queue.ready.shares.accounts[account].user
+      guard user != UserNumber(0) else { continue }
+      queue.ready.shares.charge(ResourceSet(cluster.surcharge(of: user)), to: account)
+      queue.ready.shares.chargeWithinRole(cluster.pastUsage[user], to: account)
+    }
+  }
+
+  private func account(of framework: FrameworkNumber, _ cluster: Cluster, _ queue: inout SchedulingQueue)
+    -> Int
+  {
+    let user = cluster.state.jobs.user(of: cluster.state.frameworks[framework].job)
+    return queue.ready.shares.account(of: user, in: cluster.state.frameworks[framework].info.role)
+  }
+
+  private func addUse(_ resources: ResourceSet, to account: Int, _ queue: inout SchedulingQueue) {
+    queue.ready.shares.addCommitted(resources, to: queue.ready.shares.accounts[account].role)
+    queue.ready.shares.charge(resources, to: account)
+  }
+
+  /// Counts tasks or slices that a request has got. The queue charges its tasks itself, when they leave it.
+  func noteGrant(
+    of count: Int,
+    to request: AllocationRequest,
+    _ cluster: Cluster,
+    _ queue: inout SchedulingQueue
+  ) {
+    let amounts = cluster.shapes.amounts(of: request.shape) * count
+    queue.ready.shares.addCommitted(amounts, to: request.role)
+    if request.run == nil { queue.ready.shares.charge(amounts, to: request.member) }
+  }
+
+  /// Makes the frameworks with requests members of their accounts, for this round.
+  mutating func enterFrameworks(
+    _ cluster: Cluster,
+    _ queue: inout SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) {
+    for number in cluster.state.frameworks.live where number != .batch {
+      let keys = frameworks[number].requests(of: number, at: round.now)
+      guard let first = keys.first else { continue }
+      round.frameworkRequests[number] = keys[...]
+      let member = ShareTree.Member(
+        source: .framework(number),
+        account: account(of: number, cluster, &queue),
+        ownShare: (cluster.state.frameworks[number].used + frameworks[number].offered).dominantShare(
+          of: cluster.total
+        )
+      )
+      let (index, job) = (queue.ready.shares.add(member), cluster.state.frameworks[number].job)
+      queue.ready.shares.setNextTask(cluster.shapes.amounts(of: first.shape), of: index)
+      // A framework that declines its offers wouldn't use the GPUs.
+      for key in keys
+      where cluster.shapes.needs(of: key.shape).gpuMillis > 0
+        && frameworks[number].demand(named: key)?.declines ?? 0 == 0
+      {
+        round.frameworkGPURequests.append(
+          AllocationRequest(key: key, job: job, member: index, account: member.account)
+        )
+      }
+    }
+  }
+
+  /// The next request in fair order, with the most tasks of its turn. `nil`: all were passed over.
+  mutating func nextRequest(
+    _ cluster: Cluster,
+    _ queue: inout SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) -> (request: AllocationRequest, turnLength: Int)? {
+    while true {
+      if !queue.ready.distinguishesUsers, !round.frameworkRequests.isEmpty {
+        lendAccountsToCommonQueues(cluster, &queue)
+      }
+      guard let turn = queue.ready.shares.nextTurn() else { return nil }
+      let member = queue.ready.shares[turn.index]
+      if case .framework(let number) = member.source, let key = round.frameworkRequests[number]?.first {
+        let job = cluster.state.frameworks[number].job
+        return (
+          AllocationRequest(
+            key: key,
+            job: job,
+            member: turn.index,
+            account: member.account,
+            scope: scope(of: key, cluster, frameworks)
+          ), turn.length
+        )
+      }
+      guard let run = queue.ready.run(in: turn) else { return nil }
+      if round.passedLaneCount >= Self.shallowDepth, round.now < nextDeepRound {
+        round.isCutShort = true
+        queue.ready.passOverAll()
+      } else if !queue.dropStale(run, in: cluster) {
+        let key = RequestKey(.lane(run.laneIndex), run.shape)
+        return (
+          AllocationRequest(
+            key: key,
+            run: run,
+            job: run.front.job,
+            member: turn.index,
+            account: member.account
+          ), turn.length
+        )
+      }
+    }
+  }
+
+  /// Lets a queue that users share compete against frameworks with the account of its next task.
+  private func lendAccountsToCommonQueues(_ cluster: Cluster, _ queue: inout SchedulingQueue) {
+    for index in queue.ready.queues.indices {
+      guard let lane = queue.ready.queues[index].front?.lane,
+        let job = queue.ready.queues[index].lanes[lane].ready.front?.job
+      else { continue }
+      let account = queue.ready.shares.account(
+        of: cluster.state.jobs.user(of: job),
+        in: cluster.state.role(ofJob: job)
+      )
+      queue.ready.shares[queue.ready.queues[index].member].account = account
+    }
+  }
+
+  /// Excludes a request from the rest of the round, and records the reason.
+  mutating func passOver(
+    _ request: AllocationRequest,
+    because reason: WaitReason,
+    _ cluster: Cluster,
+    _ queue: inout SchedulingQueue
+  ) {
+    guard let run = request.run else {
+      round.frameworkRequests[request.key.framework]?.removeFirst()
+      let next = round.frameworkRequests[request.key.framework]?.first
+      queue.ready.shares.setNextTask(next.map { cluster.shapes.amounts(of: $0.shape) }, of: request.member)
+      return
+    }
+    queue.ready.passOver(run)
+    round.reasons.append((request.key, reason))
+  }
+}
+
+extension Cluster {
+  /// The part of the unstarted attempts that waits in backlogs. The others are starting on their nodes.
+  fileprivate var backlogFraction: Double {
+    var count = 0
+    for index in racks.rows.indices { for waiting in racks.rows[index].backlog { count += waiting.count } }
+    for index in nodes.racks.indices {
+      for charge in nodes.racks[index].charges where charge.node == nil { count += charge.count }
+    }
+    return count == 0
+      ? 0 : Double(count) / Double(max(count, state.registry.racks.reduce(0) { $0 + $1.waitingCount }))
+  }
+}

@@ -1,0 +1,228 @@
+import ReeveModel
+
+/// The CPUs, memory and disk that a node keeps for waiting tasks that could use its idle GPUs.
+struct GPURoom: Sendable {
+  let owner: RequestKey
+  /// Tasks with a higher priority may use the room.
+  let priority: Int32
+  var resources: Resources
+  var gpuMillis: Int64
+}
+
+/// Waiting tasks of one shape with GPUs.
+struct GPUDemand: Sendable {
+  var key: RequestKey
+  var priority: Int32
+  var count: Int
+}
+
+// Keeps GPUs from being stranded (Verma et al., "Large-scale cluster management at Google with Borg", §3.2).
+extension Allocator {
+  /// Each shape costs a pass over the nodes with idle GPUs.
+  private static let gpuShapesMax = 32
+
+  /// Holds room on the nodes whose idle GPUs waiting tasks could use.
+  mutating func holdRoomForGPUs(
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) {
+    if cluster.total[CustomResourceAmount.gpuName] > 0 { findGPUDemands(&cluster, &queue, frameworks) }
+    guard !round.gpuDemands.isEmpty || !holds.gpuRooms.isEmpty else { return }
+    var (rooms, idle) = ([Int: GPURoom](), [Int: NodeCapacity]())
+    for node in cluster.nodes.rows.indices
+    where cluster.nodes.rooms[node].largestGPURequest > 0 && cluster.nodes.isDependable(node) {
+      idle[node] = cluster.nodes.rooms[node].withOnlyClaims
+    }
+    for demand in round.gpuDemands where !idle.isEmpty {
+      let (needs, suitable) = (
+        cluster.shapes.needs(of: demand.key.shape), cluster.suitableNodes(for: demand.key.shape)
+      )
+      let memberCount = cluster.shapes[demand.key.shape].nodes
+      var nodes: [(shortage: Double, node: Int)] = []
+      for (node, room) in idle
+      where suitable[node] && room.fits(needs)
+        && cluster.antiAffinityLimit(demand.key.shape, on: cluster.nodes.rows[node].rack) > 0
+      {
+        nodes.append((cluster.nodes.rooms[node].shortage(of: needs), node))
+      }
+      var restCount = demand.count * memberCount
+      for (_, node) in nodes.sorted(by: <) where restCount > 0 {
+        let count = min(restCount, demand.count, idle[node]?.count(of: needs) ?? 0)
+        var room =
+          rooms[node] ?? GPURoom(owner: demand.key, priority: demand.priority, resources: .zero, gpuMillis: 0)
+        room.resources += cluster.nodes.rooms[node].gpuRoom(for: needs, count: count)
+        room.gpuMillis += needs.gpuMillis * Int64(count)
+        rooms[node] = room
+        idle[node]?.add(needs, count: count)
+        restCount -= count
+      }
+    }
+    holds.replaceGPURooms(by: rooms)
+  }
+
+  /// Collects the requests with GPUs that only wait for a node, the most urgent first.
+  private mutating func findGPUDemands(
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) {
+    var indices: [ShapeNumber: Int] = [:]
+    for request in gpuRequests(cluster, &queue) {
+      let count = min(waitingCount(of: request, cluster, queue, frameworks), NodeCapacity.countMax)
+      guard count > 0,
+        indices[request.shape] != nil
+          || suffice(cluster.suitableNodes(for: request.shape), for: request, cluster)
+      else { continue }
+      round.gpuAccounts.insert(request.account)
+      let (index, priority) = (
+        indices[request.shape] ?? indices.count, priority(for: request, cluster, queue)
+      )
+      if index == indices.count {
+        round.gpuDemands.append(GPUDemand(key: request.key, priority: priority, count: 0))
+      }
+      indices[request.shape] = index
+      round.gpuDemands[index].count += count
+      if priority > round.gpuDemands[index].priority {
+        (round.gpuDemands[index].key, round.gpuDemands[index].priority) = (request.key, priority)
+      }
+    }
+    round.gpuDemands = Array(
+      round.gpuDemands.sorted { ($0.priority, $0.count) > ($1.priority, $1.count) }.prefix(Self.gpuShapesMax)
+    )
+  }
+
+  /// The requests of frameworks with GPUs, and the first such lanes of each queue.
+  private func gpuRequests(_ cluster: Cluster, _ queue: inout SchedulingQueue) -> [AllocationRequest] {
+    var requests = round.frameworkGPURequests
+    for index in queue.ready.queues.indices {
+      for lane in queue.ready.queues[index].gpuLanes.prefix(Self.gpuShapesMax) {
+        guard let run = queue.firstReady(at: ReadyQueue.LaneIndex(queue: index, lane: lane), in: cluster)
+        else { continue }
+        let (key, member) = (RequestKey(.lane(run.laneIndex), run.shape), queue.ready.queues[index].member)
+        requests.append(
+          AllocationRequest(
+            key: key,
+            run: run,
+            job: run.front.job,
+            member: member,
+            account: queue.ready.shares[member].account
+          )
+        )
+      }
+    }
+    return requests
+  }
+
+  private func priority(for request: AllocationRequest, _ cluster: Cluster, _ queue: SchedulingQueue) -> Int32
+  {
+    guard let run = request.run, cluster.state.policy.looksAtPriorities else { return 0 }
+    return priority(of: run.front.first, cluster, queue)
+  }
+
+  private func suffice(_ nodes: NodeBitset, for request: AllocationRequest, _ cluster: Cluster) -> Bool {
+    guard cluster.shapes.isGang(request.shape) else { return !nodes.isEmpty }
+    return !cluster.nodes.domains(of: nodes.members(), for: cluster.shapes[request.shape]).isEmpty
+  }
+
+  /// Obliges a request without GPUs to leave their room.
+  ///
+  /// A task that has no node besides that room would starve. It is exempt while its user holds less than one such task,
+  /// or waits for GPUs too.
+  mutating func applyGPURooms(
+    to request: inout AllocationRequest,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue
+  ) {
+    guard let first = round.gpuDemands.first, cluster.shapes.needs(of: request.shape).gpuMillis == 0 else {
+      return
+    }
+    let priority = priority(for: request, cluster, queue)
+    guard priority <= first.priority else { return }
+    let resources = cluster.shapes.needs(of: request.shape)
+    var (usable, excluded) = (cluster.suitableNodes(for: request.shape), NodeBitset())
+    for (spare, nodes) in nodesBySpareRoom(&cluster)
+    where priority <= spare.priority
+      && (resources.isExclusive || !resources.resources.fits(in: spare.resources))
+    {
+      excluded.formUnion(nodes)
+    }
+    usable.subtract(excluded)
+    if !suffice(usable, for: request, cluster) {
+      let used = queue.ready.shares.accounts[request.account].standing.used.dominantShare(of: cluster.total)
+      let size = cluster.shapes.amounts(of: request.shape).dominantShare(of: cluster.total)
+      if used < size || round.gpuAccounts.contains(request.account) { return }
+    }
+    request.gpuDuty = GPUDuty(priority: priority, excludedNodes: excluded)
+    for node in holds.nodes(of: request.key) where excluded[node] { holds.release(node) }
+  }
+
+  /// Groups the nodes that waiting tasks would fill by the room that these would leave there.
+  private mutating func nodesBySpareRoom(_ cluster: inout Cluster) -> [SpareRoom: NodeBitset] {
+    if let groups = round.nodesBySpareRoom { return groups }
+    var (groups, filled) = ([SpareRoom: NodeBitset](), NodeBitset())
+    for demand in round.gpuDemands {
+      let needs = cluster.shapes.needs(of: demand.key.shape)
+      var restCount = demand.count * cluster.shapes[demand.key.shape].nodes
+      for node in cluster.suitableNodes(for: demand.key.shape).members(besides: filled) where restCount > 0 {
+        let count = min(
+          restCount,
+          demand.count,
+          Int(1_000 * cluster.nodes.rooms[node].gpuCount / needs.gpuMillis)
+        )
+        let spare =
+          cluster.nodes.rooms[node].total - cluster.nodes.rooms[node].gpuRoom(for: needs, count: count)
+        groups[SpareRoom(priority: demand.priority, resources: spare), default: NodeBitset()][node] = true
+        (filled[node], restCount) = (true, restCount - count)
+      }
+    }
+    round.nodesBySpareRoom = groups
+    return groups
+  }
+
+  /// Number of tasks of a request that leave the room of a node's idle GPUs.
+  func countBesideGPURoom(of request: AllocationRequest, on node: Int, _ cluster: Cluster) -> Int {
+    guard let duty = request.gpuDuty, let room = holds.gpuRooms[node], duty.priority <= room.priority else {
+      return .max
+    }
+    let needs = cluster.shapes.needs(of: request.shape)
+    return needs.isExclusive
+      ? 0 : needs.resources.count(in: (cluster.nodes.rooms[node].free - room.resources).orZero)
+  }
+
+  /// Number of tasks with GPUs that fit into the room of a node's idle GPUs.
+  func countInGPURoom(of request: AllocationRequest, on node: Int, _ cluster: Cluster) -> Int {
+    guard let room = holds.gpuRooms[node] else { return 0 }
+    let needs = cluster.shapes.needs(of: request.shape)
+    return needs.gpuMillis == 0 || needs.isExclusive ? 0 : needs.resources.count(in: room.resources)
+  }
+}
+
+/// The obligation of a request without GPUs to leave their room.
+struct GPUDuty: Sendable {
+  let priority: Int32
+  /// The nodes on which its task doesn't fit beside that room, so that a hold would be in vain.
+  let excludedNodes: NodeBitset
+}
+
+/// The resources of a node besides the room for tasks with GPUs of a priority.
+struct SpareRoom: Hashable, Sendable {
+  let priority: Int32
+  let resources: Resources
+}
+
+extension NodeCapacity {
+  /// The node as if its tasks used no CPUs, memory or disk.
+  fileprivate var withOnlyClaims: NodeCapacity {
+    var room = self
+    room.free = total
+    return room
+  }
+
+  /// The needs of some tasks, but at most the same part of the node as of its GPUs.
+  fileprivate func gpuRoom(for needs: TaskNeeds, count: Int) -> Resources {
+    let part = Double(needs.gpuMillis) * Double(count) / Double(1_000 * gpuCount)
+    // Rounding must not take the last byte from a task that asks for exactly its part.
+    return (needs.resources * count).minimum(total.scaled(by: part.nextUp))
+  }
+}

@@ -1,0 +1,234 @@
+import ReeveModel
+
+enum LimitOwner: Hashable, Sendable {
+  case user(UserNumber)
+  /// Index in `ShareTree`.
+  case role(Int)
+}
+
+/// A part of a limit that is kept for a waiting request.
+struct LimitHold: Sendable {
+  let owner: RequestKey
+  let amounts: ResourceSet
+  /// Only tasks with a worse rank must leave it.
+  let rank: Double
+}
+
+// The limits of users and roles.
+extension Allocator {
+  /// The interval at which the endless attempts are summed up again. That examines all attempts.
+  private static let endlessUseInterval = TimeSpan.seconds(10)
+
+  /// The number of tasks that the limits of a request allow in one turn.
+  mutating func allowance(
+    for request: AllocationRequest,
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) throws(WaitReason) -> Int {
+    var count = Int.max
+    if let user = cluster.state.limitedUser(of: request.job) {
+      count = try allowance(for: request, under: .user(user), &cluster, &queue, frameworks)
+    }
+    if queue.ready.shares.roles[request.role].role.limit != .unlimited {
+      count = min(
+        count,
+        try allowance(for: request, under: .role(request.role), &cluster, &queue, frameworks)
+      )
+    }
+    // The role loses its precedence when it reaches its guarantee.
+    guard queue.ready.shares.hasPrecedence(request.role) else { return count }
+    return min(count, max(1, countWithinGuarantee(of: request, cluster, queue)))
+  }
+
+  func countWithinGuarantee(of request: AllocationRequest, _ cluster: Cluster, _ queue: SchedulingQueue)
+    -> Int
+  {
+    queue.ready.shares.countWithinGuarantee(of: cluster.shapes.amounts(of: request.shape), in: request.role)
+  }
+
+  private mutating func allowance(
+    for request: AllocationRequest,
+    under owner: LimitOwner,
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) throws(WaitReason) -> Int {
+    guard let (quota, used) = limit(of: owner, cluster, queue, frameworks) else { throw .limit(owner) }
+    let amounts = amounts(of: request, under: owner, cluster)
+    let count = quota.count(of: amounts, usage: used)
+    guard count > 0 else {
+      guard quota.count(of: amounts, usage: .zero) > 0, !cluster.suitableNodes(for: request.shape).isEmpty
+      else { throw .limit(owner) }
+      if case .role = owner { queue.ready.shares.noteWaitWithinRole(of: request.account) }
+      if round.heldLimits[owner] == nil {
+        holdLimit(quota, of: owner, amounts, for: request, &cluster, queue)
+      }
+      throw .limit(owner)
+    }
+    guard let hold = round.heldLimits[owner], hold.rank < request.run?.front.rank ?? 0 else { return count }
+    let restCount = quota.count(of: amounts, usage: used, besides: hold.amounts)
+    guard restCount > 0 else { throw .heldLimit(owner, for: hold.owner) }
+    return restCount
+  }
+
+  /// Keeps a part of a limit for the first request that exceeds the rest, unless endless attempts are in its way.
+  ///
+  /// A user's less urgent tasks always leave it, because no preemption can win it back.
+  private mutating func holdLimit(
+    _ quota: ResourceQuota,
+    of owner: LimitOwner,
+    _ amounts: ResourceSet,
+    for request: AllocationRequest,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue
+  ) {
+    guard request.key.lane.map({ reservations.pendingCount(for: $0) }) ?? 0 == 0 else { return }
+    if case .user = owner, let rank = request.run?.front.rank {
+      round.heldLimits[owner] = LimitHold(owner: request.key, amounts: amounts, rank: rank)
+    }
+    guard cluster.state.policy.backfills else { return }
+    if endlessUse.validUntil <= round.now {
+      endlessUse = (sumEndlessAttempts(&cluster, queue), round.now + Self.endlessUseInterval)
+    }
+    guard quota.count(of: amounts, usage: endlessUse.amounts[owner] ?? .zero) > 0 else { return }
+    round.heldLimits[owner] = LimitHold(owner: request.key, amounts: amounts, rank: -.infinity)
+    scheduleRound(at: endlessUse.validUntil)
+  }
+
+  private func sumEndlessAttempts(_ cluster: inout Cluster, _ queue: SchedulingQueue) -> [LimitOwner:
+    ResourceSet]
+  {
+    var (sums, gangs) = ([LimitOwner: ResourceSet](), Set<TaskNumber>())
+    for node in cluster.nodes.rows.indices where cluster.nodes.rows[node].offer.availability != .absent {
+      for occupant in cluster.occupants(of: node, at: round.now) {
+        let (task, user) = (occupant.name.task, cluster.state.jobs.user(of: occupant.job))
+        guard let endless = occupant.endlessFrom, endless <= round.now,
+          occupant.nodes == 1 || gangs.insert(task).inserted,
+          let template = cluster.state.active[task]?.template,
+          let account = queue.ready.shares.existingAccount(
+            of: user,
+            in: cluster.state.role(ofJob: occupant.job)
+          )
+        else { continue }
+        sums[.user(user), default: .zero] += cluster.chargedAmounts(of: template, in: occupant.job)
+        sums[.role(queue.ready.shares.accounts[account].role), default: .zero] +=
+          cluster.state.holdings[template.index].resources
+      }
+    }
+    return sums
+  }
+
+  /// A limit with its present use. `nil`: the user is disabled.
+  func limit(
+    of owner: LimitOwner,
+    _ cluster: Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) -> (quota: ResourceQuota, used: ResourceSet)? {
+    switch owner {
+    case .role(let role):
+      return (queue.ready.shares.roles[role].role.limit, queue.ready.shares.roles[role].committed)
+    case .user(let user):
+      let name = cluster.state.jobs.users[user].name
+      guard !cluster.state.limits[name].isDisabled else { return nil }
+      return (cluster.state.limits.quota(of: name) ?? .unlimited, limitedUse(of: user, cluster, frameworks))
+    }
+  }
+
+  private func amounts(of request: AllocationRequest, under owner: LimitOwner, _ cluster: Cluster)
+    -> ResourceSet
+  {
+    if case .user = owner, let run = request.run { return cluster.chargedAmounts(of: run.front.first) }
+    return cluster.shapes.amounts(of: request.shape)
+  }
+
+  /// The attempts and offers of a user.
+  func limitedUse(of user: UserNumber, _ cluster: Cluster, _ frameworks: FrameworkSessions) -> ResourceSet {
+    var used = cluster.chargedUse(of: user)
+    for number in cluster.state.frameworks.live
+    where number != .batch && cluster.state.jobs.user(of: cluster.state.frameworks[number].job) == user {
+      used += frameworks[number].offered
+    }
+    return used
+  }
+
+  /// The number of further tasks that the limit of a job's owner allows, next to `planned` resources.
+  func countWithinLimit(
+    of amounts: ResourceSet,
+    in job: JobNumber,
+    besides planned: ResourceSet = .zero,
+    _ cluster: Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) -> Int {
+    guard let user = cluster.state.limitedUser(of: job) else { return .max }
+    guard let (quota, used) = limit(of: .user(user), cluster, queue, frameworks) else { return 0 }
+    if amounts == .zero, quota.custom.contains(where: { used[$0.key] > $0.value }) { return 0 }
+    return quota.count(of: amounts, usage: used, besides: planned)
+  }
+
+  func countWithinLimit(
+    of run: ReadyQueue.LaneRun,
+    besides planned: ResourceSet = .zero,
+    _ cluster: Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) -> Int {
+    guard cluster.state.limits.hasQuotas else { return .max }
+    return countWithinLimit(
+      of: cluster.chargedAmounts(of: run.front.first),
+      in: run.front.job,
+      besides: planned,
+      cluster,
+      queue,
+      frameworks
+    )
+  }
+
+  /// The number of further tasks that the limit of a role allows.
+  func countWithinLimit(of shape: ShapeNumber, inRole role: Int, _ cluster: Cluster, _ queue: SchedulingQueue)
+    -> Int
+  {
+    queue.ready.shares.roles[role].role.countWithinLimit(
+      of: cluster.shapes.amounts(of: shape),
+      usage: queue.ready.shares.roles[role].committed
+    )
+  }
+
+  /// Number of tasks of a request that need a node, within its limits. Preemptors have one.
+  func waitingCount(
+    of request: AllocationRequest,
+    _ cluster: Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) -> Int {
+    let roleCount = countWithinLimit(of: request.shape, inRole: request.role, cluster, queue)
+    guard let run = request.run else {
+      let userCount = countWithinLimit(
+        of: cluster.shapes.amounts(of: request.shape),
+        in: request.job,
+        cluster,
+        queue,
+        frameworks
+      )
+      return min(frameworks[request.key.framework].waitingCount(of: request.key), userCount, roleCount)
+    }
+    let count = min(
+      queue.ready.count(at: run.laneIndex),
+      countWithinLimit(of: run, cluster, queue, frameworks)
+    )
+    return max(0, min(roleCount, count - reservations.pendingCount(for: run.laneIndex)))
+  }
+}
+
+extension ResourceQuota {
+  /// A resource that `planned` uses up only stops the tasks that need it.
+  fileprivate func count(of amounts: ResourceSet, usage used: ResourceSet, besides planned: ResourceSet)
+    -> Int
+  {
+    var usage = used + planned
+    usage.standard = usage.standard.minimum(standard).maximum(used.standard)
+    return count(of: amounts, usage: usage)
+  }
+}

@@ -1,0 +1,301 @@
+import ReeveModel
+
+/// The accounts between which the cluster is shared: roles, and the users in each role.
+///
+/// A user's jobs and frameworks are members of the same account. Roles, accounts and members keep their indices.
+struct ShareTree: Sendable {
+  struct RoleAccount: Sendable {
+    var role: Role
+    var standing = Standing()
+    /// The resources that count for the limit and the guarantee: all attempts, offers and reservations.
+    var committed = ResourceSet.zero
+    fileprivate var isBelowGuarantee = false
+    fileprivate var members: [Member] = []
+    /// The winner among the members, unless `isStale`.
+    fileprivate var next: Turn?
+    fileprivate var isStale = true
+    /// The least service and the largest share of the accounts that have waited in the last round.
+    fileprivate var leastService: Double?
+    fileprivate var largestShare = 0.0
+    fileprivate var hasRivals = false
+  }
+
+  struct Account: Sendable {
+    let role: Int
+    let user: UserNumber
+    /// Whether the last tasks that joined a backlog were known to be short.
+    var hasShortTasks = false
+    var standing = Standing()
+  }
+
+  /// A queue of ready tasks, or a framework.
+  struct Member: Sendable {
+    enum Source: Hashable, Sendable {
+      case queue(Int)
+      case framework(FrameworkNumber)
+    }
+
+    let source: Source
+    var account: Int
+    /// The dominant share of the next task. `nil`: no request is left in this round.
+    var step: Double?
+    /// Whether the next task requests a resource that its role has a guarantee for.
+    var needsGuaranteed = false
+    /// The rank of the next task. Only queues have one.
+    var rank: Double?
+    /// The dominant share of the member alone.
+    var ownShare = 0.0
+  }
+
+  struct MemberIndex: Equatable, Sendable {
+    let role: Int
+    let member: Int
+  }
+
+  /// The member whose request is next.
+  struct Turn: Sendable {
+    let index: MemberIndex
+    /// The number of tasks after which another member may be next.
+    var length: Int
+    /// The best rank of the role's other queues. `nil`: they have no request.
+    var rivalRank: Double?
+  }
+
+  private(set) var roles: [RoleAccount] = []
+  private(set) var accounts: [Account] = []
+  private(set) var total = ResourceSet.zero
+  /// Rank penalty for a user with 100 % share. 0: shares only decide between equal ranks.
+  var fullSharePenalty = 0.0
+  /// By user number.
+  private var accountsByUser: [[Int]] = []
+  private var servedUntil: Instant?
+  /// Kept only for its memory.
+  private var choice = FairChoice()
+
+  subscript(index: MemberIndex) -> Member {
+    get { roles[index.role].members[index.member] }
+    set { (roles[index.role].members[index.member], roles[index.role].isStale) = (newValue, true) }
+  }
+
+  func accounts(of user: UserNumber) -> [Int] {
+    user.index < accountsByUser.count ? accountsByUser[user.index] : []
+  }
+
+  func existingAccount(of user: UserNumber, in role: String) -> Int? {
+    accounts(of: user).first { roles[accounts[$0].role].role.name == role }
+  }
+
+  mutating func account(of user: UserNumber, in role: String) -> Int {
+    if let account = existingAccount(of: user, in: role) { return account }
+    let roleIndex = roles.firstIndex { $0.role.name == role } ?? roles.count
+    if roleIndex == roles.count {
+      roles.append(RoleAccount(role: Role(name: role)))
+      roles[roleIndex].standing.keepUp(with: leastRoleService)
+    }
+    while accountsByUser.count <= user.index { accountsByUser.append([]) }
+    accountsByUser[user.index].append(accounts.count)
+    accounts.append(Account(role: roleIndex, user: user))
+    accounts[accounts.count - 1].standing.keepUp(with: roles[roleIndex].leastService)
+    return accounts.count - 1
+  }
+
+  /// Adds a member. It takes the index of a framework that has no request.
+  mutating func add(_ member: Member) -> MemberIndex {
+    let role = accounts[member.account].role
+    let vacant = roles[role].members.firstIndex { $0.step == nil && $0.rank == nil }
+    if vacant == nil { roles[role].members.append(member) }
+    let index = MemberIndex(role: role, member: vacant ?? roles[role].members.count - 1)
+    self[index] = member
+    return index
+  }
+
+  /// Sets the resources of a member's next task. `nil`: no request is left in this round.
+  mutating func setNextTask(_ amounts: ResourceSet?, of index: MemberIndex) {
+    self[index].step = amounts?.dominantShare(of: total)
+    guard let amounts, let guarantee = roles[index.role].role.guarantee else { return }
+    self[index].needsGuaranteed = amounts.dominantShare(of: guarantee.finite) > 0
+  }
+
+  mutating func removeMembers() {
+    for role in roles.indices { (roles[role].members, roles[role].next) = ([], nil) }
+  }
+
+  // MARK: Use
+
+  /// Sets all use to zero, and reads the weights again.
+  /// - Returns: whether the next tasks must be set again.
+  mutating func reset(to total: ResourceSet, roles named: (String) -> Role, weight: (UserNumber) -> Double)
+    -> Bool
+  {
+    var hasChanged = total != self.total
+    self.total = total
+    for i in roles.indices {
+      let role = named(roles[i].role.name)
+      if role != roles[i].role { (roles[i].role, hasChanged) = (role, true) }
+      roles[i].standing.reset(weight: role.weight)
+      roles[i].committed = .zero
+      (roles[i].isBelowGuarantee, roles[i].isStale) = (roles[i].role.isBelowGuarantee(.zero), true)
+    }
+    for i in accounts.indices {
+      accounts[i].standing.reset(weight: weight(accounts[i].user))
+    }
+    return hasChanged
+  }
+
+  /// Counts attempts, offers or reservations for the limit and the guarantee of a role.
+  mutating func addCommitted(_ resources: ResourceSet, to role: Int) {
+    roles[role].committed += resources
+    roles[role].isBelowGuarantee = roles[role].role.isBelowGuarantee(roles[role].committed)
+  }
+
+  mutating func charge(_ resources: ResourceSet, to member: MemberIndex) {
+    self[member].ownShare += resources.dominantShare(of: total)
+    charge(resources, to: self[member].account)
+  }
+
+  /// Counts resources for the order.
+  mutating func charge(_ resources: ResourceSet, to account: Int) {
+    roles[accounts[account].role].standing.add(resources, of: total)
+    chargeWithinRole(resources, to: account)
+  }
+
+  mutating func setHasShortTasks(_ hasShortTasks: Bool, of account: Int) {
+    accounts[account].hasShortTasks = hasShortTasks
+  }
+
+  /// Notes that charged resources wait in backlogs. Long tasks count in full, because they could take every slot.
+  mutating func markBacklog(_ resources: ResourceSet, of account: Int) {
+    guard accounts[account].hasShortTasks else { return }
+    let (share, role) = (resources.dominantShare(of: total), accounts[account].role)
+    accounts[account].standing.backlog += share / accounts[account].standing.weight
+    roles[role].standing.backlog += share / roles[role].standing.weight
+  }
+
+  mutating func chargeWithinRole(_ resources: ResourceSet, to account: Int) {
+    accounts[account].standing.add(resources, of: total)
+    roles[accounts[account].role].isStale = true
+  }
+
+  // MARK: Service
+
+  mutating func beginRound() {
+    for i in roles.indices { roles[i].standing.isWaiting = false }
+    for i in accounts.indices { accounts[i].standing.isWaiting = false }
+  }
+
+  /// Notes that an account waits for resources until the next round.
+  mutating func noteWait(of account: Int) {
+    (accounts[account].standing.isWaiting, roles[accounts[account].role].standing.isWaiting) = (true, true)
+  }
+
+  mutating func noteWaitWithinRole(of account: Int) { accounts[account].standing.isWaiting = true }
+
+  /// Adds the time since the last call to the service of all accounts. Call it before their shares change.
+  mutating func addService(until now: Instant) {
+    let seconds = max(0, (now - (servedUntil ?? now)).seconds)
+    servedUntil = now
+    guard accounts.count > 1 else { return }
+    for i in roles.indices {
+      roles[i].standing.addService(for: seconds)
+      (roles[i].leastService, roles[i].largestShare) = (nil, 0)
+    }
+    for i in accounts.indices {
+      accounts[i].standing.addService(for: seconds)
+      guard accounts[i].standing.isWaiting else { continue }
+      let role = accounts[i].role
+      roles[role].hasRivals = roles[role].leastService != nil
+      roles[role].largestShare = max(roles[role].largestShare, accounts[i].standing.share)
+      roles[role].leastService = min(roles[role].leastService ?? .infinity, accounts[i].standing.service)
+    }
+    for i in accounts.indices { accounts[i].standing.keepUp(with: roles[accounts[i].role].leastService) }
+    let least = leastRoleService
+    for i in roles.indices { roles[i].standing.keepUp(with: least) }
+  }
+
+  private var leastRoleService: Double? {
+    roles.lazy.filter { $0.standing.isWaiting }.map { $0.standing.service }.min()
+  }
+
+  // MARK: Order
+
+  /// The member that is next. Roles below their guarantee come first.
+  mutating func nextTurn() -> Turn? {
+    for role in roles.indices where roles[role].isStale {
+      (roles[role].next, roles[role].isStale) = (nextTurn(in: role), false)
+    }
+    guard roles.count > 1 else { return roles.isEmpty ? nil : roles[0].next }
+    let hasGuarantee = roles.indices.contains { hasPrecedence($0) }
+    for role in roles.indices where !hasGuarantee || hasPrecedence(role) {
+      guard let turn = roles[role].next, let step = self[turn.index].step else { continue }
+      choice.add(role, roles[role].standing, taskShare: step)
+    }
+    guard let (winner, length) = choice.takeWinner(), var turn = roles[winner.index].next else { return nil }
+    turn.length = min(turn.length, length)
+    return turn
+  }
+
+  /// Whether the next task of a role is covered by its guarantee, at least in part.
+  func hasPrecedence(_ role: Int) -> Bool {
+    roles[role].isBelowGuarantee && roles[role].next.map { self[$0.index].needsGuaranteed } ?? false
+  }
+
+  /// Only the queues with the best rank compete, and the frameworks.
+  private mutating func nextTurn(in role: Int) -> Turn? {
+    var ranks: (best: Double?, second: Double?)
+    for member in roles[role].members where member.step != nil {
+      guard let rank = rank(of: member) else { continue }
+      ranks = (
+        min(rank, ranks.best ?? rank), ranks.best.map { min(max(rank, $0), ranks.second ?? .infinity) }
+      )
+    }
+    for (index, member) in roles[role].members.enumerated() {
+      guard let step = member.step, member.rank == nil || rank(of: member) == ranks.best else { continue }
+      choice.add(index, accounts[member.account].standing, taskShare: step, ownShare: member.ownShare)
+    }
+    guard case (let winner, var length)? = choice.takeWinner() else { return nil }
+    if fullSharePenalty > 0, case (let best?, let second?) = ranks {
+      length = min(length, 1 + Int(steps: winner.step, in: (second - best) / fullSharePenalty))
+    }
+    // Single tasks would cost a journal entry each. So a turn may add 1/32 to a share, or 0.2 % of the cluster.
+    let tolerance = max(
+      winner.share / 32,
+      0.002 / accounts[roles[role].members[winner.index].account].standing.weight
+    )
+    return Turn(
+      index: MemberIndex(role: role, member: winner.index),
+      length: max(length, Int(steps: winner.step, in: tolerance)),
+      rivalRank: ranks.second
+    )
+  }
+
+  private func rank(of member: Member) -> Double? { member.rank.map { $0 + rankOffset(of: member.account) } }
+
+  func rankOffset(of account: Int) -> Double { fullSharePenalty * accounts[account].standing.share }
+
+  /// The number of tasks that level an account with another, if they take its resources. It is at least 1.
+  func count(of amounts: ResourceSet, levelling account: Int, with other: Int) -> Int {
+    let (role, otherRole) = (accounts[account].role, accounts[other].role)
+    let (a, b) =
+      role == otherRole
+      ? (accounts[account].standing, accounts[other].standing)
+      : (roles[role].standing, roles[otherRole].standing)
+    let step = amounts.dominantShare(of: total)
+    return 1 + Int(steps: step / a.weight + step / b.weight, in: b.share - a.share)
+  }
+
+  /// Whether an account, or its role, would still have less than a waiting rival after one more task.
+  func isBehind(_ account: Int, by amounts: ResourceSet) -> Bool {
+    let (step, role) = (amounts.dominantShare(of: total), accounts[account].role)
+    let roleShare = roles[role].standing.share + step / roles[role].standing.weight
+    return roles[role].hasRivals && accounts[account].standing.share + step / accounts[account].standing.weight < roles[role].largestShare
+      || roles.indices.contains { roles[$0].leastService != nil && roleShare < roles[$0].standing.share }
+  }
+
+  var hasGuarantees: Bool { roles.contains { $0.isBelowGuarantee } }
+
+  /// The number of tasks that still fit into the guarantee of a role.
+  func countWithinGuarantee(of amounts: ResourceSet, in role: Int) -> Int {
+    guard roles[role].isBelowGuarantee else { return 0 }
+    return roles[role].role.countWithinGuarantee(of: amounts, usage: roles[role].committed)
+  }
+}

@@ -1,0 +1,39 @@
+import ReeveModel
+
+/// The use of a role, or of a user in a role, now and lately.
+struct Standing: Sendable {
+  var weight = 1.0
+  /// The resources that count for the order.
+  var used = ResourceSet.zero
+  /// The dominant share of `used`, divided by the weight.
+  var share = 0.0
+  /// The part of `share` that is short tasks in backlogs. These only replace tasks of the same owner.
+  var backlog = 0.0
+  /// The share without `backlog`, integrated over the time in which tasks have waited, in seconds.
+  private(set) var service = 0.0
+  var isWaiting = false
+
+  /// Service fades within about this time. That is long enough for large tasks of several hours to take turns.
+  private static let memorySeconds = 86_400.0
+
+  mutating func reset(weight: Double) { (self.weight, used, share, backlog) = (weight, .zero, 0, 0) }
+
+  mutating func add(_ resources: ResourceSet, of total: ResourceSet) {
+    used += resources
+    share = used.dominantShare(of: total) / weight
+  }
+
+  mutating func addService(for seconds: Double) {
+    service = (service + max(0, share - backlog) * seconds) / (1 + seconds / Self.memorySeconds)
+  }
+
+  /// Gives no credit for a time without demand. `least` is the least service of those who wait. `nil`: none do.
+  mutating func keepUp(with least: Double?) { service = least.map { max($0, service) } ?? 0 }
+}
+
+extension Int {
+  /// The number of whole steps in a distance. Steps without a length fit any number of times.
+  init(steps step: Double, in distance: Double) {
+    self = step > 0 && distance / step < 1e9 ? Int(Swift.max(0, distance / step + 1e-6)) : 1_000_000_000
+  }
+}

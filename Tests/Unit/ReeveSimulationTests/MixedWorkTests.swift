@@ -1,0 +1,169 @@
+import ReeveCore
+import ReeveModel
+import ReeveSimulation
+import Testing
+
+@Suite("Users, teams, GPUs and gangs together") struct MixedWorkTests {
+  private static let preempting = PolicySetting(.priority, backfills: true, preempts: true)
+
+  private func cluster(_ nodes: [NodeBlueprint], racks: Int = 2, policy: PolicySetting? = nil) throws -> VirtualCluster {
+    let cluster = VirtualCluster(try nodes.inRacks(racks), policy: policy, linkDelay: .milliseconds(1))
+    var chance = SeededRandom(1)
+    cluster.runTime = { [mean = cluster.runTime] spawn in
+      mean(spawn).map { .microseconds(Int64(Double($0.microseconds) * (0.5 + chance.fraction()))) }
+    }
+    return cluster
+  }
+
+  private func cpus(_ count: Int64) -> Resources { Resources(cpuMillis: count * 1_000, memory: .max, disk: .max) }
+
+  @Test(arguments: [1, 2]) func `idle GPUs keep CPUs only while a task could use them`(racks: Int) throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 8, gpus: 4) * 2, racks: racks)
+    for user in ["a", "b", "c"] { cluster.start(user, count: 999) }
+    cluster.start("train", count: 999, gpuMillis: 1_000)
+    cluster.run(for: .seconds(60))
+    #expect(cluster.count("train") == 8 && cluster.running.count == 16)
+    cluster.limit("train", to: cpus(2))
+    cluster.start("wide", gpuMillis: 1_000, nodes: 3)
+    cluster.run(for: .seconds(30))
+    #expect(cluster.count("train") == 2 && cluster.running.count == 16)
+  }
+
+  @Test func `a tiny fraction of a GPU keeps no whole node`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 8, gpus: 4) * 4)
+    cluster.start("greedy", count: 999, cpus: 8, gpuMillis: 10)
+    cluster.start("other", count: 999)
+    cluster.run(for: .seconds(200))
+    #expect(cluster.meanCPUs("other") > 12)
+  }
+
+  @Test func `a more urgent task may take the CPUs of idle GPUs`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 4, gpus: 2) * 2)
+    cluster.start("train", count: 99, gpuMillis: 1_000)
+    cluster.start("urgent", count: 99, priority: 1)
+    cluster.run(for: .seconds(20))
+    #expect(cluster.count("urgent") == 8)
+  }
+
+  @Test func `lost work counts GPUs`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 96, gpus: 8) * 2, policy: Self.preempting)
+    cluster.start("train", gpuMillis: 8_000, seconds: 999)
+    cluster.start("small", count: 8, cpus: 8, gpuMillis: 1_000, seconds: 999)
+    cluster.start("urgent", gpuMillis: 1_000, priority: 9)
+    #expect(["train", "small", "urgent"].map(cluster.count) == [1, 7, 1])
+  }
+
+  @Test(arguments: [false, true]) func `a gang that waits for GPUs leaves others their plans`(preempts: Bool) throws {
+    let nodes = NodeBlueprint(cpus: 4) * 4 + NodeBlueprint(cpus: 1, gpus: 1) * 2
+    let cluster = try cluster(nodes, policy: preempts ? Self.preempting : nil)
+    cluster.start("train", count: 2, gpuMillis: 1_000, nodes: 2, seconds: 9_999, priority: 9)
+    cluster.start("small", count: 999)
+    cluster.start("solve", cpus: 4, nodes: 2, seconds: 99, priority: 5)
+    cluster.run(for: .seconds(preempts ? 0 : 16))
+    #expect(cluster.count("solve") == 2)
+  }
+
+  @Test func `the victims of a gang are in one rack`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 4) * 6, policy: Self.preempting)
+    for index in 0..<6 { cluster.start("low\(index)", cpus: 4, seconds: 999) }
+    cluster.execute(.cancel, [TaskSelector(job: "low0")])
+    cluster.start("young", cpus: 4, seconds: 999)
+    cluster.run(for: .seconds(60))
+    cluster.start("gang", cpus: 4, nodes: 3, priority: 1)
+    #expect(cluster.racks(of: "gang").count == 1)
+  }
+
+  @Test(arguments: 0..<3) func `a gang starts in the rack of its input`(rack: Int) throws {
+    var nodes = NodeBlueprint(cpus: 4) * 6
+    nodes[2 * rack].files = [DataItem(name: try DataName(set: "data", path: "x"), size: 1 << 30, checksum: .zero)]
+    let cluster = try cluster(nodes, racks: 3)
+    cluster.start("gang", nodes: 2, inputs: ["data:x"])
+    #expect(cluster.racks(of: "gang") == [rack])
+  }
+
+  @Test func `teams share by their weights, whatever their sizes`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 4) * 4)
+    cluster.execute(.role(RoleChange(name: "lab", weight: 3)))
+    for user in ["a", "b"] { cluster.start(user, count: 999) }
+    for user in ["c", "d", "e"] { cluster.start(user, count: 999, role: "lab") }
+    cluster.run(for: .seconds(30))
+    #expect(["a", "b", "c", "d", "e"].map(cluster.count) == [2, 2, 4, 4, 4])
+  }
+
+  @Test func `a team reclaims its guarantee, and stays within its limit`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 4) * 4)
+    cluster.execute(.role(RoleChange(name: "lab", guarantee: .amounts(cpus(4)), limit: .amounts(cpus(6)))))
+    cluster.start("a", count: 16, seconds: 999)
+    for user in ["b", "c"] { cluster.start(user, count: 99, seconds: 999, role: "lab") }
+    cluster.run(for: .seconds(20))
+    #expect(cluster.count("b") + cluster.count("c") == 4)
+    cluster.execute(.cancel, [TaskSelector(job: "a")])
+    cluster.run(for: .seconds(20))
+    #expect(cluster.running.count == 6 && cluster.explanation(of: "b", 98)?.code == .limit)
+  }
+
+  @Test func `the position of a task counts only the turns before it`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 4) * 4)
+    cluster.start("few", count: 17, seconds: 99)
+    cluster.start("many", count: 50_000)
+    #expect((15...17).contains(cluster.explanation(of: "few", 16)?.ahead ?? 0))
+    #expect(cluster.explanation(of: "many", 0)?.ahead == 0)
+  }
+
+  /// Each user gets tasks of a random kind. The longest take 15 seconds.
+  @Test(arguments: 1...UInt64(12)) func `no user is passed for ever, with gangs, frameworks and limits`(seed: UInt64) throws {
+    var chance = SeededRandom(seed)
+    func pick<T>(_ choices: T...) -> T { choices[Int.random(in: choices.indices, using: &chance)] }
+    let cluster = try cluster(NodeBlueprint(cpus: 4, gpus: pick(0, 2)) * 2 + NodeBlueprint(cpus: 4, gpus: 2) * 2, racks: pick(1, 2))
+    cluster.execute(.role(RoleChange(name: "lab", limit: .amounts(cpus(12)))))
+    let users = (0..<pick(2, 3, 4)).map { "user\($0)" }
+    for user in users {
+      if pick(true, false) { cluster.limit(user, to: cpus(12)) }
+      let gpuMillis: Int64 = pick(0, 0, 0, 1_000)
+      cluster.start(
+        user, count: 9_999, cpus: pick(1, 2, 4), gpuMillis: gpuMillis, nodes: pick(1, 1, gpuMillis > 0 ? 2 : 3),
+        seconds: pick(4, 10), hasLimit: pick(true, false), role: pick("lab", Role.batchName), asFramework: pick(true, false))
+    }
+    cluster.run(for: .seconds(400))
+    for user in users {
+      let starts = [0] + cluster.attempts.filter { $0.spawn.shared.user == user }.map(\.start.seconds) + [cluster.now.seconds]
+      #expect(zip(starts.dropFirst(), starts).map(-).max() ?? 0 < 200, "\(user)")
+    }
+  }
+}
+
+extension VirtualCluster {
+  /// Submits the one job of a user, and lets a second pass.
+  fileprivate func start(
+    _ user: String, count: Int = 1, cpus: Int = 1, gpuMillis: Int64 = 0, nodes: Int = 1, seconds: Int64 = 10,
+    hasLimit: Bool = true, priority: Int32 = 0, role: String = "", inputs: [String] = [], asFramework: Bool = false
+  ) {
+    var template = TaskTemplate.sleeping(.seconds(seconds), cpus: cpus, gpuMillis: gpuMillis)
+    (template.nodes, template.priority, template.inputs) = (nodes, priority, inputs)
+    template.timeLimit = hasLimit ? .seconds(2 * seconds) : nil
+    var job = JobSpec(user, user: user, count: count, of: template)
+    (job.role, job.mayWaitForNodes) = (role, true)
+    if asFramework { subscribe(FrameworkInfo(id: job.id, role: role, user: user), count: count, of: template) } else { submit(job) }
+    run(for: .seconds(1))
+  }
+
+  fileprivate func limit(_ user: String, to resources: Resources) {
+    var change = UserChange(name: user)
+    change.limits.resources = ResourceQuota(resources)
+    execute(.user(change))
+  }
+
+  fileprivate func count(_ user: String) -> Int { running.count { $0.spawn.shared.user == user } }
+
+  fileprivate func racks(of user: String) -> Set<Int> {
+    Set(running.filter { $0.spawn.shared.user == user }.map { nodes[$0.node].rack })
+  }
+
+  fileprivate func meanCPUs(_ user: String) -> Double {
+    attempts.mean(during: .zero..<now) { $0.spawn.shared.user == user ? Double($0.spawn.template.resources.cpuMillis) / 1_000 : 0 }
+  }
+
+  fileprivate func explanation(of job: JobID, _ index: Int) -> Explanation? {
+    if case .explained(let explanation)? = ask(.explain(TaskSelector(job: job, task: "t0.\(index)"))) { explanation } else { nil }
+  }
+}
