@@ -16,11 +16,8 @@ extension MasterCore {
       throw Refusal(.rateLimited, "the master is busy with the files of this user", hint: "try again")
     }
     let recordedBytes = cluster.state.outputs[task]?.wireBytesMax ?? 0
-    allocator.pacer.charge(
-      LaunchCost.fileSteps * files.count + 2 * recordedBytes,
-      to: cluster.state.jobs.user(of: job),
-      at: now.boot
-    )
+    let user = cluster.state.jobs.user(of: job)
+    allocator.pacer.charge(LaunchCost.fileSteps * files.count + 2 * recordedBytes, to: user, at: now.boot)
     var outputs = TaskOutputs()
     outputs.set(files: files)
     let change = ResultChange(to: outputs, isResult: false, of: task, in: cluster.state)
@@ -32,8 +29,9 @@ extension MasterCore {
       throw Refusal(.conflict, "the task is being stopped, so it can't replace a file")
     }
     var outdated = OutdatedTasks()
+    defer { allocator.pacer.charge(outdated.steps, to: user, at: now.boot) }
     if !change.isHarmless { try outdated.add(change, in: cluster.state) }
-    restart(outdated, of: cluster.state.jobs.user(of: change.job), at: now, into: &effects)
+    restart(outdated, at: now, into: &effects)
     commit(.filesRecorded(task, change.files), into: &effects)
     withdraw(change.replacedFiles, of: job)
     releaseReaders(of: task)
@@ -68,7 +66,8 @@ extension MasterCore {
     }
     guard !outdated.isEmpty else { return }
     for (user, tasks) in outdated.sorted(by: { $0.key < $1.key }) {
-      restart(tasks, of: user, at: now, into: &effects)
+      allocator.pacer.charge(tasks.steps, to: user, at: now.boot)
+      restart(tasks, at: now, into: &effects)
     }
     for i in ends.indices where cluster.state.active[ends[i].task]?.killReason == .inputChanged {
       ends[i].override(by: .inputChanged)
@@ -76,13 +75,7 @@ extension MasterCore {
   }
 
   /// Reopens the ended tasks, and stops the attempts of the others.
-  private mutating func restart(
-    _ outdated: OutdatedTasks,
-    of user: UserNumber,
-    at now: Now,
-    into effects: inout [MasterEffect]
-  ) {
-    allocator.pacer.charge(outdated.steps, to: user, at: now.boot)
+  private mutating func restart(_ outdated: OutdatedTasks, at now: Now, into effects: inout [MasterEffect]) {
     guard !outdated.tasks.isEmpty else { return }
     let stopped = runs(outdated.tasks) { state, _ in !state.isTerminal }.tasks.filter { task in
       cluster.state.active[task].map { $0.killReason == .none }
