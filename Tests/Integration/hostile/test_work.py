@@ -79,18 +79,21 @@ def test_a_split_array_passes_its_priority_on_once(site):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("kind", ["arguments", "values", "inputs"])
-def test_costly_launches_leave_time_for_others(site, kind):
+@pytest.mark.parametrize("kind", ["arguments", "bytes", "values", "inputs"])
+def test_costly_launches_leave_time_for_others(site, kind, request):
     first = task("first", command="reeve task output text=" + "x" * 4000, memory="128MiB")
     keys = {
         "arguments": {"command": ["true"] + ["%{index}" * 10] * 20_000},
+        "bytes": {"command": ["true"] + ["x" * 100_000] * 15},
         "values": {"command": ["true"] + ["%{first.text}" * 30] * 50},
         "inputs": {"inputs": [f"%{{index}}-{n}" for n in range(10_000)]},
     }[kind]
-    # Tasks that wait for inputs hold their resources, so all of them would fill the node.
-    array = "1-1000%100" if kind == "inputs" else "1-1000"
+    if kind == "inputs":
+        # Tasks that wait for inputs hold their resources. Without a limit they would fill the node, as running ones do.
+        request.addfinalizer(lambda: site.reeve("users", "set", site.eve.name, "--reset"))
+        site.reeve("users", "set", site.eve.name, "--limit", "cpus=2")
     with site.attack(f"launches-{kind}"):
-        job = site.eve.submit(*job_file(site, first, task("many", array=array, after=["first"], **keys)))
+        job = site.eve.submit(*job_file(site, first, task("many", array="1-1000", after=["first"], **keys)))
         await_ends(site, job, 10)
         site.eve.reeve("cancel", job)
         site.eve.try_reeve("wait", job)

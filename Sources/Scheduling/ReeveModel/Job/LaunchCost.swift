@@ -4,6 +4,8 @@ package struct LaunchCost: Sendable {
   package static let fileSteps = 16 * WorkBudget.itemSteps
   /// Up to this, a launch costs less than the start of its process.
   private static let cheapSteps = 1 << 16
+  /// A placeholder is looked up, and its value is created.
+  private static let placeholderSteps = 2 * WorkBudget.itemSteps
 
   private var fixedSteps = 0
   private var placeholderCount = 0
@@ -18,6 +20,11 @@ package struct LaunchCost: Sendable {
     for name in template.inputs + template.outputs { add(name.utf8) }
   }
 
+  /// Unlike a template, the arguments of an entry are sent with each launch. Each role encrypts and copies them.
+  private static func sendingSteps(ofEntry entry: Int, in spec: JobSpec) -> Int {
+    4 * spec.arguments.range(entry).reduce(0) { $0 + spec.arguments.strings.range($1).count }
+  }
+
   private mutating func add(_ word: some Collection<UInt8>) {
     fixedSteps += WorkBudget.itemSteps + word.count / 4
     placeholderCount += word.count { $0 == UInt8(ascii: "%") }
@@ -25,12 +32,17 @@ package struct LaunchCost: Sendable {
 
   /// The steps for a task of an entry with this template. No value of a placeholder exceeds `valueBytes`.
   package func steps(ofEntry entry: Int, in spec: JobSpec, valueBytes: Int) -> Int {
+    textSteps(ofEntry: entry, in: spec, valueBytes: valueBytes) + Self.sendingSteps(ofEntry: entry, in: spec)
+  }
+
+  private func textSteps(ofEntry entry: Int, in spec: JobSpec, valueBytes: Int) -> Int {
     var cost = self
     spec.arguments.strings.bytes.withUnsafeBufferPointer { bytes in
       for word in spec.arguments.range(entry) { cost.add(bytes[spec.arguments.strings.range(word)]) }
     }
     let inserted = cost.placeholderCount * max(valueBytes, spec.taskNames.range(entry).count)
-    return cost.fixedSteps + 16 * cost.placeholderCount + min(inserted, Limits.templateBytes)
+    return cost.fixedSteps + Self.placeholderSteps * cost.placeholderCount
+      + min(inserted, Limits.templateBytes)
   }
 
   /// The steps for all tasks of a job that aren't cheap, without the values of other tasks.
@@ -46,11 +58,13 @@ package struct LaunchCost: Sendable {
           valueBytes = max(valueBytes, array.values.range(element).count)
         }
       }
-      let steps = costs[Int(spec.taskTemplates[entry])].steps(
+      var steps = costs[Int(spec.taskTemplates[entry])].textSteps(
         ofEntry: entry,
         in: spec,
         valueBytes: valueBytes
       )
+      // Without an array, the size of the job already bounds the bytes to send.
+      if count > 1 { steps += sendingSteps(ofEntry: entry, in: spec) }
       if steps > cheapSteps { sum += count * steps }
     }
     return sum

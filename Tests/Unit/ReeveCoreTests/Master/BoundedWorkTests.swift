@@ -26,6 +26,16 @@ import Testing
     #expect(master.core.violations().isEmpty)
   }
 
+  @Test(arguments: [("xxxxxxxx", 3), ("%{job}..", 1)])
+  mutating func `a long command pauses its user after a few launches`(text: String, count: Int) {
+    var spec = JobSpec.of(0)
+    let words = Array(repeating: String(repeating: text, count: 12_500), count: 15)
+    for i in 0..<4 { spec.append(name: "t\(i)", template: 0, arguments: words, after: []) }
+    master.submit(spec)
+    master.offer(.cores(20))
+    #expect(master.launches.count == count)
+  }
+
   @Test func `a pattern stops when its budget runs out`() {
     let (pattern, path) = (PathPattern("*aaaaaaaab*"), String(repeating: "a", count: 200) + "b")
     var (small, large) = (WorkBudget(steps: 100), WorkBudget())
