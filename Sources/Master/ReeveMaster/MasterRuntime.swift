@@ -136,7 +136,6 @@ final class MasterRuntime: Sendable {
   ) {
     self.log = log
     budgets = UserBudgets(log: log, onFreedMemory: FreedMemory.trimSoon)
-    FreedMemory.watch()
     self.cluster = cluster
     self.token = token
     self.room = room

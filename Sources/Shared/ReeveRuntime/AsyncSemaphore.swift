@@ -1,10 +1,12 @@
+import GRPCCore
 import Synchronization
 
 /// A semaphore for tasks. Waiting tasks are admitted in their order.
 package final class AsyncSemaphore: Sendable {
   private struct State {
     var free: Int
-    var waiting: [CheckedContinuation<Void, Never>] = []
+    /// Each promise says whether its task was admitted.
+    var waiting: [Promise<Bool>] = []
   }
 
   private let state: Mutex<State>
@@ -25,26 +27,47 @@ package final class AsyncSemaphore: Sendable {
 
   /// Waits for a permission. A cancelled task also gets one, and should return it soon.
   package func pass() async -> Pass {
-    await withCheckedContinuation { continuation in
-      let isFree = state.withLock { state in
-        guard state.free == 0 else {
-          state.free -= 1
-          return true
-        }
-        state.waiting.append(continuation)
-        return false
-      }
-      if isFree { continuation.resume() }
-    }
+    _ = await enqueue().value
     return Pass(of: self)
   }
 
+  /// Waits for a permission, until the task or the call that it serves is cancelled.
+  package func passUnlessCancelled() async throws -> Pass {
+    try Task.checkCancellation()
+    let turn = enqueue()
+    let isAdmitted = await withTaskCancellationHandler {
+      await withRPCCancellationHandler(operation: { await turn.value }, onCancelRPC: { self.remove(turn) })
+    } onCancel: {
+      remove(turn)
+    }
+    guard isAdmitted else { throw CancellationError() }
+    return Pass(of: self)
+  }
+
+  private func enqueue() -> Promise<Bool> {
+    let turn = Promise<Bool>()
+    state.withLock { state in
+      guard state.free > 0 else { return state.waiting.append(turn) }
+      state.free -= 1
+      turn.fulfill(true)
+    }
+    return turn
+  }
+
+  private func remove(_ turn: Promise<Bool>) {
+    let removed = state.withLock { state -> Promise<Bool>? in
+      guard let index = state.waiting.firstIndex(where: { $0 === turn }) else { return nil }
+      return state.waiting.remove(at: index)
+    }
+    removed?.fulfill(false)
+  }
+
   private func signal() {
-    let next = state.withLock { state -> CheckedContinuation<Void, Never>? in
+    let next = state.withLock { state -> Promise<Bool>? in
       guard state.waiting.isEmpty else { return state.waiting.removeFirst() }
       state.free += 1
       return nil
     }
-    next?.resume()
+    next?.fulfill(true)
   }
 }

@@ -1,3 +1,4 @@
+import Foundation
 import ReeveModel
 
 struct LogPiece: Sendable {
@@ -5,11 +6,11 @@ struct LogPiece: Sendable {
   var attempt: AttemptID
   /// Position in the stream. This is higher than requested if the requested bytes were discarded.
   var offset: UInt64
-  var bytes: [UInt8]
+  var bytes: Data
   /// The current size of the whole stream.
   var size: UInt64
 
-  init(of attempt: AttemptID, offset: UInt64, bytes: [UInt8], size: UInt64) {
+  init(of attempt: AttemptID, offset: UInt64, bytes: Data, size: UInt64) {
     self.attempt = attempt
     self.offset = offset
     self.bytes = bytes

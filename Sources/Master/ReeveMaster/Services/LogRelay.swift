@@ -275,7 +275,7 @@ struct LogRelay: Sendable {
       let piece = LogPiece(
         of: source.attempt,
         offset: offset,
-        bytes: Array(tail[Int(offset)...]),
+        bytes: Data(tail[Int(offset)...]),
         size: UInt64(tail.count)
       )
       try await onUpdate(.output(isStderr: stream == 1, piece))
@@ -304,6 +304,6 @@ extension Reeve_V1_ReadLogRequest {
 
 extension LogPiece {
   init(_ chunk: Reeve_V1_LogChunk, of attempt: AttemptID) {
-    self.init(of: attempt, offset: chunk.offset, bytes: Array(chunk.data), size: chunk.size)
+    self.init(of: attempt, offset: chunk.offset, bytes: chunk.data, size: chunk.size)
   }
 }

@@ -7,8 +7,11 @@ package final class ConnectionBudget: Sendable {
   /// The budget of the call that the current task serves. `nil`: it has no limits.
   @TaskLocal package static var current: ConnectionBudget?
 
+  private struct WeakBytes { weak var held: HeldBytes? }
+
   let user: UserBudget
   let channel: any NIOCore.Channel
+  private let unsent = Mutex(WeakBytes())
 
   init(of user: UserBudget, on channel: any NIOCore.Channel) { (self.user, self.channel) = (user, channel) }
 
@@ -41,6 +44,17 @@ package final class ConnectionBudget: Sendable {
     return held
   }
 
+  /// The frames that were unsent when the connection closed.
+  ///
+  /// Each call keeps this object, because HTTP/2 frees the frames only after the last call has ended.
+  var unsentFrames: HeldBytes {
+    unsent.withLock { unsent in
+      let held = unsent.held ?? hold()
+      unsent.held = held
+      return held
+    }
+  }
+
   /// An answer can count twice for a moment. One answer alone must never close its connection.
   package func holdAnswer(_ bytes: Int) -> HeldBytes { hold(min(bytes, messageBytesMax / 2)) }
 }
@@ -61,9 +75,8 @@ package func withBudget<Result: Sendable>(
 /// `build` must not wait for the client.
 package func buildPage<Page>(_ build: () async throws -> Page) async throws -> Page {
   guard let budget = ConnectionBudget.current else { return try await build() }
-  let pass = await budget.user.pages.pass()
+  let pass = try await budget.user.pages.passUnlessCancelled()
   defer { pass.release() }
-  try Task.checkCancellation()
   guard budget.channel.isActive else { throw ConnectionTable.closed }
   return try await build()
 }
@@ -75,6 +88,12 @@ package final class HeldBytes: Sendable {
 
   fileprivate init(on connection: ConnectionBudget) { self.connection = connection }
   deinit { add(-count.load(ordering: .relaxed)) }
+
+  /// If the connection is closed, the bytes become part of its `unsentFrames`.
+  func finishWrite() {
+    guard !connection.channel.isActive else { return }
+    connection.unsentFrames.count.add(count.exchange(0, ordering: .relaxed), ordering: .relaxed)
+  }
 
   /// A negative number subtracts.
   package func add(_ bytes: Int) {

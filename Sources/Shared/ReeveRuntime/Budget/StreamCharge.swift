@@ -8,14 +8,18 @@ import Synchronization
 /// Counts the messages of a call towards a budget, from their first byte until their reader takes the next one.
 final class ReceivedMessages: Sendable {
   /// The memory of an idle call and of an empty message, roughly.
-  private static let overheadBytes = (call: 8 << 10, message: 64)
+  private static let overheadBytes = (call: 48 << 10, message: 64)
 
   let budget: ConnectionBudget
+  private let unsentFrames: HeldBytes
   private let held: HeldBytes
   /// The bytes of frames, by the number of the last message in them.
   private let state = Mutex<(frames: Deque<(message: Int, bytes: Int)>, last: Int, taken: Int)>(([], 0, 0))
 
-  init(_ budget: ConnectionBudget) { (self.budget, held) = (budget, budget.hold(Self.overheadBytes.call)) }
+  init(_ budget: ConnectionBudget) {
+    (self.budget, unsentFrames) = (budget, budget.unsentFrames)
+    held = budget.hold(Self.overheadBytes.call)
+  }
 
   fileprivate func add(_ bytes: Int, upTo counter: MessageCounter) {
     let message = counter.count + (counter.isAtBoundary ? 0 : 1)
@@ -104,7 +108,7 @@ extension ChannelHandlerContext {
   package func write(_ data: NIOAny, promise: EventLoopPromise<Void>?, holding held: HeldBytes?) {
     guard let held else { return write(data, promise: promise) }
     let promise = promise ?? eventLoop.makePromise()
-    promise.futureResult.whenComplete { _ in withExtendedLifetime(held) {} }
+    promise.futureResult.whenComplete { _ in held.finishWrite() }
     write(data, promise: promise)
   }
 }

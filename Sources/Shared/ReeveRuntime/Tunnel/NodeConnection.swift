@@ -51,6 +51,8 @@ private struct RelayHeader: ClientInterceptor {
   private static let numbers = SequenceGenerator()
 
   let node: String
+  /// The calls that the agent hasn't accepted yet. A busy agent so gets a user's calls more slowly, and stays free for others.
+  private let openings = AsyncSemaphore(4)
 
   @concurrent func intercept<Input: Sendable, Output: Sendable>(
     request: StreamingClientRequest<Input>,
@@ -62,6 +64,8 @@ private struct RelayHeader: ClientInterceptor {
     var request = request
     request.metadata.addString(node, forKey: NodeConnection.relayHeader)
     guard let budget = ConnectionBudget.current else { return try await next(request, context) }
+    let pass = try await openings.passUnlessCancelled()
+    defer { pass.release() }
     let (key, received) = ("\(Self.numbers.next())", ReceivedMessages(budget))
     request.metadata.addString(key, forKey: StreamCharge.header)
     StreamCharge.relays.insert(received, for: key)

@@ -46,7 +46,7 @@ extension UserCall {
       attemptID: request.attemptID,
       for: self
     )
-    let pass = await ConnectionBudget.current?.downloads.pass()
+    let pass = try await ConnectionBudget.current?.downloads.passUnlessCancelled()
     defer { pass?.release() }
     let position = LatestValue<(file: Int, offset: Int64)>()
     try await sandbox.relay(.with { ($0.paths, $0.content) = (paths, true) }) { reply in

@@ -62,8 +62,8 @@ extension UserCall {
     logRequest.attempt = try AttemptID(requested: request.attemptID)
     let relay = LogRelay(runtime: runtime, logRequest: logRequest, follows: request.follow) {
       let response = Reeve_Api_V1_StreamLogsResponse($0)
-      // The relay and the response each keep a copy of the output while its encoding waits.
-      let held = ConnectionBudget.current?.hold(2 * response.data.count)
+      // The relay keeps the output while its encoding waits.
+      let held = ConnectionBudget.current?.hold(response.data.count)
       defer { withExtendedLifetime(held) {} }
       try await writer.write(response)
     }
@@ -122,7 +122,7 @@ extension Reeve_Api_V1_StreamLogsResponse {
     switch event {
     case .heartbeat: break
     case .output(let isStderr, let piece):
-      data = Data(piece.bytes)
+      data = piece.bytes
       stream = isStderr ? .stderr : .stdout
       attemptID = piece.attempt.description
       offset = Int64(clamping: piece.offset)
