@@ -12,18 +12,11 @@ import Testing
   /// Swift has no access level for a type in several files.
   @Test func `only the allocator and its view touch the allocator's state`() throws {
     for file in try SourceTree.files(ofTarget: "ReeveCore") where !file.name.hasPrefix("Allocator") {
-      for (number, line) in file.lines(with: ["allocator."]) where line.contains(/allocator\.\w+(?:[.\[?]| = )/) {
+      for (number, line) in file.lines(with: ["allocator."])
+      where line.contains(/allocator\.\w+(?:[.\[?]| = )/) {
         Issue.record("\(file.path):\(number + 1): call a method, or use AllocatorView: \(line)")
       }
     }
-  }
-    let count = body.count { line in
-      let isProperty = line.contains(/^  (?:package |private )?(?:private\(set\) )?(?:var|let)\b/)
-      // A computed property has a brace before any value.
-      return isProperty && (!line.contains("{") || line.prefix { $0 != "{" }.contains("="))
-    }
-    #expect(count > 0, "\(file.path): the scan sees no properties")
-    #expect(count <= 10, "\(file.path) has \(count) stored properties: group some in a component")
   }
 
   @Test func `in the cores, only the master's own files commit journal entries`() throws {

@@ -134,7 +134,7 @@ package struct MasterCore: Core {
       handle(access, by: user, for: request, at: now, into: &effects)
     case .asked(let request, let query):
       enqueueReadyTasks(at: now)
-      if leadership.isLeading { allocator.weighAccounts(cluster, &queue, frameworks) }
+      if leadership.isLeading { allocator.weighAccounts(&cluster, &queue, frameworks) }
       effects.append(.answered(request, answer(query, at: now)))
     case .copiesWanted(let request, let selection): effects.append(.copied(request, copies(selection)))
     case .viewsWanted(let request, let tasks):
@@ -203,10 +203,13 @@ package struct MasterCore: Core {
       subscriptions.nextDeadline, backlogDeadline, acknowledgeDeadline, queue.backoffs.nextDeadline,
       queue.beginTimes.nextDeadline, (nextReassignment?.due).map(leadership.clock.step), frameworkDeadline,
       allocator.nextDeadline, queue.powerCuts.nextDeadline, cluster.archive.nextDeadline,
-      membership.nextEviction, membership.nextLookupDeadline, data.nextDeadline, membership.scaler.nextDeadline,
+      membership.nextEviction, membership.nextLookupDeadline, data.nextDeadline,
+      membership.scaler.nextDeadline,
     ]
     var earliest: Instant?
-    for case let deadline? in deadlines where deadline > now { earliest = min(earliest ?? deadline, deadline) }
+    for case let deadline? in deadlines where deadline > now {
+      earliest = min(earliest ?? deadline, deadline)
+    }
     return earliest
   }
 

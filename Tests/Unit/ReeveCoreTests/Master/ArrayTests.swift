@@ -65,7 +65,9 @@ import Testing
 
   @Test mutating func `tasks are selected by index, by ranges and by state`() throws {
     begin(try Self.array("10-19"), room: 0)
-    func count(_ selector: TaskSelector) -> Int? { (try? master.core.state.select(selector).get())?.taskCount }
+    func count(_ selector: TaskSelector) -> Int? {
+      (try? master.core.state.select(selector).get())?.taskCount
+    }
     #expect(count(TaskSelector(job: "a")) == 10)
     #expect(count(TaskSelector(job: "a.12")) == 1)
     #expect(count(TaskSelector(job: "a.12-15")) == 4)

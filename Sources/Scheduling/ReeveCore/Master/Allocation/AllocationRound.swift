@@ -25,10 +25,12 @@ struct AllocationRound: Sendable {
   var reasons: [(key: RequestKey, reason: WaitReason)] = []
   /// The first request that waits for each limit. Later ones leave enough for it.
   var heldLimits: [LimitOwner: LimitHold] = [:]
+  /// The same from the round before.
+  var formerLimitHolds: [LimitOwner: LimitHold] = [:]
   var frameworkGPURequests: [AllocationRequest] = []
-  /// The waiting tasks with GPUs, the most urgent first, and their accounts.
+  /// The waiting tasks with GPUs, the most urgent first, and their users.
   var gpuDemands: [GPUDemand] = []
-  var gpuAccounts: Set<Int> = []
+  var gpuUsers: Set<UserNumber> = []
   /// `nil`: not needed yet.
   var nodesBySpareRoom: [SpareRoom: NodeBitset]?
   /// The slices to offer, with the number of their charges.
@@ -42,6 +44,8 @@ struct AllocationRound: Sendable {
   /// How many more plans may be made, and revised. Each examines all suitable nodes.
   var plansLeft = 16
   var revisionsLeft = 16
+  /// The nodes that suit any of these gangs.
+  var plannedNodes = NodeBitset()
 
   /// Requests that fitted on no node, in fair order.
   private(set) var blocked: [AllocationRequest] = []
@@ -49,6 +53,8 @@ struct AllocationRound: Sendable {
   private(set) var contenders: Set<FrameworkNumber> = []
   /// Indices in `blocked` of the requests that may need more reservations.
   var unreserved: [Int] = []
+  /// For each shape, the number of first requests in `blocked` of which none needs its nodes.
+  var unrelatedCounts: [ShapeNumber: Int] = [:]
   /// Lanes that wait for their inputs. They keep their reservations.
   var postponed: Set<RequestKey> = []
   /// Nodes that are reserved for the blocked requests. All later requests must respect that.

@@ -18,7 +18,7 @@ extension Allocator {
   ) -> Bool {
     guard var choice = rackWithBacklog(for: run, &cluster, data),
       round.contenders.allSatisfy({ $0 == .batch }), contenders.allSatisfy({ $0 == .batch }),
-      holds.nodes(of: request.key).count < waitingCount(of: request, cluster, queue, frameworks),
+      holds.nodes(of: request.key).count < waitingCount(of: request, &cluster, queue, frameworks),
       preemption(for: run, &cluster, queue) == nil
     else { return false }
     if !round.unreserved.isEmpty {
@@ -43,7 +43,7 @@ extension Allocator {
     )
     cluster.nodes.charge(charge, cluster.shapes.needs(of: run.shape), to: choice.rack)
     decide(.assign(tasks, choice.rack, []))
-    noteGrant(of: tasks.count, to: request, cluster, &queue)
+    noteGrant(of: tasks.count, to: request, &cluster, &queue)
     let runTime = cluster.state.runTimes[cluster.state.kind(of: cluster.state.template(of: tasks[0]))]
     queue.ready.shares.setHasShortTasks(
       runTime.map { $0 < cluster.racks[choice.rack].shortRunTime } ?? false,

@@ -68,7 +68,7 @@ extension Allocator {
   ) {
     let (name, rack) = (search.request.key, cluster.nodes.rows[node].rack)
     let amounts = cluster.shapes.amounts(of: name.shape)
-    noteGrant(of: count, to: search.request, cluster, &queue)
+    noteGrant(of: count, to: search.request, &cluster, &queue)
     // A node that was freed for the framework is pinned, too. Otherwise the backlog could take it.
     let wasFreed = holds[node]?.request == search.request.key
     if demand.isPinned || wasFreed && count <= pinnedSlicesLeft(for: name.framework) {
@@ -92,7 +92,7 @@ extension Allocator {
   }
 
   /// Limits a demand to its preferred racks and nodes while these are worth waiting for.
-  func scope(of name: RequestKey, _ cluster: Cluster, _ frameworks: FrameworkSessions) -> NodeScope {
+  func scope(of name: RequestKey, _ cluster: inout Cluster, _ frameworks: FrameworkSessions) -> NodeScope {
     guard let demand = frameworks[name.framework].demand(named: name),
       demand.declaredAt + demand.declared.wait > round.now
     else { return NodeScope() }

@@ -41,20 +41,26 @@ extension Allocator {
     refreshGangPlans(&cluster, queue, frameworks)
     if !round.unreserved.isEmpty {
       // A request that the present holds already stop passes no other.
-      let open = candidates.map { $0.index }.filter { node in
-        countBesideGPURoom(of: request, on: node, cluster) > 0
-          && (!isBound(request, byReservationOn: node) || backfillCount(of: request, on: node, &cluster) > 0)
+      let sufficientCount =
+        holds.gpuRooms.isEmpty || request.gpuDuty != nil ? cluster.shapes[request.shape].nodes : .max
+      var open: [Int] = []
+      for node in candidates.lazy.map({ $0.index }) where open.count < sufficientCount {
+        if countBesideGPURoom(of: request, on: node, &cluster) > 0,
+          !isBound(request, byReservationOn: node) || backfillCount(of: request, on: node, &cluster) > 0
+        {
+          open.append(node)
+        }
       }
       guard open.count >= cluster.shapes[request.shape].nodes else {
         throw obstacle(
           to: request,
           on: candidates.first { !open.contains($0.index) }?.index ?? firstNode,
-          cluster
+          &cluster
         )
       }
       reserveNodes(
         before: request,
-        staysInGPURooms: open.allSatisfy { countInGPURoom(of: request, on: $0, cluster) > 0 },
+        staysInGPURooms: open.allSatisfy { countInGPURoom(of: request, on: $0, &cluster) > 0 },
         &cluster,
         queue,
         frameworks
@@ -62,7 +68,7 @@ extension Allocator {
     }
     if holds.count > 0 || preference != nil {
       for index in candidates.indices {
-        candidates[index].score = biasedScore(of: candidates[index], for: request, preference, cluster)
+        candidates[index].score = biasedScore(of: candidates[index], for: request, preference, &cluster)
       }
     }
     var search = NodeSearch(
@@ -72,13 +78,13 @@ extension Allocator {
       preference: preference,
       candidates: Heap(candidates)
     )
-    guard bestNode(in: &search, &cluster) != nil else { throw obstacle(to: request, on: firstNode, cluster) }
+    guard bestNode(in: &search, &cluster) != nil else { throw obstacle(to: request, on: firstNode, &cluster) }
     return search
   }
 
   /// The reason why a request can't use a node on which it fits.
-  func obstacle(to request: AllocationRequest, on node: Int, _ cluster: Cluster) -> WaitReason {
-    if let room = holds.gpuRooms[node], countBesideGPURoom(of: request, on: node, cluster) == 0 {
+  func obstacle(to request: AllocationRequest, on node: Int, _ cluster: inout Cluster) -> WaitReason {
+    if let room = holds.gpuRooms[node], countBesideGPURoom(of: request, on: node, &cluster) == 0 {
       return .gpuRoom(node, for: room.owner)
     }
     return holds[node].map { .heldNode(node, for: $0.request) } ?? .noRoom
@@ -88,7 +94,7 @@ extension Allocator {
     of scored: ScoredNode,
     for request: AllocationRequest,
     _ preference: NodePreference?,
-    _ cluster: Cluster
+    _ cluster: inout Cluster
   ) -> Double {
     let node = scored.index
     guard holds.nodes[node] else {
@@ -115,7 +121,7 @@ extension Allocator {
   mutating func room(on node: Int, in search: inout NodeSearch, _ cluster: inout Cluster) -> Int {
     var count = cluster.nodes.limit(cluster.nodes.rooms[node].count(of: search.needs), on: node)
     if search.request.gpuDuty != nil {
-      count = min(count, countBesideGPURoom(of: search.request, on: node, cluster))
+      count = min(count, countBesideGPURoom(of: search.request, on: node, &cluster))
     }
     guard count > 0, isBound(search.request, byReservationOn: node) else { return count }
     let backfillAllowance =
@@ -157,7 +163,7 @@ extension Allocator {
     cluster.nodes.charge(charge, search.needs, to: rack)
     if search.candidates.min?.index == node, cluster.nodes.rooms[node].fits(search.needs) {
       var scored = cluster.nodes.score(node, for: search.needs, by: search.rule)
-      scored.score = biasedScore(of: scored, for: search.request, search.preference, cluster)
+      scored.score = biasedScore(of: scored, for: search.request, search.preference, &cluster)
       search.candidates.replaceMin(with: scored)
     }
     return placement

@@ -6,7 +6,7 @@ extension Allocator {
   mutating func offer(
     _ slices: [AllocationRound.Slices: (count: Int, charges: UInt64)],
     at now: Instant,
-    _ cluster: Cluster
+    _ cluster: inout Cluster
   ) {
     var newOffers: [FrameworkNumber: [FrameworkOffer]] = [:]
     let inOrder = slices.sorted {
@@ -25,14 +25,14 @@ extension Allocator {
         charges: charges,
         createdAt: now
       )
-      newOffers[slice.framework, default: []].append(makeOffer(row, cluster))
+      newOffers[slice.framework, default: []].append(makeOffer(row, &cluster))
     }
     for (framework, list) in newOffers.sorted(by: { $0.key < $1.key }) {
       decide(.offer(list, framework))
     }
   }
 
-  mutating func makeOffer(_ row: OfferTable.OutstandingOffer, _ cluster: Cluster) -> FrameworkOffer {
+  mutating func makeOffer(_ row: OfferTable.OutstandingOffer, _ cluster: inout Cluster) -> FrameworkOffer {
     var offer = FrameworkOffer(
       id: offers.make(row, in: cluster.state.term),
       key: row.key,
@@ -81,7 +81,7 @@ extension Allocator {
   mutating func pauseDemands(
     _ ids: [OfferID],
     at now: Instant,
-    _ cluster: Cluster,
+    _ cluster: inout Cluster,
     _ frameworks: inout FrameworkSessions
   ) {
     var pausedDemands: Set<UInt64> = []
@@ -124,7 +124,7 @@ extension Allocator {
       charges: charges,
       createdAt: now
     )
-    var offer = makeOffer(row, cluster)
+    var offer = makeOffer(row, &cluster)
     offer.nodes = nodes.map { cluster.nodes.rows[$0].attributes.node }
     decide(.offer([offer], name.framework))
   }

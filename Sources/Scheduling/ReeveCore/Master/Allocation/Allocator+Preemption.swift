@@ -44,7 +44,7 @@ extension Allocator {
             &queue,
             &frameworks
           )
-          holds.trim(request.key, to: waitingCount(of: request, cluster, queue, frameworks))
+          holds.trim(request.key, to: waitingCount(of: request, &cluster, queue, frameworks))
         } else {
           scheduleRound(at: dueAt)
         }
@@ -64,12 +64,12 @@ extension Allocator {
     _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) -> Int {
-    let tasks = preemptors(in: run, withPriority: preemption.below, cluster, queue, frameworks)
+    let tasks = preemptors(in: run, withPriority: preemption.below, &cluster, queue, frameworks)
     guard !tasks.isEmpty else { return 0 }
     let nodes = cluster.suitableNodes(for: run.shape).members(besides: forbiddenNodes).filter { node in
       let rack = cluster.nodes.rows[node].rack
       return cluster.nodes.isDependable(node) && cluster.isAllowed(node, for: request)
-        && countBesideGPURoom(of: request, on: node, cluster) > 0
+        && countBesideGPURoom(of: request, on: node, &cluster) > 0
         && cluster.racks[rack].mayPreempt(preemption)
         && failedPreemptions.mayBeAsked(rack, for: run.shape)
     }
@@ -112,7 +112,7 @@ extension Allocator {
   private func preemptors(
     in run: ReadyQueue.LaneRun,
     withPriority priorityMin: Int32,
-    _ cluster: Cluster,
+    _ cluster: inout Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) -> [TaskNumber] {
@@ -123,12 +123,12 @@ extension Allocator {
     let allowedCount = countWithinLimit(
       of: run.shape,
       inRole: queue.ready.queues[run.laneIndex.queue].member.role,
-      cluster,
+      &cluster,
       queue
     )
     var seenTasks: Set<TaskNumber> = []
     let tasks = queue.ready.tasks(at: run.laneIndex).firstTasks(countMax).filter {
-      readiness.isReady($0.first, $0) && priority(of: $0.first, cluster, queue) >= priorityMin
+      readiness.isReady($0.first, $0) && priority(of: $0.first, &cluster, queue) >= priorityMin
         && seenTasks.insert($0.first).inserted
     }
     return tasks.prefix(countWithinLimit(of: run, cluster, queue, frameworks)).dropFirst(pending).prefix(
@@ -152,7 +152,7 @@ extension Allocator {
     var (room, candidates) = (cluster.nodes.rooms[node], [VictimSelection.Preemptible]())
     for occupant in cluster.occupants(of: node, at: now) {
       guard let active = cluster.state.active[occupant.name.task] else { continue }
-      if isStopping(occupant.name.task, cluster)
+      if isStopping(occupant.name.task, &cluster)
         || earlierRequests.contains(where: {
           $0.victims.contains(active.attempt) || $0.victims.contains(occupant.name.attempt)
         })
@@ -193,7 +193,7 @@ extension Allocator {
     guard cluster.state.policy.preempts else { return nil }
     let preemption = ReservationRequest.Preemption(
       role: cluster.roleNumber(of: run.front.job),
-      below: priority(of: run.front.first, cluster, queue)
+      below: priority(of: run.front.first, &cluster, queue)
     )
     return cluster.racks.rows.contains { $0.mayPreempt(preemption) } ? preemption : nil
   }
@@ -205,7 +205,7 @@ extension Allocator {
     _ frameworks: inout FrameworkSessions
   ) {
     for id in reservations.all(where: { $0.lane != nil }) {
-      if let row = reservations[id], !mayBePlaced(row, cluster, &queue, frameworks) {
+      if let row = reservations[id], !mayBePlaced(row, &cluster, &queue, frameworks) {
         drop(id, &cluster, &frameworks)
       }
     }
@@ -217,7 +217,7 @@ extension Allocator {
     _ victims: [AttemptID],
     of id: ReservationID,
     on rack: RackNumber,
-    _ cluster: Cluster,
+    _ cluster: inout Cluster,
     _ frameworks: inout FrameworkSessions
   ) -> TaskNumber? {
     guard let row = reservations[id], row.rack == rack else { return nil }
@@ -232,19 +232,20 @@ extension Allocator {
     return row.preemptingTask
   }
 
-  /// Whether the next task of a reservation's lane has its shape, and the priority for which it preempts.
+  /// Whether the next task of a reservation's lane has its shape and role, and the priority for which it preempts.
   mutating func mayBePlaced(
     _ row: ReservationTable.Reservation,
-    _ cluster: Cluster,
+    _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) -> Bool {
     guard let lane = row.lane else { return true }
     guard let run = queue.firstReady(at: lane, in: cluster), run.shape == row.shape,
+      queue.ready.queues[lane.queue].member.role == queue.ready.shares.accounts[row.account].role,
       countWithinLimit(of: run, cluster, queue, frameworks) > 0
     else { return false }
     return row.preemption.map {
-      cluster.state.policy.preempts && priority(of: run.front.first, cluster, queue) >= $0.below
+      cluster.state.policy.preempts && priority(of: run.front.first, &cluster, queue) >= $0.below
     }
       ?? true
   }

@@ -10,7 +10,7 @@ extension Allocator {
     )
   }
 
-  func priority(of task: TaskNumber, _ cluster: Cluster, _ queue: SchedulingQueue) -> Int32 {
+  func priority(of task: TaskNumber, _ cluster: inout Cluster, _ queue: SchedulingQueue) -> Int32 {
     let job = cluster.state.jobs.job(of: task)
     return urgency(at: cluster.state.jobs[job].taskIndex(task), of: job, cluster, queue)
   }

@@ -45,7 +45,7 @@ extension Allocator {
       return try placeNearInputs(count, of: run, in: &search, waitingUpTo: wait, &cluster, &queue, &data)
     }
     let (tasks, placements) = takeTasks(count, in: &search, &cluster, &queue, &frameworks)
-    assign(tasks, of: request, to: placements, cluster, &queue)
+    assign(tasks, of: request, to: placements, &cluster, &queue)
     if request.run == nil { for task in tasks { frameworks[request.key.framework].recordChangedTask(task) } }
   }
 
@@ -107,7 +107,7 @@ extension Allocator {
     _ tasks: [TaskNumber],
     of request: AllocationRequest,
     to placements: [PredictedPlacement],
-    _ cluster: Cluster,
+    _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue
   ) {
     var (remainingPlacements, unassignedTasks) = (placements[...], tasks[...])
@@ -123,6 +123,6 @@ extension Allocator {
       round.launches.append((attempt, placement))
       attempt = attempt.advanced(by: placement.count)
     }
-    noteGrant(of: tasks.count, to: request, cluster, &queue)
+    noteGrant(of: tasks.count, to: request, &cluster, &queue)
   }
 }

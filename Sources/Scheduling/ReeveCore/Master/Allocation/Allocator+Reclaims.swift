@@ -44,8 +44,8 @@ extension Allocator {
       guard request.key.demandKey == nil || frameworks[request.key.framework].silenceCount == 0 else {
         continue
       }
-      let countBelowGuarantee = countWithinGuarantee(of: request, cluster, queue)
-      let count = min(countBelowGuarantee, waitingCount(of: request, cluster, queue, frameworks))
+      let countBelowGuarantee = countWithinGuarantee(of: request, &cluster, queue)
+      let count = min(countBelowGuarantee, waitingCount(of: request, &cluster, queue, frameworks))
       guard count > 0, let starvingSince = starvation[request.key] else { continue }
       let time = max(starvingSince + settings.reclaimAfter, reclaims.next)
       starving.insert(request.key)

@@ -73,7 +73,7 @@ extension Allocator {
     _ granted: [GrantedReservation],
     by rack: RackNumber,
     at now: Instant,
-    _ cluster: Cluster
+    _ cluster: inout Cluster
   ) -> [(FrameworkNumber, FrameworkOffer)] {
     var slices: OrderedDictionary<PinnedSlices, [ReservationID]> = [:]
     for room in granted {
@@ -85,7 +85,7 @@ extension Allocator {
       let slice = PinnedSlices(framework: row.framework, key: key, shape: row.shape, node: room.node)
       slices[slice, default: []].append(room.id)
     }
-    return slices.map { ($0.key.framework, offer($0.key, $0.value, on: rack, at: now, cluster)) }
+    return slices.map { ($0.key.framework, offer($0.key, $0.value, on: rack, at: now, &cluster)) }
   }
 
   private struct PinnedSlices: Hashable {
@@ -100,7 +100,7 @@ extension Allocator {
     _ reservations: [ReservationID],
     on rack: RackNumber,
     at now: Instant,
-    _ cluster: Cluster
+    _ cluster: inout Cluster
   ) -> FrameworkOffer {
     let row = OfferTable.OutstandingOffer(
       framework: slice.framework,
@@ -113,7 +113,7 @@ extension Allocator {
       reservations: reservations,
       createdAt: now
     )
-    return makeOffer(row, cluster)
+    return makeOffer(row, &cluster)
   }
 
   /// Assigns a ready task to a reservation that was granted for it.
@@ -123,9 +123,9 @@ extension Allocator {
     _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) {
-    guard let row = reservations[id], mayBePlaced(row, cluster, &queue, frameworks),
+    guard let row = reservations[id], mayBePlaced(row, &cluster, &queue, frameworks),
       cluster.antiAffinityLimit(row.shape, on: row.rack) > 0,
-      let task = takeReady(of: row, cluster, &queue, &frameworks).first
+      let task = takeReady(of: row, &cluster, &queue, &frameworks).first
     else { return drop(id, &cluster, &frameworks) }
     decide(.claim(id, task, row.rack))
   }
@@ -133,7 +133,7 @@ extension Allocator {
   /// The next ready task for a reservation, if there still is one.
   private mutating func takeReady(
     of row: ReservationTable.Reservation,
-    _ cluster: Cluster,
+    _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) -> [TaskNumber] {

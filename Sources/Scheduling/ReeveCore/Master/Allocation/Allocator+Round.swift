@@ -17,7 +17,7 @@ enum AllocationDecision: Sendable {
 // The phases of a round.
 extension Allocator {
   /// Whether the allocator waits for the last members of gangs that are ending.
-  mutating func isPaused(at now: Instant, _ cluster: Cluster) -> Bool {
+  mutating func isPaused(at now: Instant, _ cluster: inout Cluster) -> Bool {
     gangs.pause.review(in: cluster.state, at: now)
     return gangs.pause.deadline != nil
   }
@@ -29,7 +29,9 @@ extension Allocator {
     _ data: inout DataLocality
   ) {
     if !round.isCutShort { earlierReasons = round.reasons }
+    let limitHolds = round.heldLimits
     round = AllocationRound(at: now.boot, wallTime: now.wall)
+    round.formerLimitHolds = limitHolds
     refreshNodes(at: now.boot, &cluster)
     queue.ready.beginRound()
     data.beginRound(queue.ready, cluster.racks, at: now.boot)
@@ -52,7 +54,7 @@ extension Allocator {
           beginSharing(&cluster, &queue, frameworks)
         }
       case .sharing:
-        if let (request, length) = nextRequest(cluster, &queue, frameworks) {
+        if let (request, length) = nextRequest(&cluster, &queue, frameworks) {
           serve(request, atMost: length, &cluster, &queue, &frameworks, &data)
         } else {
           endRound(&cluster, &queue, &frameworks)
@@ -70,8 +72,8 @@ extension Allocator {
   ) {
     (nextRound, round.phase) = (nil, .sharing)
     queue.pacer.removePaidAccounts(at: round.now)
-    weighAccounts(cluster, &queue, frameworks)
-    enterFrameworks(cluster, &queue, frameworks)
+    weighAccounts(&cluster, &queue, frameworks)
+    enterFrameworks(&cluster, &queue, frameworks)
     chargeReturnedGangs(&cluster)
     holdRoomForGPUs(&cluster, &queue, frameworks)
     reviewReservedNodes(&cluster, queue, frameworks)
@@ -88,20 +90,24 @@ extension Allocator {
   ) {
     do throws(WaitReason) {
       let count = min(turnLength, try allowance(for: request, &cluster, &queue, frameworks))
-      try checkPace(of: request, cluster, queue)
+      try checkPace(of: request, &cluster, queue)
       var request = request
-      applyGPURooms(to: &request, &cluster, queue)
+      applyGPURooms(to: &request, &cluster, queue, frameworks)
       if request.key.demandKey != nil {
         try offerSlices(count, to: request, &cluster, &queue, &frameworks, &data)
       } else {
         try assignTasks(count, of: request, &cluster, &queue, &frameworks, &data)
       }
     } catch {
-      passOver(request, because: error, cluster, &queue)
+      passOver(request, because: error, &cluster, &queue)
     }
   }
 
-  private mutating func checkPace(of request: AllocationRequest, _ cluster: Cluster, _ queue: SchedulingQueue)
+  private mutating func checkPace(
+    of request: AllocationRequest,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue
+  )
     throws(WaitReason)
   {
     // A lane that users share never pauses.
@@ -119,22 +125,24 @@ extension Allocator {
     _ frameworks: inout FrameworkSessions
   ) {
     round.phase = .ended
-    offer(round.slices, at: round.now, cluster)
+    offer(round.slices, at: round.now, &cluster)
     recordBlockedRequests(
-      countsWaits: frameworks.hasOthers || queue.ready.shares.roles.count > 1 || cluster.state.policy.preempts
+      countsWaits: frameworks.hasOthers || queue.ready.shares.roles.count > 1
+        || cluster.state.policy.preempts,
+      queue
     )
     dropUnneededPreemptions(&cluster, &queue, &frameworks)
     preempt(&cluster, &queue, &frameworks)
     reclaim(&cluster, &queue, &frameworks)
-    settleReservedNodes(cluster, queue, frameworks)
-    settleGangs(cluster)
+    settleReservedNodes(&cluster, queue, frameworks)
+    settleGangs(&cluster)
     announceReservedNodes(&cluster)
     guard !round.postponed.isEmpty || !gangs.launched.isEmpty else { return }
     for rack in cluster.state.registry.rackList { cluster.nodes.removeCharges(of: rack) { $0 == .round } }
   }
 
   /// Remembers the blocked requests of a round. `countsWaits`: whether anything depends on how long they wait.
-  private mutating func recordBlockedRequests(countsWaits: Bool) {
+  private mutating func recordBlockedRequests(countsWaits: Bool, _ queue: SchedulingQueue) {
     contenders = round.contenders
     starvation.update(
       blocked: countsWaits ? round.blocked.map(\.key) : [],
@@ -145,7 +153,8 @@ extension Allocator {
     if round.isCutShort {
       scheduleRound(at: nextDeepRound)
     } else if round.passedLaneCount > Self.shallowDepth {
-      nextDeepRound = round.now + .microseconds(Self.pausePerLane.microseconds * Int64(round.passedLaneCount))
+      let lanes = Int64(round.passedLaneCount * (1 + queue.ready.queues.count / Self.queuesPerPause))
+      nextDeepRound = round.now + .microseconds(Self.pausePerLane.microseconds * lanes)
     }
   }
 

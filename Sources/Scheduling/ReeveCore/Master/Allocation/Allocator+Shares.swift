@@ -3,10 +3,14 @@ import ReeveModel
 // Fills the accounts of the share tree, and takes requests in its order.
 extension Allocator {
   /// Computes the use of all accounts again.
-  func weighAccounts(_ cluster: Cluster, _ queue: inout SchedulingQueue, _ frameworks: FrameworkSessions) {
+  func weighAccounts(
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) {
     var owners: [(framework: FrameworkNumber, account: Int)] = []
     for number in cluster.state.frameworks.live where number != .batch {
-      owners.append((number, account(of: number, cluster, &queue)))
+      owners.append((number, account(of: number, &cluster, &queue)))
     }
     let users = cluster.state.jobs.users
     users.forEachJobUse { _ = queue.ready.shares.account(of: $0, in: $1.role) }
@@ -23,7 +27,7 @@ extension Allocator {
       let account = queue.ready.shares.account(of: user, in: use.role)
       addUse(use.used, to: account, &queue)
       if backlogFraction > 0 {
-queue.ready.shares.markBacklog(use.unstarted.scaled(by: backlogFraction), of: account)
+        queue.ready.shares.markBacklog(use.unstarted.scaled(by: backlogFraction), of: account)
       }
       guard !owners.isEmpty, let index = queue.ready.queue(of: user, in: use.role) else { return }
       queue.ready.shares[queue.ready.queues[index].member].ownShare += use.used.dominantShare(
@@ -45,7 +49,11 @@ queue.ready.shares.markBacklog(use.unstarted.scaled(by: backlogFraction), of: ac
     }
   }
 
-  private func account(of framework: FrameworkNumber, _ cluster: Cluster, _ queue: inout SchedulingQueue)
+  private func account(
+    of framework: FrameworkNumber,
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue
+  )
     -> Int
   {
     let user = cluster.state.jobs.user(of: cluster.state.frameworks[framework].job)
@@ -61,7 +69,7 @@ queue.ready.shares.markBacklog(use.unstarted.scaled(by: backlogFraction), of: ac
   func noteGrant(
     of count: Int,
     to request: AllocationRequest,
-    _ cluster: Cluster,
+    _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue
   ) {
     let amounts = cluster.shapes.amounts(of: request.shape) * count
@@ -71,7 +79,7 @@ queue.ready.shares.markBacklog(use.unstarted.scaled(by: backlogFraction), of: ac
 
   /// Makes the frameworks with requests members of their accounts, for this round.
   mutating func enterFrameworks(
-    _ cluster: Cluster,
+    _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
@@ -81,7 +89,7 @@ queue.ready.shares.markBacklog(use.unstarted.scaled(by: backlogFraction), of: ac
       round.frameworkRequests[number] = keys[...]
       let member = ShareTree.Member(
         source: .framework(number),
-        account: account(of: number, cluster, &queue),
+        account: account(of: number, &cluster, &queue),
         ownShare: (cluster.state.frameworks[number].used + frameworks[number].offered).dominantShare(
           of: cluster.total
         )
@@ -102,13 +110,13 @@ queue.ready.shares.markBacklog(use.unstarted.scaled(by: backlogFraction), of: ac
 
   /// The next request in fair order, with the most tasks of its turn. `nil`: all were passed over.
   mutating func nextRequest(
-    _ cluster: Cluster,
+    _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) -> (request: AllocationRequest, turnLength: Int)? {
     while true {
       if !queue.ready.distinguishesUsers, !round.frameworkRequests.isEmpty {
-        lendAccountsToCommonQueues(cluster, &queue)
+        lendAccountsToCommonQueues(&cluster, &queue)
       }
       guard let turn = queue.ready.shares.nextTurn() else { return nil }
       let member = queue.ready.shares[turn.index]
@@ -120,7 +128,7 @@ queue.ready.shares.markBacklog(use.unstarted.scaled(by: backlogFraction), of: ac
             job: job,
             member: turn.index,
             account: member.account,
-            scope: scope(of: key, cluster, frameworks)
+            scope: scope(of: key, &cluster, frameworks)
           ), turn.length
         )
       }
@@ -144,7 +152,7 @@ queue.ready.shares.markBacklog(use.unstarted.scaled(by: backlogFraction), of: ac
   }
 
   /// Lets a queue that users share compete against frameworks with the account of its next task.
-  private func lendAccountsToCommonQueues(_ cluster: Cluster, _ queue: inout SchedulingQueue) {
+  private func lendAccountsToCommonQueues(_ cluster: inout Cluster, _ queue: inout SchedulingQueue) {
     for index in queue.ready.queues.indices {
       guard let lane = queue.ready.queues[index].front?.lane,
         let job = queue.ready.queues[index].lanes[lane].ready.front?.job
@@ -161,7 +169,7 @@ queue.ready.shares.markBacklog(use.unstarted.scaled(by: backlogFraction), of: ac
   mutating func passOver(
     _ request: AllocationRequest,
     because reason: WaitReason,
-    _ cluster: Cluster,
+    _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue
   ) {
     guard let run = request.run else {

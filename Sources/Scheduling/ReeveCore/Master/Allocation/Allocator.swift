@@ -33,6 +33,8 @@ struct Allocator: Sendable {
   /// depth, so that many blocked shapes take only a part of the master's time.
   static let shallowDepth = 128
   static let pausePerLane = TimeSpan.microseconds(10)
+  /// Each lane also costs a comparison of all queues. This many of them count like another lane.
+  static let queuesPerPause = 200
 
   init(settings: MasterCore.Settings) { self.settings = settings }
 }
@@ -74,7 +76,7 @@ extension Allocator {
   }
 
   /// The offers for gangs of which a node has left the service or its rack.
-  func incompleteOffers(_ cluster: Cluster) -> [OfferID] {
+  func incompleteOffers(_ cluster: inout Cluster) -> [OfferID] {
     guard holds.hasOffers else { return [] }
     return offers.all { offer in
       offer.members.contains {
@@ -107,7 +109,7 @@ extension Allocator {
     for row in reservations.pending where row.rack == rack && !row.victims.isEmpty {
       failedPreemptions.noteInterruption(of: row.shape, at: now)
     }
-    forgetGangVictims(on: rack, at: now, cluster)
+    forgetGangVictims(on: rack, at: now, &cluster)
     dropReservations(&cluster, &frameworks) { $0.rack == rack }
     for node in cluster.nodes.nodes(of: rack) { holds.release(node) }
     holds.replaceGPURooms(by: holds.gpuRooms.filter { cluster.nodes.rows[$0.key].rack != rack })

@@ -21,7 +21,7 @@ extension MasterCore {
   mutating func allocate(at now: Now, into effects: inout [MasterEffect]) {
     expireOffers(at: now.boot, into: &effects)
     rescindIncompleteOffers(into: &effects)
-    guard !allocator.isPaused(at: now.boot, cluster) else { return }
+    guard !allocator.isPaused(at: now.boot, &cluster) else { return }
     runAllocationRound(at: now, into: &effects)
     // Rescinded offers have freed resources that others wait for.
     if rescindHoarded(at: now.boot, into: &effects) { runAllocationRound(at: now, into: &effects) }
@@ -81,7 +81,7 @@ extension MasterCore {
       )
     }
     guard !granted.isEmpty else { return }
-    for (framework, offer) in allocator.recordGrants(granted, by: rack, at: now, cluster) {
+    for (framework, offer) in allocator.recordGrants(granted, by: rack, at: now, &cluster) {
       send([offer], to: framework, into: &effects)
     }
   }
@@ -90,7 +90,8 @@ extension MasterCore {
   mutating func handle(preempted: [PreemptedAttempt], on rack: RackNumber) {
     guard !preempted.isEmpty else { return }
     for (id, victims) in Dictionary(grouping: preempted, by: \.reservation) {
-      guard let task = allocator.recordVictims(victims.map(\.attempt), of: id, on: rack, cluster, &frameworks)
+      guard
+        let task = allocator.recordVictims(victims.map(\.attempt), of: id, on: rack, &cluster, &frameworks)
       else { continue }
       for victim in victims { usage.notePreemption(of: victim.attempt, for: task) }
     }

@@ -19,26 +19,29 @@ extension Allocator {
     refreshGangPlans(&cluster, queue, frameworks)
     guard !round.unreserved.isEmpty, round.bindingCount < cluster.nodes.rows.count else { return }
     let nodes = cluster.suitableNodes(for: overtaker.shape)
-    var unreserved: [Int] = []
-    for index in round.unreserved {
+    let unrelatedCount = round.unrelatedCounts[overtaker.shape] ?? 0
+    let start = round.unreserved.partitioningIndex { $0 >= unrelatedCount }
+    var (unreserved, firstRelated) = ([Int](), round.blocked.count)
+    for index in round.unreserved[start...] {
       let blocked = round.blocked[index]
-      let isPassed =
-        !(staysInGPURooms && blocked.gpuDuty != nil)
-        && holdableNodes(for: blocked, &cluster).intersects(nodes)
-      if !isPassed || !deservesHold(blocked, before: overtaker, cluster)
+      let isRelated = holdableNodes(for: blocked, &cluster).intersects(nodes)
+      let isPassed = isRelated && !(staysInGPURooms && blocked.gpuDuty != nil)
+      if !isPassed || !deservesHold(blocked, before: overtaker, &cluster)
         || reserveNodes(for: blocked, before: overtaker, &cluster, queue, frameworks)
       {
         unreserved.append(index)
+        if isRelated { firstRelated = min(firstRelated, index) }
       }
     }
-    round.unreserved = unreserved
+    round.unreserved.replaceSubrange(start..., with: unreserved)
+    round.unrelatedCounts[overtaker.shape] = firstRelated
   }
 
   /// The policy decides between the jobs of a role. Others get holds at the latest after `reserveAfter`.
   private func deservesHold(
     _ blocked: AllocationRequest,
     before overtaker: AllocationRequest,
-    _ cluster: Cluster
+    _ cluster: inout Cluster
   ) -> Bool {
     if blocked.run != nil && overtaker.run != nil {
       if cluster.state.policy.backfills || cluster.shapes.isGang(blocked.shape) { return true }
@@ -65,14 +68,15 @@ extension Allocator {
   ) -> Bool {
     guard !cluster.shapes.isGang(blocked.shape) else {
       planGang(blocked, &cluster, queue, frameworks)
+      noteSuccessor(blocked, passedBy: overtaker, &cluster)
       return false
     }
     let limit = blocked.run == nil ? .max : cluster.state.policy.reservationsMax ?? .max
     guard round.forecastsLeft > 0, round.bindingCount < min(limit, cluster.nodes.rows.count) else {
       return false
     }
-    let waiting = waitingCount(of: blocked, cluster, queue, frameworks)
-    let reservationCount = min(waiting, count(of: blocked, before: overtaker, cluster, queue))
+    let waiting = waitingCount(of: blocked, &cluster, queue, frameworks)
+    let reservationCount = min(waiting, count(of: blocked, before: overtaker, &cluster, queue))
     let missingCount = min(
       reservationCount - holds.nodes(of: blocked.key).count,
       limit - round.bindingCount
@@ -84,8 +88,10 @@ extension Allocator {
     let candidates = allowed.filter { !isBound(blocked, byReservationOn: $0) }
     // Another owner may use up its reservation in this round. Its next task must not renew it out of turn.
     if candidates.isEmpty { return !allowed.isEmpty && holds.nodes(of: blocked.key).isEmpty }
-    let raisesShare = reservationCount < waiting && blocked.key.owner != overtaker.key.owner
- && (blocked.account == overtaker.account || queue.ready.shares.isBehind(blocked.account, by: cluster.shapes.amounts(of: blocked.shape)))
+    let raisesShare =
+      reservationCount < waiting && blocked.key.owner != overtaker.key.owner
+      && (blocked.account == overtaker.account
+        || queue.ready.shares.isBehind(blocked.account, by: cluster.shapes.amounts(of: blocked.shape)))
     let best = rankForReservation(candidates, for: blocked.key, raisesShare: raisesShare, &cluster, queue)
       .prefix(
         missingCount
@@ -116,7 +122,7 @@ extension Allocator {
   private func count(
     of blocked: AllocationRequest,
     before overtaker: AllocationRequest,
-    _ cluster: Cluster,
+    _ cluster: inout Cluster,
     _ queue: SchedulingQueue
   ) -> Int {
     let amounts = cluster.shapes.amounts(of: blocked.shape)
@@ -153,7 +159,7 @@ extension Allocator {
     guard let row = holds[node] else { return .max }
     return max(
       backfillCount(of: request, on: node, heldFor: row.request, &cluster),
-      row.leavesGPURoom ? countInGPURoom(of: request, on: node, cluster) : 0
+      row.leavesGPURoom ? countInGPURoom(of: request, on: node, &cluster) : 0
     )
   }
 
@@ -241,7 +247,8 @@ extension Allocator {
     for node in holds.nodes.members() {
       guard let shape = holds[node]?.request.shape else { continue }
       if !cluster.suitableNodes(for: shape)[node]
-        || cluster.antiAffinityLimit(shape, on: cluster.nodes.rows[node].rack) == 0
+        || cluster.shapes[shape].placement.rackAntiAffinity != nil
+          && cluster.antiAffinityLimit(shape, on: cluster.nodes.rows[node].rack) == 0
       {
         holds.release(node)
       } else if let due = holds[node]?.due, due <= round.now {
@@ -264,7 +271,7 @@ extension Allocator {
     guard let reviewAt = row.reviewAt, reviewAt <= round.now else { return }
     // Half of the round's work is left for new reservations.
     if best.shortage >= row.shortage, round.forecastsLeft > AllocationRound.forecastsMax / 2 {
-      let (shape, scope) = (row.request.shape, scope(of: row.request, cluster, frameworks))
+      let (shape, scope) = (row.request.shape, scope(of: row.request, &cluster, frameworks))
       let otherNodes = cluster.suitableNodes(for: shape).members(besides: holds.closedNodes).filter {
         cluster.isAllowed($0, for: shape, within: scope)
       }
@@ -294,7 +301,7 @@ extension Allocator {
 
   /// Releases the nodes that no blocked task needs, and protects the first reservation of each owner.
   mutating func settleReservedNodes(
-    _ cluster: Cluster,
+    _ cluster: inout Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
@@ -304,7 +311,7 @@ extension Allocator {
     for request in round.blocked where !holds.nodes(of: request.key).isEmpty {
       neededRequests.insert(request.key)
       guard !cluster.shapes.isGang(request.shape) else { continue }
-      holds.trim(request.key, to: waitingCount(of: request, cluster, queue, frameworks))
+      holds.trim(request.key, to: waitingCount(of: request, &cluster, queue, frameworks))
       for (index, node) in holds.nodes(of: request.key).enumerated() {
         let isFirst = index == 0 && owners.insert(request.key.owner).inserted
         holds[node]?.protectedRank = isFirst ? request.run?.cappedRank ?? 0 : nil

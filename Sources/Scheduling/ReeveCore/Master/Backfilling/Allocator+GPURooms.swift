@@ -20,6 +20,8 @@ struct GPUDemand: Sendable {
 extension Allocator {
   /// Each shape costs a pass over the nodes with idle GPUs.
   private static let gpuShapesMax = 32
+  /// Each round examines this many lanes, but a few of each queue.
+  private static let gpuLanesMax = 256
 
   /// Holds room on the nodes whose idle GPUs waiting tasks could use.
   mutating func holdRoomForGPUs(
@@ -67,16 +69,18 @@ extension Allocator {
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
-    var indices: [ShapeNumber: Int] = [:]
-    for request in gpuRequests(cluster, &queue) {
-      let count = min(waitingCount(of: request, cluster, queue, frameworks), NodeCapacity.countMax)
-      guard count > 0,
+    var (indices, planned) = ([ShapeNumber: Int](), round.formerLimitHolds.mapValues { $0.amounts })
+    for request in gpuRequests(&cluster, &queue) {
+      let wantedCount = min(waitingCount(of: request, &cluster, queue, frameworks), NodeCapacity.countMax)
+      guard wantedCount > 0, gangs.waiting[request.key]?.obstacle == nil,
         indices[request.shape] != nil
-          || suffice(cluster.suitableNodes(for: request.shape), for: request, cluster)
+          || suffice(cluster.suitableNodes(for: request.shape), for: request, &cluster)
       else { continue }
-      round.gpuAccounts.insert(request.account)
+      let count = plan(wantedCount, of: request, withinLimitsBesides: &planned, &cluster, queue, frameworks)
+      guard count > 0 else { continue }
+      round.gpuUsers.insert(cluster.state.jobs.user(of: request.job))
       let (index, priority) = (
-        indices[request.shape] ?? indices.count, priority(for: request, cluster, queue)
+        indices[request.shape] ?? indices.count, priority(for: request, &cluster, queue)
       )
       if index == indices.count {
         round.gpuDemands.append(GPUDemand(key: request.key, priority: priority, count: 0))
@@ -93,10 +97,12 @@ extension Allocator {
   }
 
   /// The requests of frameworks with GPUs, and the first such lanes of each queue.
-  private func gpuRequests(_ cluster: Cluster, _ queue: inout SchedulingQueue) -> [AllocationRequest] {
+  private func gpuRequests(_ cluster: inout Cluster, _ queue: inout SchedulingQueue) -> [AllocationRequest] {
     var requests = round.frameworkGPURequests
     for index in queue.ready.queues.indices {
-      for lane in queue.ready.queues[index].gpuLanes.prefix(Self.gpuShapesMax) {
+      for lane in queue.ready.queues[index].gpuLanes.prefix(
+        max(4, Self.gpuLanesMax / queue.ready.queues.count)
+      ) {
         guard let run = queue.firstReady(at: ReadyQueue.LaneIndex(queue: index, lane: lane), in: cluster)
         else { continue }
         let (key, member) = (RequestKey(.lane(run.laneIndex), run.shape), queue.ready.queues[index].member)
@@ -114,13 +120,15 @@ extension Allocator {
     return requests
   }
 
-  private func priority(for request: AllocationRequest, _ cluster: Cluster, _ queue: SchedulingQueue) -> Int32
+  private func priority(for request: AllocationRequest, _ cluster: inout Cluster, _ queue: SchedulingQueue)
+    -> Int32
   {
     guard let run = request.run, cluster.state.policy.looksAtPriorities else { return 0 }
-    return priority(of: run.front.first, cluster, queue)
+    return priority(of: run.front.first, &cluster, queue)
   }
 
-  private func suffice(_ nodes: NodeBitset, for request: AllocationRequest, _ cluster: Cluster) -> Bool {
+  private func suffice(_ nodes: NodeBitset, for request: AllocationRequest, _ cluster: inout Cluster) -> Bool
+  {
     guard cluster.shapes.isGang(request.shape) else { return !nodes.isEmpty }
     return !cluster.nodes.domains(of: nodes.members(), for: cluster.shapes[request.shape]).isEmpty
   }
@@ -132,12 +140,13 @@ extension Allocator {
   mutating func applyGPURooms(
     to request: inout AllocationRequest,
     _ cluster: inout Cluster,
-    _ queue: SchedulingQueue
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
   ) {
     guard let first = round.gpuDemands.first, cluster.shapes.needs(of: request.shape).gpuMillis == 0 else {
       return
     }
-    let priority = priority(for: request, cluster, queue)
+    let priority = priority(for: request, &cluster, queue)
     guard priority <= first.priority else { return }
     let resources = cluster.shapes.needs(of: request.shape)
     var (usable, excluded) = (cluster.suitableNodes(for: request.shape), NodeBitset())
@@ -148,10 +157,11 @@ extension Allocator {
       excluded.formUnion(nodes)
     }
     usable.subtract(excluded)
-    if !suffice(usable, for: request, cluster) {
-      let used = queue.ready.shares.accounts[request.account].standing.used.dominantShare(of: cluster.total)
+    if !suffice(usable, for: request, &cluster) {
+      let user = cluster.state.jobs.user(of: request.job)
+      let used = limitedUse(of: user, cluster, frameworks).dominantShare(of: cluster.total)
       let size = cluster.shapes.amounts(of: request.shape).dominantShare(of: cluster.total)
-      if used < size || round.gpuAccounts.contains(request.account) { return }
+      if used < size || round.gpuUsers.contains(user) { return }
     }
     request.gpuDuty = GPUDuty(priority: priority, excludedNodes: excluded)
     for node in holds.nodes(of: request.key) where excluded[node] { holds.release(node) }
@@ -176,12 +186,20 @@ extension Allocator {
         (filled[node], restCount) = (true, restCount - count)
       }
     }
+    // Several shapes together can need more.
+    for (node, room) in holds.gpuRooms {
+      let spare = SpareRoom(
+        priority: room.priority,
+        resources: cluster.nodes.rooms[node].total - room.resources
+      )
+      groups[spare, default: NodeBitset()][node] = true
+    }
     round.nodesBySpareRoom = groups
     return groups
   }
 
   /// Number of tasks of a request that leave the room of a node's idle GPUs.
-  func countBesideGPURoom(of request: AllocationRequest, on node: Int, _ cluster: Cluster) -> Int {
+  func countBesideGPURoom(of request: AllocationRequest, on node: Int, _ cluster: inout Cluster) -> Int {
     guard let duty = request.gpuDuty, let room = holds.gpuRooms[node], duty.priority <= room.priority else {
       return .max
     }
@@ -191,7 +209,7 @@ extension Allocator {
   }
 
   /// Number of tasks with GPUs that fit into the room of a node's idle GPUs.
-  func countInGPURoom(of request: AllocationRequest, on node: Int, _ cluster: Cluster) -> Int {
+  func countInGPURoom(of request: AllocationRequest, on node: Int, _ cluster: inout Cluster) -> Int {
     guard let room = holds.gpuRooms[node] else { return 0 }
     let needs = cluster.shapes.needs(of: request.shape)
     return needs.gpuMillis == 0 || needs.isExclusive ? 0 : needs.resources.count(in: room.resources)

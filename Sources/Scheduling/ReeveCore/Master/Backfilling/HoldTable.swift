@@ -1,7 +1,7 @@
 import ReeveModel
 
 /// The nodes that are held for a request that doesn't fit yet, each for one task or one member of a gang.
-struct Hold: Sendable {
+struct NodeHold: Sendable {
   /// Counts the holds in the order of their creation.
   let number: UInt64
   /// Indices in `ShareTree`.
@@ -45,7 +45,7 @@ struct HoldTable: Sendable {
   var windows: [(limits: BackfillWindow, revision: UInt64)?] = []
   private(set) var nodes = NodeBitset()
   private(set) var count = 0
-  private(set) var byOwner: [RequestKey: Hold] = [:]
+  private(set) var byOwner: [RequestKey: NodeHold] = [:]
   private var lastNumber: UInt64 = 0
   /// The room that idle GPUs need now, by node.
   private(set) var gpuRooms: [Int: GPURoom] = [:]
@@ -117,7 +117,9 @@ struct HoldTable: Sendable {
     }
     (rows[node], nodes[node]) = (row, true)
     lastNumber += 1
-    byOwner[row.request, default: Hold(number: lastNumber, role: role, account: account)].nodes.append(node)
+    byOwner[row.request, default: NodeHold(number: lastNumber, role: role, account: account)].nodes.append(
+      node
+    )
     changedNodes.append(node)
     count += 1
   }

@@ -54,7 +54,7 @@ extension Allocator {
     let placed = matching.placed.sorted {
       cluster.nodes.rows[$0.placement.node].rack < cluster.nodes.rows[$1.placement.node].rack
     }
-    assign(placed.map(\.task), of: search.request, to: placed.map(\.placement), cluster, &queue)
+    assign(placed.map(\.task), of: search.request, to: placed.map(\.placement), &cluster, &queue)
     guard !matching.hasProgress else { return }
     if let delay { data.wake(at: delay.until) }
     round.postponed.insert(search.request.key)

@@ -20,7 +20,7 @@ extension Allocator {
     if let key = request.key.demandKey {
       offerGang(on: nodes, for: key, in: &search, at: round.now, &cluster, &frameworks)
     } else {
-      guard let task = takeGang(of: request, cluster, &queue, &frameworks) else { return }
+      guard let task = takeGang(of: request, &cluster, &queue, &frameworks) else { return }
       if holds.plan(of: request.key) != nil {
         gangs.launched.append(TaskAttempt(attempt: cluster.state.firstFreeAttempt, task: task))
       }
@@ -30,7 +30,7 @@ extension Allocator {
       }
       decide(.assignGang(task, nodes.map { cluster.nodes.rooms[$0].number }))
     }
-    noteGrant(of: 1, to: request, cluster, &queue)
+    noteGrant(of: 1, to: request, &cluster, &queue)
     round.gangCount += 1
     holds.trim(request.key, to: 0)
     gangs.waiting[request.key] = nil
@@ -40,7 +40,7 @@ extension Allocator {
   mutating func pauseAllocation(
     forEndsOf tasks: [TaskNumber],
     at now: Instant,
-    _ cluster: Cluster,
+    _ cluster: inout Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
@@ -76,7 +76,7 @@ extension Allocator {
 
   private mutating func takeGang(
     of request: AllocationRequest,
-    _ cluster: Cluster,
+    _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) -> TaskNumber? {
@@ -114,7 +114,7 @@ extension Allocator {
       }
       return (search, nodes)
     }
-    throw Set(fitting).subtracting(usable).min().map { obstacle(to: request, on: $0, cluster) } ?? .noRoom
+    throw Set(fitting).subtracting(usable).min().map { obstacle(to: request, on: $0, &cluster) } ?? .noRoom
   }
 
   /// Whether a gang that could start waits for the fewer racks of its plan.

@@ -21,15 +21,15 @@ extension Allocator {
       return
     }
     let victimRules = [
-      reclaimRule(for: request, cluster, queue, frameworks),
+      reclaimRule(for: request, &cluster, queue, frameworks),
       priorityRule(for: request, at: round.now, &cluster, queue),
     ].compactMap(\.self)
     let hasPlan = holds.plan(of: request.key) != nil
     let isDue =
       request.key.demandKey == nil
       || starvation.hasWaited(request.key, for: settings.reserveAfter, at: round.now)
-    if mayPlan(request, cluster),
-      !victimRules.isEmpty || hasPlan
+    if mayPlan(request, &cluster),
+      !victimRules.isEmpty || hasPlan || gangs.successor?.key == request.key
         || isDue
           && !round.blocked.contains(where: { holdableNodes(for: $0, &cluster).intersects(nodes) })
     {
@@ -37,10 +37,17 @@ extension Allocator {
       if !hasPlan || request.run.map({ round.hasUnreservedLane(before: $0) }) == true {
         reserveNodes(before: request, &cluster, queue, frameworks)
       }
-      for rule in victimRules where mayPlan(request, cluster) {
+      for rule in victimRules where mayPlan(request, &cluster) {
         preempt(forGang: request, by: rule, &cluster, queue, &frameworks)
       }
       planGang(request, &cluster, queue, frameworks)
+    }
+    // Two incomplete plans could wait for each other's nodes.
+    if hasPlan, holds.nodes(of: request.key).count < cluster.shapes[request.shape].nodes,
+      !round.planned.contains(where: { $0.request.key == request.key })
+    {
+      reserve([], forGang: request)
+      scheduleRound(at: round.now + .microseconds(1))
     }
     queue.ready.shares.noteWait(of: request.account)
     round.block(request, reserved: holds.nodes(of: request.key).filter { !round.binding[$0] })
@@ -53,10 +60,11 @@ extension Allocator {
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
-    guard mayPlan(request, cluster) else { return }
+    guard mayPlan(request, &cluster) else { return }
     guard choosePlan(for: request, &cluster, queue, frameworks) else { return }
     round.planned.append((request, round.placementCount))
     round.plansLeft -= 1
+    round.plannedNodes.formUnion(holdableNodes(for: request, &cluster))
     guard round.planned.count == cluster.state.policy.reservationsMax ?? .max else {
       return
     }
@@ -67,10 +75,35 @@ extension Allocator {
     }
   }
 
-  private func mayPlan(_ request: AllocationRequest, _ cluster: Cluster) -> Bool {
-    round.plansLeft > 0
-      && round.planned.count < cluster.state.policy.reservationsMax ?? .max
-      && !round.planned.contains { $0.request.key == request.key }
+  private func mayPlan(_ request: AllocationRequest, _ cluster: inout Cluster) -> Bool {
+    guard round.planned.count < cluster.state.policy.reservationsMax ?? .max,
+      !round.planned.contains(where: { $0.request.key == request.key })
+    else { return false }
+    // Many gangs for one kind of node must not use up the plans for others.
+    guard
+      round.plansLeft > 0
+        || holdableNodes(for: request, &cluster).members(besides: round.plannedNodes).count
+          >= cluster.shapes[request.shape].nodes
+    else { return false }
+    guard let successor = gangs.successor, successor.key != request.key, holds.plan(of: request.key) == nil
+    else { return true }
+    return request.run?.cappedRank ?? 0 < successor.rank
+      || !holdableNodes(for: request, &cluster).intersects(successor.nodes)
+  }
+
+  /// Makes a gang without a plan the `successor`, if its own side takes its turn.
+  mutating func noteSuccessor(
+    _ gang: AllocationRequest,
+    passedBy overtaker: AllocationRequest,
+    _ cluster: inout Cluster
+  ) {
+    guard gangs.successor == nil, holds.plan(of: gang.key) == nil, gang.role == overtaker.role else { return }
+    let nodes = holdableNodes(for: gang, &cluster)
+    let hasRival = round.planned.contains { rival, _ in
+      (rival.role != gang.role || rival.account != gang.account && overtaker.account == gang.account)
+        && holds.nodes(of: rival.key).contains { nodes[$0] }
+    }
+    if hasRival { gangs.successor = (gang.key, gang.run?.cappedRank ?? 0, nodes) }
   }
 
   /// Chooses the nodes of plans again if tasks have started since.
@@ -106,7 +139,7 @@ extension Allocator {
   }
 
   /// Whether a node's next free resources belong to a task that comes before a gang.
-  func isPromised(_ node: Int, before request: AllocationRequest, _ cluster: Cluster) -> Bool {
+  func isPromised(_ node: Int, before request: AllocationRequest, _ cluster: inout Cluster) -> Bool {
     cluster.nodes.rows[node].offer.availability == .preempting
       || isBound(request, byReservationOn: node) && holds[node]?.request != request.key
   }
@@ -115,8 +148,8 @@ extension Allocator {
   @inline(never) private func unpromised(
     among nodes: [Int],
     before request: AllocationRequest,
-    _ cluster: Cluster
-  ) -> [Int] { nodes.filter { !isPromised($0, before: request, cluster) } }
+    _ cluster: inout Cluster
+  ) -> [Int] { nodes.filter { !isPromised($0, before: request, &cluster) } }
 
   /// - Returns: whether enough nodes are worth waiting for.
   @discardableResult private mutating func choosePlan(
@@ -135,8 +168,8 @@ extension Allocator {
       return false
     }
     let timely = last.ready.map { start in best.all.filter { $0.ready.map { $0 <= start } ?? false } }
-    let chosen = busiest(count, of: (timely ?? best.earliest).map(\.node), for: request, cluster)
-    let nodes = unpromised(among: chosen, before: request, cluster)
+    let chosen = busiest(count, of: (timely ?? best.earliest).map(\.node), for: request, &cluster)
+    let nodes = unpromised(among: chosen, before: request, &cluster)
     let unlimited = best.earliest.last { $0.endlessFrom != nil }
     let plan = GangPlan(
       request: request,
@@ -171,7 +204,8 @@ extension Allocator {
     let former = holds.plan(of: request.key)
     let promise = former?.start.map { max($0, best.start ?? $0) }
     // The owner's next gangs get its own nodes anyway, so only others raise its share.
-    if queue.ready.shares.isBehind(request.account, by: cluster.shapes.amounts(of: request.shape)), waitingCount(of: request, cluster, queue, frameworks) > 1,
+    if queue.ready.shares.isBehind(request.account, by: cluster.shapes.amounts(of: request.shape)),
+      waitingCount(of: request, &cluster, queue, frameworks) > 1,
       let others = earliest(of: [best.all.filter { !$0.isOwn }]), others.starts(by: promise),
       others.start != nil || best.start == nil
     {
@@ -193,7 +227,12 @@ extension Allocator {
   }
 
   /// Chooses among nodes that are all ready in time. The free ones that are left over are in few racks.
-  private func busiest(_ count: Int, of nodes: [Int], for request: AllocationRequest, _ cluster: Cluster)
+  private func busiest(
+    _ count: Int,
+    of nodes: [Int],
+    for request: AllocationRequest,
+    _ cluster: inout Cluster
+  )
     -> [Int]
   {
     guard nodes.count > count else { return nodes }
@@ -255,7 +294,14 @@ extension Allocator {
   }
 
   /// Forgets the gangs that no longer wait, and the victims that have ended.
-  mutating func settleGangs(_ cluster: Cluster) {
+  mutating func settleGangs(_ cluster: inout Cluster) {
+    // Without a plan in its way, the successor has had its chance.
+    if let (key, _, nodes) = gangs.successor,
+      holds.plan(of: key) != nil || !round.isCutShort && !round.blocked.contains(where: { $0.key == key })
+        || !round.planned.contains(where: { holds.nodes(of: $0.request.key).contains { nodes[$0] } })
+    {
+      gangs.successor = nil
+    }
     guard !gangs.waiting.isEmpty || !gangs.victims.isEmpty
     else { return }
     gangs.victims = gangs.victims.filter {

@@ -12,7 +12,7 @@ extension Allocator {
   /// `nil`: the gang may reclaim nothing from other roles.
   func reclaimRule(
     for request: AllocationRequest,
-    _ cluster: Cluster,
+    _ cluster: inout Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   )
@@ -20,7 +20,7 @@ extension Allocator {
   {
     let (since, framework) = (starvation[request.key] ?? round.now, request.key.framework)
     guard since + settings.reserveAfter <= round.now, frameworks[framework].silenceCount == 0,
-      countWithinGuarantee(of: request, cluster, queue) > 0,
+      countWithinGuarantee(of: request, &cluster, queue) > 0,
       gangs.victims.values.allSatisfy({ $0.gang == request.key }),
       reservations.pending.allSatisfy(\.reclaimLimits.isEmpty)
     else { return nil }
@@ -112,7 +112,7 @@ extension Allocator {
     var (cheapest, compact) = ([GangVictimSelection](), [GangVictimSelection]())
     for domain in gangDomains(for: request, &cluster) {
       let nodes = domain.filter { node in
-        cluster.nodes.isDependable(node) && !isPromised(node, before: request, cluster)
+        cluster.nodes.isDependable(node) && !isPromised(node, before: request, &cluster)
           && failedPreemptions.mayBeAsked(cluster.nodes.rows[node].rack, for: request.shape)
       }
       let sites = nodes.map {
@@ -139,7 +139,7 @@ extension Allocator {
   }
 
   /// Forgets the victims of a rack whose session is over, because it may not have got the commands.
-  mutating func forgetGangVictims(on rack: RackNumber, at now: Instant, _ cluster: Cluster) {
+  mutating func forgetGangVictims(on rack: RackNumber, at now: Instant, _ cluster: inout Cluster) {
     for (task, victim) in gangs.victims where cluster.state.active[task]?.rack == rack {
       gangs.victims[task] = nil
       failedPreemptions.noteInterruption(of: victim.gang.shape, at: now)

@@ -30,7 +30,7 @@ extension Allocator {
         }
         forecast.ready = forecast.ready.map { max($0, now) }
         forecasts.append(
-          isPromised(node, before: request, cluster) ? MemberForecast(node: node, shortage: 1) : forecast
+          isPromised(node, before: request, &cluster) ? MemberForecast(node: node, shortage: 1) : forecast
         )
       }
       if forecasts.count >= cluster.shapes[request.shape].nodes { domains.append(forecasts) }
@@ -65,14 +65,14 @@ extension Allocator {
   /// The timeline of a node, in which the attempts that are being stopped end now.
   mutating func memberTimeline(of node: Int, at now: Instant, _ cluster: inout Cluster) -> ReleaseTimeline {
     var occupants = cluster.occupants(of: node, at: now)
-    for index in occupants.indices where isStopping(occupants[index].name.task, cluster) {
+    for index in occupants.indices where isStopping(occupants[index].name.task, &cluster) {
       (occupants[index].latestEnd, occupants[index].endlessFrom) = (now, nil)
     }
     return ReleaseTimeline(of: cluster.nodes.rooms[node], with: occupants, at: now)
   }
 
   /// Whether the attempt of a task has been told to stop, or is a gang whose members are ending.
-  func isStopping(_ task: TaskNumber, _ cluster: Cluster) -> Bool {
+  func isStopping(_ task: TaskNumber, _ cluster: inout Cluster) -> Bool {
     guard let active = cluster.state.active[task] else { return false }
     return active.killReason != .none || gangs.victims[task]?.attempt == active.attempt
       || cluster.state.gangs[task]?.ends.isEmpty == false

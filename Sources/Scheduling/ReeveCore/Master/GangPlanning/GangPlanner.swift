@@ -3,6 +3,10 @@ import ReeveModel
 /// The gangs that wait for nodes. A new leader plans again.
 struct GangPlanner: Sendable {
   var waiting: [RequestKey: WaitingGang] = [:]
+  /// The gang that gets the next plan on its nodes, unless another has a better rank.
+  ///
+  /// A rival's plan was in its way while its own user or role passed it. That side may never fall behind the rival.
+  var successor: (key: RequestKey, rank: Double, nodes: NodeBitset)?
   /// The attempts that were told to stop for a gang. The journal has them as running until they end.
   var victims: [TaskNumber: (attempt: AttemptID, gang: RequestKey)] = [:]
   /// The gangs that had a plan, and whose members haven't all started yet.

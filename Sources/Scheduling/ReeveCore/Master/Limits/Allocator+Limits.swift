@@ -38,10 +38,10 @@ extension Allocator {
     }
     // The role loses its precedence when it reaches its guarantee.
     guard queue.ready.shares.hasPrecedence(request.role) else { return count }
-    return min(count, max(1, countWithinGuarantee(of: request, cluster, queue)))
+    return min(count, max(1, countWithinGuarantee(of: request, &cluster, queue)))
   }
 
-  func countWithinGuarantee(of request: AllocationRequest, _ cluster: Cluster, _ queue: SchedulingQueue)
+  func countWithinGuarantee(of request: AllocationRequest, _ cluster: inout Cluster, _ queue: SchedulingQueue)
     -> Int
   {
     queue.ready.shares.countWithinGuarantee(of: cluster.shapes.amounts(of: request.shape), in: request.role)
@@ -55,7 +55,7 @@ extension Allocator {
     _ frameworks: FrameworkSessions
   ) throws(WaitReason) -> Int {
     guard let (quota, used) = limit(of: owner, cluster, queue, frameworks) else { throw .limit(owner) }
-    let amounts = amounts(of: request, under: owner, cluster)
+    let amounts = amounts(of: request, under: owner, &cluster)
     let count = quota.count(of: amounts, usage: used)
     guard count > 0 else {
       guard quota.count(of: amounts, usage: .zero) > 0, !cluster.suitableNodes(for: request.shape).isEmpty
@@ -136,7 +136,7 @@ extension Allocator {
     }
   }
 
-  private func amounts(of request: AllocationRequest, under owner: LimitOwner, _ cluster: Cluster)
+  private func amounts(of request: AllocationRequest, under owner: LimitOwner, _ cluster: inout Cluster)
     -> ResourceSet
   {
     if case .user = owner, let run = request.run { return cluster.chargedAmounts(of: run.front.first) }
@@ -186,8 +186,39 @@ extension Allocator {
     )
   }
 
+  /// Adds as many tasks of a request to `planned` as its limits allow, and returns their number.
+  func plan(
+    _ countMax: Int,
+    of request: AllocationRequest,
+    withinLimitsBesides planned: inout [LimitOwner: ResourceSet],
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) -> Int {
+    var owners: [LimitOwner] = cluster.state.limitedUser(of: request.job).map { [.user($0)] } ?? []
+    if queue.ready.shares.roles[request.role].role.limit != .unlimited { owners.append(.role(request.role)) }
+    var count = countMax
+    for owner in owners {
+      guard let (quota, used) = limit(of: owner, cluster, queue, frameworks) else { return 0 }
+      let others = round.formerLimitHolds[owner]?.owner == request.key ? nil : planned[owner]
+      count = min(
+        count,
+        quota.count(of: amounts(of: request, under: owner, &cluster), usage: used, besides: others ?? .zero)
+      )
+    }
+    for owner in owners {
+      planned[owner, default: .zero] += amounts(of: request, under: owner, &cluster) * count
+    }
+    return count
+  }
+
   /// The number of further tasks that the limit of a role allows.
-  func countWithinLimit(of shape: ShapeNumber, inRole role: Int, _ cluster: Cluster, _ queue: SchedulingQueue)
+  func countWithinLimit(
+    of shape: ShapeNumber,
+    inRole role: Int,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue
+  )
     -> Int
   {
     queue.ready.shares.roles[role].role.countWithinLimit(
@@ -199,11 +230,11 @@ extension Allocator {
   /// Number of tasks of a request that need a node, within its limits. Preemptors have one.
   func waitingCount(
     of request: AllocationRequest,
-    _ cluster: Cluster,
+    _ cluster: inout Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) -> Int {
-    let roleCount = countWithinLimit(of: request.shape, inRole: request.role, cluster, queue)
+    let roleCount = countWithinLimit(of: request.shape, inRole: request.role, &cluster, queue)
     guard let run = request.run else {
       let userCount = countWithinLimit(
         of: cluster.shapes.amounts(of: request.shape),

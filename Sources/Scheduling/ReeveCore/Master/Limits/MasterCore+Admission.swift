@@ -130,6 +130,19 @@ extension MasterCore {
     guard known.map({ table[$0].info.role }) != info.role else { return }
     try admit(AddedWork(storedBytes: known == nil ? JobSpec(id: info.id).storedBytes : 0), of: info.user)
     try admit(role: info.role, of: info.user, isFramework: true)
+    if let known, table[known].used != .zero,
+      !table.role(named: info.role).allows(
+        frameworks.usage(ofRole: info.role, in: cluster.state),
+        and: table[known].used
+      )
+    {
+      throw Refusal(
+        .conflict,
+        field: "role",
+        "the framework's tasks would exceed the limit of role \(info.role.quoted)",
+        hint: "keep the role \(table[known].info.role.quoted) until they have ended"
+      )
+    }
     guard known == nil, cluster.state.limits[info.user].isOrdinary,
       table.live.count(where: { table[$0].info.user == info.user }) >= Self.frameworksPerUserMax
     else { return }

@@ -120,6 +120,7 @@ package struct ReadyQueue: Sendable {
     let hasChanged = shares.reset(to: total, roles: roles, weight: weight)
     for queue in queues.indices {
       shares[queues[queue].member].ownShare = 0
+      shares[queues[queue].member].account = queues[queue].account
       if hasChanged { refresh(queue) }
     }
   }

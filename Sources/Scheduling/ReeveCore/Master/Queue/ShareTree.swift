@@ -287,7 +287,9 @@ struct ShareTree: Sendable {
   func isBehind(_ account: Int, by amounts: ResourceSet) -> Bool {
     let (step, role) = (amounts.dominantShare(of: total), accounts[account].role)
     let roleShare = roles[role].standing.share + step / roles[role].standing.weight
-    return roles[role].hasRivals && accounts[account].standing.share + step / accounts[account].standing.weight < roles[role].largestShare
+    return roles[role].hasRivals
+      && accounts[account].standing.share + step / accounts[account].standing.weight
+        < roles[role].largestShare
       || roles.indices.contains { roles[$0].leastService != nil && roleShare < roles[$0].standing.share }
   }
 

@@ -88,7 +88,7 @@ package struct FrameworkTable: Equatable, Sendable {
 
   @inline(__always) mutating func release(_ resources: ResourceSet, _ number: FrameworkNumber) {
     rows[number.index].used -= resources
-    if rows[number.index].isRemoved { leaveIfDone(number) }
+    if number != .batch, rows[number.index].isRemoved { leaveIfDone(number) }
   }
 
   private mutating func leaveIfDone(_ number: FrameworkNumber) {

@@ -99,7 +99,7 @@ extension MasterCore {
   ///
   /// The result waits for the driver's clean-up, which can take seconds. It stands if the command has ended
   /// before the kill command reached it, and no retry would follow.
-  func outranksCancel(_ end: TaskEnd, of activeTask: ActiveTask) -> Bool {
+  @inline(never) func outranksCancel(_ end: TaskEnd, of activeTask: ActiveTask) -> Bool {
     guard end.detail?.image != nil, ![.dataMissing, .inputChanged].contains(activeTask.killReason) else {
       return false
     }

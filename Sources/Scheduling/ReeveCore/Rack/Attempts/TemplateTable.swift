@@ -18,6 +18,8 @@ package struct TemplateTable: Sendable {
     var constraints: ConstraintNumber
     /// Unique for each template. The number isn't, because it is reused.
     var kind: FailureTracker.Kind
+    /// Whether it has inputs or an image. A look at the template would copy it.
+    var readsData: Bool
     var useCount = 0
     var isOfSession = true
   }
@@ -54,7 +56,8 @@ package struct TemplateTable: Sendable {
         template: template
       ),
       constraints: constraints,
-      kind: lastKind
+      kind: lastKind,
+      readsData: !template.inputs.isEmpty || template.hasImage
     )
     if localNumber.index < records.count {
       records[localNumber.index] = record
@@ -71,6 +74,8 @@ package struct TemplateTable: Sendable {
   package subscript(localNumber: TemplateNumber) -> NumberedTemplate { records[localNumber.index].template }
 
   package func role(of localNumber: TemplateNumber) -> RoleNumber { records[localNumber.index].template.role }
+
+  func readsData(_ localNumber: TemplateNumber) -> Bool { records[localNumber.index].readsData }
 
   package func kind(of localNumber: TemplateNumber) -> FailureTracker.Kind { records[localNumber.index].kind }
 
