@@ -64,8 +64,9 @@ private struct RelayHeader: ClientInterceptor {
     var request = request
     request.metadata.addString(node, forKey: NodeConnection.relayHeader)
     guard let budget = ConnectionBudget.current else { return try await next(request, context) }
-    let pass = try await openings.passUnlessCancelled()
-    defer { pass.release() }
+    // An agent delays the answer to standard input while the task doesn't read. That must not delay other calls.
+    let pass = context.descriptor.method == "WriteInput" ? nil : try await openings.passUnlessCancelled()
+    defer { pass?.release() }
     let (key, received) = ("\(Self.numbers.next())", ReceivedMessages(budget))
     request.metadata.addString(key, forKey: StreamCharge.header)
     StreamCharge.relays.insert(received, for: key)
