@@ -55,7 +55,7 @@ struct AllocationRound: Sendable {
   var unreserved: [Int] = []
   /// For each shape, the number of first requests in `blocked` of which none needs its nodes.
   var unrelatedCounts: [ShapeNumber: Int] = [:]
-  /// Lanes that wait for their inputs. They keep their reservations.
+  /// Requests that wait for their inputs, or that a limit is held for. They keep their nodes.
   var postponed: Set<RequestKey> = []
   /// Nodes that are reserved for the blocked requests. All later requests must respect that.
   private(set) var binding = NodeBitset()

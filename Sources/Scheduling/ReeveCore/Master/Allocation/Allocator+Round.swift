@@ -144,8 +144,9 @@ extension Allocator {
   /// Remembers the blocked requests of a round. `countsWaits`: whether anything depends on how long they wait.
   private mutating func recordBlockedRequests(countsWaits: Bool, _ queue: SchedulingQueue) {
     contenders = round.contenders
+    let stillWaiting = Array(round.postponed).filter { starvation[$0] != nil }
     starvation.update(
-      blocked: countsWaits ? round.blocked.map(\.key) : [],
+      blocked: countsWaits ? round.blocked.map(\.key) + stillWaiting : [],
       isComplete: !round.isCutShort,
       at: round.now
     )

@@ -159,7 +159,8 @@ extension Allocator {
     guard let row = holds[node] else { return .max }
     return max(
       backfillCount(of: request, on: node, heldFor: row.request, &cluster),
-      row.leavesGPURoom ? countInGPURoom(of: request, on: node, &cluster) : 0
+      row.leavesGPURoom && fits(row.request.shape, besideAllGPUsOf: node, usedBy: request, &cluster)
+        ? countInGPURoom(of: request, on: node, &cluster) : 0
     )
   }
 

@@ -208,6 +208,19 @@ extension Allocator {
       ? 0 : needs.resources.count(in: (cluster.nodes.rooms[node].free - room.resources).orZero)
   }
 
+  /// Whether a task fits on a node even if the tasks of a request use all of its GPUs.
+  func fits(
+    _ shape: ShapeNumber,
+    besideAllGPUsOf node: Int,
+    usedBy request: AllocationRequest,
+    _ cluster: inout Cluster
+  ) -> Bool {
+    let (needs, room) = (cluster.shapes.needs(of: request.shape), cluster.nodes.rooms[node])
+    guard needs.gpuMillis > 0, room.gpuCount > 0 else { return false }
+    let kept = room.gpuRoom(for: needs, count: Int(1_000 * room.gpuCount / needs.gpuMillis))
+    return cluster.shapes.needs(of: shape).resources.fits(in: room.total - kept)
+  }
+
   /// Number of tasks with GPUs that fit into the room of a node's idle GPUs.
   func countInGPURoom(of request: AllocationRequest, on node: Int, _ cluster: inout Cluster) -> Int {
     guard let room = holds.gpuRooms[node] else { return 0 }

@@ -94,6 +94,9 @@ extension Allocator {
     guard quota.count(of: amounts, usage: endlessUse.amounts[owner] ?? .zero) > 0 else { return }
     round.heldLimits[owner] = LimitHold(owner: request.key, amounts: amounts, rank: -.infinity)
     scheduleRound(at: endlessUse.validUntil)
+    // The request keeps its nodes. Otherwise later tasks would take these and the limit in turn.
+    round.postponed.insert(request.key)
+    for node in holds.nodes(of: request.key) where !round.binding[node] { round.bind(node) }
   }
 
   private func sumEndlessAttempts(_ cluster: inout Cluster, _ queue: SchedulingQueue) -> [LimitOwner:

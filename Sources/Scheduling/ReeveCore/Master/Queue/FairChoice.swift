@@ -41,11 +41,13 @@ struct FairChoice: Sendable {
     defer { competitors.removeAll(keepingCapacity: true) }
     guard competitors.count > 1 else { return competitors.first.map { ($0, .max) } }
     discountBacklogs()
-    // A task raises the share of its owner, and lowers those of the others.
-    let swing = 1 + 1 / Double(competitors.count - 1)
+    let smallestStep = competitors.reduce(Double.infinity) { min($0, $1.step) }
     var (least, reach) = (Double.infinity, Double.infinity)
     for other in competitors {
-      (least, reach) = (min(least, other.share), min(reach, other.share + swing * other.step))
+      // A task also lowers the shares of the others. Equal tasks need no margin for that, once their owner has one.
+      let margin = other.share + Self.precision < other.step ? other.step : other.step - smallestStep
+      least = min(least, other.share)
+      reach = min(reach, other.share + other.step + margin / Double(competitors.count - 1))
     }
     var best: Competitor?
     // A share is level if one more task would carry each rival past it.
