@@ -152,11 +152,7 @@ import Testing
         [0] + cluster.attempts.filter { $0.spawn.shared.user == user }.map(\.start.seconds) + [
           cluster.now.seconds
         ]
-      withKnownIssue("the GPUs of a role use up the share of its other users", isIntermittent: true) {
-        #expect(zip(starts.dropFirst(), starts).map(-).max() ?? 0 < 200, "\(user)")
-      } when: {
-        seed == 7 && user == "user0"
-      }
+      #expect(zip(starts.dropFirst(), starts).map(-).max() ?? 0 < 200, "\(user)")
     }
   }
 }

@@ -6,11 +6,7 @@ import Testing
 @Suite("The matrix of shares") struct ShareMatrixTests {
   @Test(arguments: [2, 3, 21, 37, 40]) func `a cell meets all targets`(number: Int) throws {
     let matrix = try ShareMatrix(running: "\(number)")
-    withKnownIssue("its gap is 6 points, of which 4.2 come from tasks that can't fill a node") {
-      #expect(matrix.rows.map(\.result.misses) == [[]], "\(matrix.lines)")
-    } when: {
-      number == 40
-    }
+    #expect(matrix.rows.map(\.result.misses) == [[]], "\(matrix.lines)")
   }
 
   /// With run times as weights, the cores act like a scheduler that gives each user the same number of starts.
