@@ -33,6 +33,8 @@ def test_returning_node_reads_the_new_files(api_cluster):
     finally:
         agent.terminate()
         agent.wait(PATIENCE_SECONDS)
+    # A resume in a later test would wait for it.
+    cluster.reeve("nodes", "remove", "away")
 
 
 @pytest.mark.parametrize(("content", "continues"), [("same", True), ("%{attempt}", False)])

@@ -73,7 +73,9 @@ extension Allocator {
     let wasFreed = holds[node]?.request == search.request.key
     if demand.isPinned || wasFreed && count <= pinnedSlicesLeft(for: name.framework) {
       var row = ReservationTable.Reservation(name: name, rack: rack, account: search.request.account)
-      if charge(count, to: node, in: &search, &cluster).cause != nil || search.preference != nil {
+      if charge(count, to: node, in: &search, &cluster).cause != nil || search.preference != nil
+        || holds.isClosedToRack(node)
+      {
         row.predictedNode = node
       }
       for _ in 0..<count { reserve(row, &cluster, &queue, &frameworks) }
