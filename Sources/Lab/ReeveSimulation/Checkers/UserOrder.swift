@@ -59,20 +59,28 @@ struct UserOrder: Checker {
   }
 
   private func uses(in ledger: ReferenceLedger) -> [String: Use] {
-    var uses: [String: Use] = [:]
+    // The tasks of a part are adjacent and have one account. A look-up for each would dominate the simulation.
+    var (uses, account, use) = ([String: Use](), "", Use())
+    var previous: Int?
     for i in ledger.tasks.indices where ledger.tasks[i].state.hasAttempt || ledger.tasks[i].state == .queued {
-      let (state, account) = (ledger.tasks[i].state, ledger.tasks[i].account)
-      if state.hasAttempt {
+      if previous.map({ ledger.tasks[$0].part }) != ledger.tasks[i].part {
+        if previous != nil { uses[account] = use }
+        account = ledger.tasks[i].account
+        use = uses.removeValue(forKey: account) ?? Use()
+      }
+      previous = i
+      if ledger.tasks[i].state.hasAttempt {
         let amounts = ledger.tasks[i].assignedTemplate.shape.amounts
-        uses[account, default: Use()].assigned += amounts
-        if state == .running { uses[account, default: Use()].started += amounts }
+        use.assigned += amounts
+        if ledger.tasks[i].state == .running { use.started += amounts }
       } else if !ledger.tasks[i].isHeld {
-        if uses[account]?.waiting[ledger.tasks[i].shapeIndex] == nil {
-          uses[account, default: Use()].waiting[ledger.tasks[i].shapeIndex] = ledger.tasks[i].shape.amounts
+        if use.waiting[ledger.tasks[i].shapeIndex] == nil {
+          use.waiting[ledger.tasks[i].shapeIndex] = ledger.tasks[i].shape.amounts
         }
-        if !ledger.tasks[i].mayWait { uses[account]?.competes = true }
+        if !use.competes, !ledger.tasks[i].mayWait { use.competes = true }
       }
     }
+    if previous != nil { uses[account] = use }
     return uses
   }
 
