@@ -38,8 +38,11 @@ extension ReferenceLedger {
 
   /// Whether each of two tasks can start wherever the other one can. Each role has its own limit and order.
   func areInterchangeable(_ a: Int, _ b: Int) -> Bool {
-    tasks[a].shapeIndex == tasks[b].shapeIndex && tasks[a].readsData == tasks[b].readsData
-      && tasks[a].runsAlone == tasks[b].runsAlone && tasks[a].role == tasks[b].role
+    // The computed properties of a task would copy it.
+    tasks[a].shapeIndex == tasks[b].shapeIndex
+      && tasks[a].template.inputs.isEmpty == tasks[b].template.inputs.isEmpty
+      && (tasks[a].losses == 0 && tasks[b].losses == 0 || tasks[a].runsAlone == tasks[b].runsAlone)
+      && tasks[a].role == tasks[b].role
       && (!policy.backfills || tasks[a].template.timeLimit == tasks[b].template.timeLimit)
   }
 
@@ -53,7 +56,7 @@ extension ReferenceLedger {
       return urgencies[a] > urgencies[b]
     }
     // Tasks of equal rank pass each other to start near their inputs.
-    guard !tasks[a].readsData || !tasks[b].readsData else { return false }
+    guard tasks[a].template.inputs.isEmpty || tasks[b].template.inputs.isEmpty else { return false }
     guard tasks[a].part == tasks[b].part else { return tasks[a].part < tasks[b].part }
     guard let first = tasks[a].chain, let second = tasks[b].chain else { return false }
     return first == second ? a < b : first > second

@@ -11,6 +11,11 @@ extension ClusterState {
 
   /// Priority of a task: its own, or a higher one inherited from a task that waits for it.
   func urgency(at taskIndex: Int, of job: JobNumber, _ inherited: InheritedPriorities) -> Int32 {
+    // A method of the job would copy it.
+    if !inherited.has(job), jobs[job].priorities.isEmpty {
+      let template = jobs[job].spec.taskTemplates[jobs[job].layout.entry(at: taskIndex)]
+      return jobs[job].spec.templates[Int(template)].priority
+    }
     guard inherited.has(job) else { return jobs[job].priority(at: taskIndex) }
     return inherited.value(at: taskIndex, of: jobs[job])?.priority ?? jobs[job].priority(at: taskIndex)
   }
