@@ -72,7 +72,7 @@ extension ReferenceLedger {
     return first == second ? usage(of: tasks[a].user) == .zero : first < second
   }
 
-  /// The resources of a user's attempts in a role. `nil`: in all roles.
+  /// The resources of a user's attempts.
   func usage(of user: String) -> ResourceSet {
     tasks.indices.reduce(into: .zero) { sum, index in
       guard tasks[index].state.hasAttempt, tasks[index].user == user

@@ -23,6 +23,8 @@ struct PassingCheck: Sendable {
   }
 
   private var watched: PassedTask?
+  /// The sum of each user's dominant shares at all inspections.
+  private var service: [String: Double] = [:]
 
   mutating func noteCommand() { watched = nil }
 
@@ -31,10 +33,17 @@ struct PassingCheck: Sendable {
     if index == task.index, task.wasPassed || task.turnovers > 0 {
       tally[task.isBesideEndless ? .passedBesideEndless : .passedTaskStarted] += 1
     }
+    // Among equal ranks, a user who has had less may catch up first.
+    if ledger.ordersUsers, let rank = ledger.rank(at: index), rank == ledger.rank(at: task.index),
+      service[ledger.tasks[index].user, default: 0] < service[ledger.tasks[task.index].user, default: 0]
+    {
+      return watched = nil
+    }
     if ledger.isAhead(task.index, of: index) { watched?.wasPassed = true } else { watched = nil }
   }
 
   mutating func inspect(_ cluster: SettledCluster) -> String? {
+    addService(in: cluster)
     // Shares and limits decide between roles.
     guard cluster.ledger.policy.backfills, !cluster.hasLimit, cluster.frameworkShapes.isEmpty,
       cluster.queueRoles.count <= 1
@@ -71,6 +80,17 @@ struct PassingCheck: Sendable {
     guard task.turnovers > Self.turnoversMax else { return nil }
     return
       "task \(task.index + 1) has been passed since \(task.since.seconds) s, in \(task.turnovers) turnovers"
+  }
+
+  private mutating func addService(in cluster: SettledCluster) {
+    var (total, uses) = (ResourceSet.zero, [String: ResourceSet]())
+    for node in cluster.nodes {
+      total += ResourceSet(node.total, node.units)
+      for process in node.processes {
+        uses[process.spawn.shared.user, default: .zero] += ResourceSet(process.resources, process.spawn.units)
+      }
+    }
+    for (user, use) in uses { service[user, default: 0] += use.dominantShare(of: total) }
   }
 
   private func canStartInTheEnd(_ index: Int, in cluster: SettledCluster) -> Bool {
