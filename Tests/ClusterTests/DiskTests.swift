@@ -44,10 +44,13 @@ extension ClusterTests.ParallelTests {
 
     /// Submits incompressible jobs until one is refused.
     private func fill(_ cluster: TemporaryCluster) async throws -> Ended {
-      var dice = SystemRandomNumberGenerator()
       for _ in 0..<60 {
-        let letters = (0..<90_000).map { _ in UInt8.random(in: 97...122, using: &dice) }
-        let ended = try await cluster.reeve("submit", "--", "true", String(decoding: letters, as: UTF8.self))
+        let ended = try await cluster.reeve(
+          "submit",
+          "--",
+          "true",
+          noise(bytes: 54_000).base64EncodedString()
+        )
         if ended.status != 0 { return ended }
       }
       throw TestFailure("nothing was refused")

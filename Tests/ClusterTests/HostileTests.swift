@@ -60,8 +60,7 @@ extension ClusterTests.ParallelTests {
         let preface = Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8)
         let settings: [UInt8] = [0, 0, 0, 4, 0, 0, 0, 0, 0]
         let oversized: [UInt8] = [0xff, 0xff, 0xff, 0, 0, 0, 0, 0, 1] + [UInt8](repeating: 7, count: 100_000)
-        var random = SystemRandomNumberGenerator()
-        let noise = (0..<50_000).map { _ in UInt8.random(in: 0...255, using: &random) }
+        let noise = Array(try noise(bytes: 50_000))
         for port in try await cluster.ports() {
           for bytes in [
             noise, Array("GET / HTTP/1.1\r\nHost: x\r\n\r\n".utf8), preface + noise,

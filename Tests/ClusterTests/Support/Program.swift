@@ -129,6 +129,11 @@ final class Program: Sendable {
   }
 }
 
+/// Random bytes from one system call. Drawing each of them takes seconds on a busy machine.
+func noise(bytes count: Int) throws -> Data {
+  try FileHandle(forReadingFrom: URL(filePath: "/dev/urandom")).read(upToCount: count) ?? Data()
+}
+
 func waitUntil(
   _ what: String,
   within limit: Duration = patience,

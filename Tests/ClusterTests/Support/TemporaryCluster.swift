@@ -242,7 +242,8 @@ final class TemporaryCluster: Sendable {
   }
 
   private func wait(seconds: Int, _ condition: () -> Bool) {
-    for _ in 0..<seconds * 100 where !condition() { usleep(10_000) }
+    let deadline = ContinuousClock.now + .seconds(seconds)
+    while !condition(), .now < deadline { usleep(10_000) }
   }
 
   private func attachLogs() {
