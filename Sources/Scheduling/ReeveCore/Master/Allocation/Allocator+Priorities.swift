@@ -23,7 +23,7 @@ extension Allocator {
     guard !cluster.state.policy.preempts || cluster.state.retryStates.isEmpty,
       cluster.state.jobs[job].priorities.isEmpty, !queue.factors.priorities.has(job)
     else { return nil }
-    return cluster.state.cappedPriority(cluster.state.jobs[job].priority(at: taskIndex), in: job)
+    return cluster.state.cappedPriority(cluster.state.jobs.priority(at: taskIndex, of: job), in: job)
   }
 
   /// The priority reported to racks. It is `.max` after `preemptionsMax` preemptions, so that the task is

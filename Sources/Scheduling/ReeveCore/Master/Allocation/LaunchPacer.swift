@@ -73,7 +73,7 @@ extension ClusterState {
         valueBytes = max(valueBytes, bytes.count)
       }
     }
-    let cost = LaunchCost(of: templates[jobs[job].template(at: taskIndex).index])
+    let cost = LaunchCost(of: templates[jobs.template(at: taskIndex, of: job).index])
     return steps
       + cost.steps(ofEntry: jobs[job].layout.entry(at: taskIndex), in: jobs[job].spec, valueBytes: valueBytes)
   }

@@ -61,8 +61,8 @@ struct RackSession: Sendable {
 
   /// Whether the rack has attempts that could be preempted.
   func mayPreempt(_ preemption: ReservationRequest.Preemption) -> Bool {
-    isSynchronized
-      && offer.lowestPriorities.contains { preemption.allows(role: $0.role, priority: $0.priority) }
+    guard isSynchronized else { return false }
+    return offer.lowestPriorities.contains { preemption.allows(role: $0.role, priority: $0.priority) }
   }
 
   func waiting(_ shape: ShapeNumber) -> Int { backlog.first { $0.shape == shape }?.count ?? 0 }
@@ -102,7 +102,9 @@ struct RackSession: Sendable {
   }
 
   /// Whether a task would start soon in the backlog, because the attempts that end free its CPUs and claims.
-  func mayWait(_ shape: ShapeNumber, _ needs: TaskNeeds, at now: Instant) -> Bool {
+  ///
+  /// It is `mutating` only because a plain call would copy the session out of its table.
+  mutating func mayWait(_ shape: ShapeNumber, _ needs: TaskNeeds, at now: Instant) -> Bool {
     needs.resources.cpuMillis <= lastFreedNeeds.resources.cpuMillis
       && needs.gpuMillis <= lastFreedNeeds.gpuMillis
       && (!needs.hasOtherClaims || needs == lastFreedNeeds) && returnedShapes[shape].map { $0 <= now } ?? true

@@ -165,7 +165,7 @@ private struct InputNames {
     at now: Instant
   ) -> [DataName] {
     let taskIndex = state.jobs[task.job].taskIndex(task.first)
-    let number = state.jobs[task.job].template(at: taskIndex)
+    let number = state.jobs.template(at: taskIndex, of: task.job)
     if let cachedInputs, cachedInputs.template == number { return cachedInputs.names }
     let (texts, job) = (state.templates[number.index].inputs.prefix(limit), state.jobs[task.job].spec.fileID)
     let needsLookups = !texts.isEmpty && state.needsLookups(task.job)

@@ -157,7 +157,7 @@ extension MasterCore {
   ) {
     var indicesBySize: [ResourceSet: [Int]] = [:]
     for taskIndex in (0..<cluster.state.jobs[job].count).reversed() {
-      let template = cluster.state.jobs[job].template(at: taskIndex)
+      let template = cluster.state.jobs.template(at: taskIndex, of: job)
       indicesBySize[cluster.state.templates[template.index].amounts, default: []].append(taskIndex)
     }
     var claims: [ReservationClaim] = []

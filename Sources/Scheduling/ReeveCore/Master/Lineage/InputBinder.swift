@@ -31,7 +31,7 @@ struct InputBinder {
     _ state: ClusterState,
     into launch: inout LaunchLookup
   ) {
-    let inputs = state.templates[state.jobs[job].template(at: taskIndex).index].inputs
+    let inputs = state.templates[state.jobs.template(at: taskIndex, of: job).index].inputs
     guard !inputs.isEmpty else { return }
     let placeholders = state.jobs[job].spec.placeholders(
       at: taskIndex,

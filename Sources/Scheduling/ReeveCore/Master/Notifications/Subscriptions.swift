@@ -77,6 +77,8 @@ struct Subscriptions: Sendable {
     interval: TimeSpan,
     in table: JobTable
   ) -> [(JobNumber, [RequestNumber])] {
+    isProgressDue = false
+    guard !changedJobs.isEmpty else { return [] }
     let isDue = now >= nextProgress
     let jobs = changedJobs.filter { isDue || table.ended($0) != .none }.sorted()
     changedJobs.subtract(jobs)

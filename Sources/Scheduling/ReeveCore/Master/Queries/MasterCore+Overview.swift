@@ -64,6 +64,7 @@ extension MasterCore {
   }
 
   func frameworkViews(at now: Instant) -> [FrameworkView] {
+    let allocation = allocation
     let (fairAmounts, total) = (allocation.fairDivision(), cluster.total)
     // An ended framework whose tasks still stop gives way to a new one with its ID.
     let table = cluster.state.frameworks

@@ -277,7 +277,8 @@ extension MasterCore {
   }
 
   private func nodeViews(withImages: Bool) -> [NodeView] {
-    cluster.state.registry.nodes.indices.compactMap { i in
+    let allocation = allocation
+    return cluster.state.registry.nodes.indices.compactMap { i in
       let number = NodeNumber(UInt32(i) + 1)
       guard cluster.state.registry.has(number) else { return nil }
       let node = cluster.state.registry[number]

@@ -85,7 +85,7 @@ extension SchedulingQueue {
     factors.chains.add(job, in: cluster.state)
     var start = taskIndices.lowerBound
     while start < taskIndices.upperBound, pass.pieces > 0 {
-      let template = cluster.state.jobs[job].template(at: start)
+      let template = cluster.state.jobs.template(at: start, of: job)
       let array = cluster.state.jobs[job].layout.array(at: start)
       let changedPriority = cluster.state.jobs[job].priorities.run(in: start..<taskIndices.upperBound)
       let end = cluster.state.jobs[job].end(ofTasksLike: start, before: changedPriority.indices.upperBound)

@@ -48,7 +48,7 @@ extension SchedulingQueue {
     let job = state.jobs.job(of: task)
     let taskIndex = state.jobs[job].taskIndex(task)
     guard state.jobs[job].states[taskIndex] == .queued else { return }
-    let wait = retryState.delay(by: state.templates[state.jobs[job].template(at: taskIndex).index].retry)
+    let wait = retryState.delay(by: state.templates[state.jobs.template(at: taskIndex, of: job).index].retry)
     let age = max(0, now.wall.microseconds - retryState.retriedAt.microseconds)
     guard age < wait.microseconds else { return }
     backoffs.add(task, until: now.boot + TimeSpan(microseconds: wait.microseconds - age))

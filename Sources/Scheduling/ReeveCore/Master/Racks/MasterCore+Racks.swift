@@ -219,7 +219,8 @@ extension MasterCore {
     resumeMissing(starts, on: rack, into: &effects)
     var counting: [TaskStart] = []
     var resumedTasks: [TaskNumber] = []
-    var seenTasks: Set<TaskNumber> = []
+    var seenTasks = Set<TaskNumber>(minimumCapacity: starts.count)
+    counting.reserveCapacity(starts.count)
     for start in starts {
       guard let activeTask = cluster.state.current(start.task, start.attempt),
         cluster.state.registry.has(start.node)
@@ -299,7 +300,7 @@ extension MasterCore {
     }
     cluster.noteRunTimes(of: counting, on: rack, at: now.boot)
     if !cluster.state.pools.table.isEmpty { membership.observer.recordEnds(counting) }
-    finish(counting, at: now, into: &effects)
+    finish(consume counting, at: now, into: &effects)
   }
 
   /// The attempts that the journal assigns to a rack, except those of the reported tasks.

@@ -41,22 +41,31 @@ extension ClusterState {
     countExclusive(count, of: template, in: job)
   }
 
-  mutating func begin(_ start: TaskStart) {
-    guard let activeIndex = active.index(forKey: start.task) else {
-      preconditionFailure("task \(start.task) starts without an attempt")
+  mutating func begin(_ starts: [TaskStart]) {
+    // Consecutive attempts mostly share a template, so they are counted together.
+    var (template, count) = (TemplateNumber(0), 0)
+    for start in starts {
+      guard let activeIndex = active.index(forKey: start.task) else {
+        preconditionFailure("task \(start.task) starts without an attempt")
+      }
+      active.values[activeIndex].start(start)
+      let attempt = active.values[activeIndex]
+      jobs.move(jobs[attempt.job].taskIndex(start.task), of: attempt.job, to: .running)
+      if !awaited.isEmpty { awaited[start.task] = nil }
+      registry[attempt.rack].noteStart()
+      moveResources(of: start.task, from: attempt.rack, to: registry[start.node].rack)
+      if attempt.template != template {
+        countStarts(count, of: template)
+        (template, count) = (attempt.template, 0)
+      }
+      count += 1
     }
-    active.values[activeIndex].start(start)
-    let (job, rack) = (active.values[activeIndex].job, active.values[activeIndex].rack)
-    jobs.move(jobs[job].taskIndex(start.task), of: job, to: .running)
-    if !awaited.isEmpty { awaited[start.task] = nil }
-    registry[rack].noteStart()
-    jobs.addAttempts(
-      0,
-      unstarted: -1,
-      of: holdings[active.values[activeIndex].template.index].resources,
-      in: job
-    )
-    moveResources(of: start.task, from: rack, to: registry[start.node].rack)
+    countStarts(count, of: template)
+  }
+
+  private mutating func countStarts(_ count: Int, of template: TemplateNumber) {
+    guard count > 0 else { return }
+    jobs.addAttempts(0, unstarted: -count, of: holdings[template.index].resources, in: jobs.job(of: template))
   }
 
   /// Gives a queued task its missing attempt back, which still runs on its node.
@@ -80,7 +89,7 @@ extension ClusterState {
     hold(1, of: template, on: rack)
     // The attempt wasn't wasted after all, and its end will count its whole run time.
     countLoss(of: start.task, from: missingAttempt.started, to: lostAt, times: -1)
-    begin(start)
+    begin([start])
   }
 
   /// Assigns a node to a rack. Attempts on the node move with it.

@@ -54,7 +54,7 @@ struct ReferredValues {
     _ state: ClusterState,
     _ budget: inout WorkBudget
   ) -> [DataName] {
-    let inputs = state.templates[state.jobs[job].template(at: taskIndex).index].inputs
+    let inputs = state.templates[state.jobs.template(at: taskIndex, of: job).index].inputs
     guard !budget.isExhausted, budget.spend(items: 4 * inputs.count, steps: inputs.byteCount + takeSteps())
     else { return [] }
     let placeholders = state.jobs[job].spec.placeholders(

@@ -6,18 +6,14 @@ extension ClusterState {
   func candidate(_ task: TaskNumber, in job: JobNumber, _ factors: RankFactors) -> Candidate {
     let taskIndex = jobs[job].taskIndex(task)
     let priority = urgency(at: taskIndex, of: job, factors.priorities)
-    return candidate(jobs[job].template(at: taskIndex), priority: priority, in: job, factors.estimates)
+    return candidate(jobs.template(at: taskIndex, of: job), priority: priority, in: job, factors.estimates)
   }
 
   /// Priority of a task: its own, or a higher one inherited from a task that waits for it.
   func urgency(at taskIndex: Int, of job: JobNumber, _ inherited: InheritedPriorities) -> Int32 {
-    // A method of the job would copy it.
-    if !inherited.has(job), jobs[job].priorities.isEmpty {
-      let template = jobs[job].spec.taskTemplates[jobs[job].layout.entry(at: taskIndex)]
-      return jobs[job].spec.templates[Int(template)].priority
-    }
-    guard inherited.has(job) else { return jobs[job].priority(at: taskIndex) }
-    return inherited.value(at: taskIndex, of: jobs[job])?.priority ?? jobs[job].priority(at: taskIndex)
+    let priority = jobs.priority(at: taskIndex, of: job)
+    guard inherited.has(job) else { return priority }
+    return max(priority, inherited.priority(at: taskIndex, of: job, jobs[job].layout) ?? priority)
   }
 
   /// Properties shared by tasks with the same template and priority.
@@ -60,7 +56,7 @@ extension ClusterState {
       var taskIndex = taskIndices.lowerBound
       while taskIndex < taskIndices.upperBound {
         let end = jobs[job].end(ofTasksLike: taskIndex, before: taskIndices.upperBound)
-        if jobs[job].template(at: taskIndex) == template {
+        if jobs.template(at: taskIndex, of: job) == template {
           queuedRanges.append(jobs[job].run(taskIndex..<end), joining: true)
         }
         taskIndex = end

@@ -98,7 +98,7 @@ package struct ClusterState: Equatable, Sendable {
     case .lost(let attempts, let wall): for a in attempts { lose(a.task, at: wall, queued: &queued) }
     case .nodeAwaited(let attempts): for a in attempts { awaited[a.name.task] = a.node }
     case .nodeReturned(let tasks): for task in tasks { awaited[task] = nil }
-    case .started(let starts): for start in starts { begin(start) }
+    case .started(let starts): begin(starts)
     case .resumed(let starts): for start in starts { resume(start) }
     case .ended(let ends): endAttempts(ends) { $0.finish($1, queued: &queued) }
     case .retried(let ends): endAttempts(ends) { $0.retry($1, queued: &queued) }

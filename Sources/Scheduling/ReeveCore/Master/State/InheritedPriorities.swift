@@ -23,6 +23,11 @@ struct InheritedPriorities: Sendable {
   /// Whether tasks of a job inherit a priority, or did before.
   func has(_ job: JobNumber) -> Bool { !jobs.isEmpty && jobs[job] != nil }
 
+  /// The highest priority that was passed on to a task, even if its own is higher. `nil`: none was.
+  func priority(at taskIndex: Int, of job: JobNumber, _ layout: TaskLayout) -> Int32? {
+    jobs[job]?.value(at: taskIndex, layout)?.priority
+  }
+
   /// Inherited priority of a task. `nil`: its own is at least as high.
   func value(at taskIndex: Int, of job: Job) -> InheritedPriority? {
     guard !jobs.isEmpty, let value = jobs[job.number]?.value(at: taskIndex, job.layout),

@@ -91,9 +91,16 @@ package struct JobTable: Equatable, Sendable {
 
   /// Faster version of `Job.template(at:)`. Calling a method of a job in this table would copy the job.
   func template(at taskIndex: Int, of job: JobNumber) -> TemplateNumber {
-    guard self[job].resized.isEmpty else { return self[job].template(at: taskIndex) }
+    if !self[job].resized.isEmpty, let template = self[job].resized[taskIndex] { return template }
     let entry = self[job].layout.entry(at: taskIndex)
     return TemplateNumber(self[job].firstTemplate.rawValue + self[job].spec.taskTemplates[entry])
+  }
+
+  /// Faster version of `Job.priority(at:)`.
+  func priority(at taskIndex: Int, of job: JobNumber) -> Int32 {
+    if !self[job].priorities.isEmpty, let priority = self[job].priorities[taskIndex] { return priority }
+    let template = self[job].spec.taskTemplates[self[job].layout.entry(at: taskIndex)]
+    return self[job].spec.templates[Int(template)].priority
   }
 
   /// Moves one task to another state. The subscript does the same, but compares all counts after each change.

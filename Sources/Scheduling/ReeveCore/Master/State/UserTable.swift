@@ -44,7 +44,7 @@ struct UserTable: Equatable, Sendable {
       let index = jobUses.firstIndex { $0.role == role } ?? addUse(of: role)
       jobUses[index].count += count
       jobUses[index].used.add(resources, times: count)
-      jobUses[index].unstarted.add(resources, times: unstarted)
+      if unstarted != 0 { jobUses[index].unstarted.add(resources, times: unstarted) }
       if jobUses[index].count == 0 { jobUses.remove(at: index) }
     }
 

@@ -6,65 +6,66 @@ extension MasterCore {
   ///
   /// With an ended task, all tasks end whose dependencies can no longer be met.
   mutating func finish(
-    _ ends: [TaskEnd],
+    _ reportedEnds: consuming [TaskEnd],
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
+    // The ends are large, so they are changed in place.
+    var ends = reportedEnds
     guard !ends.isEmpty else { return }
-    var ends = ends
     if !cluster.state.outputs.isEmpty { reviewResults(&ends, at: now, into: &effects) }
-    var final: [TaskEnd] = []
-    var retriedEnds: [TaskEnd] = []
-    final.reserveCapacity(ends.count)
-    var recovery = OutputRecovery()
-    var admittedBytes: [String: Int] = [:]
-    for var end in ends {
-      if end.awaitsInputs { recovery.review(&end, in: cluster.state) }
-      end.memoryStep = memoryStep(after: end)
-      if end.reason == .dataMissing { namePowerCut(in: &end) }
-      if end.reason == .exitUnknown { end.exceedsLosses = hasNoLossLeft(end.task) }
-      if end.reason == .inputChanged {
-        retriedEnds.append(end)
-      } else if end.reason != .none, isToBeRetried(end),
-        end.reason.isEviction || end.reason.isNodeLoss || end.awaitsInputs
-          || admit(&end, after: &admittedBytes)
-      {
-        retriedEnds.append(end)
-      } else {
-        if end.reason == .none, end.detail?.outputs.isEmpty == false {
-          _ = admit(&end, after: &admittedBytes)
-        }
-        final.append(counted(end))
+    var (retriedEnds, recovery, admittedBytes) = ([TaskEnd](), OutputRecovery(), [String: Int]())
+    for i in ends.indices {
+      if ends[i].reason != .none, reviewFailure(&ends[i], &recovery, after: &admittedBytes) {
+        retriedEnds.append(ends[i])
+        continue
+      }
+      if ends[i].reason == .none, ends[i].detail?.outputs.isEmpty == false {
+        _ = admit(&ends[i], after: &admittedBytes)
+      }
+      if !cluster.state.retryStates.isEmpty {
+        cluster.state.retryStates[ends[i].task]?.addAttempts(to: &ends[i])
       }
     }
     if !cluster.state.limits.surcharges.isEmpty { chargeExclusiveNodes(of: ends, into: &effects) }
-    retry(retriedEnds, at: now, into: &effects)
-    // This comes last, so that it knows about producers that end together with their readers.
-    defer { remakeOutputs(recovery, at: now, into: &effects) }
-    guard !final.isEmpty else { return }
-    let kinds = queue.kinds(of: final, in: cluster.state)
-    commit(.ended(final), into: &effects)
-    if !kinds.isEmpty { queue.requeue(kinds, in: cluster.state) }
-    for end in final {
-      markChanged(end.task)
-      queue.releaseEnded(end.task, in: &cluster)
+    if !retriedEnds.isEmpty {
+      let retriedTasks = Set(retriedEnds.map { $0.task })
+      ends.removeAll { retriedTasks.contains($0.task) }
+      retry(retriedEnds, at: now, into: &effects)
     }
-    endUnstarted(cascade(of: final.map { TaskRange(first: $0.task, count: 1) }), at: now.wall, into: &effects)
-    for job in failing(final) { stopIfFailing(job, at: now.wall, into: &effects) }
+    if !ends.isEmpty { endTasks(with: ends, at: now, into: &effects) }
+    // This comes last, so that it knows about producers that end together with their readers.
+    remakeOutputs(recovery, at: now, into: &effects)
   }
 
-  private func counted(_ end: TaskEnd) -> TaskEnd {
-    guard !cluster.state.retryStates.isEmpty, let retryState = cluster.state.retryStates[end.task] else {
-      return end
+  /// Completes the end of an attempt without success.
+  /// - Returns: whether its task gets another attempt.
+  private mutating func reviewFailure(
+    _ end: inout TaskEnd,
+    _ recovery: inout OutputRecovery,
+    after admittedBytes: inout [String: Int]
+  ) -> Bool {
+    if end.awaitsInputs { recovery.review(&end, in: cluster.state) }
+    end.memoryStep = memoryStep(after: end)
+    if end.reason == .dataMissing { namePowerCut(in: &end) }
+    if end.reason == .exitUnknown { end.exceedsLosses = hasNoLossLeft(end.task) }
+    if end.reason == .inputChanged { return true }
+    guard isToBeRetried(end) else { return false }
+    return end.reason.isEviction || end.reason.isNodeLoss || end.awaitsInputs
+      || admit(&end, after: &admittedBytes)
+  }
+
+  private mutating func endTasks(with ends: [TaskEnd], at now: Now, into effects: inout [MasterEffect]) {
+    let kinds = queue.kinds(of: ends, in: cluster.state)
+    commit(.ended(ends), into: &effects)
+    if !kinds.isEmpty { queue.requeue(kinds, in: cluster.state) }
+    let tasks = ends.indices.map { TaskRange(first: ends[$0].task, count: 1) }
+    for task in tasks {
+      markChanged(task.first)
+      queue.releaseEnded(task.first, in: &cluster)
     }
-    var end = end
-    end.earlier = retryState.attempts
-    if !retryState.pastAttempts.isEmpty {
-      var detail = end.detail ?? TaskEnd.Detail()
-      detail.pastAttempts = retryState.pastAttempts
-      end.detail = detail
-    }
-    return end
+    endUnstarted(cascade(of: tasks), at: now.wall, into: &effects)
+    for job in failing(ends) { stopIfFailing(job, at: now.wall, into: &effects) }
   }
 
   /// Next memory step for a task that ran out of memory. 0: no retry with more memory.
@@ -189,8 +190,8 @@ extension MasterCore {
   private func failing(_ ends: [TaskEnd]) -> [JobNumber] {
     var heads: Set<JobNumber> = []
     var job = JobNumber(0)
-    for end in ends where end.reason.outcome == .failed {
-      job = cluster.state.jobs.job(of: end.task, guess: job)
+    for i in ends.indices where ends[i].reason.outcome == .failed {
+      job = cluster.state.jobs.job(of: ends[i].task, guess: job)
       let head = cluster.state.jobs[job].head
       if cluster.state.jobs[head].spec.failuresMax > 0 { heads.insert(head) }
     }
@@ -267,5 +268,16 @@ extension MasterCore {
       if reason != .none { return reason }
     }
     return .none
+  }
+}
+
+extension RetryState {
+  /// Adds the earlier attempts of a task to its last one.
+  fileprivate func addAttempts(to end: inout TaskEnd) {
+    end.earlier = attempts
+    guard !pastAttempts.isEmpty else { return }
+    var detail = end.detail ?? TaskEnd.Detail()
+    detail.pastAttempts = pastAttempts
+    end.detail = detail
   }
 }
