@@ -6,7 +6,6 @@ struct AllocatorView {
   let cluster: Cluster
   let queue: SchedulingQueue
   let frameworks: FrameworkSessions
-  let data: DataLocality
   let leadership: Leadership
 
   /// The plans of gangs, the oldest first.

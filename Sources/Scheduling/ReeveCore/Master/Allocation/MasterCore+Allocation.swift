@@ -8,7 +8,6 @@ extension MasterCore {
       cluster: cluster,
       queue: queue,
       frameworks: frameworks,
-      data: data,
       leadership: leadership
     )
   }

@@ -109,8 +109,7 @@ extension Allocator {
       holds.reserve(
         forecast.node,
         forecast.reservation(for: blocked.key, reviewedAfter: Self.firstReviewDelay, at: round.now),
-        role: blocked.role,
-        account: blocked.account
+        role: blocked.role
       )
       holds[forecast.node]?.leavesGPURoom = blocked.gpuDuty != nil
       round.bind(forecast.node)
@@ -297,7 +296,7 @@ extension Allocator {
     )
     guard best.node != node else { return holds[node] = renewedReservation }
     holds.release(node)
-    holds.reserve(best.node, renewedReservation, role: hold.role, account: hold.account)
+    holds.reserve(best.node, renewedReservation, role: hold.role)
   }
 
   /// Releases the nodes that no blocked task needs, and protects the first reservation of each owner.

@@ -127,8 +127,8 @@ extension Allocator {
     return priority(of: run.front.first, &cluster, queue)
   }
 
-  private func suffice(_ nodes: NodeBitset, for request: AllocationRequest, _ cluster: inout Cluster) -> Bool
-  {
+  /// Whether some nodes are enough for one task of a request.
+  func suffice(_ nodes: NodeBitset, for request: AllocationRequest, _ cluster: inout Cluster) -> Bool {
     guard cluster.shapes.isGang(request.shape) else { return !nodes.isEmpty }
     return !cluster.nodes.domains(of: nodes.members(), for: cluster.shapes[request.shape]).isEmpty
   }

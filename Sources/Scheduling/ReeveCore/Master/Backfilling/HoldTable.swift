@@ -4,9 +4,8 @@ import ReeveModel
 struct NodeHold: Sendable {
   /// Counts the holds in the order of their creation.
   let number: UInt64
-  /// Indices in `ShareTree`.
+  /// Index in `ShareTree`.
   let role: Int
-  let account: Int
   /// Indices in `OfferedNodes`, the oldest first.
   var nodes: [Int] = []
   /// The common start on all nodes. `nil`: each task starts when its node is ready.
@@ -109,7 +108,7 @@ struct HoldTable: Sendable {
   }
 
   /// Reserves a node. This replaces its earlier reservation.
-  mutating func reserve(_ node: Int, _ row: HeldNode, role: Int, account: Int) {
+  mutating func reserve(_ node: Int, _ row: HeldNode, role: Int) {
     release(node)
     while rows.count <= node {
       rows.append(nil)
@@ -117,9 +116,7 @@ struct HoldTable: Sendable {
     }
     (rows[node], nodes[node]) = (row, true)
     lastNumber += 1
-    byOwner[row.request, default: NodeHold(number: lastNumber, role: role, account: account)].nodes.append(
-      node
-    )
+    byOwner[row.request, default: NodeHold(number: lastNumber, role: role)].nodes.append(node)
     changedNodes.append(node)
     count += 1
   }

@@ -17,9 +17,7 @@ extension Allocator {
     _ frameworks: inout FrameworkSessions
   ) {
     let nodes = holdableNodes(for: request, &cluster)
-    guard !cluster.nodes.domains(of: nodes.members(), for: cluster.shapes[request.shape]).isEmpty else {
-      return
-    }
+    guard suffice(nodes, for: request, &cluster) else { return }
     let victimRules = [
       reclaimRule(for: request, &cluster, queue, frameworks),
       priorityRule(for: request, at: round.now, &cluster, queue),
@@ -261,7 +259,7 @@ extension Allocator {
     for node in holds.nodes(of: request.key) { round.unbind(node) }
     for node in nodes {
       if holds[node]?.request != request.key {
-        holds.reserve(node, HeldNode(request: request.key), role: request.role, account: request.account)
+        holds.reserve(node, HeldNode(request: request.key), role: request.role)
       }
       holds[node]?.protectedRank = request.run?.cappedRank ?? 0
       holds[node]?.leavesGPURoom = request.gpuDuty != nil
