@@ -266,3 +266,10 @@ extension World {
     partitions.contains { now < $0.until && ($0.a == a && $0.b == b || $0.a == b && $0.b == a) }
   }
 }
+
+extension SimulatedConnection {
+  /// Whether an end has received nothing for 3 s.
+  func isSilent(for process: ProcessID, at now: Instant) -> Bool {
+    now - (client.process == process ? client.heardAt : server.heardAt) > .seconds(3)
+  }
+}

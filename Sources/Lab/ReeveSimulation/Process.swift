@@ -324,13 +324,6 @@ extension World {
     queue.schedule(.retry(process, life: self[process].number), at: time)
   }
 
-  /// Whether an end of a connection has received nothing for 3 s.
-  func isSilent(_ id: ConnectionID, for process: ProcessID) -> Bool {
-    let connection = connections[id.index]
-    let end = connection.client.process == process ? connection.client : connection.server
-    return now - end.heardAt > .seconds(3)
-  }
-
   mutating func noteHeard(_ id: ConnectionID, by process: ProcessID) {
     if connections[id.index].client.process == process {
       connections[id.index].client.heardAt = now
@@ -338,4 +331,9 @@ extension World {
       connections[id.index].server.heardAt = now
     }
   }
+}
+
+/// Reads a core where it is. A plain call would first copy it out of the array of processes.
+@inline(never) func inPlace<Core, Value>(_ core: inout Core, _ read: (inout Core) -> Value) -> Value {
+  read(&core)
 }

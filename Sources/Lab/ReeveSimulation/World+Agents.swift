@@ -105,7 +105,7 @@ extension World {
     locateRack(agentIndex)
     tickAgent(agentIndex, time, &effects)
     agents[agentIndex].core?.decide(at: time, into: &effects)
-    if agents[agentIndex].core?.hasWaiting ?? false { invariants.tally[.waited] += 1 }
+    if inPlace(&agents[agentIndex].core, { $0?.hasWaiting ?? false }) { invariants.tally[.waited] += 1 }
     for effect in effects {
       if diesBeforeEffect(.agent(agentIndex)) { return }
       perform(effect, by: agentIndex)
@@ -115,7 +115,7 @@ extension World {
         reportViolation("the agent's books balance", "node \(agentIndex): \(violation)")
       }
     }
-    wake(.agent(agentIndex), at: agents[agentIndex].core?.nextDeadline)
+    wake(.agent(agentIndex), at: inPlace(&agents[agentIndex].core) { $0?.nextDeadline })
   }
 
   private mutating func handle(
@@ -307,14 +307,15 @@ extension World {
       let nearlyAll = process.resources.memory / 100 * 95
       agents[agentIndex].core?.handle(.usesMemory(process.spawn.attempt, nearlyAll), at: time, into: &effects)
     }
-    if let id = agents[agentIndex].directory, isSilent(id, for: .agent(agentIndex)) {
+    if let id = agents[agentIndex].directory, connections[id.index].isSilent(for: .agent(agentIndex), at: now)
+    {
       close(id, by: .agent(agentIndex))
       agents[agentIndex].directory = nil
       if agents[agentIndex].rack == nil { retryLater(.agent(agentIndex)) }
     }
     guard let id = agents[agentIndex].rack else { return }
     send(.beat(hasMaster: false), on: id, from: .agent(agentIndex))
-    guard isSilent(id, for: .agent(agentIndex)) else { return }
+    guard connections[id.index].isSilent(for: .agent(agentIndex), at: now) else { return }
     addTrace(.agent(agentIndex), 35, "gives up on \(id)")
     leaveRack(agentIndex, time, &effects)
     retryLater(.agent(agentIndex))

@@ -20,7 +20,7 @@ extension World {
       frameworks[frameworkIndex].lifecycle.isTickDue = false
       if let id = frameworks[frameworkIndex].connection {
         send(.beat(hasMaster: true), on: id, from: .framework(frameworkIndex))
-        if isSilent(id, for: .framework(frameworkIndex)) {
+        if connections[id.index].isSilent(for: .framework(frameworkIndex), at: now) {
           close(id, by: .framework(frameworkIndex))
           lostMaster(frameworkIndex)
         }

@@ -19,7 +19,7 @@ extension World {
 
   /// Counts nodes that a rack has begun to distrust, or to trust again.
   mutating func noteTrust(of rackIndex: Int, _ countBefore: Int) {
-    let now = racks[rackIndex].core.distrustedNodes
+    let now = inPlace(&racks[rackIndex].core) { $0.distrustedNodes }
     if now > countBefore { invariants.tally[.doubted] += now - countBefore }
     if now < countBefore { invariants.tally[.trustedAgain] += countBefore - now }
   }

@@ -79,8 +79,7 @@ extension World {
       for written in planted(entry) { master.disk.append(written) }
     }
     addTrace(.master, 11, "decides \(effects.count) effects, journal at \(master.disk.end)")
-    let core = master.core
-    observe(.decided(core, at: time))
+    observe(.decided(master.core, at: time))
     for effect in earlyEffects {
       if diesBeforeEffect(.master) { return }
       perform(effect)
@@ -276,7 +275,7 @@ extension World {
     master.lifecycle.isTickDue = false
     for (session, id) in master.sessions {
       send(.beat(hasMaster: true), on: id, from: .master)
-      guard isSilent(id, for: .master) else { continue }
+      guard connections[id.index].isSilent(for: .master, at: now) else { continue }
       addTrace(.master, 16, "gives up on \(id)")
       close(id, by: .master)
       master.sessions.removeAll { $0.session == session }

@@ -32,7 +32,7 @@ extension World {
     let time = clock(of: .rack(rackIndex))
     let inbox = racks[rackIndex].lifecycle.inbox
     racks[rackIndex].lifecycle.inbox.removeAll()
-    let distrusted = racks[rackIndex].core.distrustedNodes
+    let distrusted = inPlace(&racks[rackIndex].core) { $0.distrustedNodes }
     if isPlanted(.timersBeforeMailbox) { racks[rackIndex].core.decide(at: time, into: &effects) }
     for item in inbox {
       guard let event = rackEvent(item, rackIndex) else { continue }
@@ -52,7 +52,7 @@ extension World {
         reportViolation("the rack's books balance", "rack \(rackIndex): \(violation)")
       }
     }
-    wake(.rack(rackIndex), at: racks[rackIndex].core.nextDeadline)
+    wake(.rack(rackIndex), at: inPlace(&racks[rackIndex].core) { $0.nextDeadline })
   }
 
   private mutating func connectToMaster(_ rackIndex: Int) {
@@ -229,7 +229,7 @@ extension World {
     }
     guard let id = racks[rackIndex].master else { return }
     send(.beat(hasMaster: false), on: id, from: .rack(rackIndex))
-    guard isSilent(id, for: .rack(rackIndex)) else { return }
+    guard connections[id.index].isSilent(for: .rack(rackIndex), at: now) else { return }
     close(id, by: .rack(rackIndex))
     if let event = masterGone(rackIndex) {
       var effects: [RackEffect] = []

@@ -20,12 +20,12 @@ struct PolicyOrder: Checker {
     let assigned = tasks.map { $0.index - 1 }.filter { !ledger.tasks[$0].isOfFramework }
     let assignedTasks = Set(assigned)
     passedOverTasks.removeAll { assignedTasks.contains($0.index) }
-    for ready in ledger.competingTasks {
+    for ready in ledger.competingTasks where !assignedTasks.contains(ready) {
       let overtaker = assigned.last {
         ledger.areInterchangeable(ready, $0) && ledger.precedes(ready, $0)
           && (!ledger.ordersUsers || ledger.tasks[ready].user == ledger.tasks[$0].user)
       }
-      guard let overtaker, !assignedTasks.contains(ready) else { continue }
+      guard let overtaker else { continue }
       let sentence =
         "task \(ready + 1) is ready, and task \(overtaker + 1) of its shape is assigned before it"
       guard ledger.tasks[ready].readsData else { return [sentence] }

@@ -24,14 +24,14 @@ struct Reasons: Checker {
     case .crashed: claims = [:]
     case .decided:
       turns += 1
-      guard turns % Self.interval == 0, let (core, now) = event.decision else { return [] }
-      return checkExplanations(at: core, now)
+      guard turns % Self.interval == 0, var decision = event.decision else { return [] }
+      return checkExplanations(at: &decision.core, decision.now)
     default: break
     }
     return []
   }
 
-  private mutating func checkExplanations(at core: MasterCore, _ now: Now) -> [String] {
+  private mutating func checkExplanations(at core: inout MasterCore, _ now: Now) -> [String] {
     var next: [TaskNumber: ImminentStart] = [:]
     var violations: [String] = []
     guard case .tasks(let waiting, _)? = core.ask(.queue(limit: Self.tasks), at: now) else { return [] }
@@ -55,15 +55,15 @@ struct Reasons: Checker {
   }
 }
 
+// Ask a copy of the core, so that checks don't change the simulation.
 extension MasterCore {
-  func explanation(of task: TaskSelector, at now: Now) -> Explanation? {
+  mutating func explanation(of task: TaskSelector, at now: Now) -> Explanation? {
     if case .explained(let explanation)? = ask(.explain(task), at: now) { explanation } else { nil }
   }
 
-  /// Asks a copy of the core, so that checks don't change the simulation.
-  fileprivate func ask(_ query: Query, at now: Now) -> Answer? {
-    var (core, effects) = (self, [MasterEffect]())
-    core.handle(.asked(RequestNumber(0), query), at: now, into: &effects)
+  fileprivate mutating func ask(_ query: Query, at now: Now) -> Answer? {
+    var effects: [MasterEffect] = []
+    handle(.asked(RequestNumber(0), query), at: now, into: &effects)
     return effects.lazy.compactMap { if case .answered(_, let answer) = $0 { answer } else { nil } }.first
   }
 }

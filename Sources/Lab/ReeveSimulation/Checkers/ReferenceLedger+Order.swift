@@ -19,7 +19,7 @@ extension ReferenceLedger {
     for user in users.values {
       let used = usage(of: user.name)
       for index in tasks.indices where tasks[index].state == .queued && tasks[index].user == user.name {
-        if !user.allows(used + tasks[index].shape.amounts) { limited.insert(index) }
+        if !user.allows(used + tasks[index].amounts) { limited.insert(index) }
       }
     }
     return limited
@@ -41,7 +41,7 @@ extension ReferenceLedger {
     // The computed properties of a task would copy it.
     tasks[a].shapeIndex == tasks[b].shapeIndex
       && tasks[a].template.inputs.isEmpty == tasks[b].template.inputs.isEmpty
-      && (tasks[a].losses == 0 && tasks[b].losses == 0 || tasks[a].runsAlone == tasks[b].runsAlone)
+      && tasks[a].runsAlone == tasks[b].runsAlone
       && tasks[a].role == tasks[b].role
       && (!policy.backfills || tasks[a].template.timeLimit == tasks[b].template.timeLimit)
   }
@@ -77,7 +77,7 @@ extension ReferenceLedger {
     tasks.indices.reduce(into: .zero) { sum, index in
       guard tasks[index].state.hasAttempt, tasks[index].user == user
       else { return }
-      sum += tasks[index].assignedTemplate.shape.amounts
+      sum += tasks[index].assignedAmounts
     }
   }
 

@@ -53,9 +53,12 @@ extension ReferenceLedger {
     /// The longest chain of dependent tasks that the task begins. `nil`: unknown.
     var chain: Float?
     /// The template, with the resources that the task requests now.
-    var template: TaskTemplate
+    var template: TaskTemplate { didSet { amounts = template.shape.amounts } }
     /// The template of its last attempt.
-    var assignedTemplate: TaskTemplate
+    var assignedTemplate: TaskTemplate { didSet { assignedAmounts = assignedTemplate.shape.amounts } }
+    /// The resources of both templates. They are stored, because computed properties copy the whole task.
+    var amounts: ResourceSet
+    var assignedAmounts: ResourceSet
     var edges: [LedgerDependency]
     var dependents: [Int] = []
     var priority: Int32
@@ -68,7 +71,9 @@ extension ReferenceLedger {
     var state: TaskState
     var attempt = AttemptID.none
     /// The number of nodes that were lost while the task ran.
-    var losses = 0
+    var losses = 0 { didSet { runsAlone = losses + 1 >= Limits.defaultNodeLosses } }
+    /// Whether the task needs a node for itself, because it has lost several.
+    var runsAlone = false
     var preemptions = 0
     var retries = 0
     /// The last lost attempt. `none`: there is none, or a later attempt has ended.
@@ -82,8 +87,6 @@ extension ReferenceLedger {
 
     var isEndOrdered: Bool { isCancelOrdered || isOutdated }
     var readsData: Bool { !template.inputs.isEmpty }
-    /// Whether the task needs a node for itself, because it has lost several.
-    var runsAlone: Bool { losses + 1 >= Limits.defaultNodeLosses }
     var shape: Shape {
       var shape = template.shape
       if runsAlone { shape.placement.isExclusive = true }

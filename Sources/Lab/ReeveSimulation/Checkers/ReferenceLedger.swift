@@ -239,6 +239,7 @@ struct ReferenceLedger: Sendable {
       let template = templates[Int(spec.taskTemplates[entry])]
       let edges = edges(of: index, entry, of: job, first, layout)
       let array = layout.array(at: index)
+      let amounts = template.shape.amounts
       var task = LedgerTask(
         job: spec.id,
         part: job.number,
@@ -250,6 +251,8 @@ struct ReferenceLedger: Sendable {
         chain: chains?[entry],
         template: template,
         assignedTemplate: template,
+        amounts: amounts,
+        assignedAmounts: amounts,
         edges: edges,
         priority: template.priority,
         state: .blocked

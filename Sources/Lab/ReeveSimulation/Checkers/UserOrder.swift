@@ -70,12 +70,12 @@ struct UserOrder: Checker {
       }
       previous = i
       if ledger.tasks[i].state.hasAttempt {
-        let amounts = ledger.tasks[i].assignedTemplate.shape.amounts
+        let amounts = ledger.tasks[i].assignedAmounts
         use.assigned += amounts
         if ledger.tasks[i].state == .running { use.started += amounts }
       } else if !ledger.tasks[i].isHeld {
         if use.waiting[ledger.tasks[i].shapeIndex] == nil {
-          use.waiting[ledger.tasks[i].shapeIndex] = ledger.tasks[i].shape.amounts
+          use.waiting[ledger.tasks[i].shapeIndex] = ledger.tasks[i].amounts
         }
         if !use.competes, !ledger.tasks[i].mayWait { use.competes = true }
       }
@@ -115,7 +115,7 @@ struct UserOrder: Checker {
       amounts.append { $0[name] }
     }
     return amounts.allSatisfy { amount in
-      let most = passed.most(amount) + Double(amount(task.shape.amounts))
+      let most = passed.most(amount) + Double(amount(task.amounts))
       return (most == 0 || most < served.least(amount))
         && !hasHadMore(account, than: task.account, of: amount)
     }

@@ -21,7 +21,8 @@ extension World {
       (scheduling.idleNodes, scheduling.gangs) = (IdleNodeCheck(), GangProgressCheck())
       return noteCommand()
     }
-    let (core, time) = (master.core, clock(of: .master))
+    let time = clock(of: .master)
+    var core = master.core
     let idle = scheduling.idleNodes.inspect(cluster, &invariants.tally) {
       cluster.ledger.selector(at: $0).flatMap { core.explanation(of: $0, at: time) }
     }
