@@ -184,7 +184,7 @@ extension Allocator {
       reserveNodes(before: request, &cluster, queue, frameworks)
     }
     for node in holds.nodes(of: request.key) { holds[node]?.leavesGPURoom = request.gpuDuty != nil }
-    queue.ready.shares.noteWait(of: request.account)
+    queue.ready.shares.noteWait(of: request.member)
     round.block(request, reserved: holds.nodes(of: request.key))
   }
 }

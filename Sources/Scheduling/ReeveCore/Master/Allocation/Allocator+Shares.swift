@@ -25,7 +25,7 @@ extension Allocator {
     let backlogFraction = queue.ready.shares.accounts.count > 1 ? cluster.backlogFraction : 0
     users.forEachJobUse { user, use in
       let account = queue.ready.shares.account(of: user, in: use.role)
-      addUse(use.used, to: account, &queue)
+      addUse(use.used, withGPUs: use.withGPUs, to: account, &queue)
       if backlogFraction > 0 {
         queue.ready.shares.markBacklog(use.unstarted.scaled(by: backlogFraction), of: account)
       }
@@ -35,7 +35,9 @@ extension Allocator {
       )
     }
     for (number, account) in owners {
-      addUse(cluster.state.frameworks[number].used + frameworks[number].offered, to: account, &queue)
+      let withGPUs = cluster.state.frameworks[number].withGPUs
+      addUse(cluster.state.frameworks[number].used, withGPUs: withGPUs, to: account, &queue)
+      addUse(frameworks[number].offered, to: account, &queue)
     }
     for id in reservations.all(where: { $0.lane != nil }) {
       if let row = reservations[id] { addUse(cluster.shapes.amounts(of: row.shape), to: row.account, &queue) }
@@ -58,6 +60,16 @@ extension Allocator {
   {
     let user = cluster.state.jobs.user(of: cluster.state.frameworks[framework].job)
     return queue.ready.shares.account(of: user, in: cluster.state.frameworks[framework].info.role)
+  }
+
+  private func addUse(
+    _ sum: ResourceSet,
+    withGPUs part: ResourceSet,
+    to account: Int,
+    _ queue: inout SchedulingQueue
+  ) {
+    addUse(sum - part, to: account, &queue)
+    if part.hasGPUs { addUse(part, to: account, &queue) }
   }
 
   private func addUse(_ resources: ResourceSet, to account: Int, _ queue: inout SchedulingQueue) {

@@ -29,7 +29,7 @@ extension Allocator {
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
-    if cluster.total[CustomResourceAmount.gpuName] > 0 { findGPUDemands(&cluster, &queue, frameworks) }
+    if cluster.total.hasGPUs { findGPUDemands(&cluster, &queue, frameworks) }
     guard !round.gpuDemands.isEmpty || !holds.gpuRooms.isEmpty else { return }
     var (rooms, idle) = ([Int: GPURoom](), [Int: NodeCapacity]())
     for node in cluster.nodes.rows.indices

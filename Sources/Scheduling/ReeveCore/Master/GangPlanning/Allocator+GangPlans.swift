@@ -47,7 +47,7 @@ extension Allocator {
       reserve([], forGang: request)
       scheduleRound(at: round.now + .microseconds(1))
     }
-    queue.ready.shares.noteWait(of: request.account)
+    queue.ready.shares.noteWait(of: request.member)
     round.block(request, reserved: holds.nodes(of: request.key).filter { !round.binding[$0] })
   }
 

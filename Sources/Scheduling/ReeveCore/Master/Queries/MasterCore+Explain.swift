@@ -245,7 +245,9 @@ extension MasterCore {
     range.excessPriority = task.priority - cappedPriority
     let role = cluster.state.role(ofJob: job)
     let tasksAhead =
-      queue.ready.queue(of: user, in: role).map { queue.ready.count(before: range, in: $0) } ?? 0
+      queue.ready.queue(of: user, in: role).map {
+        queue.ready.count(before: range, needsGPUs: view.shape.amounts.hasGPUs, in: $0)
+      } ?? 0
     let allocation = allocation
     let funnels = cluster.state.registry.rackList.map { allocation.funnel(of: $0, for: view.shape) }
     var explanation = allocation.queueExplanation(view, in: job, tasksAhead: tasksAhead, funnels, at: now)

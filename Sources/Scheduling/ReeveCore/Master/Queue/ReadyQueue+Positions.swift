@@ -21,7 +21,8 @@ extension ReadyQueue {
     }
     let roles = byRole.map { role, queues in
       let users = queues.map { (shares.accounts[$0.account].standing, firstRanges(countMax, of: $0)) }
-      return (shares.roles[role].standing, interleave(users, byRank: true, countMax))
+      let needsGPUs = queues.allSatisfy { !$0.gpuLanes.isEmpty }
+      return (shares.roles[role].standing[forGPUs: needsGPUs], interleave(users, byRank: true, countMax))
     }
     return interleave(roles, byRank: false, countMax).map { ($0.run, $0.shape) }
   }
@@ -85,7 +86,7 @@ extension ReadyQueue {
   }
 
   /// Number of tasks that start before a task of a queue.
-  func count(before task: ReadyTaskRange, in own: Int) -> Int {
+  func count(before task: ReadyTaskRange, needsGPUs: Bool, in own: Int) -> Int {
     let (role, standing) = (queues[own].member.role, shares.accounts[queues[own].account].standing)
     var ahead = sum(of: own) { $0.count(before: task.position) }
     let level = standing.share + ahead.share / standing.weight
@@ -110,9 +111,9 @@ extension ReadyQueue {
       let inTurn = sum(of: queue, before: limit.endOfRank).part(raising: other, to: reach, winsTie: winsTie)
       ahead += urgent.count > inTurn.count ? urgent : inTurn
     }
-    let ownRole = shares.roles[role].standing
+    let ownRole = shares.roles[role].standing[forGPUs: needsGPUs]
     return otherRoles.reduce(ahead.count) { count, entry in
-      let other = shares.roles[entry.key].standing
+      let other = shares.roles[entry.key].standing[forGPUs: needsGPUs]
       let winsTie = (other.service, entry.key) < (ownRole.service, role)
       return count
         + entry.value.part(raising: other, to: ownRole.share + ahead.share / ownRole.weight, winsTie: winsTie)

@@ -173,7 +173,7 @@ package struct ReadyQueue: Sendable {
       }
       skippedLanes.append(LaneIndex(queue: index, lane: lane))
       shares[queue.member].step = nil
-      shares.noteWait(of: shares[queue.member].account)
+      shares.noteWait(of: queue.member)
     }
   }
 

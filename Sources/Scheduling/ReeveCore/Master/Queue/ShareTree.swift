@@ -6,7 +6,7 @@ import ReeveModel
 struct ShareTree: Sendable {
   struct RoleAccount: Sendable {
     var role: Role
-    var standing = Standing()
+    var standing = RoleStanding()
     /// The resources that count for the limit and the guarantee: all attempts, offers and reservations.
     var committed = ResourceSet.zero
     fileprivate var isBelowGuarantee = false
@@ -41,6 +41,7 @@ struct ShareTree: Sendable {
     var step: Double?
     /// Whether the next task requests a resource that its role has a guarantee for.
     var needsGuaranteed = false
+    var needsGPUs = false
     /// The rank of the next task. Only queues have one.
     var rank: Double?
     /// The dominant share of the member alone.
@@ -90,7 +91,8 @@ struct ShareTree: Sendable {
     let roleIndex = roles.firstIndex { $0.role.name == role } ?? roles.count
     if roleIndex == roles.count {
       roles.append(RoleAccount(role: Role(name: role)))
-      roles[roleIndex].standing.keepUp(with: leastRoleService)
+      let least = leastRoleService
+      roles[roleIndex].standing.changeBoth { $0.keepUp(with: least) }
     }
     while accountsByUser.count <= user.index { accountsByUser.append([]) }
     accountsByUser[user.index].append(accounts.count)
@@ -111,7 +113,7 @@ struct ShareTree: Sendable {
 
   /// Sets the resources of a member's next task. `nil`: no request is left in this round.
   mutating func setNextTask(_ amounts: ResourceSet?, of index: MemberIndex) {
-    self[index].step = amounts?.dominantShare(of: total)
+    (self[index].step, self[index].needsGPUs) = (amounts?.dominantShare(of: total), amounts?.hasGPUs ?? false)
     guard let amounts, let guarantee = roles[index.role].role.guarantee else { return }
     self[index].needsGuaranteed = amounts.dominantShare(of: guarantee.finite) > 0
   }
@@ -132,7 +134,7 @@ struct ShareTree: Sendable {
     for i in roles.indices {
       let role = named(roles[i].role.name)
       if role != roles[i].role { (roles[i].role, hasChanged) = (role, true) }
-      roles[i].standing.reset(weight: role.weight)
+      roles[i].standing.changeBoth { $0.reset(weight: role.weight) }
       roles[i].committed = .zero
       (roles[i].isBelowGuarantee, roles[i].isStale) = (roles[i].role.isBelowGuarantee(.zero), true)
     }
@@ -153,9 +155,11 @@ struct ShareTree: Sendable {
     charge(resources, to: self[member].account)
   }
 
-  /// Counts resources for the order.
+  /// Counts resources for the order. Either all of their tasks have GPUs, or none.
   mutating func charge(_ resources: ResourceSet, to account: Int) {
-    roles[accounts[account].role].standing.add(resources, of: total)
+    roles[accounts[account].role].standing.change(counting: resources) { [total] in
+      $0.add(resources, of: total)
+    }
     chargeWithinRole(resources, to: account)
   }
 
@@ -168,7 +172,7 @@ struct ShareTree: Sendable {
     guard accounts[account].hasShortTasks else { return }
     let (share, role) = (resources.dominantShare(of: total), accounts[account].role)
     accounts[account].standing.backlog += share / accounts[account].standing.weight
-    roles[role].standing.backlog += share / roles[role].standing.weight
+    roles[role].standing.change(counting: resources) { $0.backlog += share / $0.weight }
   }
 
   mutating func chargeWithinRole(_ resources: ResourceSet, to account: Int) {
@@ -179,13 +183,14 @@ struct ShareTree: Sendable {
   // MARK: Service
 
   mutating func beginRound() {
-    for i in roles.indices { roles[i].standing.isWaiting = false }
+    for i in roles.indices { roles[i].standing.changeBoth { $0.isWaiting = false } }
     for i in accounts.indices { accounts[i].standing.isWaiting = false }
   }
 
-  /// Notes that an account waits for resources until the next round.
-  mutating func noteWait(of account: Int) {
-    (accounts[account].standing.isWaiting, roles[accounts[account].role].standing.isWaiting) = (true, true)
+  /// Notes that the next task of a member waits for resources until the next round.
+  mutating func noteWait(of member: MemberIndex) {
+    noteWaitWithinRole(of: self[member].account)
+    roles[member.role].standing[forGPUs: self[member].needsGPUs].isWaiting = true
   }
 
   mutating func noteWaitWithinRole(of account: Int) { accounts[account].standing.isWaiting = true }
@@ -196,7 +201,7 @@ struct ShareTree: Sendable {
     servedUntil = now
     guard accounts.count > 1 else { return }
     for i in roles.indices {
-      roles[i].standing.addService(for: seconds)
+      roles[i].standing.changeBoth { $0.addService(for: seconds) }
       (roles[i].leastService, roles[i].largestShare) = (nil, 0)
     }
     for i in accounts.indices {
@@ -209,11 +214,11 @@ struct ShareTree: Sendable {
     }
     for i in accounts.indices { accounts[i].standing.keepUp(with: roles[accounts[i].role].leastService) }
     let least = leastRoleService
-    for i in roles.indices { roles[i].standing.keepUp(with: least) }
+    for i in roles.indices { roles[i].standing.changeBoth { $0.keepUp(with: least) } }
   }
 
   private var leastRoleService: Double? {
-    roles.lazy.filter { $0.standing.isWaiting }.map { $0.standing.service }.min()
+    roles.indices.lazy.compactMap { [roles] in roles[$0].standing.waitingService }.min()
   }
 
   // MARK: Order
@@ -227,7 +232,7 @@ struct ShareTree: Sendable {
     let hasGuarantee = roles.indices.contains { hasPrecedence($0) }
     for role in roles.indices where !hasGuarantee || hasPrecedence(role) {
       guard let turn = roles[role].next, let step = self[turn.index].step else { continue }
-      choice.add(role, roles[role].standing, taskShare: step)
+      choice.add(role, roles[role].standing[forGPUs: self[turn.index].needsGPUs], taskShare: step)
     }
     guard let (winner, length) = choice.takeWinner(), var turn = roles[winner.index].next else { return nil }
     turn.length = min(turn.length, length)
@@ -278,7 +283,7 @@ struct ShareTree: Sendable {
     let (a, b) =
       role == otherRole
       ? (accounts[account].standing, accounts[other].standing)
-      : (roles[role].standing, roles[otherRole].standing)
+      : (roles[role].standing[forGPUs: amounts.hasGPUs], roles[otherRole].standing[forGPUs: amounts.hasGPUs])
     let step = amounts.dominantShare(of: total)
     return 1 + Int(steps: step / a.weight + step / b.weight, in: b.share - a.share)
   }
@@ -286,11 +291,13 @@ struct ShareTree: Sendable {
   /// Whether an account, or its role, would still have less than a waiting rival after one more task.
   func isBehind(_ account: Int, by amounts: ResourceSet) -> Bool {
     let (step, role) = (amounts.dominantShare(of: total), accounts[account].role)
-    let roleShare = roles[role].standing.share + step / roles[role].standing.weight
+    let roleShare = roles[role].standing[forGPUs: amounts.hasGPUs].share + step / roles[role].role.weight
     return roles[role].hasRivals
       && accounts[account].standing.share + step / accounts[account].standing.weight
         < roles[role].largestShare
-      || roles.indices.contains { roles[$0].leastService != nil && roleShare < roles[$0].standing.share }
+      || roles.indices.contains {
+        roles[$0].leastService != nil && roleShare < roles[$0].standing[forGPUs: amounts.hasGPUs].share
+      }
   }
 
   var hasGuarantees: Bool { roles.contains { $0.isBelowGuarantee } }

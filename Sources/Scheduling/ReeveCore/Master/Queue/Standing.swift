@@ -31,6 +31,40 @@ struct Standing: Sendable {
   mutating func keepUp(with least: Double?) { service = least.map { max($0, service) } ?? 0 }
 }
 
+/// The use of a role. When its next task needs no GPU, only its other tasks without GPUs count.
+///
+/// A role gets idle GPUs whatever its share is. If they counted, one user's GPUs would starve the role's other users.
+/// See Bhattacharya et al., "Hierarchical Scheduling for Diverse Datacenter Workloads", SoCC 2013.
+struct RoleStanding: Sendable {
+  private var all = Standing()
+  private var withoutGPUs = Standing()
+
+  subscript(forGPUs needsGPUs: Bool) -> Standing {
+    get { needsGPUs ? all : withoutGPUs }
+    set { if needsGPUs { all = newValue } else { withoutGPUs = newValue } }
+  }
+
+  /// The least service with which tasks wait. `nil`: none do.
+  var waitingService: Double? {
+    guard withoutGPUs.isWaiting else { return all.isWaiting ? all.service : nil }
+    return withoutGPUs.service
+  }
+
+  mutating func changeBoth(_ body: (inout Standing) -> Void) {
+    body(&all)
+    body(&withoutGPUs)
+  }
+
+  /// Changes each standing for which tasks with these resources count.
+  mutating func change(counting resources: ResourceSet, _ body: (inout Standing) -> Void) {
+    if resources.hasGPUs { body(&all) } else { changeBoth(body) }
+  }
+}
+
+extension ResourceSet {
+  var hasGPUs: Bool { !custom.isEmpty && self[CustomResourceAmount.gpuName] > 0 }
+}
+
 extension Int {
   /// The number of whole steps in a distance. Steps without a length fit any number of times.
   init(steps step: Double, in distance: Double) {

@@ -77,7 +77,7 @@ struct UserQueue: Sendable {
     lanes[lane].kind = kind
     lanes[lane].resources = resources
     laneIndexByKey[kind] = lane
-    if resources[CustomResourceAmount.gpuName] > 0 { gpuLanes.append(lane) }
+    if resources.hasGPUs { gpuLanes.append(lane) }
     return lane
   }
 

@@ -12,6 +12,8 @@ package struct FrameworkTable: Equatable, Sendable {
     package var end: FrameworkEnd?
     /// Requested resources of the framework's attempts.
     package var used = ResourceSet.zero
+    /// The part of `used` that belongs to tasks with GPUs.
+    var withGPUs = ResourceSet.zero
 
     package var isRemoved: Bool { end != nil }
   }
@@ -84,10 +86,11 @@ package struct FrameworkTable: Equatable, Sendable {
   @inline(__always) mutating func hold(_ resources: ResourceSet, times count: Int, _ number: FrameworkNumber)
   {
     rows[number.index].used.add(resources, times: count)
+    if resources.hasGPUs { rows[number.index].withGPUs.add(resources, times: count) }
   }
 
   @inline(__always) mutating func release(_ resources: ResourceSet, _ number: FrameworkNumber) {
-    rows[number.index].used -= resources
+    hold(resources, times: -1, number)
     if number != .batch, rows[number.index].isRemoved { leaveIfDone(number) }
   }
 

@@ -19,6 +19,8 @@ struct JobUse: Equatable, Sendable {
   let role: String
   var count = 0
   var used = ResourceSet.zero
+  /// The part of `used` that belongs to tasks with GPUs.
+  var withGPUs = ResourceSet.zero
   /// The part of `used` whose start isn't journaled yet.
   var unstarted = ResourceSet.zero
 }
@@ -44,6 +46,7 @@ struct UserTable: Equatable, Sendable {
       let index = jobUses.firstIndex { $0.role == role } ?? addUse(of: role)
       jobUses[index].count += count
       jobUses[index].used.add(resources, times: count)
+      if resources.hasGPUs { jobUses[index].withGPUs.add(resources, times: count) }
       if unstarted != 0 { jobUses[index].unstarted.add(resources, times: unstarted) }
       if jobUses[index].count == 0 { jobUses.remove(at: index) }
     }
