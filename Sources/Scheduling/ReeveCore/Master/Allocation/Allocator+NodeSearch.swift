@@ -185,6 +185,7 @@ extension Allocator {
     }
     for node in holds.nodes(of: request.key) { holds[node]?.leavesGPURoom = request.gpuDuty != nil }
     queue.ready.shares.noteWait(of: request.member)
+    keepHeldLimits(for: request, &cluster)
     round.block(request, reserved: holds.nodes(of: request.key))
   }
 }

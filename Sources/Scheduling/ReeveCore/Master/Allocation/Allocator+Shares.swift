@@ -78,7 +78,7 @@ extension Allocator {
   }
 
   /// Counts tasks or slices that a request has got. The queue charges its tasks itself, when they leave it.
-  func noteGrant(
+  mutating func noteGrant(
     of count: Int,
     to request: AllocationRequest,
     _ cluster: inout Cluster,
@@ -87,6 +87,9 @@ extension Allocator {
     let amounts = cluster.shapes.amounts(of: request.shape) * count
     queue.ready.shares.addCommitted(amounts, to: request.role)
     if request.run == nil { queue.ready.shares.charge(amounts, to: request.member) }
+    for (owner, hold) in round.formerLimitHolds where hold.owner == request.key {
+      round.formerLimitHolds[owner] = nil
+    }
   }
 
   /// Makes the frameworks with requests members of their accounts, for this round.

@@ -48,6 +48,7 @@ extension Allocator {
       scheduleRound(at: round.now + .microseconds(1))
     }
     queue.ready.shares.noteWait(of: request.member)
+    keepHeldLimits(for: request, &cluster)
     round.block(request, reserved: holds.nodes(of: request.key).filter { !round.binding[$0] })
   }
 

@@ -99,6 +99,21 @@ extension Allocator {
     for node in holds.nodes(of: request.key) where !round.binding[node] { round.bind(node) }
   }
 
+  /// Lets a request that has waited for a limit keep its part while it waits for nodes.
+  ///
+  /// Otherwise later tasks would take the limit back each time, before the request gets a hold.
+  mutating func keepHeldLimits(for request: AllocationRequest, _ cluster: inout Cluster) {
+    for (owner, hold) in round.formerLimitHolds
+    where hold.owner == request.key && hold.rank == -.infinity && round.heldLimits[owner] == nil {
+      var nodes = holdableNodes(for: request, &cluster)
+      nodes.subtract(holds.hopelessNodes(for: request.shape))
+      guard !nodes.isEmpty, gangs.waiting[request.key]?.obstacle == nil,
+        request.key.lane.map({ reservations.pendingCount(for: $0) }) ?? 0 == 0
+      else { return }
+      round.heldLimits[owner] = hold
+    }
+  }
+
   private func sumEndlessAttempts(_ cluster: inout Cluster, _ queue: SchedulingQueue) -> [LimitOwner:
     ResourceSet]
   {
