@@ -18,12 +18,13 @@ import Testing
 
   @Test func `holds never accepts a job that overflows a batch, and rejects few that fit`() {
     var (held, kept) = (0, 0)
+    let letters = [UInt8](repeating: 120, count: 300_000)
     for seed in 1...300 as ClosedRange<UInt64> {
       var dice = SeededRandom(seed)
       var spec = JobSpec.of(0)
-      let length = Int.random(in: 1...300_000, using: &dice)
+      let length = Int.random(in: 1...letters.count, using: &dice)
       for i in 0..<Int.random(in: 1...20, using: &dice) {
-        let text = String(repeating: "x", count: Int.random(in: 0...length, using: &dice))
+        let text = String(decoding: letters[..<Int.random(in: 0...length, using: &dice)], as: UTF8.self)
         spec.append(name: "task-\(i)", template: 0, arguments: [text, ""], after: [])
         guard dice.one(in: 3) else { continue }
         let count = Int.random(in: 1...40, using: &dice)
