@@ -31,32 +31,35 @@ extension Allocator {
   ) {
     if cluster.total.hasGPUs { findGPUDemands(&cluster, &queue, frameworks) }
     guard !round.gpuDemands.isEmpty || !holds.gpuRooms.isEmpty else { return }
-    var (rooms, idle) = ([Int: GPURoom](), [Int: NodeCapacity]())
+    var (rooms, idle) = ([Int: GPURoom](), [(node: Int, room: NodeCapacity)]())
     for node in cluster.nodes.rows.indices
     where cluster.nodes.rooms[node].largestGPURequest > 0 && cluster.nodes.isDependable(node) {
-      idle[node] = cluster.nodes.rooms[node].withOnlyClaims
+      idle.append((node, cluster.nodes.rooms[node].withOnlyClaims))
     }
     for demand in round.gpuDemands where !idle.isEmpty {
       let (needs, suitable) = (
         cluster.shapes.needs(of: demand.key.shape), cluster.suitableNodes(for: demand.key.shape)
       )
       let memberCount = cluster.shapes[demand.key.shape].nodes
-      var nodes: [(shortage: Double, node: Int)] = []
-      for (node, room) in idle
-      where suitable[node] && room.fits(needs)
-        && cluster.antiAffinityLimit(demand.key.shape, on: cluster.nodes.rows[node].rack) > 0
-      {
-        nodes.append((cluster.nodes.rooms[node].shortage(of: needs), node))
+      var nodes: [(shortage: Double, index: Int)] = []
+      for index in idle.indices where suitable[idle[index].node] {
+        let node = idle[index].node
+        guard idle[index].room.fits(needs),
+          cluster.antiAffinityLimit(demand.key.shape, on: cluster.nodes.rows[node].rack) > 0
+        else { continue }
+        nodes.append((cluster.nodes.rooms[node].shortage(of: needs), index))
       }
       var restCount = demand.count * memberCount
-      for (_, node) in nodes.sorted(by: <) where restCount > 0 {
-        let count = min(restCount, demand.count, idle[node]?.count(of: needs) ?? 0)
+      for (_, index) in nodes.sorted(by: <) where restCount > 0 {
+        let (node, count) = (
+          idle[index].node, min(restCount, demand.count, idle[index].room.count(of: needs))
+        )
         var room =
           rooms[node] ?? GPURoom(owner: demand.key, priority: demand.priority, resources: .zero, gpuMillis: 0)
         room.resources += cluster.nodes.rooms[node].gpuRoom(for: needs, count: count)
         room.gpuMillis += needs.gpuMillis * Int64(count)
         rooms[node] = room
-        idle[node]?.add(needs, count: count)
+        idle[index].room.add(needs, count: count)
         restCount -= count
       }
     }
