@@ -46,7 +46,8 @@ extension Allocator {
     for account in queue.ready.shares.accounts.indices {
       let user = queue.ready.shares.accounts[account].user
       guard user != UserNumber(0) else { continue }
-      queue.ready.shares.charge(ResourceSet(cluster.surcharge(of: user)), to: account)
+      let role = queue.ready.shares.roles[queue.ready.shares.accounts[account].role].role.name
+      addUse(ResourceSet(cluster.surcharge(of: user, in: role)), to: account, &queue)
       queue.ready.shares.chargeWithinRole(cluster.pastUsage[user], to: account)
     }
   }
@@ -84,7 +85,7 @@ extension Allocator {
     _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue
   ) {
-    let amounts = cluster.shapes.amounts(of: request.shape) * count
+    let amounts = chargedAmounts(of: request, &cluster) * count
     queue.ready.shares.addCommitted(amounts, to: request.role)
     if request.run == nil { queue.ready.shares.charge(amounts, to: request.member) }
     for (owner, hold) in round.formerLimitHolds where hold.owner == request.key {

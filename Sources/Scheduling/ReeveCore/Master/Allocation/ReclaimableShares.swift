@@ -13,8 +13,8 @@ struct ReclaimableShares: Sendable {
   init(in cluster: Cluster, besides roles: Set<String>) {
     let (state, total) = (cluster.state, cluster.total)
     var usageByRole: [String: ResourceSet] = [:]
-    state.jobs.users.forEachJobUse {
-      if !roles.contains($1.role) { usageByRole[$1.role, default: .zero] += $1.used }
+    cluster.forEachChargedUse { _, role, used in
+      if !roles.contains(role) { usageByRole[role, default: .zero] += used }
     }
     for number in state.frameworks.live where number != .batch {
       let row = state.frameworks[number]

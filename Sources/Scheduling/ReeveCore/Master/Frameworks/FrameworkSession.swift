@@ -252,9 +252,10 @@ struct FrameworkSessions: Sendable {
   var shapes: [ShapeNumber] { rows.values.flatMap { $0.returned.shapes + $0.demands.map(\.shape) } }
 
   /// The attempts and offers of a role's jobs and frameworks.
-  func usage(ofRole name: String, in state: ClusterState) -> ResourceSet {
+  func usage(ofRole name: String, in cluster: Cluster) -> ResourceSet {
+    let state = cluster.state
     var usage = ResourceSet.zero
-    state.jobs.users.forEachJobUse { if $1.role == name { usage += $1.used } }
+    cluster.forEachChargedUse { _, role, used in if role == name { usage += used } }
     for number in state.frameworks.live where number != .batch && state.frameworks[number].info.role == name {
       usage += state.frameworks[number].used + self[number].offered
     }

@@ -44,7 +44,7 @@ extension Allocator {
   func countWithinGuarantee(of request: AllocationRequest, _ cluster: inout Cluster, _ queue: SchedulingQueue)
     -> Int
   {
-    queue.ready.shares.countWithinGuarantee(of: cluster.shapes.amounts(of: request.shape), in: request.role)
+    queue.ready.shares.countWithinGuarantee(of: chargedAmounts(of: request, &cluster), in: request.role)
   }
 
   private mutating func allowance(
@@ -55,7 +55,7 @@ extension Allocator {
     _ frameworks: FrameworkSessions
   ) throws(WaitReason) -> Int {
     guard let (quota, used) = limit(of: owner, cluster, queue, frameworks) else { throw .limit(owner) }
-    let amounts = amounts(of: request, under: owner, &cluster)
+    let amounts = chargedAmounts(of: request, &cluster)
     let count = quota.count(of: amounts, usage: used)
     guard count > 0 else {
       guard quota.count(of: amounts, usage: .zero) > 0, !cluster.suitableNodes(for: request.shape).isEmpty
@@ -129,9 +129,9 @@ extension Allocator {
             in: cluster.state.role(ofJob: occupant.job)
           )
         else { continue }
-        sums[.user(user), default: .zero] += cluster.chargedAmounts(of: template, in: occupant.job)
-        sums[.role(queue.ready.shares.accounts[account].role), default: .zero] +=
-          cluster.state.holdings[template.index].resources
+        let amounts = cluster.chargedAmounts(of: template, in: occupant.job)
+        sums[.user(user), default: .zero] += amounts
+        sums[.role(queue.ready.shares.accounts[account].role), default: .zero] += amounts
       }
     }
     return sums
@@ -154,11 +154,12 @@ extension Allocator {
     }
   }
 
-  private func amounts(of request: AllocationRequest, under owner: LimitOwner, _ cluster: inout Cluster)
-    -> ResourceSet
-  {
-    if case .user = owner, let run = request.run { return cluster.chargedAmounts(of: run.front.first) }
-    return cluster.shapes.amounts(of: request.shape)
+  /// The resources that each task of a request adds to its limits and its guarantee.
+  func chargedAmounts(of request: AllocationRequest, _ cluster: inout Cluster) -> ResourceSet {
+    guard cluster.shapes.needs(of: request.shape).isExclusive, let run = request.run else {
+      return cluster.shapes.amounts(of: request.shape)
+    }
+    return cluster.chargedAmounts(of: run.front.first)
   }
 
   /// The attempts and offers of a user.
@@ -221,11 +222,11 @@ extension Allocator {
       let others = round.formerLimitHolds[owner]?.owner == request.key ? nil : planned[owner]
       count = min(
         count,
-        quota.count(of: amounts(of: request, under: owner, &cluster), usage: used, besides: others ?? .zero)
+        quota.count(of: chargedAmounts(of: request, &cluster), usage: used, besides: others ?? .zero)
       )
     }
     for owner in owners {
-      planned[owner, default: .zero] += amounts(of: request, under: owner, &cluster) * count
+      planned[owner, default: .zero] += chargedAmounts(of: request, &cluster) * count
     }
     return count
   }

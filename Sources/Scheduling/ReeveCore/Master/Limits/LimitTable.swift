@@ -14,7 +14,8 @@ struct LimitTable: Equatable, Sendable {
   /// Distinct ranges of held tasks. Tasks that end stay in them, so that a retry holds them again.
   private(set) var operatorHolds: [TaskRange] = []
   private(set) var growth: [TaskNumber: Resources] = [:]
-  private(set) var surcharges: [String: Surcharge] = [:]
+  /// By user and role. Frameworks have no role here, because they can change it.
+  private(set) var surcharges: [String: [String?: Surcharge]] = [:]
   /// Whether any user is disabled or has a limit for resources. If not, the allocator skips its look-ups.
   private(set) var hasQuotas = false
   /// Priorities up to this one count in full for all users.
@@ -77,21 +78,29 @@ struct LimitTable: Equatable, Sendable {
     case .operatorHold(let runs): operatorHolds = (operatorHolds + runs).distinct
     case .growth(let task, let resources):
       guard let job = jobs.number(of: task) else { return }
-      surcharge(jobs[job].spec.user, nodeCount: 0, resources - (growth[task] ?? .zero))
+      surcharge(job, in: jobs, nodeCount: 0, resources - (growth[task] ?? .zero))
       growth[task] = resources == .zero ? nil : resources
     }
   }
 
   /// Counts exclusive attempts. A negative number subtracts.
-  mutating func addExclusive(_ count: Int, requesting resources: Resources, of user: String) {
-    surcharge(user, nodeCount: count, resources * -count)
+  mutating func addExclusive(
+    _ count: Int,
+    requesting resources: Resources,
+    of job: JobNumber,
+    in jobs: JobTable
+  ) {
+    surcharge(job, in: jobs, nodeCount: count, resources * -count)
   }
 
-  private mutating func surcharge(_ user: String, nodeCount: Int, _ resources: Resources) {
-    var sum = surcharges[user] ?? Surcharge()
+  private mutating func surcharge(_ job: JobNumber, in jobs: JobTable, nodeCount: Int, _ resources: Resources)
+  {
+    let (user, role) = (jobs[job].spec.user, jobs.queueRole(of: job))
+    var sum = surcharges[user]?[role] ?? Surcharge()
     sum.nodeCount += nodeCount
     sum.resources += resources
-    surcharges[user] = sum == Surcharge() ? nil : sum
+    surcharges[user, default: [:]][role] = sum == Surcharge() ? nil : sum
+    if surcharges[user]?.isEmpty == true { surcharges[user] = nil }
   }
 
   func heldTasks(among runs: [TaskRange]) -> [TaskRange] {
@@ -122,7 +131,8 @@ extension ClusterState {
     limits.addExclusive(
       count * templates[template.index].nodes,
       requesting: templates[template.index].resources,
-      of: jobs[job].spec.user
+      of: job,
+      in: jobs
     )
   }
 
@@ -150,14 +160,26 @@ extension Cluster {
     state.jobs.users[user].used + ResourceSet(surcharge(of: user))
   }
 
-  /// The resources that a user's attempts take beyond their requests.
-  func surcharge(of user: UserNumber) -> Resources {
+  /// The resources that a user's attempts take beyond their requests, in one role. `nil`: in all.
+  func surcharge(of user: UserNumber, in role: String? = nil) -> Resources {
     guard !state.limits.surcharges.isEmpty else { return .zero }
     let name = state.jobs.users[user].name
-    guard let surcharge = state.limits.surcharges[name], state.limits.hasSurcharges(name) else {
+    guard let surcharges = state.limits.surcharges[name], state.limits.hasSurcharges(name) else {
       return .zero
     }
-    return surcharge.resources + (surcharge.nodeCount > 0 ? largestNodeSize * surcharge.nodeCount : .zero)
+    var sum = Resources.zero
+    for (key, surcharge) in surcharges where role == nil || key == nil || key == role {
+      sum += surcharge.resources
+      if surcharge.nodeCount > 0 { sum += largestNodeSize * surcharge.nodeCount }
+    }
+    return sum
+  }
+
+  /// Calls `body` with the charged resources of each user's jobs in each role.
+  func forEachChargedUse(_ body: (UserNumber, _ role: String, ResourceSet) -> Void) {
+    state.jobs.users.forEachJobUse {
+      body($0, $1.role, $1.used + ResourceSet(surcharge(of: $0, in: $1.role)))
+    }
   }
 
   /// The resources that a task of this template adds to its owner's account.

@@ -132,7 +132,7 @@ extension MasterCore {
     try admit(role: info.role, of: info.user, isFramework: true)
     if let known, table[known].used != .zero,
       !table.role(named: info.role).allows(
-        frameworks.usage(ofRole: info.role, in: cluster.state),
+        frameworks.usage(ofRole: info.role, in: cluster),
         and: table[known].used
       )
     {

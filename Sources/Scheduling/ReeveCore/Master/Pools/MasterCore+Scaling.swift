@@ -96,7 +96,7 @@ extension MasterCore {
       let (lane, sum) = (work(in: run), sums[run.shape] ?? (count: 0, seconds: 0))
       let user = cluster.state.jobs.user(of: run.front.job)
       let role = cluster.state.frameworks.role(named: cluster.state.role(ofJob: run.front.job))
-      let usage = usageByRole[role.name] ?? frameworks.usage(ofRole: role.name, in: cluster.state)
+      let usage = usageByRole[role.name] ?? frameworks.usage(ofRole: role.name, in: cluster)
       let amounts = cluster.shapes.amounts(of: run.shape)
       let count = min(
         lane.count,
@@ -128,7 +128,7 @@ extension MasterCore {
     for number in cluster.state.frameworks.live where number != .batch {
       let role = cluster.state.frameworks.role(of: number)
       var usage =
-        usageByRole[role.name] ?? frameworks.usage(ofRole: role.name, in: cluster.state)
+        usageByRole[role.name] ?? frameworks.usage(ofRole: role.name, in: cluster)
       for demand in frameworks[number].demands where demand.declines == 0 && demands.count < Self.demandsMax {
         let shape = cluster.shapes[demand.shape]
         let (job, user) = (cluster.state.frameworks[number].job, cluster.state.frameworks[number].info.user)

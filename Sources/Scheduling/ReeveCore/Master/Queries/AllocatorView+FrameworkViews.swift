@@ -81,7 +81,7 @@ extension AllocatorView {
       )
     }
     let role = cluster.state.frameworks.role(of: number)
-    let usage = frameworks.usage(ofRole: role.name, in: cluster.state)
+    let usage = frameworks.usage(ofRole: role.name, in: cluster)
     if !shapes.contains(where: { role.allows(usage, and: cluster.shapes.amounts(of: $0)) }) {
       return (.limit, "Role \(role.name.quoted) has reached its limit.")
     }
@@ -130,7 +130,7 @@ extension AllocatorView {
     return cluster.state.frameworks.roleNames.map { name in
       let members = cluster.state.frameworks.live.filter { cluster.state.frameworks[$0].info.role == name }
       let offered = members.reduce(ResourceSet.zero) { $1 == .batch ? $0 : $0 + frameworks[$1].offered }
-      let usedResources = frameworks.usage(ofRole: name, in: cluster.state) - offered
+      let usedResources = frameworks.usage(ofRole: name, in: cluster) - offered
       let share = (usedResources + offered).dominantShare(of: total)
       let fairShare = fairAmounts.roles[name] ?? 0
       return RoleView(
@@ -178,7 +178,7 @@ extension AllocatorView {
       amounts * (min(count - 1, amounts.standard.count(in: cluster.total.standard)) + 1)
     }
     var jobs: [String: [UserNumber: ResourceSet]] = [:]
-    cluster.state.jobs.users.forEachJobUse { jobs[$1.role, default: [:]][$0] = $1.used }
+    cluster.forEachChargedUse { user, role, used in jobs[role, default: [:]][user] = used }
     for userQueue in queue.ready.queues {
       let role = queue.ready.shares.roles[userQueue.member.role].role.name
       for lane in userQueue.lanes {

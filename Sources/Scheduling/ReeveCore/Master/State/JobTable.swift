@@ -249,14 +249,15 @@ package struct JobTable: Equatable, Sendable {
     let user = user(of: job)
     users[user].used.add(resources, times: count)
     users[user].attemptCount += count
-    guard rows[job.index].framework == .batch else { return }
+    guard let role = queueRole(of: job) else { return }
+    users[user].addAttempts(count, unstarted: unstarted, of: resources, in: role)
+  }
+
+  /// The role of a job in the queue. `nil`: the job belongs to a framework.
+  @inline(__always) func queueRole(of job: JobNumber) -> String? {
+    guard rows[job.index].framework == .batch else { return nil }
     let role = rows[job.index].spec.role
-    users[user].addAttempts(
-      count,
-      unstarted: unstarted,
-      of: resources,
-      in: role.isEmpty ? Role.batchName : role
-    )
+    return role.isEmpty ? Role.batchName : role
   }
 
   /// Allocates memory for `count` jobs in total.

@@ -67,7 +67,7 @@ struct UsageRecorder: Sendable {
     let total = cluster.total
     var roles: [String: SharePair] = [:]
     for name in cluster.state.frameworks.roleNames {
-      let usage = frameworks.usage(ofRole: name, in: cluster.state)
+      let usage = frameworks.usage(ofRole: name, in: cluster)
       roles[name] = SharePair(share: usage.dominantShare(of: total), fairShare: fairShares.roles[name] ?? 0)
     }
     roleShares.recordShares(roles, at: now)
