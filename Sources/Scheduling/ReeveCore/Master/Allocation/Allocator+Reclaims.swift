@@ -74,10 +74,8 @@ extension Allocator {
     reclaims = (round.now + Self.reclaimInterval, turn + 1)
     scheduleRound(at: reclaims.next)
     let (request, count) = dueRequests[turn % dueRequests.count]
-    var surplus = ReclaimableShares(
-      in: cluster,
-      besides: Set(dueRequests.map { cluster.state.role(ofJob: $0.request.job) })
-    )
+    let roles = Set(dueRequests.map { cluster.state.role(ofJob: $0.request.job) })
+    var surplus = surplus(for: request, besides: roles, &cluster, queue)
     let racks = racks(with: surplus, for: request, &cluster)
     guard !racks.isEmpty else { return }
     let announced = announcedReclaims[request.key]?.takeTasks(atMost: Self.reclaimedMax, on: racks)
@@ -118,10 +116,34 @@ extension Allocator {
     _ queue: SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) {
-    var surplus = ReclaimableShares(
-      in: cluster,
-      besides: [cluster.state.role(ofJob: request.job)]
-    )
+    let surplus = surplus(for: request, besides: [cluster.state.role(ofJob: request.job)], &cluster, queue)
+    let rows = predictReclaim(of: count, for: request, from: surplus, &cluster, queue)
+    let reclaim = AnnouncedReclaim(count: count, victims: rows.flatMap(\.victims), racks: rows.map(\.rack))
+    announce(reclaim, for: request, due: due, &frameworks)
+  }
+
+  /// The use above fair shares. If only more makes room for a request, all use above guarantees.
+  private mutating func surplus(
+    for request: AllocationRequest,
+    besides roles: Set<String>,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue
+  ) -> ReclaimableShares {
+    let fair = ReclaimableShares(in: cluster, besides: roles, keepsFairShares: true)
+    guard predictReclaim(of: 1, for: request, from: fair, &cluster, queue).isEmpty else { return fair }
+    let all = ReclaimableShares(in: cluster, besides: roles, keepsFairShares: false)
+    return predictReclaim(of: 1, for: request, from: all, &cluster, queue).isEmpty ? fair : all
+  }
+
+  /// One reservation with its victims for each task that a surplus makes room for, up to `count`.
+  private mutating func predictReclaim(
+    of count: Int,
+    for request: AllocationRequest,
+    from surplus: ReclaimableShares,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue
+  ) -> [ReservationTable.Reservation] {
+    var surplus = surplus
     let (racks, suitable) = (
       racks(with: surplus, for: request, &cluster), cluster.suitableNodes(for: request.shape)
     )
@@ -160,8 +182,7 @@ extension Allocator {
         )
       }
     }
-    let reclaim = AnnouncedReclaim(count: count, victims: rows.flatMap(\.victims), racks: rows.map(\.rack))
-    announce(reclaim, for: request, due: due, &frameworks)
+    return rows
   }
 
   mutating func announce(

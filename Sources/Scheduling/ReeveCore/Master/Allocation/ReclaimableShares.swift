@@ -10,7 +10,9 @@ struct ReclaimableShares: Sendable {
   private var grantedLimits: [RackNumber: [ReservationRequest.ReclaimLimit]] = [:]
 
   /// Computes the surplus of all roles except `roles`, which reclaim resources.
-  init(in cluster: Cluster, besides roles: Set<String>) {
+  ///
+  /// Without `keepsFairShares`, all use above a role's guarantee is surplus.
+  init(in cluster: Cluster, besides roles: Set<String>, keepsFairShares: Bool) {
     let (state, total) = (cluster.state, cluster.total)
     var usageByRole: [String: ResourceSet] = [:]
     cluster.forEachChargedUse { _, role, used in
@@ -40,7 +42,7 @@ struct ReclaimableShares: Sendable {
       }
       let demanded = claim.demanded.standard
       let spare = (demanded - demanded.scaled(by: guaranteedFraction).maximum(guarantee.standard)).orZero
-      let fairPart = demanded.scaled(by: demandedShare > 0 ? share / demandedShare : 0)
+      let fairPart = demanded.scaled(by: keepsFairShares && demandedShare > 0 ? share / demandedShare : 0)
       (spareByRole[name], remainingByRole[name]) = (spare, (demanded - fairPart).orZero.minimum(spare))
     }
     guard remainingByRole.values.contains(where: { $0 != .zero }) else { return }

@@ -151,6 +151,12 @@ extension Allocator {
     }
     let priority = priority(for: request, &cluster, queue)
     guard priority <= first.priority else { return }
+    // A task that may reclaim running work may also take idle room.
+    if countWithinGuarantee(of: request, &cluster, queue) > 0,
+      starvation.hasWaited(request.key, for: settings.reclaimAfter, at: round.now)
+    {
+      return
+    }
     let resources = cluster.shapes.needs(of: request.shape)
     var (usable, excluded) = (cluster.suitableNodes(for: request.shape), NodeBitset())
     for (spare, nodes) in nodesBySpareRoom(&cluster)

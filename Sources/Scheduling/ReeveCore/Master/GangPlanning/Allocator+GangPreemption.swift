@@ -97,7 +97,8 @@ extension Allocator {
     for request: AllocationRequest,
     by rule: GangVictimRule,
     _ cluster: inout Cluster,
-    _ queue: SchedulingQueue
+    _ queue: SchedulingQueue,
+    keepsFairShares: Bool = true
   ) -> [TaskAttempt] {
     var limits = VictimSelection.Limits()
     let isPreemptible: (RoleNumber, Int32) -> Bool
@@ -105,7 +106,8 @@ extension Allocator {
     case .lowerPriority(let preemption): isPreemptible = preemption.allows
     case .surplus:
       let role = cluster.state.role(ofJob: request.job)
-      limits = ReclaimableShares(in: cluster, besides: [role]).limitsOfAllRacks(&cluster.roleNumbers)
+      limits = ReclaimableShares(in: cluster, besides: [role], keepsFairShares: keepsFairShares)
+        .limitsOfAllRacks(&cluster.roleNumbers)
       isPreemptible = { [limits] role, _ in limits[role] != nil }
     }
     let (pending, needs) = (reservations.pending, cluster.shapes.needs(of: request.shape))
@@ -126,6 +128,9 @@ extension Allocator {
       compact += cluster.nodes.compactSets(of: sites, count: count) { $0.node }.compactMap {
         GangVictimSelection(among: $0, for: needs, count: count, within: limits)
       }
+    }
+    if cheapest.isEmpty, keepsFairShares, case .surplus = rule {
+      return chooseVictims(for: request, by: rule, &cluster, queue, keepsFairShares: false)
     }
     guard var best = cheapest.min(by: { $0.cost < $1.cost }), !best.victims.isEmpty else { return [] }
     if let other = compact.min(by: { $0.cost < $1.cost }), other.cost.priority <= best.cost.priority,

@@ -278,7 +278,8 @@ extension MasterCore {
   /// Explains why a preempted task waits again.
   private func preempted(_ retryState: RetryState) -> String {
     guard retryState.preemptions > 0 else {
-      return "The task was stopped and requeued, for example because its node was drained."
+      return
+        "The task was stopped and requeued, for example for a drain, or for the guarantee of another role."
     }
     let times =
       retryState.preemptions == 1 ? "" : " (\(retryState.preemptions) preemptions in total)"
