@@ -158,7 +158,7 @@ extension Allocator {
     guard let row = holds[node] else { return .max }
     return max(
       backfillCount(of: request, on: node, heldFor: row.request, &cluster),
-      row.leavesGPURoom && fits(row.request.shape, besideAllGPUsOf: node, usedBy: request, &cluster)
+      row.leavesGPURoom && fits(row.request.shape, besideGPUsOf: node, usedBy: request, &cluster)
         ? countInGPURoom(of: request, on: node, &cluster) : 0
     )
   }

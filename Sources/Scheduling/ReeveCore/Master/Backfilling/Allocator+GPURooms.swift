@@ -41,16 +41,18 @@ extension Allocator {
         cluster.shapes.needs(of: demand.key.shape), cluster.suitableNodes(for: demand.key.shape)
       )
       let memberCount = cluster.shapes[demand.key.shape].nodes
-      var nodes: [(shortage: Double, index: Int)] = []
+      var nodes: [(holder: Int, shortage: Double, index: Int)] = []
       for index in idle.indices where suitable[idle[index].node] {
         let node = idle[index].node
         guard idle[index].room.fits(needs),
           cluster.antiAffinityLimit(demand.key.shape, on: cluster.nodes.rows[node].rack) > 0
         else { continue }
-        nodes.append((cluster.nodes.rooms[node].shortage(of: needs), index))
+        // Room beside a task's held node would idle a second one. Room on another's node would displace that hold.
+        let holder = holds[node].map { $0.request.shape == demand.key.shape ? -1 : 1 } ?? 0
+        nodes.append((holder, cluster.nodes.rooms[node].shortage(of: needs), index))
       }
       var restCount = demand.count * memberCount
-      for (_, index) in nodes.sorted(by: <) where restCount > 0 {
+      for (_, _, index) in nodes.sorted(by: <) where restCount > 0 {
         let (node, count) = (
           idle[index].node, min(restCount, demand.count, idle[index].room.count(of: needs))
         )
@@ -217,16 +219,17 @@ extension Allocator {
       ? 0 : needs.resources.count(in: (cluster.nodes.rooms[node].free - room.resources).orZero)
   }
 
-  /// Whether a task fits on a node even if the tasks of a request use all of its GPUs.
+  /// Whether a task fits on a node beside its busy GPUs and its room, if the tasks of a request use them.
   func fits(
     _ shape: ShapeNumber,
-    besideAllGPUsOf node: Int,
+    besideGPUsOf node: Int,
     usedBy request: AllocationRequest,
     _ cluster: inout Cluster
   ) -> Bool {
     let (needs, room) = (cluster.shapes.needs(of: request.shape), cluster.nodes.rooms[node])
-    guard needs.gpuMillis > 0, room.gpuCount > 0 else { return false }
-    let kept = room.gpuRoom(for: needs, count: Int(1_000 * room.gpuCount / needs.gpuMillis))
+    guard needs.gpuMillis > 0, let keptMillis = holds.gpuRooms[node]?.gpuMillis else { return false }
+    let millis = min(1_000 * room.gpuCount, 1_000 * (room.gpuCount - room.idleGPUs) + keptMillis)
+    let kept = room.gpuRoom(for: needs, count: Int(millis / needs.gpuMillis))
     return cluster.shapes.needs(of: shape).resources.fits(in: room.total - kept)
   }
 
