@@ -241,7 +241,9 @@ extension AllocatorView {
       )
       for (member, part) in zip(members, parts) { frameworkShares[member.framework, default: 0] += part }
     }
-    return (Dictionary(uniqueKeysWithValues: zip(names, roleShares)), frameworkShares)
+    return (
+      Dictionary(uniqueKeysWithValues: zip(names, roleShares)), frameworkShares.mapValues { min(1, $0) }
+    )
   }
 
   /// The dominant share at which a role reaches its limit or its demand.

@@ -25,6 +25,8 @@ struct ShareTree: Sendable {
     let user: UserNumber
     /// Whether the last tasks that joined a backlog were known to be short.
     var hasShortTasks = false
+    /// Whether it holds resources now. Its standing can also count past usage.
+    var hasUse = false
     var standing = Standing()
   }
 
@@ -139,6 +141,7 @@ struct ShareTree: Sendable {
       (roles[i].isBelowGuarantee, roles[i].isStale) = (roles[i].role.isBelowGuarantee(.zero), true)
     }
     for i in accounts.indices {
+      accounts[i].hasUse = false
       accounts[i].standing.reset(weight: weight(accounts[i].user))
     }
     return hasChanged
@@ -160,6 +163,7 @@ struct ShareTree: Sendable {
     roles[accounts[account].role].standing.change(counting: resources) { [total] in
       $0.add(resources, of: total)
     }
+    if resources != .zero { accounts[account].hasUse = true }
     chargeWithinRole(resources, to: account)
   }
 

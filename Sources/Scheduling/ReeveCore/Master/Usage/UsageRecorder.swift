@@ -102,11 +102,12 @@ extension MasterCore {
   func competingUsers() -> [String: UserView] {
     var users: [(name: String, used: ResourceSet, weight: Double)] = []
     var (sum, weights) = (ResourceSet.zero, 0.0)
+    let partsByUser = queue.ready.weightsThroughRoles
     for number in cluster.state.jobs.users.all {
       let user = cluster.state.jobs.users[number]
       guard user.used != .zero || user.pendingCount > 0 && queue.ready.hasOwnQueue(number) else { continue }
       let used = cluster.chargedUse(of: number)
-      let weight: Double = cluster.state.policy.criteria.entitledShare(of: user.name)
+      let weight = partsByUser[number] ?? 0
       users.append((name: user.name, used: used, weight: weight))
       sum += used
       weights += weight
