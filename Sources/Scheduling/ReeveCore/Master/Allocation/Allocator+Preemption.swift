@@ -121,9 +121,8 @@ extension Allocator {
     guard pending < min(countMax, queue.ready.count(at: run.laneIndex)) else { return [] }
     let readiness = queue.readiness(as: run.shape, in: cluster)
     let allowedCount = countWithinLimit(
-      of: run.shape,
+      of: cluster.chargedAmounts(of: run.front.first),
       inRole: queue.ready.queues[run.laneIndex.queue].member.role,
-      &cluster,
       queue
     )
     var seenTasks: Set<TaskNumber> = []

@@ -232,16 +232,9 @@ extension Allocator {
   }
 
   /// The number of further tasks that the limit of a role allows.
-  func countWithinLimit(
-    of shape: ShapeNumber,
-    inRole role: Int,
-    _ cluster: inout Cluster,
-    _ queue: SchedulingQueue
-  )
-    -> Int
-  {
+  func countWithinLimit(of amounts: ResourceSet, inRole role: Int, _ queue: SchedulingQueue) -> Int {
     queue.ready.shares.roles[role].role.countWithinLimit(
-      of: cluster.shapes.amounts(of: shape),
+      of: amounts,
       usage: queue.ready.shares.roles[role].committed
     )
   }
@@ -253,7 +246,7 @@ extension Allocator {
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) -> Int {
-    let roleCount = countWithinLimit(of: request.shape, inRole: request.role, &cluster, queue)
+    let roleCount = countWithinLimit(of: chargedAmounts(of: request, &cluster), inRole: request.role, queue)
     guard let run = request.run else {
       let userCount = countWithinLimit(
         of: cluster.shapes.amounts(of: request.shape),

@@ -88,7 +88,7 @@ extension AllocatorView {
       return (.limit, sentence(aboutLimitOf: user, needing: cluster.chargedAmounts(of: view.number)))
     case .heldLimit(.user(let user), _): return (.limit, sentence(aboutLimitOf: user, needing: nil))
     case .limit(.role(let role)):
-      return (.limit, sentence(aboutLimitOfRole: role, needing: view.shape.amounts))
+      return (.limit, sentence(aboutLimitOfRole: role, needing: cluster.chargedAmounts(of: view.number)))
     case .heldLimit(.role(let role), let owner):
       let name = queue.ready.shares.roles[role].role.name.quoted
       return (
@@ -149,7 +149,7 @@ extension AllocatorView {
     let change = "Change the limit with `reeve roles set \(role.name) --limit`."
     return role.allows(.zero, and: amounts)
       ? "Role \(role.name.quoted) is limited to \(role.limit.words) and uses \(role.limit.words(of: usage)). \(change)"
-      : "The task requests \(amounts.words), but role \(role.name.quoted) is limited to \(role.limit.words). \(change)"
+      : "The task needs \(amounts.words), but role \(role.name.quoted) is limited to \(role.limit.words). \(change)"
   }
 
   func ownerName(of request: RequestKey) -> String {

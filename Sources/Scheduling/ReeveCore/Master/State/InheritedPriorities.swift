@@ -30,10 +30,8 @@ struct InheritedPriorities: Sendable {
 
   /// Inherited priority of a task. `nil`: its own is at least as high.
   func value(at taskIndex: Int, of job: Job) -> InheritedPriority? {
-    guard !jobs.isEmpty, let value = jobs[job.number]?.value(at: taskIndex, job.layout),
-      value.priority > job.priority(at: taskIndex)
-    else { return nil }
-    return value
+    guard !jobs.isEmpty, let value = jobs[job.number]?.value(at: taskIndex, job.layout) else { return nil }
+    return value.priority > job.priority(at: taskIndex) ? value : nil
   }
 
   /// Inherited priority of the first task in a range, and the tasks that share it.
