@@ -97,6 +97,8 @@ import Testing
     for user in ["c", "d", "e"] { cluster.start(user, count: 999, role: "lab") }
     cluster.run(for: .seconds(200))
     #expect(["a", "b", "c", "d", "e"].map { cluster.meanCPUs($0).rounded() } == [2, 2, 4, 4, 4])
+    let users: [UserView] = if case .users(let users)? = cluster.ask(.users) { users } else { [] }
+    #expect(users.map { ($0.now.fairShare * 16).rounded() } == [2, 2, 4, 4, 4])
   }
 
   @Test func `a team reclaims its guarantee, and stays within its limit`() throws {
@@ -111,6 +113,66 @@ import Testing
     #expect(cluster.running.count == 6 && cluster.explanation(of: "b", 98)?.code == .limit)
   }
 
+  @Test func `an exclusive task counts as a node for its role`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 4) * 4)
+    cluster.execute(.role(RoleChange(name: "lab", limit: .amounts(cpus(8)))))
+    cluster.limit("a", to: cpus(99))
+    cluster.start("a", count: 4, seconds: 999, role: "lab", isExclusive: true)
+    #expect(cluster.count("a") == 2 && cluster.explanation(of: "a", 3)?.code == .limit)
+  }
+
+  @Test func `a guarantee is reclaimed from exclusive tasks`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 4) * 4)
+    cluster.execute(.role(RoleChange(name: "lab", guarantee: .amounts(cpus(4)))))
+    cluster.start("a", count: 4, seconds: 999, isExclusive: true)
+    cluster.start("b", count: 4, seconds: 999, role: "lab")
+    cluster.run(for: .seconds(20))
+    #expect(["a", "b"].map(cluster.count) == [3, 4])
+  }
+
+  @Test(arguments: [1, 2]) func `a guarantee is met if the surplus is on the wrong nodes`(nodes: Int) throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 4) * 4 + NodeBlueprint(cpus: 2, gpus: 1) * 2)
+    cluster.execute(.role(RoleChange(name: "lab", guarantee: .amounts(cpus(4)))))
+    cluster.execute(.role(RoleChange(name: "small", weight: 1)))
+    cluster.start("large", count: 4, cpus: 4, seconds: 999)
+    cluster.start("small", count: 4, seconds: 999, role: "small")
+    cluster.start(
+      "train",
+      count: 2 / nodes,
+      cpus: 2,
+      gpuMillis: 1_000,
+      nodes: nodes,
+      seconds: 999,
+      role: "lab"
+    )
+    cluster.run(for: .seconds(20))
+    #expect(cluster.count("train") == 2)
+  }
+
+  @Test func `a task with GPUs keeps only its held node, and not against a guarantee`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 4, gpus: 2) * 2)
+    cluster.execute(.role(RoleChange(name: "lab", guarantee: .amounts(cpus(1)))))
+    cluster.start("long", cpus: 2, seconds: 9_999)
+    cluster.start("short", cpus: 3, seconds: 999)
+    cluster.start("train", cpus: 4, gpuMillis: 2_000)
+    cluster.start("other", count: 9, seconds: 9_999)
+    cluster.run(for: .seconds(10))
+    #expect(cluster.count("other") == 2)
+    cluster.start("team", seconds: 9_999, role: "lab")
+    cluster.run(for: .seconds(10))
+    #expect(cluster.count("team") == 1)
+  }
+
+  @Test func `a team's GPUs don't cost its other users their CPUs`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 4) * 4 + NodeBlueprint(cpus: 2, gpus: 2) * 2)
+    cluster.execute(.role(RoleChange(name: "lab", weight: 1)))
+    cluster.start("train", count: 999, gpuMillis: 1_000, role: "lab")
+    cluster.start("a", count: 999)
+    cluster.start("b", count: 999, role: "lab")
+    cluster.run(for: .seconds(60))
+    #expect(["train", "a", "b"].map(cluster.count) == [4, 8, 8])
+  }
+
   @Test func `the position of a task counts only the turns before it`() throws {
     let cluster = try cluster(NodeBlueprint(cpus: 4) * 4)
     cluster.start("few", count: 17, seconds: 99)
@@ -119,8 +181,9 @@ import Testing
     #expect(cluster.explanation(of: "many", 0)?.ahead == 0)
   }
 
-  /// Each user gets tasks of a random kind. The longest take 15 seconds.
-  @Test(arguments: 1...UInt64(12)) func `no user is passed for ever, with gangs, frameworks and limits`(
+  /// Each user gets tasks of a random kind. The longest take 15 seconds. The single seeds have starved a user.
+  @Test(arguments: Array(1...UInt64(12)) + [28, 30, 62, 70, 164, 170])
+  func `no user is passed for ever, with gangs, frameworks and limits`(
     seed: UInt64
   ) throws {
     var chance = SeededRandom(seed)
@@ -170,10 +233,12 @@ extension VirtualCluster {
     priority: Int32 = 0,
     role: String = "",
     inputs: [String] = [],
-    asFramework: Bool = false
+    asFramework: Bool = false,
+    isExclusive: Bool = false
   ) {
     var template = TaskTemplate.sleeping(.seconds(seconds), cpus: cpus, gpuMillis: gpuMillis)
     (template.nodes, template.priority, template.inputs) = (nodes, priority, inputs)
+    template.placement.isExclusive = isExclusive
     template.timeLimit = hasLimit ? .seconds(2 * seconds) : nil
     var job = JobSpec(user, user: user, count: count, of: template)
     (job.role, job.mayWaitForNodes) = (role, true)
