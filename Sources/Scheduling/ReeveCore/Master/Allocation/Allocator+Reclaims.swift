@@ -150,6 +150,9 @@ extension Allocator {
     // Several requests of a role share its guarantee, so they share their victims, too.
     var rows: [ReservationTable.Reservation] = []
     for rack in racks where rows.count < count {
+      // A rack without victims leaves the surplus to the next one.
+      let (unspent, earlierCount) = (surplus, rows.count)
+      defer { if rows.count == earlierCount { surplus = unspent } }
       var limits = Dictionary(
         uniqueKeysWithValues: surplus.reclaimLimits(from: rack, &cluster.roleNumbers).map {
           ($0.role, $0.limit)

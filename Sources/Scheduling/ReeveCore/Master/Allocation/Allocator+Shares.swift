@@ -47,7 +47,8 @@ extension Allocator {
       let user = queue.ready.shares.accounts[account].user
       guard user != UserNumber(0) else { continue }
       let role = queue.ready.shares.roles[queue.ready.shares.accounts[account].role].role.name
-      addUse(ResourceSet(cluster.surcharge(of: user, in: role)), to: account, &queue)
+      addUse(ResourceSet(cluster.surcharge(of: user) { $0 == role }), to: account, &queue)
+      queue.ready.shares.chargeWithinRole(ResourceSet(cluster.surcharge(of: user) { $0 == nil }), to: account)
       queue.ready.shares.chargeWithinRole(cluster.pastUsage[user], to: account)
     }
   }

@@ -15,8 +15,9 @@ struct ReclaimableShares: Sendable {
   init(in cluster: Cluster, besides roles: Set<String>, keepsFairShares: Bool) {
     let (state, total) = (cluster.state, cluster.total)
     var usageByRole: [String: ResourceSet] = [:]
-    cluster.forEachChargedUse { _, role, used in
-      if !roles.contains(role) { usageByRole[role, default: .zero] += used }
+    // Surcharges don't count, because racks subtract only the requests of their victims.
+    state.jobs.users.forEachJobUse {
+      if !roles.contains($1.role) { usageByRole[$1.role, default: .zero] += $1.used }
     }
     for number in state.frameworks.live where number != .batch {
       let row = state.frameworks[number]

@@ -160,15 +160,15 @@ extension Cluster {
     state.jobs.users[user].used + ResourceSet(surcharge(of: user))
   }
 
-  /// The resources that a user's attempts take beyond their requests, in one role. `nil`: in all.
-  func surcharge(of user: UserNumber, in role: String? = nil) -> Resources {
+  /// The resources that a user's attempts take beyond their requests, in some roles.
+  func surcharge(of user: UserNumber, inRoles isCounted: (String?) -> Bool = { _ in true }) -> Resources {
     guard !state.limits.surcharges.isEmpty else { return .zero }
     let name = state.jobs.users[user].name
     guard let surcharges = state.limits.surcharges[name], state.limits.hasSurcharges(name) else {
       return .zero
     }
     var sum = Resources.zero
-    for (key, surcharge) in surcharges where role == nil || key == nil || key == role {
+    for (role, surcharge) in surcharges where isCounted(role) {
       sum += surcharge.resources
       if surcharge.nodeCount > 0 { sum += largestNodeSize * surcharge.nodeCount }
     }
@@ -177,8 +177,8 @@ extension Cluster {
 
   /// Calls `body` with the charged resources of each user's jobs in each role.
   func forEachChargedUse(_ body: (UserNumber, _ role: String, ResourceSet) -> Void) {
-    state.jobs.users.forEachJobUse {
-      body($0, $1.role, $1.used + ResourceSet(surcharge(of: $0, in: $1.role)))
+    state.jobs.users.forEachJobUse { user, use in
+      body(user, use.role, use.used + ResourceSet(surcharge(of: user) { $0 == use.role }))
     }
   }
 

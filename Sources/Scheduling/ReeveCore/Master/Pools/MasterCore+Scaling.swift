@@ -97,7 +97,7 @@ extension MasterCore {
       let user = cluster.state.jobs.user(of: run.front.job)
       let role = cluster.state.frameworks.role(named: cluster.state.role(ofJob: run.front.job))
       let usage = usageByRole[role.name] ?? frameworks.usage(ofRole: role.name, in: cluster)
-      let amounts = cluster.shapes.amounts(of: run.shape)
+      let amounts = cluster.chargedAmounts(of: run.front.first)
       let count = min(
         lane.count,
         countMax(of: cluster.shapes[run.shape]) - sum.count,
