@@ -166,7 +166,9 @@ import Testing
   @Test func `a team's GPUs don't cost its other users their CPUs`() throws {
     let cluster = try cluster(NodeBlueprint(cpus: 4) * 4 + NodeBlueprint(cpus: 2, gpus: 2) * 2)
     cluster.execute(.role(RoleChange(name: "lab", weight: 1)))
-    cluster.start("train", count: 999, gpuMillis: 1_000, role: "lab")
+    for user in ["train", "late"] {
+      cluster.start(user, count: 9, gpuMillis: 1_000, seconds: 999, role: "lab")
+    }
     cluster.start("a", count: 999)
     cluster.start("b", count: 999, role: "lab")
     cluster.run(for: .seconds(60))

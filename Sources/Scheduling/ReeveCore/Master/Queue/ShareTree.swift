@@ -13,6 +13,8 @@ struct ShareTree: Sendable {
     fileprivate var members: [Member] = []
     /// The winner among the members, unless `isStale`.
     fileprivate var next: Turn?
+    /// The step of some member with the best rank whose next task needs no GPU. `nil`: there is none.
+    fileprivate var stepWithoutGPUs: Double?
     fileprivate var isStale = true
     /// The least service and the largest share of the accounts that have waited in the last round.
     fileprivate var leastService: Double?
@@ -160,9 +162,7 @@ struct ShareTree: Sendable {
 
   /// Counts resources for the order. Either all of their tasks have GPUs, or none.
   mutating func charge(_ resources: ResourceSet, to account: Int) {
-    roles[accounts[account].role].standing.change(counting: resources) { [total] in
-      $0.add(resources, of: total)
-    }
+    roles[accounts[account].role].standing.add(resources, of: total)
     if resources != .zero { accounts[account].hasUse = true }
     chargeWithinRole(resources, to: account)
   }
@@ -176,7 +176,7 @@ struct ShareTree: Sendable {
     guard accounts[account].hasShortTasks else { return }
     let (share, role) = (resources.dominantShare(of: total), accounts[account].role)
     accounts[account].standing.backlog += share / accounts[account].standing.weight
-    roles[role].standing.change(counting: resources) { $0.backlog += share / $0.weight }
+    roles[role].standing.addBacklog(share, hasGPUs: resources.hasGPUs)
   }
 
   mutating func chargeWithinRole(_ resources: ResourceSet, to account: Int) {
@@ -233,10 +233,26 @@ struct ShareTree: Sendable {
       (roles[role].next, roles[role].isStale) = (nextTurn(in: role), false)
     }
     guard roles.count > 1 else { return roles.isEmpty ? nil : roles[0].next }
+    guard let turn = chooseRole(forGPUs: false) else { return nil }
+    // A role can win for a user who stands behind a request for GPUs. Such requests then go first, in their own order.
+    let isForOthers = self[turn.index].needsGPUs && roles[turn.index.role].stepWithoutGPUs != nil
+    guard isForOthers, var first = chooseRole(forGPUs: true) else { return turn }
+    first.length = min(first.length, turn.length)
+    return first
+  }
+
+  /// With `forGPUs`, only roles compete whose next task needs GPUs.
+  private mutating func chooseRole(forGPUs: Bool) -> Turn? {
     let hasGuarantee = roles.indices.contains { hasPrecedence($0) }
     for role in roles.indices where !hasGuarantee || hasPrecedence(role) {
-      guard let turn = roles[role].next, let step = self[turn.index].step else { continue }
-      choice.add(role, roles[role].standing[forGPUs: self[turn.index].needsGPUs], taskShare: step)
+      guard let member = roles[role].next.map({ self[$0.index] }), let step = member.step,
+        member.needsGPUs || !forGPUs
+      else { continue }
+      if member.needsGPUs, !forGPUs, let otherStep = roles[role].stepWithoutGPUs {
+        choice.add(role, roles[role].standing[forGPUs: false], taskShare: otherStep)
+      } else {
+        choice.add(role, roles[role].standing[forGPUs: member.needsGPUs], taskShare: step)
+      }
     }
     guard let (winner, length) = choice.takeWinner(), var turn = roles[winner.index].next else { return nil }
     turn.length = min(turn.length, length)
@@ -257,8 +273,10 @@ struct ShareTree: Sendable {
         min(rank, ranks.best ?? rank), ranks.best.map { min(max(rank, $0), ranks.second ?? .infinity) }
       )
     }
+    roles[role].stepWithoutGPUs = nil
     for (index, member) in roles[role].members.enumerated() {
       guard let step = member.step, member.rank == nil || rank(of: member) == ranks.best else { continue }
+      if !member.needsGPUs { roles[role].stepWithoutGPUs = step }
       choice.add(index, accounts[member.account].standing, taskShare: step, ownShare: member.ownShare)
     }
     guard case (let winner, var length)? = choice.takeWinner() else { return nil }

@@ -55,9 +55,19 @@ struct RoleStanding: Sendable {
     body(&withoutGPUs)
   }
 
-  /// Changes each standing for which tasks with these resources count.
-  mutating func change(counting resources: ResourceSet, _ body: (inout Standing) -> Void) {
-    if resources.hasGPUs { body(&all) } else { changeBoth(body) }
+  /// Counts tasks of which either all have GPUs, or none.
+  ///
+  /// GPUs cover at most the same part of the other resources. Otherwise a tiny fraction of one would hide any task.
+  mutating func add(_ resources: ResourceSet, of total: ResourceSet) {
+    all.add(resources, of: total)
+    guard resources.hasGPUs, total.hasGPUs else { return withoutGPUs.add(resources, of: total) }
+    let part = Double(resources[CustomResourceAmount.gpuName]) / Double(total[CustomResourceAmount.gpuName])
+    withoutGPUs.add(ResourceSet((resources.standard - total.standard.scaled(by: part)).orZero), of: total)
+  }
+
+  mutating func addBacklog(_ share: Double, hasGPUs: Bool) {
+    all.backlog += share / all.weight
+    if !hasGPUs { withoutGPUs.backlog += share / all.weight }
   }
 }
 
