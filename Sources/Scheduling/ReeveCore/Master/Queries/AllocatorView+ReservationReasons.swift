@@ -24,7 +24,7 @@ extension AllocatorView {
       guard let lane = row.lane,
         position(of: view, in: lane, among: allocator.reservations.pendingCount(for: lane)) != nil
       else { continue }
-      let victims = row.preemption == nil ? "of roles above their share" : "with a lower priority"
+      let victims = row.preemption == nil ? "of other roles" : "with a lower priority"
       let rack = cluster.state.registry[row.rack].name.quoted
       return Explanation(
         task: view,
