@@ -184,7 +184,7 @@ import Testing
   }
 
   /// Each user gets tasks of a random kind. The longest take 15 seconds. The single seeds have starved a user.
-  @Test(arguments: Array(1...UInt64(12)) + [28, 30, 62, 70, 164, 170])
+  @Test(arguments: Array(1...UInt64(12)) + [28, 30, 62, 70, 164, 170, 265, 294])
   func `no user is passed for ever, with gangs, frameworks and limits`(
     seed: UInt64
   ) throws {

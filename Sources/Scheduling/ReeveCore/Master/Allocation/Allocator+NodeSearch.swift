@@ -187,5 +187,8 @@ extension Allocator {
     queue.ready.shares.noteWait(of: request.member)
     keepHeldLimits(for: request, &cluster)
     round.block(request, reserved: holds.nodes(of: request.key))
+    if gangs.successor?.key == request.key {
+      _ = reserveNodes(for: request, before: request, &cluster, queue, frameworks)
+    }
   }
 }

@@ -59,7 +59,7 @@ extension Allocator {
 
   /// Reserves a node for each task of a request that comes before another request.
   /// - Returns: whether a still later request may need more reservations for it.
-  private mutating func reserveNodes(
+  mutating func reserveNodes(
     for blocked: AllocationRequest,
     before overtaker: AllocationRequest,
     _ cluster: inout Cluster,
@@ -70,6 +70,11 @@ extension Allocator {
       planGang(blocked, &cluster, queue, frameworks)
       noteSuccessor(blocked, passedBy: overtaker, &cluster)
       return false
+    }
+    defer {
+      if !round.planned.isEmpty, !queue.ready.shares.accounts[blocked.account].hasUse {
+        noteSuccessor(blocked, passedBy: overtaker, &cluster)
+      }
     }
     let limit = blocked.run == nil ? .max : cluster.state.policy.reservationsMax ?? .max
     guard round.forecastsLeft > 0, round.bindingCount < min(limit, cluster.nodes.rows.count) else {
@@ -156,11 +161,17 @@ extension Allocator {
   /// Number of tasks of a request that don't delay the task for which a node is reserved.
   mutating func backfillCount(of request: AllocationRequest, on node: Int, _ cluster: inout Cluster) -> Int {
     guard let row = holds[node] else { return .max }
-    return max(
-      backfillCount(of: request, on: node, heldFor: row.request, &cluster),
-      row.leavesGPURoom && fits(row.request.shape, besideGPUsOf: node, usedBy: request, &cluster)
-        ? countInGPURoom(of: request, on: node, &cluster) : 0
-    )
+    let count = backfillCount(of: request, on: node, heldFor: row.request, &cluster)
+    guard row.leavesGPURoom, cluster.nodes.rooms[node].gpuCount > 0 else { return count }
+    let needs = cluster.shapes.needs(of: request.shape)
+    if needs.gpuMillis > 0 {
+      guard fits(row.request.shape, besideGPUsOf: node, usedBy: request, &cluster) else { return count }
+      return max(count, countInGPURoom(of: request, on: node, &cluster))
+    }
+    // The holder can't count on the end of tasks with GPUs, because the next such tasks get their room.
+    let kept =
+      cluster.shapes.needs(of: row.request.shape).resources + (holds.gpuRooms[node]?.resources ?? .zero)
+    return min(count, needs.resources.count(in: (cluster.nodes.rooms[node].free - kept).orZero))
   }
 
   private mutating func backfillCount(

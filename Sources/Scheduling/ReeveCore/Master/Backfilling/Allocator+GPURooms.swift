@@ -140,8 +140,8 @@ extension Allocator {
 
   /// Obliges a request without GPUs to leave their room.
   ///
-  /// A task that has no node besides that room would starve. It is exempt while its user holds less than one such task,
-  /// or waits for GPUs too.
+  /// A task would starve if that room took all its nodes, or each node that it holds. It is exempt while its user holds
+  /// less than one such task. Without any node, it is also exempt if its user waits for GPUs too.
   mutating func applyGPURooms(
     to request: inout AllocationRequest,
     _ cluster: inout Cluster,
@@ -168,11 +168,12 @@ extension Allocator {
       excluded.formUnion(nodes)
     }
     usable.subtract(excluded)
-    if !suffice(usable, for: request, &cluster) {
+    let hasNodes = suffice(usable, for: request, &cluster)
+    if !hasNodes || holds.nodes(of: request.key).contains(where: { excluded[$0] }) {
       let user = cluster.state.jobs.user(of: request.job)
       let used = limitedUse(of: user, cluster, frameworks).dominantShare(of: cluster.total)
       let size = cluster.shapes.amounts(of: request.shape).dominantShare(of: cluster.total)
-      if used < size || round.gpuUsers.contains(user) { return }
+      if used < size || !hasNodes && round.gpuUsers.contains(user) { return }
     }
     request.gpuDuty = GPUDuty(priority: priority, excludedNodes: excluded)
     for node in holds.nodes(of: request.key) where excluded[node] { holds.release(node) }

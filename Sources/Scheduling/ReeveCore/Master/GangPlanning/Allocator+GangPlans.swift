@@ -90,19 +90,21 @@ extension Allocator {
       || !holdableNodes(for: request, &cluster).intersects(successor.nodes)
   }
 
-  /// Makes a gang without a plan the `successor`, if its own side takes its turn.
+  /// Makes a request without a hold the `successor` of a rival's plan, if its own side takes its turn.
   mutating func noteSuccessor(
-    _ gang: AllocationRequest,
+    _ blocked: AllocationRequest,
     passedBy overtaker: AllocationRequest,
     _ cluster: inout Cluster
   ) {
-    guard gangs.successor == nil, holds.plan(of: gang.key) == nil, gang.role == overtaker.role else { return }
-    let nodes = holdableNodes(for: gang, &cluster)
+    guard gangs.successor == nil, holds.byOwner[blocked.key] == nil, blocked.role == overtaker.role else {
+      return
+    }
+    let nodes = holdableNodes(for: blocked, &cluster)
     let hasRival = round.planned.contains { rival, _ in
-      (rival.role != gang.role || rival.account != gang.account && overtaker.account == gang.account)
+      (rival.role != blocked.role || rival.account != blocked.account && overtaker.account == blocked.account)
         && holds.nodes(of: rival.key).contains { nodes[$0] }
     }
-    if hasRival { gangs.successor = (gang.key, gang.run?.cappedRank ?? 0, nodes) }
+    if hasRival { gangs.successor = (blocked.key, blocked.run?.cappedRank ?? 0, nodes) }
   }
 
   /// Chooses the nodes of plans again if tasks have started since.
@@ -296,7 +298,7 @@ extension Allocator {
   mutating func settleGangs(_ cluster: inout Cluster) {
     // Without a plan in its way, the successor has had its chance.
     if let (key, _, nodes) = gangs.successor,
-      holds.plan(of: key) != nil || !round.isCutShort && !round.blocked.contains(where: { $0.key == key })
+      holds.byOwner[key] != nil || !round.isCutShort && !round.blocked.contains(where: { $0.key == key })
         || !round.planned.contains(where: { holds.nodes(of: $0.request.key).contains { nodes[$0] } })
     {
       gangs.successor = nil
