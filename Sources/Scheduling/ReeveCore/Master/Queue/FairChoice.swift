@@ -22,7 +22,12 @@ struct FairChoice: Sendable {
   private static let precision = 1e-9
 
   /// `taskShare` is the dominant share of the competitor's next task.
-  mutating func add(_ index: Int, _ standing: Standing, taskShare: Double, ownShare: Double = 0) {
+  @inline(__always) mutating func add(
+    _ index: Int,
+    _ standing: Standing,
+    taskShare: Double,
+    ownShare: Double = 0
+  ) {
     competitors.append(
       Competitor(
         index: index,

@@ -273,12 +273,16 @@ struct ShareTree: Sendable {
         min(rank, ranks.best ?? rank), ranks.best.map { min(max(rank, $0), ranks.second ?? .infinity) }
       )
     }
-    roles[role].stepWithoutGPUs = nil
+    var stepWithoutGPUs: Double?
+    // The span avoids a copy of each account.
+    let accounts = accounts
+    let rows = accounts.span
     for (index, member) in roles[role].members.enumerated() {
       guard let step = member.step, member.rank == nil || rank(of: member) == ranks.best else { continue }
-      if !member.needsGPUs { roles[role].stepWithoutGPUs = step }
-      choice.add(index, accounts[member.account].standing, taskShare: step, ownShare: member.ownShare)
+      if !member.needsGPUs { stepWithoutGPUs = step }
+      choice.add(index, rows[member.account].standing, taskShare: step, ownShare: member.ownShare)
     }
+    roles[role].stepWithoutGPUs = stepWithoutGPUs
     guard case (let winner, var length)? = choice.takeWinner() else { return nil }
     if fullSharePenalty > 0, case (let best?, let second?) = ranks {
       length = min(length, 1 + Int(steps: winner.step, in: (second - best) / fullSharePenalty))
