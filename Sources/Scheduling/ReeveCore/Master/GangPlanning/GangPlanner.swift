@@ -3,7 +3,7 @@ import ReeveModel
 /// The gangs that wait for nodes. A new leader plans again.
 struct GangPlanner: Sendable {
   var waiting: [RequestKey: WaitingGang] = [:]
-  /// The gang that gets the next plan on its nodes, unless another has a better rank.
+  /// The request that gets the next hold on its nodes, unless another has a better rank.
   ///
   /// A rival's plan was in its way while its own user or role passed it. That side may never fall behind the rival.
   var successor: (key: RequestKey, rank: Double, nodes: NodeBitset)?
