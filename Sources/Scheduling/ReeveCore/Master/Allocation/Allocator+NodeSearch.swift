@@ -183,7 +183,9 @@ extension Allocator {
     {
       reserveNodes(before: request, &cluster, queue, frameworks)
     }
-    for node in holds.nodes(of: request.key) { holds[node]?.leavesGPURoom = request.gpuDuty != nil }
+    for node in holds.nodes(of: request.key) where request.gpuDuty != nil {
+      holds[node]?.leavesGPURoom = true
+    }
     queue.ready.shares.noteWait(of: request.member)
     keepHeldLimits(for: request, &cluster)
     round.block(request, reserved: holds.nodes(of: request.key))

@@ -22,6 +22,8 @@ struct HeldNode: Sendable {
   /// other's reserved nodes in turn, and no large task would start.
   var protectedRank: Double?
   /// Whether the task must leave the room of idle GPUs, so that their tasks don't delay it there.
+  ///
+  /// It stays set, because a demand for GPUs that a limit holds back returns when one of its tasks ends.
   var leavesGPURoom = false
   /// The share of the node that the task lacked at the last review.
   var shortage = 0.0

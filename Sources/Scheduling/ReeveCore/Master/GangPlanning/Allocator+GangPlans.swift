@@ -265,7 +265,7 @@ extension Allocator {
         holds.reserve(node, HeldNode(request: request.key), role: request.role)
       }
       holds[node]?.protectedRank = request.run?.cappedRank ?? 0
-      holds[node]?.leavesGPURoom = request.gpuDuty != nil
+      if request.gpuDuty != nil { holds[node]?.leavesGPURoom = true }
       round.bind(node)
     }
     for node in dropped { holds.release(node) }
