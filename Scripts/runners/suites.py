@@ -92,6 +92,8 @@ def swift(name, *prefix, pattern=None, width=4):
         for earlier in list(SWIFT_PATTERNS.values())[: list(SWIFT_PATTERNS).index(name)]:
             command += ["--skip", earlier]
     variables = [f"SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH={width}"] if width else []
+    # Otherwise each thrown error unwinds the stack. The allocator throws its reasons, which cost a fifth of the simulator's time.
+    variables.append("SWT_SWIFT_ERROR_BACKTRACING_ENABLED=0")
     return Lane(name, variables + command, functools.partial(read_swift_events, is_queued=(width or 1) > 1))
 
 
