@@ -68,6 +68,7 @@ extension Demand {
   ///   - gpus: The GPUs of one slice: a whole number, or a fraction of one.
   ///   - count: The number of slices.
   ///   - constraints: Conditions that the node must meet. The tasks in these slices inherit them.
+  ///   - prefer: Conditions for the nodes that you get first. The slices are then pinned.
   ///   - pinned: Whether each offer names its node. Otherwise the rack scheduler chooses it later.
   public init(
     key: UInt32 = 0,
@@ -75,11 +76,12 @@ extension Demand {
     gpus: Double = 0,
     count: Int,
     constraints: [Constraint] = [],
+    prefer: [Constraint] = [],
     pinned: Bool = false
   ) {
     self.init()
     (self.key, self.resources, self.count) = (key, resources, Int32(clamping: count))
-    (self.constraints, self.pinned, self.gpus) = (constraints, pinned, gpus)
+    (self.constraints, self.prefer, self.pinned, self.gpus) = (constraints, prefer, pinned, gpus)
   }
 }
 

@@ -261,6 +261,10 @@ struct reeve_demand {
   bool allow_pending;          ///< wait for a new node if a slice fits on none. By default, the master rejects the demand
   int32_t nodes;               ///< the nodes of one slice, each with `shape`. With several, it takes one task. 0: one node
   bool same_rack;              ///< these nodes must be in one rack
+  /// Nodes that meet all of them are offered first, as pinned slices. Others follow after `wait_micros`, or if that is 0,
+  /// after the `--locality-wait` of the cluster. The tasks of an accept for only this demand inherit them.
+  const struct reeve_constraint *prefer;
+  size_t prefer_count;
 };
 
 /// Declares the slices that the framework wants in addition to those it has accepted. Without demand there are no offers.

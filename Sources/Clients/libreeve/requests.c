@@ -47,6 +47,16 @@ static int request(reeve *r, Reeve__Api__V1__OpenSessionRequest *up, uint64_t *s
 
 // MARK: Demand
 
+static int check_constraints(reeve *r, size_t i, const char *field, const struct reeve_constraint *rules, size_t count) {
+  for (size_t j = 0; j < count; j++) {
+    if (rules != NULL && rules[j].attribute != NULL && rules[j].values != NULL) continue;
+    return fail(
+        r, REEVE_INVALID, "demand[%zu].%s[%zu]: attribute or values is NULL; name an attribute, and end its values with NULL",
+        i, field, j);
+  }
+  return 0;
+}
+
 static int check_demand(reeve *r, const struct reeve_demand *demand, size_t i) {
   if (demand->size < sizeof *demand) {
     return fail(r, REEVE_INVALID, "demand[%zu].size: %zu; set it to sizeof (struct reeve_demand)", i, demand->size);
@@ -61,15 +71,22 @@ static int check_demand(reeve *r, const struct reeve_demand *demand, size_t i) {
   if ((unsigned)demand->kind > REEVE_PINNED) {
     return fail(r, REEVE_INVALID, "demand[%zu].kind: invalid value %d; use REEVE_POOLED or REEVE_PINNED", i, (int)demand->kind);
   }
-  for (size_t j = 0; j < demand->constraint_count; j++) {
-    const struct reeve_constraint *constraint = &demand->constraints[j];
-    if (constraint->attribute == NULL || constraint->values == NULL) {
-      return fail(
-          r, REEVE_INVALID,
-          "demand[%zu].constraints[%zu]: attribute or values is NULL; name an attribute, and end its values with NULL", i, j);
-    }
+  int status = check_constraints(r, i, "constraints", demand->constraints, demand->constraint_count);
+  return status != 0 ? status : check_constraints(r, i, "prefer", demand->prefer, demand->prefer_count);
+}
+
+/// Converts constraints. The result is one allocation, which points into `rules`.
+static Reeve__Api__V1__Constraint **make_constraints(const struct reeve_constraint *rules, size_t count) {
+  Reeve__Api__V1__Constraint **list = gpr_malloc((count + 1) * (sizeof *list + sizeof **list));
+  for (size_t i = 0; i < count; i++) {
+    list[i] = (Reeve__Api__V1__Constraint *)(list + count) + i;
+    reeve__api__v1__constraint__init(list[i]);
+    list[i]->attribute = (char *)rules[i].attribute;
+    list[i]->values = (char **)rules[i].values;
+    list[i]->n_values = list_length(rules[i].values);
+    list[i]->negated = rules[i].negated;
   }
-  return 0;
+  return list;
 }
 
 /// Converts a demand. The result points into `demand`, except for the parts that `free_shape` frees.
@@ -103,21 +120,14 @@ static Reeve__Api__V1__Demand *make_shape(const struct reeve_demand *demand) {
   shape->nodes = demand->nodes;
   shape->same_rack = demand->same_rack;
   shape->n_constraints = demand->constraint_count;
-  shape->constraints = gpr_malloc((demand->constraint_count + 1) * sizeof *shape->constraints);
-  for (size_t i = 0; i < demand->constraint_count; i++) {
-    Reeve__Api__V1__Constraint *constraint = gpr_malloc(sizeof *constraint);
-    reeve__api__v1__constraint__init(constraint);
-    constraint->attribute = (char *)demand->constraints[i].attribute;
-    constraint->values = (char **)demand->constraints[i].values;
-    constraint->n_values = list_length(demand->constraints[i].values);
-    constraint->negated = demand->constraints[i].negated;
-    shape->constraints[i] = constraint;
-  }
+  shape->constraints = make_constraints(demand->constraints, demand->constraint_count);
+  shape->n_prefer = demand->prefer_count;
+  shape->prefer = make_constraints(demand->prefer, demand->prefer_count);
   return shape;
 }
 
 static void free_shape(Reeve__Api__V1__Demand *shape) {
-  for (size_t i = 0; i < shape->n_constraints; i++) gpr_free(shape->constraints[i]);
+  gpr_free(shape->prefer);
   gpr_free(shape->constraints);
   gpr_free(shape->custom_resources);
   gpr_free(shape);

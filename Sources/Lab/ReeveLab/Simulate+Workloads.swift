@@ -74,6 +74,7 @@ extension Simulate {
       var blocks = BlockWorkload(blocks: workloads.blocks ?? 1)
       (blocks.nodes, blocks.replicas) = (nodes ?? blocks.nodes, workloads.replicas ?? blocks.replicas)
       (blocks.runTimes, blocks.seed) = (workloads.runTime ?? blocks.runTimes, first)
+      blocks.usesPreferences = workloads.prefer
       return blocks
     }
   }

@@ -140,6 +140,7 @@ package struct Summary: Sendable {
     fields.append(
       Field("constraints", .strings(details.constraints.map(\.text).filter { $0 != impliedConstraint }))
     )
+    add("prefers", details.prefer.map(\.text).joined(separator: " "))
     add("priority", task.priority == 0 ? "" : "\(task.priority)")
     if !details.prioritySource.isEmpty {
       add("inherits", "priority \(details.inheritedPriority) from \(details.prioritySource)")

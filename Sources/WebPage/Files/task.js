@@ -155,6 +155,10 @@ function drawDetails(holder, task) {
         Object.entries(details.customResources).map(([name, amount]) => name !== 'gpu' && `, ${name}=${amount}`),
         details.timeLimit && `, time limit ${span(details.timeLimit)}`,
       ),
+      details.prefer?.length > 0 && fact(
+        'Prefers',
+        details.prefer.map(({ attribute, negated, values }) => `${attribute}${negated ? '!=' : '='}${values}`).join(' and '),
+      ),
       details.perNode > 0 && fact('Ranks', `${count(details.perNode)} per node`),
       task.startTime && usage && fact(
         'Used',

@@ -88,6 +88,7 @@ def python_fields():
         retries=Retry(1, exit_codes=[1], reasons=["signal"]), on_node_loss="wait", env={"A": 1}, secrets=["A"],
         directory="/a", stdin="a", stdout="a", stderr="a", append_output=True, inputs=["a"], outputs=["a"],
         checkpoint=Checkpoint("a", warning=warning), labels={"a": "b"}, constraints=[Constraint("a", ["b"], excluded=True)],
+        prefer=[Constraint("a", ["b"], excluded=True)],
         placement="pack", exclusive=True, apart="a", apart_by="rack",
         image="a", driver="a", mounts=["/a:/b:ro"], network="none", pull="never",
     )

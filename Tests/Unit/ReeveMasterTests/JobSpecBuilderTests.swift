@@ -23,6 +23,7 @@ import Testing
     "appendOutput": true, "inputs": ["set:in"], "outputs": ["result"], "labels": {"team": "blue"},
     "checkpoint": {"directory": "state", "interval": "300s", "warning": {"signal": "HUP", "leadTime": "5s"}},
     "constraints": [{"attribute": "zone", "values": ["b", "a"], "negated": true}],
+    "prefer": [{"attribute": "node", "values": ["n"]}],
     "placement": "PLACEMENT_RULE_SPREAD", "exclusive": true, "apart": "web", "apartBy": "FAILURE_DOMAIN_RACK",
     "image": "python:3.13", "driver": "podman", "mounts": [{"source": "/data", "target": "/mnt", "readOnly": true}],
     "network": "NETWORK_MODE_NONE", "pull": "PULL_POLICY_NEVER"
@@ -58,6 +59,7 @@ import Testing
        "stdout": "out-%{task}", "stderr": "err-%{task}", "appendOutput": true, "inputs": ["set:in", "\(uploadInput)"],
        "outputs": ["result"], "labels": {"team": "blue"},
        "checkpoint": {"directory": "state", "every": "5m", "warning": "HUP@5s"}, "constraints": ["zone!=a,b"],
+       "prefer": ["node=n"],
        "placement": "spread", "exclusive": true, "apart": "web", "apartBy": "rack",
        "image": "python:3.13", "driver": "podman", "mounts": ["/data:/mnt:ro"], "network": "none", "pull": "never"},
       {"command": "ls | wc", "array": "0-2", "sandbox": true, "nodes": 4, "sameRack": true, "perNode": 2},

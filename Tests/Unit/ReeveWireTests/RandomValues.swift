@@ -105,6 +105,7 @@ extension RandomValues {
       memoryLimit: some { max(1, $0.amount()) },
       memoryMax: some { max(1, $0.amount()) },
       constraints: list { $0.constraint() },
+      preferences: list { $0.constraint() },
       placement: placement(),
       nodes: some { 2 + Int($0.amount() % 100) } ?? 1,
       sameRack: bool(),

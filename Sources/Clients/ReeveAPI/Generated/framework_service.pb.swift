@@ -570,6 +570,7 @@ public nonisolated struct Reeve_Api_V1_Demand: @unchecked Sendable {
   }
 
   /// How long you get only offers of `preferred_racks`, or of nodes with `inputs`, up to 3,650 days. Default: 0.
+  /// It also applies to `prefer`. There, 0 means the `--locality-wait` of the cluster.
   public var preferenceTimeout: SwiftProtobuf.Google_Protobuf_Duration {
     get {_storage._preferenceTimeout ?? SwiftProtobuf.Google_Protobuf_Duration()}
     set {_uniqueStorage()._preferenceTimeout = newValue}
@@ -636,6 +637,14 @@ public nonisolated struct Reeve_Api_V1_Demand: @unchecked Sendable {
   public var sameRack: Bool {
     get {_storage._sameRack}
     set {_uniqueStorage()._sameRack = newValue}
+  }
+
+  /// Conditions for the nodes that you prefer, with at most 64 values. These nodes are offered first, and then their
+  /// racks. Nodes that are unknown or down are skipped. The slices are pinned, and you can't also set `inputs`.
+  /// If an accept has only offers of this demand, its tasks without their own `prefer` inherit this one.
+  public var prefer: [Reeve_Api_V1_Constraint] {
+    get {_storage._prefer}
+    set {_uniqueStorage()._prefer = newValue}
   }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1709,7 +1718,7 @@ nonisolated extension Reeve_Api_V1_SetDemand: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_Api_V1_Demand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Demand"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}resources\0\u{1}count\0\u{1}constraints\0\u{3}preferred_racks\0\u{3}preference_timeout\0\u{1}pinned\0\u{1}gpus\0\u{3}custom_resources\0\u{1}inputs\0\u{1}image\0\u{1}driver\0\u{3}allow_pending\0\u{1}nodes\0\u{3}same_rack\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}resources\0\u{1}count\0\u{1}constraints\0\u{3}preferred_racks\0\u{3}preference_timeout\0\u{1}pinned\0\u{1}gpus\0\u{3}custom_resources\0\u{1}inputs\0\u{1}image\0\u{1}driver\0\u{3}allow_pending\0\u{1}nodes\0\u{3}same_rack\0\u{1}prefer\0")
 
   fileprivate class _StorageClass {
     var _key: UInt32 = 0
@@ -1727,6 +1736,7 @@ nonisolated extension Reeve_Api_V1_Demand: SwiftProtobuf.Message, SwiftProtobuf.
     var _allowPending: Bool = false
     var _nodes: Int32 = 0
     var _sameRack: Bool = false
+    var _prefer: [Reeve_Api_V1_Constraint] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1752,6 +1762,7 @@ nonisolated extension Reeve_Api_V1_Demand: SwiftProtobuf.Message, SwiftProtobuf.
       _allowPending = source._allowPending
       _nodes = source._nodes
       _sameRack = source._sameRack
+      _prefer = source._prefer
     }
   }
 
@@ -1785,6 +1796,7 @@ nonisolated extension Reeve_Api_V1_Demand: SwiftProtobuf.Message, SwiftProtobuf.
         case 13: try { try decoder.decodeSingularBoolField(value: &_storage._allowPending) }()
         case 14: try { try decoder.decodeSingularInt32Field(value: &_storage._nodes) }()
         case 15: try { try decoder.decodeSingularBoolField(value: &_storage._sameRack) }()
+        case 16: try { try decoder.decodeRepeatedMessageField(value: &_storage._prefer) }()
         default: break
         }
       }
@@ -1842,6 +1854,9 @@ nonisolated extension Reeve_Api_V1_Demand: SwiftProtobuf.Message, SwiftProtobuf.
       if _storage._sameRack != false {
         try visitor.visitSingularBoolField(value: _storage._sameRack, fieldNumber: 15)
       }
+      if !_storage._prefer.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._prefer, fieldNumber: 16)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1866,6 +1881,7 @@ nonisolated extension Reeve_Api_V1_Demand: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._allowPending != rhs_storage._allowPending {return false}
         if _storage._nodes != rhs_storage._nodes {return false}
         if _storage._sameRack != rhs_storage._sameRack {return false}
+        if _storage._prefer != rhs_storage._prefer {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -663,6 +663,14 @@ public nonisolated struct Reeve_Api_V1_TaskSpec: @unchecked Sendable {
     set {_uniqueStorage()._constraints = newValue}
   }
 
+  /// Conditions for the nodes that the task prefers, at most 16. If all such nodes are busy, it waits briefly, and then
+  /// starts in one of their racks, or anywhere. A value can have %{index} or %{value}, and is then split at commas.
+  /// They replace those of the defaults, and take precedence over the location of `inputs`.
+  public var prefer: [Reeve_Api_V1_Constraint] {
+    get {_storage._prefer}
+    set {_uniqueStorage()._prefer = newValue}
+  }
+
   /// The rule that chooses the node. Default: the rule of the cluster.
   public var placement: Reeve_Api_V1_PlacementRule {
     get {_storage._placement}
@@ -1573,7 +1581,7 @@ nonisolated extension Reeve_Api_V1_LocalFile: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}command\0\u{3}shell_command\0\u{1}array\0\u{1}dependencies\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}max_memory_bytes\0\u{3}disk_bytes\0\u{3}custom_resources\0\u{3}time_limit\0\u{1}warning\0\u{3}grace_period\0\u{1}deadline\0\u{3}begin_time\0\u{1}priority\0\u{1}retry\0\u{3}on_node_loss\0\u{1}env\0\u{3}inherited_env\0\u{1}directory\0\u{1}stdin\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}append_output\0\u{1}inputs\0\u{1}outputs\0\u{1}checkpoint\0\u{1}labels\0\u{1}constraints\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{1}image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{1}umask\0\u{3}stream_stdin\0\u{1}uploads\0\u{2}\u{7}nodes\0\u{3}same_rack\0\u{3}per_node\0\u{2}\u{8}secrets\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}command\0\u{3}shell_command\0\u{1}array\0\u{1}dependencies\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}max_memory_bytes\0\u{3}disk_bytes\0\u{3}custom_resources\0\u{3}time_limit\0\u{1}warning\0\u{3}grace_period\0\u{1}deadline\0\u{3}begin_time\0\u{1}priority\0\u{1}retry\0\u{3}on_node_loss\0\u{1}env\0\u{3}inherited_env\0\u{1}directory\0\u{1}stdin\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}append_output\0\u{1}inputs\0\u{1}outputs\0\u{1}checkpoint\0\u{1}labels\0\u{1}constraints\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{1}image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{1}umask\0\u{3}stream_stdin\0\u{1}uploads\0\u{2}\u{7}nodes\0\u{3}same_rack\0\u{3}per_node\0\u{1}prefer\0\u{2}\u{7}secrets\0")
 
   fileprivate class _StorageClass {
     var _taskID: String = String()
@@ -1610,6 +1618,7 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
     var _checkpoint: Reeve_Api_V1_CheckpointPolicy? = nil
     var _labels: Dictionary<String,String> = [:]
     var _constraints: [Reeve_Api_V1_Constraint] = []
+    var _prefer: [Reeve_Api_V1_Constraint] = []
     var _placement: Reeve_Api_V1_PlacementRule = .unspecified
     var _exclusive: Bool? = nil
     var _apart: String? = nil
@@ -1667,6 +1676,7 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
       _checkpoint = source._checkpoint
       _labels = source._labels
       _constraints = source._constraints
+      _prefer = source._prefer
       _placement = source._placement
       _exclusive = source._exclusive
       _apart = source._apart
@@ -1744,6 +1754,7 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
         case 50: try { try decoder.decodeSingularInt32Field(value: &_storage._nodes) }()
         case 51: try { try decoder.decodeSingularBoolField(value: &_storage._sameRack) }()
         case 52: try { try decoder.decodeSingularInt32Field(value: &_storage._perNode) }()
+        case 53: try { try decoder.decodeRepeatedMessageField(value: &_storage._prefer) }()
         case 60: try { try decoder.decodeRepeatedStringField(value: &_storage._secrets) }()
         default: break
         }
@@ -1895,6 +1906,9 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
       try { if let v = _storage._perNode {
         try visitor.visitSingularInt32Field(value: v, fieldNumber: 52)
       } }()
+      if !_storage._prefer.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._prefer, fieldNumber: 53)
+      }
       if !_storage._secrets.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._secrets, fieldNumber: 60)
       }
@@ -1941,6 +1955,7 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
         if _storage._checkpoint != rhs_storage._checkpoint {return false}
         if _storage._labels != rhs_storage._labels {return false}
         if _storage._constraints != rhs_storage._constraints {return false}
+        if _storage._prefer != rhs_storage._prefer {return false}
         if _storage._placement != rhs_storage._placement {return false}
         if _storage._exclusive != rhs_storage._exclusive {return false}
         if _storage._apart != rhs_storage._apart {return false}

@@ -787,6 +787,12 @@ public nonisolated struct Reeve_Api_V1_TaskDetails: @unchecked Sendable {
     set {_uniqueStorage()._constraints = newValue}
   }
 
+  /// The conditions for the nodes that the task prefers, with their placeholders.
+  public var prefer: [Reeve_Api_V1_Constraint] {
+    get {_storage._prefer}
+    set {_uniqueStorage()._prefer = newValue}
+  }
+
   /// Private. The files that the task reads.
   public var inputs: [String] {
     get {_storage._inputs}
@@ -1118,6 +1124,7 @@ public nonisolated struct Reeve_Api_V1_Attempt: @unchecked Sendable {
   }
 
   /// The same reason for programs: "best-fit", "least-loaded", "near-data", "beside", "ahead", "gathered" or "pinned".
+  /// With `prefer`, it is "preferred-node", "preferred-rack" or "not-preferred".
   /// Later versions can add more. Empty: unknown.
   public var placementCause: String {
     get {_storage._placementCause}
@@ -1707,7 +1714,7 @@ nonisolated extension Reeve_Api_V1_CheckpointStatus: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskDetails"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}redacted\0\u{1}command\0\u{1}env\0\u{3}array_value\0\u{1}results\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}dependencies\0\u{1}attempts\0\u{1}progress\0\u{3}progress_message\0\u{3}cancelling_user\0\u{3}time_limit\0\u{3}begin_time\0\u{3}max_memory_bytes\0\u{3}custom_resources\0\u{1}constraints\0\u{1}inputs\0\u{1}outputs\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}live_usage\0\u{1}checkpoint\0\u{3}power_cut_message\0\u{2}#image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{3}settings_only\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{3}append_output\0\u{3}priority_source\0\u{3}inherited_priority\0\u{3}commit_time\0\u{3}queue_time\0\u{3}failure_hint\0\u{4}\u{e}rerun_message\0\u{2}\u{14}secrets\0\u{4}\u{a}same_rack\0\u{3}per_node\0\u{1}members\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}redacted\0\u{1}command\0\u{1}env\0\u{3}array_value\0\u{1}results\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}dependencies\0\u{1}attempts\0\u{1}progress\0\u{3}progress_message\0\u{3}cancelling_user\0\u{3}time_limit\0\u{3}begin_time\0\u{3}max_memory_bytes\0\u{3}custom_resources\0\u{1}constraints\0\u{1}inputs\0\u{1}outputs\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}live_usage\0\u{1}checkpoint\0\u{3}power_cut_message\0\u{1}prefer\0\u{2}\"image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{3}settings_only\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{3}append_output\0\u{3}priority_source\0\u{3}inherited_priority\0\u{3}commit_time\0\u{3}queue_time\0\u{3}failure_hint\0\u{4}\u{e}rerun_message\0\u{2}\u{14}secrets\0\u{4}\u{a}same_rack\0\u{3}per_node\0\u{1}members\0")
 
   fileprivate class _StorageClass {
     var _redacted: Bool = false
@@ -1729,6 +1736,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
     var _maxMemoryBytes: Int64 = 0
     var _customResources: Dictionary<String,Int64> = [:]
     var _constraints: [Reeve_Api_V1_Constraint] = []
+    var _prefer: [Reeve_Api_V1_Constraint] = []
     var _inputs: [String] = []
     var _outputs: [String] = []
     var _stdoutPath: String = String()
@@ -1786,6 +1794,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
       _maxMemoryBytes = source._maxMemoryBytes
       _customResources = source._customResources
       _constraints = source._constraints
+      _prefer = source._prefer
       _inputs = source._inputs
       _outputs = source._outputs
       _stdoutPath = source._stdoutPath
@@ -1857,6 +1866,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
         case 23: try { try decoder.decodeSingularMessageField(value: &_storage._liveUsage) }()
         case 24: try { try decoder.decodeSingularMessageField(value: &_storage._checkpoint) }()
         case 25: try { try decoder.decodeSingularStringField(value: &_storage._powerCutMessage) }()
+        case 26: try { try decoder.decodeRepeatedMessageField(value: &_storage._prefer) }()
         case 60: try { try decoder.decodeSingularStringField(value: &_storage._image) }()
         case 61: try { try decoder.decodeSingularStringField(value: &_storage._driver) }()
         case 62: try { try decoder.decodeRepeatedMessageField(value: &_storage._mounts) }()
@@ -1966,6 +1976,9 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
       if !_storage._powerCutMessage.isEmpty {
         try visitor.visitSingularStringField(value: _storage._powerCutMessage, fieldNumber: 25)
       }
+      if !_storage._prefer.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._prefer, fieldNumber: 26)
+      }
       if !_storage._image.isEmpty {
         try visitor.visitSingularStringField(value: _storage._image, fieldNumber: 60)
       }
@@ -2060,6 +2073,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
         if _storage._maxMemoryBytes != rhs_storage._maxMemoryBytes {return false}
         if _storage._customResources != rhs_storage._customResources {return false}
         if _storage._constraints != rhs_storage._constraints {return false}
+        if _storage._prefer != rhs_storage._prefer {return false}
         if _storage._inputs != rhs_storage._inputs {return false}
         if _storage._outputs != rhs_storage._outputs {return false}
         if _storage._stdoutPath != rhs_storage._stdoutPath {return false}

@@ -8,6 +8,7 @@ struct LikelyMistake {
   /// Options of `reeve submit` that scripts rarely have themselves, unlike `--name` or `--output`.
   private static let submitOptions: Set = [
     "--after", "--array", "--constraint", "--cpus", "--dry-run", "--each-line", "--from-json", "--hold",
+    "--prefer",
     "--id",
     "--memory", "--priority", "--resource", "--retries", "--time", "--upload", "--wait",
   ]

@@ -83,7 +83,8 @@ enum LongCommandLine {
 private struct TaskWords {
   /// The options of `TaskOptions` that can be repeated. `unpack` unpacks them.
   private static let repeatableOptions: Set<Substring> = [
-    "--after", "--constraint", "--env", "--input", "--label", "--mount", "--output", "--resource", "--secret",
+    "--after", "--constraint", "--env", "--input", "--label", "--mount", "--output", "--prefer", "--resource",
+    "--secret",
   ]
 
   private var others: [String] = []
@@ -138,6 +139,7 @@ extension TaskOptions {
   fileprivate mutating func unpack() {
     after = after.unpacked
     constraints = constraints.unpacked
+    prefer = prefer.unpacked
     environment = environment.unpacked
     inputs = inputs.unpacked
     labels = labels.unpacked

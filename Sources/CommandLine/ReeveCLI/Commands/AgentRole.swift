@@ -187,7 +187,7 @@ struct AgentRole: Command {
 
   @concurrent private func runVirtualNodes(_ attributes: [[TaskTemplate.Variable]]) async throws {
     let (masters, token) = try locator.find()
-    let resources = try resources(of: "/")
+    let resources = VirtualOptions.resources(cpuMillis: cpus, memory: memory, disk: disk)
     let names = VirtualOptions.names(attributes.count, of: name)
     let (units, authority) = (try units.units(), Authority(token))
     let options = VirtualAgentsOptions(
@@ -198,7 +198,7 @@ struct AgentRole: Command {
           masters: masters,
           certificate: ProcessCertificate(ProcessName(.node, names[i]), issuedBy: authority),
           resources: resources,
-          attributes: attributes[i],
+          attributes: (attributes[i] + [.virtualMark]).normalisedAttributes,
           units: units
         )
       },

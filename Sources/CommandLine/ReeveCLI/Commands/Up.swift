@@ -201,6 +201,7 @@ struct Up: Command {
 
   private func share(of directory: DataDirectory) throws -> Resources {
     guard nodeCount > 0 else { return .zero }
+    if virtual.count != nil { return VirtualOptions.resources(cpuMillis: cpus, memory: memory) }
     let machine = try discoverMachine(data: directory.path)
     let share = Resources(
       cpuMillis: cpus ?? max(1_000, machine.cpuMillis / Int64(nodeCount)),
@@ -208,7 +209,7 @@ struct Up: Command {
       // Each node sees all free space. Several ones must not promise the same bytes.
       disk: nodeCount == 1 ? machine.disk : try freeDisk(data: directory.path) / Int64(nodeCount)
     )
-    if virtual.count == nil { try share.validate(on: machineLimits(data: directory.path)) }
+    try share.validate(on: machineLimits(data: directory.path))
     return share
   }
 }

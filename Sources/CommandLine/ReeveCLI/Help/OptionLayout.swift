@@ -22,7 +22,7 @@ struct OptionLayout {
       ("Arrays", "array each-line from-json max-failures"),
       ("Environment", "directory sandbox env env-all secret stdin no-stdin pty"),
       ("Container", "image driver mount network pull"),
-      ("Where it runs", "constraint apart apart-by placement allow-pending"),
+      ("Where it runs", "constraint prefer apart apart-by placement allow-pending"),
       ("Dependencies and order", "after priority begin deadline hold"),
       ("Failures", "retries retry-delay retry-on on-node-loss grace warn"),
       ("Data", "upload input output checkpoint checkpoint-every checkpoint-warn"),
@@ -61,7 +61,7 @@ struct OptionLayout {
       ("Job logs", "cores memory max-jobs users starts"),
       ("Workflows", "unknown-times"),
       ("Pod lists", "inventory whole-gpus gpu-models"),
-      ("Blocks and shares", "blocks replicas run-time shares"),
+      ("Blocks and shares", "blocks replicas prefer run-time shares"),
     ]
   )
 

@@ -110,6 +110,9 @@ extension TaskOptions {
       constraints: try constraints.map { text throws(Refusal) in
         try AttributeConstraint(parsing: text, field: "--constraint")
       },
+      preferences: try prefer.map { text throws(Refusal) in
+        try AttributeConstraint(parsing: text, field: "--prefer")
+      },
       placement: PlacementRequest(
         rule: placement,
         units: try requestedUnits(),

@@ -63,6 +63,15 @@ struct TaskOptions: ParsableArguments {
   )
   var constraints: [String] = []
 
+  @Option(
+    help: ArgumentHelp(
+      "Wait briefly for nodes with this attribute (repeatable)",
+      discussion: "For example: node=a,b, rack=west or node=%{value}.",
+      valueName: "rule"
+    )
+  )
+  var prefer: [String] = []
+
   @Option(help: ArgumentHelp("GPUs, such as 2, or a fraction of one, such as 0.25", valueName: "n"))
   var gpus: String?
 
@@ -320,7 +329,7 @@ struct TaskOptions: ParsableArguments {
   static var ofTask: [TaskOption] {
     [
       .init("--cpus", \.cpus), .init("--memory", \.memory), .init("--memory-max", \.memoryMax),
-      .init("--disk", \.disk), .init("--constraint", \.constraints),
+      .init("--disk", \.disk), .init("--constraint", \.constraints), .init("--prefer", \.prefer),
       .init("--placement", \.placement), .init("--gpus", \.gpus), .init("--resource", \.units),
       .init("--exclusive", \.exclusive), .init("--apart", \.apart), .init("--apart-by", \.apartBy),
       .init("--nodes", \.nodes), .init("--per-node", \.perNode), .init("--same-rack", \.sameRack),

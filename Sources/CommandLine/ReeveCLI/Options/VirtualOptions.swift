@@ -7,7 +7,11 @@ import ReeveModel
 struct VirtualOptions: ParsableArguments {
   @Option(
     name: .customLong("virtual"),
-    help: ArgumentHelp("Simulate this many nodes, which accept tasks but run nothing", valueName: "nodes")
+    help: ArgumentHelp(
+      "Simulate this many nodes, which accept tasks but run nothing",
+      discussion: "By default, each has 16 CPUs, and 4GiB of memory per CPU.",
+      valueName: "nodes"
+    )
   )
   var count: Int?
 
@@ -50,6 +54,13 @@ struct VirtualOptions: ParsableArguments {
   static let nodesMax = 10_000
   private static let leastUpTime = TimeSpan.seconds(1)
   private static let usualRepair = TimeSpan.seconds(5)
+
+  /// The size of a virtual node. Its defaults are those of a common server, and don't depend on this machine.
+  static func resources(cpuMillis: Int64?, memory: Int64?, disk: Int64? = nil) -> Resources {
+    let cpuMillis = cpuMillis ?? 16_000
+    let usualMemory = min(max(1, cpuMillis / 1_000), Limits.nodeAmounts.upperBound >> 32) << 32
+    return Resources(cpuMillis: cpuMillis, memory: memory ?? usualMemory, disk: disk ?? 1 << 40)
+  }
 
   func validate() throws {
     if let count, !(1...Self.nodesMax).contains(count) {

@@ -78,6 +78,7 @@ package struct WorkloadOptions: ParsableArguments, Sendable {
   @Option(help: ArgumentHelp("Run this many tasks that read one block each", valueName: "n"))
   package var blocks: Int?
   @Option(help: ArgumentHelp("Copies of each block (default: 1)", valueName: "n")) package var replicas: Int?
+  @Flag(help: "Name the nodes of each block as a preference, not as an input") package var prefer = false
   @Option(
     help: ArgumentHelp("Run time for a block (default: uniform:1s-3s)", valueName: "time"),
     transform: { try RunTimeChoice(parsing: $0).times }
@@ -121,6 +122,7 @@ package struct WorkloadOptions: ParsableArguments, Sendable {
       ("--unknown-times", unknownTimes, [.workflow]), ("--inventory", inventory != nil, [.pods]),
       ("--whole-gpus", wholeGpus, [.pods]), ("--gpu-models", gpuModels, [.pods]),
       ("--replicas", replicas != nil, [.blocks]), ("--run-time", runTime != nil, [.blocks]),
+      ("--prefer", prefer, [.blocks]),
     ]
   }
 

@@ -8,6 +8,8 @@ package struct BlockWorkload: MeasuredWorkload {
   package var replicas = 1
   package var runTimes = RunTimes.uniform(.seconds(1) ... .seconds(3))
   package var seed: UInt64 = 1
+  /// Whether the tasks name the nodes of their blocks. The cluster then knows no files.
+  package var usesPreferences = false
   private let blocks: Int
 
   private static let blockBytes: Int64 = 64 << 20
@@ -19,7 +21,7 @@ package struct BlockWorkload: MeasuredWorkload {
   package func run(racks: Int, policy: PolicySetting) throws(Refusal) -> WorkloadResult {
     var machines = try (NodeBlueprint(cpus: cpusPerNode) * nodes).inRacks(racks)
     let holders = try holders()
-    for block in holders.indices {
+    for block in holders.indices where !usesPreferences {
       let item = DataItem(
         name: try DataName(set: "blocks", path: "\(block)"),
         size: Self.blockBytes,
@@ -33,16 +35,17 @@ package struct BlockWorkload: MeasuredWorkload {
     let times = holders.map { _ in runTimes.draw(&chance) }
     cluster.runTime = { times[Int($0.index ?? 0)] }
     cluster.transferTime = { _ in Self.transferTime }
-    cluster.submit(
-      JobSpec("read", count: blocks, of: TaskTemplate(command: ["read"], inputs: ["blocks:%{index}"]))
-    )
+    cluster.submit(job(for: holders))
     try cluster.finish()
     let attempts = cluster.attempts
     let onNode = attempts.count { holders[Int($0.spawn.index ?? 0)].contains($0.node) }
     let inRack = attempts.count { attempt in
       holders[Int(attempt.spawn.index ?? 0)].contains { machines[$0].rack == machines[attempt.node].rack }
     }
-    let crossings = cluster.transfers.count { machines[$0.source].rack != machines[$0.target].rack }
+    let crossings =
+      usesPreferences
+      ? attempts.count - inRack
+      : cluster.transfers.count { machines[$0.source].rack != machines[$0.target].rack }
     func share(_ count: Int) -> Double { Double(count) / Double(attempts.count) }
     return WorkloadResult(
       cluster,
@@ -55,6 +58,17 @@ package struct BlockWorkload: MeasuredWorkload {
         ("makespan_s", cluster.now.seconds),
       ]
     )
+  }
+
+  private func job(for holders: [[Int]]) -> JobSpec {
+    var job = JobSpec("read", count: blocks, of: TaskTemplate(command: ["read"]))
+    if usesPreferences {
+      job.templates[0].preferences = [AttributeConstraint("node", in: ["%{value}"])]
+      for nodes in holders { job.arrays[0].values.append(nodes.map { "node-\($0)" }.joined(separator: ",")) }
+    } else {
+      job.templates[0].inputs = ["blocks:%{index}"]
+    }
+    return job
   }
 
   /// The nodes of each block.

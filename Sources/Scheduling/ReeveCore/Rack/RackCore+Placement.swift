@@ -104,6 +104,11 @@ extension RackCore {
       return assertionFailure("attempt without payload waits")
     }
     let row = attempts[index]
+    var reason = reason
+    if let preferred = locality.catalogue.preferredNodes(of: payload.inputs) {
+      reason.cause =
+        preferred.contains(node) ? .preferredNode : preferred.isEmpty ? .notPreferred : .preferredRack
+    }
     locality.catalogue.expect(payload.inputs, on: node)
     nodes.hold(row.resources, on: node)
     if row.constraints != .none {

@@ -8,6 +8,8 @@ package enum InputSource: Hashable, Sendable {
 }
 
 /// Starts of attempts with inputs, by the source of most of their input bytes.
+///
+/// An attempt with preferred nodes counts by its distance from them.
 package struct LocalityCounts: Hashable, Sendable {
   package var nodeLocal: Int64
   package var rackLocal: Int64

@@ -118,6 +118,8 @@ package struct ShapeDemand: Hashable, Sendable {
   package var racks: [String]
   /// Files whose nodes are preferred.
   package var inputs: [String]
+  /// Conditions for preferred nodes. A demand has either these or inputs.
+  package var preferences: [AttributeConstraint] = []
   /// How long only the preferred racks and nodes are used.
   package var wait: TimeSpan
   /// Whether the framework needs to know the node in advance.

@@ -195,7 +195,8 @@ extension TaskTemplate {
     let texts = [command, secrets, inputs, outputs, files].joined().reduce(0) { $0 + $1.utf8.count + 6 }
     return 320 + placement.antiAffinity.utf8.count + texts + JobSpec.bytesMax(of: environment)
       + JobSpec.bytesMax(of: inheritedEnvironment) + JobSpec.bytesMax(of: labels)
-      + constraints.wireBytesMax + placement.units.wireBytesMax + (directory?.utf8.count ?? 0)
+      + constraints.wireBytesMax + preferences.wireBytesMax + placement.units.wireBytesMax
+      + (directory?.utf8.count ?? 0)
       + standardInput.count + (checkpoint?.directory.utf8.count ?? 0) + 2
       * retry.exitCodes.count + 2
       * retry.reasons.count + (container?.wireBytesMax ?? 0)

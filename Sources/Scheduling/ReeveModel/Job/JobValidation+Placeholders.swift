@@ -17,7 +17,7 @@ extension JobSpec {
       }
       var values: Set<String>?
       for (key, name) in uses {
-        if name.utf8.contains(UInt8(ascii: ".")) {
+        if key != "prefer", name.utf8.contains(UInt8(ascii: ".")) {
           if references == nil {
             // References can be resolved only in a valid job.
             try validateContents()
@@ -43,6 +43,8 @@ extension JobSpec {
     case "value":
       if array(ofEntry: entry)?.values.isEmpty == false { return nil }
       return ("%{value} has no value, because the task has no list", "add one with --each-line or \"values\"")
+    case _ where key == "prefer" && name != "job" && name != "task":
+      return ("%{\(name)} has no value in a preference", "use %{value} or %{index}")
     case "node" where key == "inputs" || key == "outputs":
       return ("%{node} has no value in \(key)", "use %{task} or %{index}")
     case _ where Self.commonPlaceholders.contains(name): return nil
@@ -76,6 +78,7 @@ extension TaskTemplate {
     add("command", command)
     add("env", environment.lazy.map(\.value))
     add("directory", CollectionOfOne(directory ?? ""))
+    add("prefer", preferences.flatMap(\.values))
     add("inputs", inputs)
     add("outputs", outputs)
     return uses

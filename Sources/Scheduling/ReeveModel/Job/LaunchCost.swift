@@ -6,6 +6,8 @@ package struct LaunchCost: Sendable {
   private static let cheapSteps = 1 << 16
   /// A placeholder is looked up, and its value is created.
   private static let placeholderSteps = 2 * WorkBudget.itemSteps
+  /// A rack tests a preference on each of its nodes.
+  private static let preferenceSteps = 128 * WorkBudget.itemSteps
 
   private var fixedSteps = 0
   private var placeholderCount = 0
@@ -15,6 +17,10 @@ package struct LaunchCost: Sendable {
     fixedSteps = Self.fileSteps * fileCount + 4 * (template.inputs.byteCount + template.outputs.byteCount)
     fixedSteps += template.standardInput.count / 16 + JobSpec.bytesMax(of: template.inheritedEnvironment) / 4
     fixedSteps += template.constraints.wireBytesMax
+    for rule in template.preferences {
+      fixedSteps += Self.preferenceSteps
+      for value in rule.values { add(value.utf8) }
+    }
     for word in template.command { add(word.utf8) }
     for variable in template.environment { add(variable.value.utf8) }
     for name in template.inputs + template.outputs { add(name.utf8) }

@@ -17,6 +17,8 @@ package struct PlacementReason: Hashable, Sendable {
     case nearData = 6
     /// The least loaded node.
     case leastLoaded = 7
+    /// For a task with preferences: one of its nodes, another node of their racks, or any other node.
+    case preferredNode = 8, preferredRack, notPreferred
 
     /// The value for scripts.
     package var code: String {
@@ -29,6 +31,9 @@ package struct PlacementReason: Hashable, Sendable {
       case .pinned: "pinned"
       case .nearData: "near-data"
       case .leastLoaded: "least-loaded"
+      case .preferredNode: "preferred-node"
+      case .preferredRack: "preferred-rack"
+      case .notPreferred: "not-preferred"
       }
     }
   }

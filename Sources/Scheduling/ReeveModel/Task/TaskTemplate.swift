@@ -26,6 +26,8 @@ package struct TaskTemplate: Hashable, Sendable {
   package var memoryMax: Int64?
   /// Constraints that the node must all meet. Sorted, without repeats.
   package var constraints: [AttributeConstraint] = []
+  /// Conditions for the nodes that the task prefers. They are no part of its shape. Sorted, without repeats.
+  package var preferences: [AttributeConstraint] = []
   package var placement = PlacementRequest.none
   /// The number of nodes. Resources and constraints apply to each of them. Above 1, the task is a gang.
   package var nodes = 1
@@ -108,6 +110,7 @@ package struct TaskTemplate: Hashable, Sendable {
     memoryLimit: Int64?,
     memoryMax: Int64?,
     constraints: [AttributeConstraint],
+    preferences: [AttributeConstraint],
     placement: PlacementRequest,
     nodes: Int,
     sameRack: Bool,
@@ -139,6 +142,7 @@ package struct TaskTemplate: Hashable, Sendable {
     self.memoryLimit = memoryLimit
     self.memoryMax = memoryMax
     self.constraints = constraints.normalised
+    self.preferences = preferences.normalised
     self.placement = placement
     self.nodes = nodes
     self.sameRack = sameRack
@@ -190,6 +194,7 @@ extension TaskTemplate {
     try inheritedEnvironment.validateEnvironment(field: "\(path).env")
     if !secrets.isEmpty { try validateSecrets(field: "\(path).secrets") }
     try constraints.validate(field: "\(path).constraints")
+    if !preferences.isEmpty { try preferences.validatePreferences(field: "\(path).prefer") }
     try placement.validate(at: path)
     try validateNodes(at: path)
     try labels.validateLabels(field: "\(path).labels")

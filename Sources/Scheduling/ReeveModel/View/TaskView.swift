@@ -31,6 +31,7 @@ package struct TaskView: Hashable, Sendable {
   package var memoryMax: Int64?
   /// Constraints that the node must all meet.
   package var constraints: [AttributeConstraint] = []
+  package var preferences: [AttributeConstraint] = []
   package var placement = PlacementRequest.none
   /// The number of nodes. Each has `resources`, and `node` is the first.
   package var nodes = 1

@@ -6,7 +6,7 @@ import ReeveModel
 package enum TaskKey: String, CaseIterable {
   case id, command, array, values, cpus, memory, disk, time, deadline, warning, priority, retries, env, after,
     directory
-  case begin, gpus, secrets
+  case begin, gpus, secrets, prefer
   case sandbox, stdin, grace, onNodeLoss, inputs, outputs, labels, constraints, placement, resources,
     exclusive,
     apart,
@@ -80,6 +80,7 @@ extension JobFileReader {
     case .apart: fields.template.placement.antiAffinity = try apart(of: value, field)
     case .apartBy: fields.template.placement.antiAffinityDomain = try failureDomain(of: value, field)
     case .nodes: fields.template.nodes = try count(of: value, in: 1...Limits.gangNodes, field)
+    case .prefer: fields.template.preferences = try constraints(of: value, field).normalised
     case .sameRack: fields.template.sameRack = try flag(value, field.path)
     case .perNode:
       let ranks = try count(of: value, in: 0...Limits.ranksPerNode, field)
@@ -233,9 +234,11 @@ extension TaskKey {
         """,
         "$ref": "#/$defs/texts",
       ]
-    case .constraints:
+    case .constraints, .prefer:
       [
-        "description": "Required node attributes, such as gpu=a100, zone=a,b or zone!=c.",
+        "description": self == .prefer
+          ? "Preferred nodes, such as node=a,b or node=%{value}."
+          : "Required node attributes, such as gpu=a100, zone=a,b or zone!=c.",
         "type": "array", "items": ["type": "string", "pattern": "^[^=!,]+!?=[^,]+(,[^,]+)*$"],
       ]
     case .placement:

@@ -47,6 +47,7 @@ package struct TaskRow: Row {
       Field("inputs", .strings(details.inputs)),
       Field("outputs", .strings(details.outputs)),
       Field("constraints", .strings(details.constraints.map(\.text))),
+      Field("prefer", .strings(details.prefer.map(\.text))),
       Field("placement", .word(details.placement.shown)),
       Field("exclusive", details.exclusive ? .flag(true) : .null),
       Field("apart", .word(details.apart)),

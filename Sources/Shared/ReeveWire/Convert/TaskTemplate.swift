@@ -75,6 +75,7 @@ extension Reeve_V1_TaskTemplate {
     constraints = template.constraints.map { Reeve_V1_AttributeConstraint($0) }
     if template.placement != .none { placement = Reeve_V1_PlacementRequest(template.placement) }
     otherNodes = UInt32(clamping: template.nodes - 1)
+    preferences = template.preferences.map { Reeve_V1_AttributeConstraint($0) }
     sameRack = template.sameRack
     ranksPerNode = UInt32(clamping: template.ranksPerNode ?? 0)
     timeLimitMicros = template.timeLimit?.microseconds ?? 0
@@ -171,6 +172,7 @@ extension TaskTemplate {
       memoryLimit: wire.memoryLimit > 0 ? wire.memoryLimit : nil,
       memoryMax: wire.memoryMax > 0 ? wire.memoryMax : nil,
       constraints: wire.constraints.map { AttributeConstraint(wire: $0) },
+      preferences: wire.preferences.map { AttributeConstraint(wire: $0) },
       placement: try PlacementRequest("placement", wire: wire.placement),
       nodes: Int(wire.otherNodes) + 1,
       sameRack: wire.sameRack,

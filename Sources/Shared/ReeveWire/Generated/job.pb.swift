@@ -362,6 +362,11 @@ package nonisolated struct Reeve_V1_TaskTemplate: @unchecked Sendable {
     set {_uniqueStorage()._constraints = newValue}
   }
 
+  package var preferences: [Reeve_V1_AttributeConstraint] {
+    get {_storage._preferences}
+    set {_uniqueStorage()._preferences = newValue}
+  }
+
   /// absent: no requirements
   package var placement: Reeve_V1_PlacementRequest {
     get {_storage._placement ?? Reeve_V1_PlacementRequest()}
@@ -1516,7 +1521,7 @@ nonisolated extension Reeve_V1_PlacementRequest: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskTemplate"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}environment\0\u{1}resources\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}priority\0\u{1}directory\0\u{3}on_node_loss\0\u{1}retry\0\u{1}warning\0\u{1}labels\0\u{1}inputs\0\u{1}outputs\0\u{3}deadline_micros\0\u{1}constraints\0\u{1}placement\0\u{3}memory_limit\0\u{1}checkpoint\0\u{3}memory_max\0\u{4}\u{7}output_files\0\u{4}\u{4}inherited_environment\0\u{3}inherits_alike\0\u{3}standard_input\0\u{3}streams_input\0\u{1}container\0\u{3}umask_plus_one\0\u{2}\u{6}terminal\0\u{2}\u{13}secrets\0\u{4}\u{a}other_nodes\0\u{3}same_rack\0\u{3}ranks_per_node\0\u{4}&begin_micros\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}environment\0\u{1}resources\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}priority\0\u{1}directory\0\u{3}on_node_loss\0\u{1}retry\0\u{1}warning\0\u{1}labels\0\u{1}inputs\0\u{1}outputs\0\u{3}deadline_micros\0\u{1}constraints\0\u{1}placement\0\u{3}memory_limit\0\u{1}checkpoint\0\u{3}memory_max\0\u{4}\u{7}output_files\0\u{4}\u{4}inherited_environment\0\u{3}inherits_alike\0\u{3}standard_input\0\u{3}streams_input\0\u{1}container\0\u{3}umask_plus_one\0\u{2}\u{6}terminal\0\u{2}\u{13}secrets\0\u{4}\u{a}other_nodes\0\u{3}same_rack\0\u{3}ranks_per_node\0\u{1}preferences\0\u{4}%begin_micros\0")
 
   fileprivate class _StorageClass {
     var _command: [String] = []
@@ -1535,6 +1540,7 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
     var _outputs: [String] = []
     var _deadlineMicros: Int64 = 0
     var _constraints: [Reeve_V1_AttributeConstraint] = []
+    var _preferences: [Reeve_V1_AttributeConstraint] = []
     var _placement: Reeve_V1_PlacementRequest? = nil
     var _otherNodes: UInt32 = 0
     var _sameRack: Bool = false
@@ -1577,6 +1583,7 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
       _outputs = source._outputs
       _deadlineMicros = source._deadlineMicros
       _constraints = source._constraints
+      _preferences = source._preferences
       _placement = source._placement
       _otherNodes = source._otherNodes
       _sameRack = source._sameRack
@@ -1642,6 +1649,7 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
         case 70: try { try decoder.decodeSingularUInt32Field(value: &_storage._otherNodes) }()
         case 71: try { try decoder.decodeSingularBoolField(value: &_storage._sameRack) }()
         case 72: try { try decoder.decodeSingularUInt32Field(value: &_storage._ranksPerNode) }()
+        case 73: try { try decoder.decodeRepeatedMessageField(value: &_storage._preferences) }()
         case 110: try { try decoder.decodeSingularInt64Field(value: &_storage._beginMicros) }()
         default: break
         }
@@ -1748,6 +1756,9 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
       if _storage._ranksPerNode != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._ranksPerNode, fieldNumber: 72)
       }
+      if !_storage._preferences.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._preferences, fieldNumber: 73)
+      }
       if _storage._beginMicros != 0 {
         try visitor.visitSingularInt64Field(value: _storage._beginMicros, fieldNumber: 110)
       }
@@ -1776,6 +1787,7 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
         if _storage._outputs != rhs_storage._outputs {return false}
         if _storage._deadlineMicros != rhs_storage._deadlineMicros {return false}
         if _storage._constraints != rhs_storage._constraints {return false}
+        if _storage._preferences != rhs_storage._preferences {return false}
         if _storage._placement != rhs_storage._placement {return false}
         if _storage._otherNodes != rhs_storage._otherNodes {return false}
         if _storage._sameRack != rhs_storage._sameRack {return false}

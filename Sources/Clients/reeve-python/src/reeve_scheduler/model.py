@@ -76,6 +76,8 @@ class Demand:
     """The number of nodes of one slice, each with `shape`. A slice on several nodes takes one task."""
     same_rack: bool = False
     """Whether these nodes must be in one rack."""
+    prefer: Sequence[Constraint] = ()
+    """Conditions for the nodes that come first. Others follow after `wait`, by default the cluster's locality wait."""
 
 
 @dataclass(frozen=True, slots=True)

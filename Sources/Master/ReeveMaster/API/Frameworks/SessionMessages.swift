@@ -125,6 +125,26 @@ extension ShapeDemand {
   /// The preferred racks and the inputs of one demand. The allocator reads them for each offer.
   private static let preferencesMax = 64
 
+  private mutating func setPreferences(_ rules: [AttributeConstraint]) throws(Refusal) {
+    try Refusal.check(
+      count: rules.reduce(0) { $0 + $1.values.count },
+      of: "values",
+      atMost: Self.preferencesMax,
+      field: "prefer"
+    )
+    try rules.validatePreferences(field: "prefer")
+    guard rules.isEmpty || inputs.isEmpty else { throw .mutuallyExclusive("prefer", and: "inputs") }
+    if let rule = rules.first(where: { $0.text.contains("%{") }) {
+      throw Refusal(
+        .invalid,
+        field: "prefer",
+        "\(rule.text.quoted) has a placeholder",
+        hint: "name the value itself"
+      )
+    }
+    preferences = rules.normalised
+  }
+
   fileprivate init(_ demand: Reeve_Api_V1_Demand) throws(Refusal) {
     try checkCount(demand.preferredRacks.count, atMost: Self.preferencesMax, of: "preferred_racks")
     try validate(inputs: demand.inputs, countMax: Self.preferencesMax)
@@ -136,7 +156,7 @@ extension ShapeDemand {
       racks: demand.preferredRacks,
       inputs: demand.inputs,
       wait: try TimeSpan(timeout: demand.preferenceTimeout, field: "preference_timeout"),
-      isPinned: demand.pinned
+      isPinned: demand.pinned || !demand.prefer.isEmpty
     )
     guard resources.cpuMillis > 0 else {
       throw Refusal(
@@ -148,6 +168,7 @@ extension ShapeDemand {
     }
     try resources.validate(at: "")
     try constraints.validate(field: "constraints")
+    try setPreferences(demand.prefer.map { AttributeConstraint($0) })
     mayWaitForNodes = demand.allowPending
     nodes = max(1, try Refusal.check(Int(demand.nodes), in: 0...Limits.gangNodes, field: "nodes"))
     sameRack = demand.sameRack

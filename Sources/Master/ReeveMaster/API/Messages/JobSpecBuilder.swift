@@ -99,7 +99,7 @@ package struct JobSpecBuilder: Sendable {
     )
     (defaultsOnly.environment, defaultsOnly.labels) = (defaults.environment, defaults.labels)
     (defaultsOnly.directory, defaultsOnly.constraints) = (defaults.directory, defaults.constraints)
-    defaultsOnly.secrets = defaults.secrets
+    (defaultsOnly.secrets, defaultsOnly.preferences) = (defaults.secrets, defaults.preferences)
     do throws(Refusal) { try defaultsOnly.validate(at: path) } catch {
       throw error.at(String(error.withSpecField.field.dropFirst(path.count + 1)))
     }

@@ -111,6 +111,7 @@ extension Reeve_Api_V1_TaskSpec {
     if resources.disk > 0 { diskBytes = resources.disk }
     (gpus, customResources) = request.units.gpusAndOthers
     if gpus == 0 { clearGpus() }
+    prefer = template.preferences.map { Reeve_Api_V1_Constraint($0) }
     constraints = template.constraints.map { Reeve_Api_V1_Constraint($0) }
     if let rule = request.rule { placement = Reeve_Api_V1_PlacementRule(rule) }
     if request.isExclusive { exclusive = true }

@@ -146,6 +146,7 @@ extension Reeve_Api_V1_TaskDetails {
     maxMemoryBytes = view.memoryMax ?? 0
     gpus = Double(view.placement.units[CustomResourceAmount.gpuName]?.millis ?? 0) / 1_000
     for unit in view.placement.units where !unit.isFraction { customResources[unit.name] = unit.count }
+    prefer = view.preferences.map { Reeve_Api_V1_Constraint($0) }
     constraints = view.constraints.map { Reeve_Api_V1_Constraint($0) }
     (inputs, outputs) = (view.inputs.filter { !DataName.isUpload($0) }, view.outputs)
     (stdoutPath, stderrPath) = (view.outputFiles.stdout ?? "", view.outputFiles.stderr ?? "")
@@ -205,6 +206,9 @@ extension Reeve_Api_V1_Attempt {
     case .gathered: "resources were reserved for it"
     case .pinned: "its framework chose the node from an offer"
     case .nearData: "the node has most of its inputs, or its image"
+    case .preferredNode: "it prefers this node"
+    case .preferredRack: "its preferred nodes weren't available, but one is in this rack"
+    case .notPreferred: "its preferred nodes weren't available"
     case .leastLoaded where nodes == 1: "the only node with enough free resources"
     case .leastLoaded:
       "least loaded of \(nodes)\(nodes == choicesMax ? " or more" : "") nodes with enough free resources"
@@ -215,7 +219,7 @@ extension Reeve_Api_V1_Attempt {
 extension TaskView {
   fileprivate var hasSettings: Bool {
     memoryMax != nil || placement != .none || outputFiles != .none || sameRack
-      || !(constraints.isEmpty && inputs.isEmpty && outputs.isEmpty)
+      || !(constraints.isEmpty && preferences.isEmpty && inputs.isEmpty && outputs.isEmpty)
   }
 
   /// Upper bound of the bytes that the settings add to the task's message.
@@ -223,7 +227,9 @@ extension TaskView {
     guard hasSettings else { return 0 }
     func bytes(_ texts: [String]) -> Int { texts.reduce(0) { $0 + $1.utf8.count + 5 } }
     let files = bytes(inputs) + bytes(outputs) + bytes([outputFiles.stdout ?? "", outputFiles.stderr ?? ""])
-    let conditions = constraints.reduce(0) { $0 + 16 + $1.attribute.utf8.count + bytes($1.values) }
+    let conditions = (constraints + preferences).reduce(0) {
+      $0 + 16 + $1.attribute.utf8.count + bytes($1.values)
+    }
     return 128 + 48 * placement.units.count + files + conditions
   }
 

@@ -87,6 +87,7 @@ extension TaskTemplate {
   }
 
   private mutating func applyPlacement(_ spec: Reeve_Api_V1_TaskSpec) throws(Refusal) {
+    if !spec.prefer.isEmpty { preferences = spec.prefer.map { AttributeConstraint($0) }.normalised }
     if !spec.constraints.isEmpty {
       let constrainedAttributes = Set(spec.constraints.map(\.attribute))
       let otherConstraints = constraints.filter { !constrainedAttributes.contains($0.attribute) }

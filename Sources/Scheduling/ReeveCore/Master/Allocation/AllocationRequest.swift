@@ -53,6 +53,13 @@ struct NodeScope: Sendable {
   var nodes: Set<Int>?
   /// The racks that a gang prefers.
   var nearRacks: Set<RackNumber> = []
+  /// The nodes that a gang prefers, and until when it waits for them.
+  var preferred: (nodes: Set<Int>, until: Instant)?
+
+  mutating func prefer(_ nodes: [Int], until deadline: Instant, in offered: OfferedNodes) {
+    let available = Set(nodes.filter(offered.isDependable))
+    (preferred, nearRacks) = ((available, deadline), Set(available.map { offered.rows[$0].rack }))
+  }
 
   var isRestricted: Bool { !racks.isEmpty || nodes != nil }
 }
@@ -68,6 +75,8 @@ enum WaitReason: Error, Sendable {
   case locatingInputs
   /// Nodes are free, but not those with the inputs.
   case awaitingInputNodes
+  /// Nodes are free, but not the preferred ones.
+  case awaitingPreferredNodes
   /// The task fits only into room that is held for another request.
   case heldNode(Int, for: RequestKey)
   /// The task fits only into room that idle GPUs need.
@@ -79,7 +88,7 @@ enum WaitReason: Error, Sendable {
   var concernsNodes: Bool {
     switch self {
     case .heldNode, .gpuRoom, .awaitingRack, .noRoom: true
-    case .limit, .heldLimit, .paused, .locatingInputs, .awaitingInputNodes: false
+    case .limit, .heldLimit, .paused, .locatingInputs, .awaitingInputNodes, .awaitingPreferredNodes: false
     }
   }
 }

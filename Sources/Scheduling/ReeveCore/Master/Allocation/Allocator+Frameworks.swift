@@ -16,6 +16,8 @@ extension Allocator {
     _ data: inout DataLocality
   ) throws(WaitReason) {
     let framework = request.key.framework
+    var request = request
+    findPreferredNodes(of: &request, &cluster, &frameworks)
     guard let demand = frameworks[framework].demand(named: request.key) else { throw .paused }
     var count = min(countMax, demand.open, Self.offeredSlicesMax - frameworks[framework].offeredCount)
     if demand.declared.isPinned { count = min(count, pinnedSlicesLeft(for: framework)) }
@@ -23,16 +25,21 @@ extension Allocator {
     guard locateInputs(of: demand, by: framework, at: round.now, &cluster, &frameworks, &data) else {
       throw .locatingInputs
     }
-    if request.scope.isRestricted { scheduleRound(at: demand.declaredAt + demand.declared.wait) }
+    let waitEnd = demand.waitEnd(in: &cluster)
+    if request.scope.isRestricted { scheduleRound(at: waitEnd) }
     var preference = demand.preference
+    let preferred = demand.declared.preferences.isEmpty ? [] : (preference.inputShares ?? [:]).keys.sorted()
     preference.racks = demand.declared.racks.compactMap { cluster.state.registry.rack(named: $0) }
+    if preference.racks.isEmpty {
+      preference.racks = Set(preferred.map { cluster.nodes.rows[$0].rack }).sorted()
+    }
     if cluster.shapes.isGang(demand.shape) {
-      var located = request
-      let holders = (preference.inputShares ?? [:]).filter { $0.value == 1 }.keys
-      located.scope.nearRacks = Set(
-        preference.racks.isEmpty ? holders.map { cluster.nodes.rows[$0].rack } : preference.racks
+      request.scope.prefer(
+        preferred.filter { preference.nodeDeclines[$0] == nil },
+        until: waitEnd,
+        in: cluster.nodes
       )
-      return try placeGang(of: located, by: preference, &cluster, &queue, &frameworks)
+      return try placeGang(of: request, by: preference, &cluster, &queue, &frameworks)
     }
     do throws(WaitReason) {
       var search = try searchNodes(
@@ -50,6 +57,25 @@ extension Allocator {
       block(request, &cluster, &queue, frameworks)
       throw error
     }
+  }
+
+  /// Finds the nodes that a demand prefers, unless no node has changed since the last time.
+  private func findPreferredNodes(
+    of request: inout AllocationRequest,
+    _ cluster: inout Cluster,
+    _ frameworks: inout FrameworkSessions
+  ) {
+    let (framework, version) = (request.key.framework, cluster.nodes.profileVersion)
+    guard let demand = frameworks[framework].demand(named: request.key), !demand.declared.preferences.isEmpty,
+      demand.profileVersion != version
+    else { return }
+    var budget = WorkBudget()
+    let nodes = cluster.preferredNodes(demand.declared.preferences, for: demand.shape, &budget)
+    frameworks[framework].changeDemand(demand.declared.key, demand.shape) {
+      $0.preference.inputShares = nodes.reduce(into: [:]) { $0[$1] = 1 }
+      $0.profileVersion = version
+    }
+    request.scope = scope(of: request.key, &cluster, frameworks)
   }
 
   private func pinnedSlicesLeft(for framework: FrameworkNumber) -> Int {
@@ -96,7 +122,7 @@ extension Allocator {
   /// Limits a demand to its preferred racks and nodes while these are worth waiting for.
   func scope(of name: RequestKey, _ cluster: inout Cluster, _ frameworks: FrameworkSessions) -> NodeScope {
     guard let demand = frameworks[name.framework].demand(named: name),
-      demand.declaredAt + demand.declared.wait > round.now
+      demand.waitEnd(in: &cluster) > round.now, !cluster.shapes.isGang(demand.shape)
     else { return NodeScope() }
     let racks = demand.declared.racks.compactMap(cluster.state.registry.rack(named:))
     let nodes = (demand.preference.inputShares ?? [:]).keys.filter {

@@ -49,7 +49,7 @@ extension Allocator {
     if request.run == nil { for task in tasks { frameworks[request.key.framework].recordChangedTask(task) } }
   }
 
-  /// Adds the racks that have a gang's inputs. Until they have answered, the gang is blocked.
+  /// Adds a gang's preferred nodes, or the racks with its inputs. Until these have answered, it is blocked.
   private mutating func locateGang(
     _ request: AllocationRequest,
     _ cluster: inout Cluster,
@@ -57,6 +57,17 @@ extension Allocator {
     _ frameworks: inout FrameworkSessions,
     _ data: inout DataLocality
   ) throws(WaitReason) -> AllocationRequest {
+    var located = request
+    if let run = request.run, let group = data.windows[run.laneIndex]?.group(of: run.front.first),
+      group.affinity.isPreference
+    {
+      located.scope.prefer(
+        group.nearNodes,
+        until: group.askedAt + (cluster.localityWait ?? .zero),
+        in: cluster.nodes
+      )
+      return located
+    }
     guard let run = request.run, let racks = data.racks(near: run, in: cluster, at: round.now) else {
       return request
     }
@@ -65,7 +76,6 @@ extension Allocator {
       blockGang(request, &cluster, &queue, &frameworks)
       throw .locatingInputs
     }
-    var located = request
     located.scope.nearRacks = racks
     return located
   }

@@ -1,6 +1,6 @@
 import ReeveModel
 
-// Matches tasks with the nodes that have their inputs.
+// Matches tasks with the nodes that have their inputs, or that they prefer.
 //
 // See Zaharia et al., "Delay Scheduling", EuroSys 2010. A free node first gets a task whose inputs it has. If the
 // window has none, the node stays idle until the lane's deadline. It then gets a task whose inputs are in its
@@ -59,13 +59,14 @@ extension Allocator {
     if let delay { data.wake(at: delay.until) }
     round.postponed.insert(search.request.key)
     // Tasks of the same rank may use the idle nodes, as in the paper. Less urgent ones must not take them.
-    if run.nextRank.map({ $0 > run.front.rank || delay?.reason == .locatingData }) ?? false {
+    let isLocating = if case .locatingInputs? = delay?.reason { true } else { false }
+    if run.nextRank.map({ $0 > run.front.rank || isLocating }) ?? false {
       var count = min(countMax, queue.ready.count(at: run.laneIndex))
       while count > 0, let (node, room) = bestNode(in: &search, &cluster) {
         count -= charge(min(count, room), to: node, for: .round, in: &search, &cluster).count
       }
     }
-    throw delay.map { $0.reason == .locatingData ? .locatingInputs : .awaitingInputNodes } ?? .noRoom
+    throw delay?.reason ?? .noRoom
   }
 
   /// - Returns: why and until when the lane leaves nodes idle. `nil`: it doesn't.
@@ -76,23 +77,28 @@ extension Allocator {
     _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue,
     _ data: DataLocality
-  ) -> (reason: Explanation.ReasonCode, until: Instant)? {
+  ) -> (reason: WaitReason, until: Instant)? {
     let (run, readiness) = (matching.run, queue.readiness(as: matching.run.shape, in: cluster))
     var hasPassed = false
     while matching.placed.count < matching.tasksMax, let best = bestNode(in: &search, &cluster),
       let frontRange = queue.ready.run(at: run.laneIndex)?.front,
       run.endPosition.map({ frontRange.position < $0 }) ?? true,
-      let id = matching.window.groupOf[frontRange.first], let askedAt = matching.window.groups[id]?.askedAt
+      let id = matching.window.groupOf[frontRange.first],
+      let (affinity, askedAt) = matching.window.groups[id].map({ ($0.affinity, $0.askedAt) })
     {
       guard data.isLocated(id, in: matching.window, at: round.now) else {
-        return (.locatingData, askedAt + DataLocality.timeout)
+        return (.locatingInputs, askedAt + DataLocality.timeout)
       }
       let nearNodes = (matching.window.groups[id]?.nearNodes ?? []).filter(cluster.nodes.isDependable)
+      // After a change of the leader, the preferred nodes may not have reported yet.
+      let canWait =
+        !nearNodes.isEmpty
+        || affinity.isPreference && cluster.awaitsRack(within: settings.rackLostAfter, at: round.now)
       // Spreading leaves each node room for the tasks whose inputs only it has.
       let rule = matching.window.groups.count > 1 ? .spread : search.rule
       if let node = bestNode(among: nearNodes, by: rule, matching, in: &search, &cluster) {
         place(frontRange, on: node, isNear: true, &matching, readiness, in: &search, &cluster, &queue)
-      } else if nearNodes.isEmpty || matching.window.groups[id]?.names.first?.isImage == true {
+      } else if !canWait || affinity.names.first?.isImage == true {
         // No task waits for a node with its image, because a pull serves all later tasks, too.
         place(frontRange, on: best.node, isNear: false, &matching, readiness, in: &search, &cluster, &queue)
       } else if !hasPassed {
@@ -101,10 +107,11 @@ extension Allocator {
       } else {
         let since = matching.window.idleSince ?? round.now
         matching.window.idleSince = since
-        let deadline =
-          since
-          + (matching.window.groups[id]?.count ?? 0 < Self.manyReaders ? wait : min(wait, Self.briefWait))
-        guard deadline <= round.now else { return (.localityWait, deadline) }
+        let isWorthCopy = !affinity.isPreference && matching.window.groups[id]?.count ?? 0 >= Self.manyReaders
+        let deadline = since + (isWorthCopy ? min(wait, Self.briefWait) : wait)
+        guard deadline <= round.now else {
+          return (affinity.isPreference ? .awaitingPreferredNodes : .awaitingInputNodes, deadline)
+        }
         let (task, node) = nearestPair(
           frontRange,
           id,
@@ -230,6 +237,8 @@ extension Allocator {
     if readiness.isPaced(task.job) { matching.tasksMax = matching.placed.count }
     matching.window.wasLastStartNear = isNear
     // The node fetches the inputs, so other tasks can read them there.
-    if !isNear { matching.window.addHolder(node, bytes: matching.window.groups[id]?.mostBytes ?? 0, of: id) }
+    if !isNear, matching.window.groups[id]?.affinity.isPreference == false {
+      matching.window.addHolder(node, bytes: matching.window.groups[id]?.mostBytes ?? 0, of: id)
+    }
   }
 }

@@ -103,11 +103,15 @@ struct DataLocality: Sendable {
     var window = windows.removeValue(forKey: run.laneIndex) ?? InputWindow(shape: run.shape)
     defer { windows[run.laneIndex] = window }
     let (count, lacksFront) = (ready.windowCount(at: run.laneIndex), window.groupOf[run.front.first] == nil)
-    if window.shape != run.shape || window.groupOf.count > 2 * count + 64 || count > 2 * targetSize
+    let isOutdated = window.profileVersion.map { $0 != cluster.nodes.profileVersion } ?? false
+    if isOutdated || window.shape != run.shape || window.groupOf.count > 2 * count + 64
+      || count > 2 * targetSize
       || lacksFront && ready.isFrontInWindow(at: run.laneIndex)
     {
       ready.closeWindow(at: run.laneIndex)
+      let idleSince = isOutdated ? window.idleSince : nil
       window = InputWindow(shape: run.shape)
+      window.idleSince = idleSince
     }
     // The window is refilled in steps, because each step costs a message to every rack.
     guard window.groupOf[run.front.first] == nil || count < targetSize - targetSize / 16 else { return }
@@ -115,10 +119,16 @@ struct DataLocality: Sendable {
     while min(entryBudget.inRound, entryBudget.inMemory) > 0 || window.groupOf[run.front.first] == nil,
       let task = ready.extendWindow(at: run.laneIndex, to: targetSize)
     {
-      let (inputs, sizeBefore) = (names.inputs(of: task, in: cluster.state, &pacer, at: now), window.size)
-      if window.add(task, reading: inputs, as: lastQuery + 1, at: now) {
+      let (affinity, sizeBefore) = (names.affinity(of: task, in: cluster.state, &pacer, at: now), window.size)
+      if window.add(task, with: affinity, as: lastQuery + 1, at: now) {
         lastQuery += 1
-        if !inputs.isEmpty { queries.append(InputQuery(id: lastQuery, names: inputs)) }
+        if !affinity.names.isEmpty { queries.append(InputQuery(id: lastQuery, names: affinity.names)) }
+        if affinity.isPreference {
+          var budget = WorkBudget()
+          let nodes = cluster.preferredNodes(affinity.preferences, for: run.shape, &budget)
+          window.addPreferredNodes(nodes, of: lastQuery, version: cluster.nodes.profileVersion)
+          pacer.charge(budget.spent, to: cluster.state.jobs.user(of: task.job), at: now)
+        }
       }
       entryBudget = (
         entryBudget.inRound - (window.size - sizeBefore), entryBudget.inMemory - (window.size - sizeBefore)
@@ -135,13 +145,16 @@ struct DataLocality: Sendable {
   /// Whether all racks have answered the query of a group, or had enough time.
   func isLocated(_ id: UInt64, in window: InputWindow, at now: Instant) -> Bool {
     id <= lastAnswered
-      || window.groups[id].map { $0.names.isEmpty || $0.askedAt + Self.timeout <= now } ?? true
+      || window.groups[id].map { $0.affinity.names.isEmpty || $0.askedAt + Self.timeout <= now } ?? true
   }
 
   /// The racks in whose backlog the first task of a run is near its inputs. `nil`: all are alike.
   func racks(near run: ReadyQueue.LaneRun, in cluster: Cluster, at now: Instant) -> Set<RackNumber>? {
     guard let window = windows[run.laneIndex], let id = window.groupOf[run.front.first] else { return nil }
-    guard isLocated(id, in: window, at: now) else { return [] }
+    // In a backlog, a task would miss its preferred nodes in other racks.
+    guard isLocated(id, in: window, at: now), window.groups[id]?.affinity.isPreference != true else {
+      return []
+    }
     let nodes = window.groups[id]?.nearNodes ?? []
     return nodes.isEmpty ? nil : Set(nodes.map { cluster.nodes.rows[$0].rack })
   }
@@ -157,8 +170,23 @@ private struct InputNames {
 
   init(limit: Int) { self.limit = limit }
 
+  /// Preferences take precedence over inputs.
+  mutating func affinity(
+    of task: ReadyTaskRange,
+    in state: ClusterState,
+    _ pacer: inout LaunchPacer,
+    at now: Instant
+  ) -> Affinity {
+    let taskIndex = state.jobs[task.job].taskIndex(task.first)
+    let rules = state.jobs[task.job].spec.preferences(at: taskIndex, state.jobs[task.job].layout)
+    guard !rules.isEmpty else { return Affinity(names: inputs(of: task, in: state, &pacer, at: now)) }
+    // The look-up charges the user for long texts.
+    if state.jobs[task.job].isPaced { _ = pacer.lookUp(taskIndex, in: task.job, state, at: now) }
+    return Affinity(preferences: rules)
+  }
+
   /// The node reports invalid names.
-  mutating func inputs(
+  private mutating func inputs(
     of task: ReadyTaskRange,
     in state: ClusterState,
     _ pacer: inout LaunchPacer,

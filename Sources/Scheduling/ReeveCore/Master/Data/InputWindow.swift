@@ -1,14 +1,25 @@
 import HeapModule
 import ReeveModel
 
-/// The first tasks of a lane, with the nodes that have their inputs.
+/// The reason why some nodes are better for a task than others. At most one of the lists has elements.
+struct Affinity: Hashable, Sendable {
+  /// The inputs or the image.
+  var names: [DataName] = []
+  var preferences: [AttributeConstraint] = []
+
+  var isPreference: Bool { !preferences.isEmpty }
+}
+
+/// The first tasks of a lane, with the nodes that have their inputs. A preferred node counts as having all.
 ///
 /// Tasks that have left the queue in another way stay here until they are chosen, or the window is rebuilt.
 struct InputWindow: Sendable {
-  /// Tasks with the same inputs.
+  /// Tasks with the same affinity.
   struct InputGroup: Sendable {
-    let names: [DataName]
+    let affinity: Affinity
     let askedAt: Instant
+    /// The part of the group in the size of the window.
+    fileprivate var size: Int
     /// The tasks. Some may have left.
     fileprivate var tasks = Heap<ReadyTaskRange>()
     fileprivate(set) var count = 0
@@ -34,11 +45,13 @@ struct InputWindow: Sendable {
   /// By the ID of their query.
   private(set) var groups: [UInt64: InputGroup] = [:]
   private(set) var groupOf: [TaskNumber: UInt64] = [:]
-  private var groupByNames: [[DataName]: UInt64] = [:]
+  private var groupByAffinity: [Affinity: UInt64] = [:]
   /// The groups of which each node has inputs. Some may be gone.
   private var groupsByNode: [Int: Heap<HeldGroup>] = [:]
   /// Number of tasks and names, as a measure of the memory.
   private(set) var size = 0
+  /// The `profileVersion` for which preferred nodes were found. `nil`: no task has had preferences.
+  private(set) var profileVersion: UInt64?
 
   /// Since when the lane has left nodes idle, because they have none of its inputs.
   var idleSince: Instant?
@@ -46,17 +59,24 @@ struct InputWindow: Sendable {
   /// The job and chain at the front of the lane, and when other jobs or chains began to pass it.
   var passed: (order: UInt64, since: Instant)?
 
+  /// About the memory of one name.
+  private static let nameBytes = 128
+
   init(shape: ShapeNumber) { self.shape = shape }
 
-  /// Adds a task. `id` becomes the ID of its group if no other task has these inputs.
+  func group(of task: TaskNumber) -> InputGroup? { groupOf[task].flatMap { groups[$0] } }
+
+  /// Adds a task. `id` becomes the ID of its group if no other task has this affinity.
   /// - Returns: whether the group is new.
-  mutating func add(_ task: ReadyTaskRange, reading names: [DataName], as id: UInt64, at now: Instant) -> Bool
-  {
+  mutating func add(_ task: ReadyTaskRange, with affinity: Affinity, as id: UInt64, at now: Instant) -> Bool {
     remove(task.first)
-    let group = groupByNames[names] ?? id
+    let group = groupByAffinity[affinity] ?? id
     if group == id {
-      (groups[id], groupByNames[names]) = (InputGroup(names: names, askedAt: now), id)
-      size += names.count
+      let count = affinity.names.count + affinity.preferences.wireBytesMax / Self.nameBytes
+      (groups[id], groupByAffinity[affinity]) = (
+        InputGroup(affinity: affinity, askedAt: now, size: count), id
+      )
+      size += count
     }
     groups[group]?.tasks.insert(task)
     groups[group]?.count += 1
@@ -70,8 +90,8 @@ struct InputWindow: Sendable {
     size -= 1
     groups[id]?.count -= 1
     if groups[id]?.count == 0, let group = groups.removeValue(forKey: id) {
-      groupByNames[group.names] = nil
-      size -= group.names.count
+      groupByAffinity[group.affinity] = nil
+      size -= group.size
       for holder in group.holders { _ = firstTask(near: holder.node) }
     }
     while let first = groups[id]?.tasks.min, groupOf[first.first] != id { groups[id]?.tasks.removeMin() }
@@ -85,6 +105,12 @@ struct InputWindow: Sendable {
     groups.values[index].holders.append((node, bytes))
     groups.values[index].mostBytes = max(groups.values[index].mostBytes, bytes)
     groupsByNode[node, default: Heap()].insert(HeldGroup(position: first.position, id: id, bytes: bytes))
+  }
+
+  mutating func addPreferredNodes(_ nodes: [Int], of id: UInt64, version: UInt64) {
+    for node in nodes { addHolder(node, bytes: 1, of: id) }
+    groups[id]?.size += nodes.count
+    (size, profileVersion) = (size + nodes.count, version)
   }
 
   /// The first task that has most of its inputs on a node.

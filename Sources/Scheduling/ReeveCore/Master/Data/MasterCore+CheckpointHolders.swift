@@ -34,7 +34,7 @@ extension MasterCore {
     let ranked = rankedNodes(for: task)
     // Nodes of earlier attempts are included, because the last checkpoint may not have been copied.
     let formerNodes = (cluster.state.retryStates[task]?.pastAttempts ?? []).map(\.node).filter {
-      isExpected($0)
+      cluster.mayKeepFiles($0)
     }
     let rack = askerNode.map { cluster.state.registry[$0].rack }
     // Nodes of other racks come first, then the asking node's rack, then drained and interrupted nodes.
@@ -77,9 +77,7 @@ extension MasterCore {
   func rankedNodes(for task: TaskNumber) -> [NodeNumber] {
     var seedMixer = SeededRandom(task.rawValue)
     let seed = seedMixer.next()
-    let nodes = cluster.state.registry.nodes.indices.lazy.map { NodeNumber(UInt32($0) + 1) }
-      .filter(isExpected)
-    let weights = nodes.map { node in
+    let weights = cluster.fileKeepers.map { node in
       var weight = SeededRandom(seed ^ UInt64(node.rawValue))
       return (node: node, weight: weight.next())
     }
@@ -88,15 +86,6 @@ extension MasterCore {
     let rack = cluster.state.registry[first].rack
     return nearNodes
       + weights.filter { cluster.state.registry[$0.node].rack != rack }.heaviest(Self.farHoldersMax)
-  }
-
-  /// Whether a node is up or may still report. A new leader hasn't heard from all nodes yet.
-  ///
-  /// A node that has handed its checkpoints over doesn't count, so that no attempt waits for its answer.
-  private func isExpected(_ node: NodeNumber) -> Bool {
-    guard cluster.state.registry.has(node), !cluster.state.registry[node].isLostForGood else { return false }
-    return cluster.racks[cluster.state.registry[node].rack].nodes[node]?.state != .lost
-      && cluster.interruption(of: node) != .handedOver
   }
 }
 

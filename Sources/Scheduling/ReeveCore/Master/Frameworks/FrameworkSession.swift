@@ -52,9 +52,17 @@ struct FrameworkSession: Sendable {
     var preference = NodePreference()
     /// The first query for the demand's inputs, and the time of the last one.
     var inputSearch: (query: UInt64, askedAt: Instant)?
+    /// The `profileVersion` for which the preferred nodes were found.
+    var profileVersion: UInt64?
 
     /// The number of slices that may still be offered.
     var open: Int { max(0, declared.count - offered) }
+
+    /// Until when the demand gets only the racks and nodes that it prefers.
+    func waitEnd(in cluster: inout Cluster) -> Instant {
+      let usesDefault = declared.wait == .zero && !declared.preferences.isEmpty
+      return declaredAt + (usesDefault ? cluster.localityWait ?? .zero : declared.wait)
+    }
 
     func isOn(at now: Instant) -> Bool { open > 0 && (pausedUntil.map { $0 <= now } ?? true) }
   }
@@ -67,8 +75,10 @@ struct FrameworkSession: Sendable {
       guard let demandIndex = demandIndex(of: frameworkDemand.key, shape) else { return demand }
       let oldDemand = demands[demandIndex]
       demand.offered = oldDemand.offered
-      guard frameworkDemand.inputs == oldDemand.declared.inputs else { return demand }
-      demand.declaredAt = oldDemand.declaredAt
+      guard frameworkDemand.inputs == oldDemand.declared.inputs,
+        frameworkDemand.preferences == oldDemand.declared.preferences
+      else { return demand }
+      (demand.declaredAt, demand.profileVersion) = (oldDemand.declaredAt, oldDemand.profileVersion)
       (demand.preference, demand.inputSearch) = (oldDemand.preference, oldDemand.inputSearch)
       if frameworkDemand.count <= oldDemand.declared.count {
         (demand.declines, demand.pausedUntil) = (oldDemand.declines, oldDemand.pausedUntil)
@@ -80,6 +90,12 @@ struct FrameworkSession: Sendable {
     demandIndexByKey = Dictionary(newDemands.indices.map { (newDemands[$0].declared.key, $0) }) { first, _ in
       first
     }
+  }
+
+  /// The preferences of the demand that offers are for. `nil`: they are for several demands.
+  func preferences(of offers: [OfferTable.OutstandingOffer]) -> [AttributeConstraint]? {
+    guard let first = offers.first, offers.allSatisfy({ $0.key == first.key }) else { return nil }
+    return demandIndex(of: first.key, first.shape).map { demands[$0].declared.preferences }
   }
 
   private func demandIndex(of key: UInt32, _ shape: ShapeNumber) -> Int? {

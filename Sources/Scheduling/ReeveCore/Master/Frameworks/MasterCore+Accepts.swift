@@ -37,6 +37,8 @@ extension MasterCore {
     try Self.checkReady(spec)
     // The answer to an accept has no warnings.
     if let conflict = spec.optionWarnings().first { throw conflict }
+    let preferences = frameworks[framework].preferences(of: rows)
+    spec.inheritPreferences { _ in preferences }
     try admit(spec, role: cluster.state.frameworks[framework].info.role)
     spec = try checkingSecrets(of: spec)
     try spec.validateContainers(within: constraints)
@@ -119,6 +121,7 @@ extension MasterCore {
       for (i, earlier) in zip(spec.templates.indices, cluster.state.jobs[part].spec.templates) {
         spec.templates[i].takeNodes(of: earlier.shape)
       }
+      spec.inheritPreferences { cluster.state.jobs[part].spec.templates.dropFirst($0).first?.preferences }
     }
     return try isDuplicate(spec)
   }

@@ -6,6 +6,8 @@ import ReeveModel
 struct NodePreference: Sendable {
   var racks: [RackNumber] = []
   /// The input bytes of each node, as a share of those of the best one. `nil`: not located yet.
+  ///
+  /// A preferred node counts as if it had all inputs.
   var inputShares: [Int: Double]?
   /// The number of declines since the last accept there. An offer without a node counts for its rack.
   var nodeDeclines: [Int: Int] = [:]

@@ -105,7 +105,16 @@ extension Allocator {
     let usable = search.rankedNodes.filter {
       cluster.nodes.takesMembers($0, in: cluster.state.registry) && room(on: $0, in: &search, &cluster) > 0
     }
-    let dependable = usable.filter { cluster.nodes.isDependable($0) }
+    var dependable = usable.filter { cluster.nodes.isDependable($0) }
+    if let (preferred, deadline) = request.scope.preferred {
+      let free = dependable.filter(preferred.contains)
+      if let nodes = cluster.nodes.inFewestRacks(among: free, for: shape) { return (search, nodes) }
+      if round.now < deadline, !cluster.nodes.domains(of: Array(preferred), for: shape).isEmpty {
+        scheduleRound(at: deadline)
+        throw .awaitingPreferredNodes
+      }
+      dependable = free + dependable.filter { !preferred.contains($0) }
+    }
     let near = dependable.filter { request.scope.nearRacks.contains(cluster.nodes.rows[$0].rack) }
     for candidates in [near, dependable, usable] {
       guard let nodes = cluster.nodes.inFewestRacks(among: candidates, for: shape) else { continue }

@@ -70,7 +70,7 @@ extension MasterCore {
         task: task,
         node: first.node,
         started: first.started,
-        placement: PlacementReason(.bestFit)
+        placement: cluster.placement(of: gang, task)
       )
       commit(.started([start]), into: &effects)
       markChanged(task)
@@ -85,7 +85,7 @@ extension MasterCore {
     if cluster.state.templates[active.template.index].sameRack { membership.mayBeUneven = true }
     var end = result
     end.correctTimes(at: now.wall)
-    end.placement = PlacementReason(.bestFit)
+    end.placement = cluster.placement(of: gang, task)
     if active.killReason != .none {
       end.override(by: active.killReason)
       if end.detail?.message != gang.ends.first(where: { $0.attempt == gang.first })?.detail?.message {

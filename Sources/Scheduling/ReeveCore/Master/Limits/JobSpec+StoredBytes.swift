@@ -70,7 +70,7 @@ extension TaskTemplate {
   fileprivate var textCount: Int {
     let variables = 2 * (environment.count + labels.count)
     let words = command.count + secrets.count + inputs.count + outputs.count
-    return constraints.reduce(variables + words) { $0 + $1.values.count }
+    return (constraints + preferences).reduce(variables + words) { $0 + $1.values.count }
   }
 }
 
@@ -83,7 +83,11 @@ extension Shape {
 }
 
 extension ShapeDemand {
-  var storedBytes: Int { (racks + inputs).reduce(256 + shape.storedBytes) { $0 + textBytes + $1.utf8.count } }
+  var storedBytes: Int {
+    (racks + inputs).reduce(256 + shape.storedBytes + preferences.storedBytes) {
+      $0 + textBytes + $1.utf8.count
+    }
+  }
 }
 
 extension TaskOutputs {

@@ -14,6 +14,8 @@ struct OfferedNodes: Sendable {
   private(set) var total = ResourceSet.zero
   /// Grows with each offer, each start and each change of the nodes in service.
   var version: UInt64 = 0
+  /// Grows when a node is added, or changes its size or its lasting attributes.
+  private(set) var profileVersion: UInt64 = 0
   var suitability = SuitabilityCache()
 
   struct OfferedNode: Sendable {
@@ -79,6 +81,10 @@ struct OfferedNodes: Sendable {
     let attributes = NodeAttributes(node: profile.name, rack: rack, reported: profile.attributes)
     let amounts = ResourceSet(profile.total, profile.units)
     guard attributes != rows[node].attributes || amounts != rows[node].total else { return }
+    let lasting = [attributes, rows[node].attributes].map {
+      $0.reported.filter { $0.name != NodeLifetime.attribute }
+    }
+    if amounts != rows[node].total || lasting[0] != lasting[1] { profileVersion += 1 }
     if rows[node].isInService { total += amounts - rows[node].total }
     (rows[node].attributes, rows[node].total) = (attributes, amounts)
     rooms[node].resize(to: profile.total, units: profile.units)

@@ -24,6 +24,7 @@ extension MasterCore {
         && times[nodes[$0].status.name] != nil
     }
     let keepers = nodes.filter { $0.staysInCluster && times[$0.status.name] == nil }.map(\.status)
+      .filter { !$0.attributes.contains(.virtualMark) }
     membership.observer.saves.review(idle.map { nodes[$0].status }, keepers: Set(keepers.map(\.number)))
     guard !idle.isEmpty else { return }
     let (inputs, checkpoints) = (inputSets(), checkpointsOfWaitingTasks(at: now.wall))

@@ -109,6 +109,12 @@ extension AllocatorView {
         "The nodes with the inputs are busy. The task waits for them for at most \(wait), "
           + "and can then start on another node."
       )
+    case .awaitingPreferredNodes:
+      let wait = Quantity.text(cluster.localityWait ?? .zero)
+      return (
+        .localityWait,
+        "The preferred nodes are busy. After at most \(wait), the task can start in their racks or elsewhere."
+      )
     case .heldNode(let node, let owner):
       return cluster.shapes.has(owner.shape) ? (.reserved, sentence(aboutHoldOn: node, for: owner)) : nil
     case .gpuRoom(let node, let owner):

@@ -209,7 +209,7 @@ extension MasterCore {
     var view = TaskView(number: TaskNumber(0), name: "", job: job.spec.id, state: .blocked)
     view.resources = sharedTemplate.resources
     view.memoryMax = sharedTemplate.memoryMax
-    view.constraints = sharedTemplate.nodeConstraints
+    (view.constraints, view.preferences) = (sharedTemplate.nodeConstraints, sharedTemplate.preferences)
     view.user = job.spec.user
     view.placement = sharedTemplate.placement
     (view.nodes, view.sameRack) = (sharedTemplate.nodes, sharedTemplate.sameRack)

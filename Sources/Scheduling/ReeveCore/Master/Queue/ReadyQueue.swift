@@ -24,7 +24,7 @@ package struct ReadyQueue: Sendable {
   /// First ready tasks of a lane, and the point where another lane comes first.
   package struct LaneRun: Comparable, Sendable {
     package var shape: ShapeNumber
-    /// Whether the tasks prefer nodes with their inputs or their image.
+    /// Whether the tasks have an `Affinity`.
     var readsData: Bool
     /// Time limit of each task. `nil`: no limit, or the queue doesn't use backfilling.
     package var limit: TimeSpan?
@@ -76,7 +76,7 @@ package struct ReadyQueue: Sendable {
   ///   - user: owner of the tasks.
   ///   - role: role of the tasks.
   ///   - limit: time limit of each task.
-  ///   - readsData: whether the tasks prefer nodes with their inputs or their image.
+  ///   - readsData: whether the tasks have an `Affinity`.
   ///   - isLimited: whether the tasks can wait for their user's limit or pace, so that they need their own lane.
   package mutating func add(
     _ run: ReadyTaskRange,

@@ -195,6 +195,7 @@ extension SchedulingQueue {
       shape: shape,
       limit: cluster.state.templates[index].timeLimit,
       readsData: !cluster.state.templates[index].inputs.isEmpty
+        || !cluster.state.templates[index].preferences.isEmpty
         || cluster.state.templates[index].preferredImage(under: cluster.state.policy.placement ?? .pack)
           != nil,
       limitedUser: isLimited ? cluster.state.jobs.user(of: job) : nil

@@ -10,7 +10,7 @@ struct UserQueue: Sendable {
     var shape: ShapeNumber
     /// Time limit of each task. Always `nil` without backfilling, because only backfilling looks at it.
     var limit: TimeSpan?
-    /// Whether the tasks prefer nodes with their inputs or their image.
+    /// Whether the tasks have an `Affinity`.
     var readsData: Bool
     /// The owner, if that has a limit. Otherwise its tasks could block those of others in a common queue.
     var limitedUser: UserNumber?

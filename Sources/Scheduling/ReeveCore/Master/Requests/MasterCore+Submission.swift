@@ -27,7 +27,7 @@ extension MasterCore {
         tasks: spec.count,
         isDuplicate: duplicate && !isRepeatedCall(spec)
       )
-      submission.warnings = warnings
+      submission.warnings = warnings + cluster.preferenceWarnings(for: spec)
       effects.append(.submitted(request, .success(submission)))
     } catch { effects.append(.submitted(request, .failure(error))) }
   }

@@ -137,7 +137,7 @@ package struct JobTable: Equatable, Sendable {
   mutating func noteLastEnd(_ end: LastEnd, of job: JobNumber) { rows[job.index].lastEnd = end }
 
   mutating func addLocality(of end: TaskEnd, to job: JobNumber) {
-    guard let counts = end.locality else { return }
+    guard let counts = end.countedLocality else { return }
     let head = self[job].head
     rows[head.index].locality += counts
   }

@@ -10,13 +10,13 @@ extension Tally {
     case .ended(let ends):
       for end in ends {
         ended[end.reason] += 1
-        if let counts = end.locality { locality += counts }
+        if let counts = end.countedLocality { locality += counts }
         recordStart(of: end.task, at: end.started, in: state)
       }
     case .retried(let ends):
       for end in ends {
         retried[end.reason] += 1
-        if let counts = end.locality { locality += counts }
+        if let counts = end.countedLocality { locality += counts }
         recordStart(of: end.task, at: end.started, in: state)
       }
     case .lost(let attempts, _): retried[.nodeLost] += attempts.count

@@ -18,7 +18,7 @@ package struct TemplateTable: Sendable {
     var constraints: ConstraintNumber
     /// Unique for each template. The number isn't, because it is reused.
     var kind: FailureTracker.Kind
-    /// Whether it has inputs or an image. A look at the template would copy it.
+    /// Whether it has inputs, an image or preferences. A look at the template would copy it.
     var readsData: Bool
     var useCount = 0
     var isOfSession = true
@@ -57,7 +57,7 @@ package struct TemplateTable: Sendable {
       ),
       constraints: constraints,
       kind: lastKind,
-      readsData: !template.inputs.isEmpty || template.hasImage
+      readsData: !template.inputs.isEmpty || template.hasImage || !template.preferences.isEmpty
     )
     if localNumber.index < records.count {
       records[localNumber.index] = record

@@ -12,7 +12,7 @@ package struct DataCatalogue: Sendable {
   private var entriesByNode: [Set<Int>] = []
   private var sets: [InputSet] = []
   private var vacantSets: [Int] = []
-  private var setOf: [[DataName]: InputsNumber] = [:]
+  private var setOf: [InputKey: InputsNumber] = [:]
 
   private struct Entry: Sendable {
     var name: DataName
@@ -31,8 +31,13 @@ package struct DataCatalogue: Sendable {
     var item: DataItem
   }
 
+  private struct InputKey: Hashable, Sendable {
+    var names: [DataName] = []
+    var preferredNodes: [Int]?
+  }
+
   private struct InputSet: Sendable {
-    var names: [DataName]
+    var key = InputKey()
     var entries: [Int]
     /// Number of unstarted launches that read the list.
     var useCount = 0
@@ -131,17 +136,18 @@ package struct DataCatalogue: Sendable {
 
   /// Counts a use of an input list.
   /// - Returns: the number of the list, which is valid until its last use is released.
-  package mutating func retain(_ names: [DataName]) -> InputsNumber {
-    guard !names.isEmpty else { return .none }
-    if let existingSet = setOf[names] {
+  package mutating func retain(_ names: [DataName], preferring nodes: [Int]? = nil) -> InputsNumber {
+    guard !names.isEmpty || nodes != nil else { return .none }
+    let key = InputKey(names: names, preferredNodes: nodes)
+    if let existingSet = setOf[key] {
       sets[existingSet.rawValue].useCount += 1
       return existingSet
     }
-    let set = InputSet(names: names, entries: names.map { entry(of: $0) }, useCount: 1)
+    let set = InputSet(key: key, entries: names.map { entry(of: $0) }, useCount: 1)
     for entry in set.entries { entries[entry].useCount += 1 }
     let number = InputsNumber(rawValue: vacantSets.popLast() ?? sets.count)
     if number.rawValue < sets.count { sets[number.rawValue] = set } else { sets.append(set) }
-    setOf[names] = number
+    setOf[key] = number
     return number
   }
 
@@ -150,12 +156,12 @@ package struct DataCatalogue: Sendable {
     guard number != .none else { return }
     sets[number.rawValue].useCount -= 1
     guard sets[number.rawValue].useCount == 0 else { return }
-    setOf[sets[number.rawValue].names] = nil
+    setOf[sets[number.rawValue].key] = nil
     for entry in sets[number.rawValue].entries {
       entries[entry].useCount -= 1
       dropIfIdle(entry)
     }
-    sets[number.rawValue] = InputSet(names: [], entries: [])
+    sets[number.rawValue] = InputSet(entries: [])
     vacantSets.append(number.rawValue)
   }
 
@@ -179,7 +185,15 @@ package struct DataCatalogue: Sendable {
   /// Bytes of these inputs that each node has or will soon have, by node index. `nil`: none.
   /// - Complexity: O(nodes + copies).
   package func bytes(of number: InputsNumber, nodes count: Int) -> [Int64]? {
-    number == .none ? nil : bytes(ofEntries: sets[number.rawValue].entries, nodes: count)
+    guard let preferred = preferredNodes(of: number) else {
+      return number == .none ? nil : bytes(ofEntries: sets[number.rawValue].entries, nodes: count)
+    }
+    return preferred.reduce(into: Array(repeating: 0, count: count)) { $0[$1] = 1 }
+  }
+
+  /// The preferred nodes in this rack. They alone count as having the inputs. `nil`: no preferences.
+  func preferredNodes(of number: InputsNumber) -> [Int]? {
+    number == .none ? nil : sets[number.rawValue].key.preferredNodes
   }
 
   func bytes(of names: [DataName], nodes count: Int) -> [Int64]? {
@@ -208,7 +222,7 @@ package struct DataCatalogue: Sendable {
 
   /// Whether a list consists of an image instead of files.
   package func isImage(_ number: InputsNumber) -> Bool {
-    number != .none && sets[number.rawValue].names.first?.isImage == true
+    number != .none && sets[number.rawValue].key.names.first?.isImage == true
   }
 
   /// Number of inputs on a list.

@@ -75,13 +75,13 @@ extension RackCore {
     master.answerQuery(query.id, with: holders)
   }
 
-  /// The inputs of a launch, with placeholders replaced, or its image.
+  /// The inputs and preferred nodes of a launch, with placeholders replaced, or its image.
   ///
   /// `.none`: no inputs, or an invalid name. The node reports invalid names.
   mutating func inputs(of launch: LaunchBatch.Launch, line: Int, of batch: LaunchBatch) -> InputsNumber {
     guard launches.templates.readsData(launch.template) else { return .none }
     let sharedTemplate = launches.templates[launch.template]
-    guard !sharedTemplate.template.inputs.isEmpty else {
+    guard !sharedTemplate.template.inputs.isEmpty || !sharedTemplate.template.preferences.isEmpty else {
       return sharedTemplate.template.hasImage ? image(of: sharedTemplate.template) : .none
     }
     let placeholders = Placeholders(
@@ -96,6 +96,8 @@ extension RackCore {
     guard let names = try? placeholders.names(ofInputs: inputs, in: sharedTemplate.fileID) else {
       return .none
     }
-    return locality.catalogue.retain(Array(names.prefix(Self.placedInputsMax)))
+    let rules = placeholders.expand(preferences: sharedTemplate.template.preferences)
+    let preferred = rules.isEmpty ? nil : nodes.constraints.nodes(meeting: rules)
+    return locality.catalogue.retain(Array(names.prefix(Self.placedInputsMax)), preferring: preferred)
   }
 }

@@ -47,13 +47,14 @@ extension RackCore {
   /// Sends launches to a node that has their data or will have it.
   ///
   /// The deadline is reset, so that other launches with the same inputs can also wait for this node.
+  /// A node doesn't become preferred in this way.
   private mutating func send(
     _ head: Backlog.Head,
     near node: Int,
     at now: Instant,
     into effects: inout [RackEffect]
   ) {
-    backlog.delay(head, until: nil)
+    if locality.catalogue.preferredNodes(of: head.inputs) == nil { backlog.delay(head, until: nil) }
     let room = nodes.fits(head.shape, on: node)
     fill(node, room, with: head, because: PlacementReason(.nearData), at: now, into: &effects)
   }

@@ -83,6 +83,11 @@ package struct ConstraintTable: Sendable {
     number == .none || records[number.rawValue].isMet[node]
   }
 
+  /// The indices of the nodes that meet preferences. These get no number, because each task can have its own.
+  func nodes(meeting preferences: [AttributeConstraint]) -> [Int] {
+    nodes.indices.filter { preferences.areMet(by: nodes[$0]) }
+  }
+
   /// Attributes that the agent of a node has reported.
   package func attributes(of node: Int) -> [TaskTemplate.Variable] { nodes[node].reported }
 

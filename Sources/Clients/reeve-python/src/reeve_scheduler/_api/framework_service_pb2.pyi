@@ -45,7 +45,7 @@ class DeclineOffers(_message.Message):
     def __init__(self, offer_ids: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class Demand(_message.Message):
-    __slots__ = ["allow_pending", "constraints", "count", "custom_resources", "driver", "gpus", "image", "inputs", "key", "nodes", "pinned", "preference_timeout", "preferred_racks", "resources", "same_rack"]
+    __slots__ = ["allow_pending", "constraints", "count", "custom_resources", "driver", "gpus", "image", "inputs", "key", "nodes", "pinned", "prefer", "preference_timeout", "preferred_racks", "resources", "same_rack"]
     class CustomResourcesEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -66,6 +66,7 @@ class Demand(_message.Message):
     PINNED_FIELD_NUMBER: _ClassVar[int]
     PREFERENCE_TIMEOUT_FIELD_NUMBER: _ClassVar[int]
     PREFERRED_RACKS_FIELD_NUMBER: _ClassVar[int]
+    PREFER_FIELD_NUMBER: _ClassVar[int]
     RESOURCES_FIELD_NUMBER: _ClassVar[int]
     SAME_RACK_FIELD_NUMBER: _ClassVar[int]
     allow_pending: bool
@@ -79,11 +80,12 @@ class Demand(_message.Message):
     key: int
     nodes: int
     pinned: bool
+    prefer: _containers.RepeatedCompositeFieldContainer[_common_pb2.Constraint]
     preference_timeout: _duration_pb2.Duration
     preferred_racks: _containers.RepeatedScalarFieldContainer[str]
     resources: _common_pb2.Resources
     same_rack: bool
-    def __init__(self, key: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., count: _Optional[int] = ..., constraints: _Optional[_Iterable[_Union[_common_pb2.Constraint, _Mapping]]] = ..., preferred_racks: _Optional[_Iterable[str]] = ..., preference_timeout: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., pinned: bool = ..., gpus: _Optional[float] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., inputs: _Optional[_Iterable[str]] = ..., image: _Optional[str] = ..., driver: _Optional[str] = ..., allow_pending: bool = ..., nodes: _Optional[int] = ..., same_rack: bool = ...) -> None: ...
+    def __init__(self, key: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., count: _Optional[int] = ..., constraints: _Optional[_Iterable[_Union[_common_pb2.Constraint, _Mapping]]] = ..., preferred_racks: _Optional[_Iterable[str]] = ..., preference_timeout: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., pinned: bool = ..., gpus: _Optional[float] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., inputs: _Optional[_Iterable[str]] = ..., image: _Optional[str] = ..., driver: _Optional[str] = ..., allow_pending: bool = ..., nodes: _Optional[int] = ..., same_rack: bool = ..., prefer: _Optional[_Iterable[_Union[_common_pb2.Constraint, _Mapping]]] = ...) -> None: ...
 
 class FileLocation(_message.Message):
     __slots__ = ["input", "nodes", "racks", "size_bytes"]

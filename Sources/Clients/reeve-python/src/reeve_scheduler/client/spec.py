@@ -100,6 +100,7 @@ class Settings(TypedDict, total=False):
         checkpoint: A directory to save regularly.
         labels: Labels by which you can find the task.
         constraints: Conditions on the attributes of the node.
+        prefer: Conditions for the nodes that the task waits for briefly. In an array, a value can be "%{value}".
         placement: The rule that chooses the node (default: the cluster's).
         exclusive: Whether the node runs no other task at the same time.
         apart, apart_by: Tasks with the same `apart` never share a node, or with `apart_by="rack"` a rack.
@@ -140,6 +141,7 @@ class Settings(TypedDict, total=False):
     checkpoint: Checkpoint | None
     labels: Mapping[str, str] | None
     constraints: Sequence[Constraint] | None
+    prefer: Sequence[Constraint] | None
     placement: Literal["pack", "spread"] | None
     exclusive: bool | None
     apart: str | None
@@ -477,6 +479,7 @@ _FIELDS: dict[str, tuple[str, Callable[[Any, str], Any]]] = {
     "checkpoint": ("checkpoint", _checkpoint),
     "labels": ("labels", _same),
     "constraints": ("constraints", lambda constraints, _: encode_constraints(constraints)),
+    "prefer": ("prefer", lambda constraints, _: encode_constraints(constraints)),
     "placement": ("placement", lambda word, field: encode_word(common_pb2.PlacementRule, word, field)),
     "exclusive": ("exclusive", _same),
     "apart": ("apart", _same),

@@ -44,6 +44,7 @@ class WorkerSettings(TypedDict, total=False):
     gpus: float | None
     resources: Mapping[str, int] | None
     constraints: Sequence[Constraint] | None
+    prefer: Sequence[Constraint] | None
     allow_pending: bool | None
     priority: int | None
     time_limit: Time | None
@@ -92,11 +93,13 @@ class Template:
 
         self.python = os.fspath(settings.pop("python", "python3" if settings.get("image") else sys.executable))
         shape = Resources(**extract("cpus", "memory", "disk", "gpus", "resources"))
-        placement = extract("constraints", "allow_pending")
+        placement = extract("constraints", "prefer", "allow_pending")
         with Client(cluster) as client:
             wait = LimitWait(cluster, upload=settings.get("upload"))
             self._defaults, _ = wait.call(lambda: prepare_tasks(client._connection, [TaskSpec("", [])], dict(settings)))
         inputs = [each for each in self._defaults.inputs if "%{" not in each][:_LOCATED_INPUTS_MAX]
+        if placement.get("prefer"):
+            inputs = []
         self.demand = Demand(
             shape, 0, inputs=inputs, image=self._defaults.image, driver=self._defaults.driver, **placement
         )
