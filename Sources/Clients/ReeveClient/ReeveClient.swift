@@ -72,16 +72,20 @@ package final class ReeveClient: Sendable {
 
   /// Makes a call, and repeats it until a master can be reached.
   ///
-  /// The call may arrive several times, so it must be idempotent, unless `once` is set.
+  /// All tries have the same request ID. It doesn't protect streams, so set `once` for those with effects.
   func callOnConnection<R: Sendable>(
     once: Bool = false,
     _ body: @escaping @Sendable (Connection) async throws -> R
   ) async throws -> R {
-    let outage = Outage(outagePolicy)
+    let (outage, operation) = (Outage(outagePolicy), UInt64.random(in: 0 ... .max))
     while true {
       var mayHaveArrived = false
       do {
-        let result = try await call(outage, once: once, &mayHaveArrived, body)
+        let result = try await call(outage, once: once, &mayHaveArrived) { connection in
+          try await RequestIDs.$current.withValue(RequestIDs(operation: operation)) {
+            try await body(connection)
+          }
+        }
         state.withLock { $0.isKnown = true }
         return result
       } catch {

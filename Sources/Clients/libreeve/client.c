@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "client.h"
 
+#include <errno.h>
 #include <grpc/slice.h>
 #include <grpc/support/alloc.h>
 #include <grpc/support/time.h>
@@ -10,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 
 #include "stream.h"
 
@@ -103,11 +105,13 @@ static int judge_end(reeve_client *client, const struct call *call, const struct
 }
 
 /// Makes the call at one address. Sets `*was_heard` if a response has arrived.
-static int call_once(reeve_client *client, struct call *call, const uint8_t *request, size_t length, bool *was_heard) {
+static int call_once(
+    reeve_client *client, struct call *call, const char *id, const uint8_t *request, size_t length, bool *was_heard) {
   const char *address = client->cluster.addresses[client->address];
   struct stream stream;
   stream_create(&stream);
   stream.ping_millis = PING_MILLIS_FIRST << client->expired_pings;
+  snprintf(stream.request_id, sizeof stream.request_id, "%s", id);
   stream_open(&stream, call->method, address, client->cluster.authority, client->cluster.authorization);
   stream_send(&stream, request, length);
   int status = 0;
@@ -136,6 +140,13 @@ static int64_t now_micros(void) { return (int64_t)gpr_timespec_to_micros(gpr_now
 
 int client_call(reeve_client *client, struct call *call) {
   if (!client->is_open) return client_fail(client, REEVE_INVALID, "the client isn't open; check the result of reeve_client_open");
+  // All tries have the same request ID, so that the call takes effect once.
+  unsigned long long random[2];
+  if (getrandom(random, sizeof random, 0) != sizeof random) {
+    return client_fail(client, REEVE_UNAVAILABLE, "can't make a request ID: %s; try again", strerror(errno));
+  }
+  char id[33];
+  snprintf(id, sizeof id, "%016llx%016llx", random[0], random[1]);
   size_t length = protobuf_c_message_get_packed_size(call->request);
   uint8_t *request = gpr_malloc(length + 1);
   protobuf_c_message_pack(call->request, request);
@@ -145,7 +156,7 @@ int client_call(reeve_client *client, struct call *call) {
     char ignored[512];
     if (client->cluster.login_socket != NULL) cluster_renew_token(&client->cluster, ignored, sizeof ignored);
     bool was_heard = false;
-    status = call_once(client, call, request, length, &was_heard);
+    status = call_once(client, call, id, request, length, &was_heard);
     if (was_heard || status == REPEAT) since = now_micros();
     if (status == REPEAT) continue;
     if (status != AWAY) break;

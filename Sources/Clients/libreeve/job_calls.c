@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <unistd.h>
 
 #include "client.h"
@@ -115,15 +114,7 @@ static void *inherited_variables(size_t *count) {
 }
 
 static int create_job(reeve_client *client, Reeve__Api__V1__CreateJobRequest *request, struct reeve_job_status *out) {
-  unsigned long long random[2];
-  if (getrandom(random, sizeof random, 0) != sizeof random) {
-    return client_fail(client, REEVE_UNAVAILABLE, "can't make a request ID: %s; try again", strerror(errno));
-  }
-  char id[40];
-  snprintf(id, sizeof id, "%016llx%016llx", random[0], random[1]);
-  Reeve__Api__V1__CreateJobRequest named = *request;
-  named.request_id = id;
-  return call_for_job(client, "/reeve.api.v1.JobService/CreateJob", &named.base, (struct job_reader){.out = out});
+  return call_for_job(client, "/reeve.api.v1.JobService/CreateJob", &request->base, (struct job_reader){.out = out});
 }
 
 static int find_directory(reeve_client *client, char directory[PATH_MAX]) {

@@ -69,10 +69,12 @@ void stream_open(struct stream *s, const char *method, const char *address, cons
   s->has_status = false;
   grpc_metadata_array_init(&s->initial_metadata);
   grpc_metadata_array_init(&s->trailing_metadata);
-  grpc_metadata metadata = {
-      .key = grpc_slice_from_static_string("authorization"), .value = grpc_slice_from_copied_string(authorization)};
+  grpc_metadata metadata[] = {
+      {.key = grpc_slice_from_static_string("authorization"), .value = grpc_slice_from_copied_string(authorization)},
+      {.key = grpc_slice_from_static_string("idempotency-key"), .value = grpc_slice_from_copied_string(s->request_id)},
+  };
   grpc_op operations[] = {
-      {.op = GRPC_OP_SEND_INITIAL_METADATA, .data.send_initial_metadata = {.count = 1, .metadata = &metadata}},
+      {.op = GRPC_OP_SEND_INITIAL_METADATA, .data.send_initial_metadata = {.count = *s->request_id == 0 ? 1 : 2, .metadata = metadata}},
       {.op = GRPC_OP_RECV_INITIAL_METADATA,
        .data.recv_initial_metadata.recv_initial_metadata = &s->initial_metadata},
       {.op = GRPC_OP_RECV_STATUS_ON_CLIENT,
@@ -80,7 +82,8 @@ void stream_open(struct stream *s, const char *method, const char *address, cons
            {.trailing_metadata = &s->trailing_metadata, .status = &s->status, .status_details = &s->details}},
   };
   start(s, operations, 3, CALL);
-  grpc_slice_unref(metadata.value);
+  grpc_slice_unref(metadata[0].value);
+  grpc_slice_unref(metadata[1].value);
   stream_receive(s);
 }
 

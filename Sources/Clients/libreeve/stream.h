@@ -22,6 +22,8 @@ enum stream_event {
 };
 
 struct stream {
+  /// Set it before `stream_open`. Empty: none.
+  char request_id[33];
   grpc_completion_queue *queue;
   grpc_channel *channel;
   grpc_call *call;  // NULL: no call is open

@@ -54,18 +54,16 @@ extension ClusterClient {
 
   /// Calls a method that changes the cluster. If the leader itself answers `unavailable`, that is no outage.
   /// - Parameters:
-  ///   - once: Whether a call that may have reached a master must not be repeated.
   ///   - fields: The command's own names for fields of the request.
   ///   - body: The call.
   /// - Returns: The response.
   /// - Throws: `Refusal`.
   @discardableResult
   @concurrent package func change<Response: Sendable>(
-    once: Bool = false,
     fields: [String: String] = [:],
     _ body: @escaping @Sendable (Services) async throws -> Response
   ) async throws -> Response {
-    try await call(once: once) { services -> Result<Response, Refusal> in
+    try await call { services -> Result<Response, Refusal> in
       do { return .success(try await body(services)) } catch let error as RPCError {
         let isAnswered = error.metadata.contains { $0.key == "reeve-answered" }
         guard let refusal = Refusal(status: error), refusal.code != .rateLimited,
@@ -82,7 +80,6 @@ extension ClusterClient {
   @concurrent package func apply(_ taskChange: TaskChange, to selectors: [TaskSelector]) async throws -> Int {
     for selector in selectors { try selector.validateNamed() }
     let messages = selectors.map { Reeve_Api_V1_TaskSelector($0) }
-    let requestID = String(UInt128.random(in: 0 ... .max), radix: 36)
     let response = try await change { services -> Reeve_Api_V1_ChangeTasksResponse in
       let (tasks, options) = (services.tasks, services.options)
       switch taskChange {
@@ -97,7 +94,7 @@ extension ClusterClient {
       case .retry(let alsoCancelled, let alsoCompleted, let size):
         return try await tasks.retryTasks(
           .with {
-            ($0.selectors, $0.includeCancelled, $0.requestID) = (messages, alsoCancelled, requestID)
+            ($0.selectors, $0.includeCancelled) = (messages, alsoCancelled)
             ($0.includeCompleted, $0.change) = (alsoCompleted, Reeve_Api_V1_ResourceChange(size))
           },
           options: options
@@ -114,7 +111,7 @@ extension ClusterClient {
     let request = Reeve_Api_V1_ResizeTasksRequest.with {
       ($0.selector, $0.change) = (Reeve_Api_V1_TaskSelector(selector), Reeve_Api_V1_ResourceChange(size))
     }
-    return try await change(once: size.isRelative) {
+    return try await change {
       try await $0.tasks.resizeTasks(request, options: $0.options)
     }
   }

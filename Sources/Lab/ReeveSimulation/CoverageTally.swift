@@ -77,6 +77,7 @@ package enum CoverageMark: Int, Sendable, CaseIterable {
   case rackDied
   case agentDied
   case machineDied
+  case answerLost
   // Jobs that were submitted again, unchanged and changed, and cancels by the state of the task.
   case sameJobAgain
   case otherJobAgain

@@ -39,7 +39,10 @@ struct Disk: Sendable {
 
   /// - Returns: the entries of the current group that were written. They are any number of its first entries.
   mutating func crash(keeping share: Double) -> [JournalEntry] {
-    let survivingWrites = Array(inFlight.prefix(Int(Double(inFlight.count + 1) * share)))
+    let cut = Int(Double(inFlight.count + 1) * share)
+    // The real journal writes a command and its receipt in one frame.
+    let tornCommand = inFlight.commandRanges.first { $0.contains(cut) }
+    let survivingWrites = Array(inFlight.prefix(max(0, tornCommand?.lowerBound ?? cut)))
     durable += survivingWrites
     inFlight.removeAll()
     waiting.removeAll()

@@ -74,6 +74,7 @@ struct MasterProcess: Sendable {
   /// Requests that may still be answered, with their connection and their tag there.
   var requests: [RequestNumber: (connection: ConnectionID, tag: Int)] = [:]
   var nextRequest: UInt64 = 1
+  var commandKeys: [RequestNumber: UInt64] = [:]
   /// Unanswered requests of frameworks, with their session and their serial number there.
   var frameworkRequests: [RequestNumber: (session: SessionNumber, serial: UInt64)] = [:]
   /// The longest time that a sync takes.

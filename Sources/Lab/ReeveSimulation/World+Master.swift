@@ -56,7 +56,9 @@ extension World {
     master.lifecycle.inbox.removeAll()
     for item in inbox {
       guard let event = masterEvent(item) else { continue }
+      let start = effects.count
       master.core.handle(event, at: time, into: &effects)
+      observeCommand(in: effects, from: start)
     }
     tickMaster(&effects, time)
     finishMasterTurn(&effects)
@@ -136,8 +138,9 @@ extension World {
     let effect = planted(intended)
     observe(.left(effect))
     observeCancelled(effect)
+    if losesAnswer(effect) { return }
     switch effect {
-    case .record: break
+    case .record, .receiptFound: break
     case .assign(let session, let assignment): notify(session, .assignment(assignment))
     case .order(let session, let commands): notify(session, .rackOrders(commands))
     case .refuseRack(let session, _):
@@ -213,7 +216,8 @@ extension World {
       // Real machines join with a certificate, which is revoked when they are gone.
       if case .agent(let i) = connections[id.index].client.process, !cloud.isOn(i) { return nil }
       return .nodeLocated(takeRequest(0, on: id), node: node, rack: rack)
-    case .request(let tag, let request): return masterEvent(request, takeRequest(tag, on: id))
+    case .request(let tag, let request):
+      return identify(masterEvent(request, takeRequest(tag, on: id)), tag: tag, on: id)
     case .framework(let message): return frameworkEvent(message, on: id)
     default: return nil
     }

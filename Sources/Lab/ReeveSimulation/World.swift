@@ -9,6 +9,7 @@ struct World {
   var now = Instant(microseconds: 0)
   var queue = EventQueue<Event>()
   var random: Generator
+  var answerLosses: Generator
   var faults: FaultPlan
   var connections: [SimulatedConnection] = []
   var partitions: [Partition] = []
@@ -64,6 +65,7 @@ struct World {
   init(_ options: SimulationOptions) {
     var chance = Generator(seed: options.seed)
     self.options = options
+    answerLosses = Generator(seed: ~options.seed)
     faults = FaultPlan(options, &chance)
     var workload = Workload(options, &chance)
     if options.seed % 4 == 3 { workload.addTeams() }

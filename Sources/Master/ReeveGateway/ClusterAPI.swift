@@ -19,7 +19,8 @@ package protocol ClusterAPI: Sendable {
 
   /// - Returns: the number of affected tasks, or another count that depends on the command.
   /// - Throws: the reason if the command is rejected. Nothing has changed then.
-  func execute(_ command: OperatorCommand, _ selectors: [TaskSelector], by user: String) async throws(Refusal)
+  func execute(_ command: OperatorCommand, _ selectors: [TaskSelector], by user: String, as id: CommandID?)
+    async throws(Refusal)
     -> Int
 
   /// Reports a job's progress now and after each change.

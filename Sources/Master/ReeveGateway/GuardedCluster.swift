@@ -51,7 +51,9 @@ package struct GuardedCluster: Sendable {
     return views
   }
 
-  package func execute(_ command: OperatorCommand, _ selectors: [TaskSelector]) async throws(Refusal) -> Int {
+  package func execute(_ command: OperatorCommand, _ selectors: [TaskSelector], as id: CommandID?)
+    async throws(Refusal) -> Int
+  {
     let (verb, object) = command.audited(selectors)
     return try await permit.audited(verb, object: object) { () async throws(Refusal) in
       try caller.authorize(command.action)
@@ -65,7 +67,8 @@ package struct GuardedCluster: Sendable {
       return try await cluster.execute(
         command,
         try await restrict(try Self.bounded(selectors), for: command.action),
-        by: caller.user
+        by: caller.user,
+        as: id
       )
     }
   }

@@ -1,5 +1,6 @@
 import HTTPTypes
 import Hummingbird
+import ReeveModel
 
 // Header names that HTTPTypes lacks.
 extension HTTPField.Name {
@@ -7,6 +8,7 @@ extension HTTPField.Name {
   static let secFetchMode = literal("Sec-Fetch-Mode")
   static let accelBuffering = literal("X-Accel-Buffering")
   static let referrerPolicy = literal("Referrer-Policy")
+  static let idempotencyKey = literal(CommandID.header)
   static let pageKey = literal("Reeve-Page-Key")
 
   private static func literal(_ name: String) -> HTTPField.Name {

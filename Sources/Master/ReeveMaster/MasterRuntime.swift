@@ -24,6 +24,7 @@ final class MasterRuntime: Sendable {
   let commands = LockedDictionary<RequestNumber, Promise<Result<Int, Refusal>>>()
   let forgets = LockedDictionary<RequestNumber, Promise<Result<Int, Refusal>>>()
   let accessRequests = LockedDictionary<RequestNumber, Promise<Result<[CredentialRecord], Refusal>>>()
+  let receipts = LockedDictionary<RequestNumber, Promise<Result<CommandReceipt, Refusal>?>>()
   let answers = LockedDictionary<RequestNumber, Promise<Answer>>()
   let copies = LockedDictionary<RequestNumber, Promise<[JobCopy]>>()
   let locations = LockedDictionary<RequestNumber, Promise<Result<NodeLocation, Refusal>>>()
@@ -41,7 +42,6 @@ final class MasterRuntime: Sendable {
   let keepFinished: TimeSpan
   let lookUps = DispatchQueue(label: "archive look-ups")
   let commitTimes = CommitTimes()
-  let recentCommands = RecentCommands()
   let awsCache = AWSCache()
   /// The address of this master, and all masters. `nil`: it doesn't listen yet.
   let listeningGroup = LatestValue<(own: Address, group: MasterGroup)>()
@@ -324,6 +324,7 @@ final class MasterRuntime: Sendable {
     case .obeyed(let request, let result): commands.remove(request)?.fulfill(result)
     case .forgotten(let request, let result): forgets.remove(request)?.fulfill(result)
     case .accessAnswered(let request, let result): accessRequests.remove(request)?.fulfill(result)
+    case .receiptFound(let request, let result): receipts.remove(request)?.fulfill(result)
     case .answered(let request, let answer): answers.remove(request)?.fulfill(answer)
     case .copied(let request, let jobCopies): copies.remove(request)?.fulfill(jobCopies)
     case .progress(let request, let progress): watches[request]?.post(.progress(progress)) { $0.job }

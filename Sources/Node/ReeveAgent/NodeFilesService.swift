@@ -148,8 +148,12 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
   ) async throws -> Reeve_V1_ResizeReply {
     do {
       let change = try ResourceChange(wire: request.change)
-      let resources = try await live.resizing.resize(AttemptID(request.attempt), change)
-      return Reeve_V1_ResizeReply(.success(resources))
+      let attempt = AttemptID(request.attempt)
+      var reply = Reeve_V1_ResizeReply(
+        .success(try await live.resizing.resize(attempt, change, key: request.key))
+      )
+      reply.timeLimitMicros = live.running[attempt]?.timeLimit?.microseconds ?? 0
+      return reply
     } catch {
       return Reeve_V1_ResizeReply(.failure(Refusal(ofRequest: error)))
     }

@@ -76,6 +76,8 @@ package enum JournalEntry: Hashable, Sendable {
   case writesSettled(NodeNumber, NodeWrites)
   case accessChanged(AccessChange)
   case commanded(CommandRecord)
+  /// A command has succeeded. It has caused the last `changes` entries.
+  indirect case receiptIssued(CommandReceipt, changes: Int)
   indirect case poolChanged(PoolChange)
 }
 

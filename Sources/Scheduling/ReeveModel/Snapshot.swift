@@ -21,6 +21,8 @@ package enum SnapshotPart: Hashable, Sendable {
   case outputs([NumberedTask<TaskOutputs>])
   /// Cancelled tasks with their users, in the order of their numbers.
   case cancellations([CommandRecord])
+  /// The receipts of one user, oldest first.
+  case receipts([CommandReceipt])
   /// Pools with their machines. A cluster that never had a pool or a limit lacks this part.
   case pools(PoolSnapshot)
   /// Nodes with unsynced or lost files of tasks, in the order of their numbers.

@@ -138,7 +138,7 @@ package final class MasterEndpoints: Sendable {
   }
 }
 
-/// Learns the masters from the header of each answer, and requests heartbeats.
+/// Learns the masters from the header of each answer, requests heartbeats, and adds the request ID.
 private struct MasterHeaders: ClientInterceptor {
   let masters: MasterEndpoints
   let needsHeartbeats: Bool
@@ -152,6 +152,9 @@ private struct MasterHeaders: ClientInterceptor {
   ) async throws -> StreamingClientResponse<Output> {
     var request = request
     if needsHeartbeats { request.metadata.addString("1", forKey: SilenceDetector.header) }
+    if let ids = RequestIDs.current, !request.metadata.contains(where: { $0.key == CommandID.header }) {
+      request.metadata.addString(ids.next(for: context.descriptor.method), forKey: CommandID.header)
+    }
     let response = try await next(request, context)
     for list in response.metadata[stringValues: MasterEndpoints.header] { masters.learn(list) }
     return response

@@ -105,11 +105,25 @@ export function logOut() {
   return send({ method: 'POST', url: '/logout' });
 }
 
+// The last command, while its result is unknown. If the user soon repeats it, it keeps its request ID.
+let unanswered = null;
+const repeatMillisMax = 60_000;
+
+function requestIdOf(command) {
+  if (unanswered?.command !== command || Date.now() - unanswered.time > repeatMillisMax) {
+    unanswered = { command, id: crypto.getRandomValues(new Uint32Array(4)).join('-') };
+  }
+  unanswered.time = Date.now();
+  return unanswered.id;
+}
+
 async function send({ url, ...options }) {
+  const id = (options.method ?? 'GET') !== 'GET' && requestIdOf(`${options.method} ${url} ${options.body}`);
   let response;
   try {
     const headers = { [keyName]: localStorage.getItem(keyName) ?? '' };
     if (options.body) headers['Content-Type'] = 'application/json';
+    if (id) headers['Idempotency-Key'] = id;
     response = await fetch(url, { ...options, headers });
   } catch (error) {
     if (error.name === 'AbortError') throw error;
@@ -119,6 +133,7 @@ async function send({ url, ...options }) {
     await new Promise((resolve) => setTimeout(resolve, 1000 * (Number(response.headers.get('Retry-After')) || 1)));
     return send({ url, ...options });
   }
+  if (response.status < 500 && unanswered?.id === id) unanswered = null;
   if (response.headers.has(keyName)) localStorage.setItem(keyName, response.headers.get(keyName));
   if (response.ok) return response.status === 204 ? null : response.json();
   if (response.status === 401) document.dispatchEvent(new Event('denied'));

@@ -107,7 +107,8 @@ struct Accounts {
       .jobsForgotten, .nodeKept, .nodeForgotten,
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged,
-      .roleSet, .roleForgotten, .limitChanged, .accessChanged, .commanded, .poolChanged, .writesSettled:
+      .roleSet, .roleForgotten, .limitChanged, .accessChanged, .commanded, .receiptIssued, .poolChanged,
+      .writesSettled:
       break
     }
   }

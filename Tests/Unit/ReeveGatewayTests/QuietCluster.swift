@@ -28,7 +28,8 @@ final class QuietCluster: ClusterAPI {
   func views(of tasks: [TaskNumber]) async -> [TaskView] { [] }
   func masters() async -> [MasterView] { [] }
   func owners(of jobs: [JobID]) async -> [JobID: [String]] { [:] }
-  func execute(_ order: OperatorCommand, _ what: [TaskSelector], by user: String) async throws(Refusal) -> Int
+  func execute(_ order: OperatorCommand, _ what: [TaskSelector], by user: String, as id: CommandID?)
+    async throws(Refusal) -> Int
   {
     0
   }

@@ -10,6 +10,14 @@ extension RandomValues {
     return CredentialRecord(id: bits(64), one(of: purposes), expires: wall())
   }
 
+  mutating func receipt() -> CommandReceipt {
+    let outcomes: [CommandReceipt.Outcome] = [
+      .count(Int(u32())), .credential(credential()), .response(Array(word().utf8)),
+    ]
+    let id = CommandID(user: word(), key: bits(64), fingerprint: bits(64))
+    return CommandReceipt(id: id, outcome: one(of: outcomes), issued: wall(), nextAttempt: attempt())
+  }
+
   mutating func commandRecord() -> CommandRecord {
     CommandRecord(user: word(), command: word(), cancelled: runs())
   }

@@ -3,6 +3,7 @@ import ReeveModel
 extension RandomValues {
   static let snapshotPartKinds = [
     "head", "jobs", "active", "setbacks", "awaited", "unacknowledged", "outputs", "cancellations", "pools",
+    "receipts",
     "writes", "gang",
   ]
 
@@ -13,6 +14,7 @@ extension RandomValues {
     case "active": .active(list { NumberedTask(task: $0.task(), value: $0.activeTask()) })
     case "setbacks": .setbacks(list { NumberedTask(task: $0.task(), value: $0.setback()) })
     case "outputs": .outputs(list { NumberedTask(task: $0.task(), value: $0.outputs()) })
+    case "receipts": .receipts(list { $0.receipt() })
     case "cancellations": .cancellations(list { $0.commandRecord() })
     case "gang": .gang(task(), gangRecord())
     case "pools": .pools(poolSnapshot())

@@ -52,7 +52,7 @@ public nonisolated struct Reeve_Api_V1_CreateJobRequest: @unchecked Sendable {
 
   /// A unique text of at most 128 bytes, such as a UUID. If you repeat the call with it, you get the job of the first
   /// call, also after a restart of the master. With another spec or another `job_id`, you get ALREADY_EXISTS.
-  /// Default: each call without a `job_id` creates a job.
+  /// Default: the header "idempotency-key". Without both, each call without a `job_id` creates a job.
   public var requestID: String {
     get {_storage._requestID}
     set {_uniqueStorage()._requestID = newValue}
@@ -277,7 +277,7 @@ public nonisolated struct Reeve_Api_V1_AddTasksRequest: Sendable {
   public var jobFile: String = String()
 
   /// A text that is unique in the job: 1 to 64 letters, digits, "-", "_" and ".". If you repeat the call with it,
-  /// the tasks are added only once. Default: a random text.
+  /// the tasks are added only once. Default: a hash of the header "idempotency-key", or a random text.
   public var requestID: String = String()
 
   /// Only with `job_file`: parameters, and settings for all its tasks. Default: none.
@@ -551,7 +551,7 @@ public nonisolated struct Reeve_Api_V1_RetryJobRequest: Sendable {
   public var includeCancelled: Bool = false
 
   /// A unique text of at most 128 bytes. If you repeat the call with it, tasks that have failed again aren't retried
-  /// again. The leader remembers your last 1,000 IDs until it stops. Default: each call retries.
+  /// again. The cluster remembers your last 10,000 IDs for a day. Default: the header "idempotency-key".
   public var requestID: String = String()
 
   /// If true, completed tasks run again, too. Their declared outputs are deleted first.

@@ -196,7 +196,7 @@ extension ClusterClient {
     -> Reeve_Api_V1_Job
   {
     let request = Reeve_Api_V1_RetryJobRequest.with {
-      ($0.jobID, $0.includeCancelled, $0.requestID) = (job, includeCancelled, UUID().uuidString)
+      ($0.jobID, $0.includeCancelled) = (job, includeCancelled)
       ($0.includeCompleted, $0.change) = (includeCompleted, change)
     }
     return try await call { try await $0.jobs.retryJob(request, options: $0.options) }

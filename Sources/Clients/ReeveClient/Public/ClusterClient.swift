@@ -92,7 +92,8 @@ public final class ClusterClient: Sendable {
 
   /// Calls any method of the API on the leader.
   ///
-  /// If the connection breaks, `body` runs again. Set `request_id` in requests that have it.
+  /// If the connection breaks, `body` runs again. If it sends the same commands in the same order, each takes
+  /// effect once.
   /// - Throws: A `ClusterError` with the code of a rejection, or with `unavailable` after the outage limit. Other
   ///   errors of `body` stay as they are.
   @concurrent public func call<Response: Sendable>(

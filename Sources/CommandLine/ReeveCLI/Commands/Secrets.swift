@@ -119,7 +119,7 @@ struct RemoveSecret: Command {
 
   @concurrent func perform() async throws -> Int32 {
     let request = Reeve_Api_V1_DeleteSecretRequest.with { $0.name = name }
-    let secret = try await connection.change(once: true) {
+    let secret = try await connection.change {
       try await $0.jobs.deleteSecret(request, options: $0.options)
     }
     output.report(SecretRow(secret).fields, line: "secret \(name) removed")

@@ -55,11 +55,10 @@ struct ConnectionOptions: ParsableArguments {
 
   /// Makes one call with `ClusterClient.change`.
   @concurrent func change<Response: Sendable>(
-    once: Bool = false,
     fields: [String: String] = [:],
     _ body: @escaping @Sendable (ClusterClient.Services) async throws -> Response
   ) async throws -> Response {
-    try await with { try await $0.change(once: once, fields: fields, body) }
+    try await with { try await $0.change(fields: fields, body) }
   }
 }
 

@@ -46,7 +46,8 @@ struct Attempts: Checker {
       .jobsForgotten, .nodeKept, .nodeForgotten,
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged,
-      .roleSet, .roleForgotten, .limitChanged, .accessChanged, .commanded, .poolChanged, .writesSettled:
+      .roleSet, .roleForgotten, .limitChanged, .accessChanged, .commanded, .receiptIssued, .poolChanged,
+      .writesSettled:
       return []
     }
   }

@@ -186,7 +186,7 @@ struct ReferenceLedger: Sendable {
       .jobUnarchived, .jobsForgotten, .nodeKept,
       .nodeForgotten,
       .frameworkRemoved, .endsAcknowledged,
-      .roleSet, .roleForgotten, .accessChanged, .commanded, .poolChanged, .writesSettled,
+      .roleSet, .roleForgotten, .accessChanged, .commanded, .receiptIssued, .poolChanged, .writesSettled,
       .repeatsCounted:
       break
     }

@@ -27,7 +27,8 @@ struct Shown: Checker {
       return location.node.index <= ledger.nodes && location.generation <= ledger.highestGeneration
         ? [] : ["a node is placed: \(location)"]
     case .answered(_, .explained(let explanation)): return observe(explanation.task, ledger)
-    case .located, .holdersFound, .submitted, .obeyed, .forgotten, .answered, .watchEnded, .followRefused,
+    case .located, .holdersFound, .submitted, .obeyed, .forgotten, .receiptFound, .answered, .watchEnded,
+      .followRefused,
       .refuseRack, .copied, .welcomed, .offered, .rescinded, .updated, .replied, .refuseFramework,
       .inverseOffered, .accessAnswered, .provider, .saveFiles, .archive, .lookUp:
       return []

@@ -45,6 +45,9 @@ indirect enum SimulationEvent: Sendable {
   case declaredLost(NodeNumber, by: Int, silentFor: TimeSpan?, stops: Int)
   /// The master has answered a cancel of these tasks.
   case cancelAcknowledged([TaskSelector])
+  /// A try of a command has made changes. They follow `offset` other entries of the current turn.
+  case commandApplied(UInt64, offset: Int, result: Int)
+  case commandAnswered(UInt64, result: Int)
 }
 
 /// A violation of an invariant.
@@ -75,7 +78,7 @@ struct InvariantChecks: Sendable {
   init(_ options: SimulationOptions) {
     checkers = [
       Attempts(), SingleEndCheck(), Dependencies(), PolicyOrder(), UserOrder(), UserLimitCheck(),
-      Cancellation(),
+      Cancellation(), SingleEffectCheck(),
       CapacityCheck(),
       Launches(), Matching(),
       References(), ConsistentInputs(),
@@ -156,6 +159,7 @@ extension InvariantChecks {
       .nodeForgotten,
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged, .roleForgotten, .limitChanged, .accessChanged, .commanded,
+      .receiptIssued,
       .poolChanged,
       .writesSettled:
       break

@@ -65,6 +65,8 @@ package enum PlantedBug: String, Sendable, CaseIterable {
   case losesUpdates
   /// The master doesn't get the keys of submissions, so it can't recognise a repeated call.
   case losesKeys
+  /// A new leader doesn't recognise the commands that earlier ones have applied.
+  case forgetsReceipts
   /// Offers show no free CPUs on nodes that have a task.
   case hidesFreeCPUs
   /// Racks don't report victims whose lowest priority is even.
@@ -102,6 +104,7 @@ package enum PlantedBug: String, Sendable, CaseIterable {
     case .hidesVictims: PreemptionCheck.victimInvariant
     case .dropsGrants: PreemptionCheck.startInvariant
     case .preventsReservations: PassingCheck.invariant
+    case .forgetsReceipts: SingleEffectCheck.invariant
     case .favoursUser: UserOrder.invariant
     case .hidesPowerCut: LostFiles.invariant
     case .skipsBarrier: GangMembers.invariant

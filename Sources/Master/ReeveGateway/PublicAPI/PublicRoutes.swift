@@ -14,7 +14,8 @@ package struct PublicHandler: Sendable {
   /// Completes a `Send`. It waits while the client reads more slowly, and keeps only the encoding.
   package typealias Deliver = @Sendable () async throws -> Void
   /// Answers a request in the binary encoding. A unary method sends one response.
-  package typealias Run = @Sendable ([UInt8], GuardedCluster, @escaping Send) async throws -> Void
+  package typealias Run =
+    @Sendable ([UInt8], _ requestID: String, GuardedCluster, @escaping Send) async throws -> Void
 
   let action: AccessAction
   let requestType: any Message.Type
@@ -76,7 +77,7 @@ struct PublicRoutes: RouterMiddleware {
     }
     let run: @Sendable (@escaping PublicHandler.Send) async throws -> Void = { [handler = match.handler] in
       defer { withExtendedLifetime(held) {} }
-      try await handler.run(bytes, admission.cluster, $0)
+      try await handler.run(bytes, request.headers[.idempotencyKey] ?? "", admission.cluster, $0)
     }
     if match.method.isServerStream {
       return try await ResponseStream(request, admission, of: match.method).start(

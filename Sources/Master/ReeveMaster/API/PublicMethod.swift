@@ -33,7 +33,12 @@ struct PublicMethod: Sendable {
     _ action: AccessAction,
     _ body: @escaping @Sendable (Request, UserCall) async throws -> Response
   ) -> PublicMethod {
-    let handler = Body.unary { try await body(APISchema.shared.decode($0), $1) }
+    let handler = Body.unary { bytes, call in
+      let request: Request = try APISchema.shared.decode(bytes)
+      var call = call
+      call.request = (descriptor.method, request)
+      return try await body(request, call)
+    }
     return PublicMethod(descriptor: descriptor, action: action, requestType: Request.self, handler: handler)
   }
 

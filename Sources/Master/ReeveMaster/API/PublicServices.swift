@@ -43,12 +43,13 @@ struct PublicServices: RegistrableRPCService {
       let run: PublicHandler.Run
       switch method.handler {
       case .unary(let body):
-        run = { request, cluster, send in
-          let response = try await gate.runHandler { try await body(request, gate.call(with: cluster)) }
+        run = { request, id, cluster, send in
+          let call = gate.call(with: cluster).identified(by: id)
+          let response = try await gate.runHandler { try await body(request, call) }
           try await send([PublicResponse(response)])()
         }
       case .serverStream(let body):
-        run = { request, cluster, send in
+        run = { request, _, cluster, send in
           try gate.checkStore()
           try await body(request, gate.call(with: cluster), send)
         }
@@ -57,7 +58,8 @@ struct PublicServices: RegistrableRPCService {
       handlers[method.descriptor.fullyQualifiedMethod] = PublicHandler(
         action: method.action,
         requestType: method.requestType
-      ) { request, cluster, send in try await PublicMethod.refusing { try await run(request, cluster, send) }
+      ) { request, id, cluster, send in
+        try await PublicMethod.refusing { try await run(request, id, cluster, send) }
       }
     }
     return handlers
@@ -69,13 +71,14 @@ struct PublicServices: RegistrableRPCService {
     with method: PublicMethod
   ) async throws -> StreamingServerResponse<[UInt8]> {
     let call = try gate.enter(context, for: method.action)
+    let id = request.metadata[stringValues: CommandID.header].first { _ in true } ?? ""
     switch method.handler {
     case .unary(let body):
       let bytes = try await ServerRequest(stream: request).message
-      let response = try await gate.runHandler { try await body(bytes, call) }
+      let response = try await gate.runHandler { try await body(bytes, call.identified(by: id)) }
       return try Self.single(response)
     case .clientStream(let body):
-      let response = try await gate.runHandler { try await body(request.messages, call) }
+      let response = try await gate.runHandler { try await body(request.messages, call.identified(by: id)) }
       return try Self.single(response)
     case .serverStream(let body):
       let bytes = try await ServerRequest(stream: request).message

@@ -95,14 +95,19 @@ package struct MasterFiles {
   /// Appends the entries of one turn. They are durable when the function returns.
   ///
   /// A turn with large jobs or results is written as several groups. A crash between two of them is safe,
-  /// because no effect of the turn has left the process.
+  /// because no effect of the turn has left the process. A command and its receipt share a group.
   /// - Returns: The number of bytes written.
   package func append(_ entries: [JournalEntry], at wall: WallTime) throws -> Int {
     for entry in entries { try entry.checkRecord() }
-    let entries = entries.flatMap { $0.dividedIfLarge() ?? [$0] }
+    let ofCommands = Set(entries.commandRanges.joined())
+    let parts = entries.indices.flatMap { i in
+      (entries[i].dividedIfLarge() ?? [entries[i]]).map {
+        (entry: $0, canBeginGroup: !ofCommands.contains(i))
+      }
+    }
     var (start, bytes, written) = (0, 0, 0)
     func write(through end: Int) throws {
-      let groupEntries = Array(entries[start..<end])
+      let groupEntries = parts[start..<end].map { $0.entry }
       let group = try encodeGroup(groupEntries, at: wall)
       _ = try replica?.append(group)
       _ = try journal.append(group)
@@ -110,12 +115,12 @@ package struct MasterFiles {
       let overhead = replica == nil ? 0 : EtcdJournal.overheadBytes
       (start, bytes, written) = (end, 0, written + group.count + overhead)
     }
-    for (i, entry) in entries.enumerated() {
-      let size = entry.wireBytes
-      if size > 0, bytes > 0, bytes + size > Self.groupBytesMax { try write(through: i) }
+    for (i, part) in parts.enumerated() {
+      let size = part.entry.wireBytes
+      if part.canBeginGroup, size > 0, bytes > 0, bytes + size > Self.groupBytesMax { try write(through: i) }
       bytes += size
     }
-    try write(through: entries.count)
+    try write(through: parts.count)
     try noteTerms(in: entries)
     return written
   }

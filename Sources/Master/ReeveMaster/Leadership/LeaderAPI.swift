@@ -35,7 +35,8 @@ struct LeaderAPI: ClusterAPI {
     return owners
   }
 
-  func execute(_ command: OperatorCommand, _ selectors: [TaskSelector], by user: String) async throws(Refusal)
+  func execute(_ command: OperatorCommand, _ selectors: [TaskSelector], by user: String, as id: CommandID?)
+    async throws(Refusal)
     -> Int
   {
     try command.checkRecord()
@@ -50,8 +51,9 @@ struct LeaderAPI: ClusterAPI {
       }
     }
     if command == .forget { try await deleteFiles(beforeForgetting: selectors, by: user) }
-    let count = try await runtime.ask(runtime.commands) { .ordered($0, command, selectors, by: user) }.value
-      .get()
+    let count = try await runtime.ask(runtime.commands) {
+      MasterEvent.ordered($0, command, selectors, by: user).identified(by: id)
+    }.value.get()
     if command == .deleteFiles { try await runtime.deleteFiles(of: selectors.map { JobID($0.job) }) }
     if command == .forget { try await runtime.awaitArchive() }
     return count
@@ -69,7 +71,7 @@ struct LeaderAPI: ClusterAPI {
       }
     }
     guard reusers.isSubset(of: selected) else { return }
-    do throws(Refusal) { _ = try await execute(.deleteFiles, selectors, by: user) } catch {
+    do throws(Refusal) { _ = try await execute(.deleteFiles, selectors, by: user, as: nil) } catch {
       var refusal = error
       if refusal.code == .unavailable { refusal.message += "; the records and IDs of the jobs stay" }
       if refusal.code != .notFound { throw refusal }

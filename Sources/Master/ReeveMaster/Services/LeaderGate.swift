@@ -4,6 +4,7 @@ import ReeveEtcd
 import ReeveGateway
 import ReeveModel
 import ReeveRuntime
+import SwiftProtobuf
 
 /// The only way from the gRPC services for users to the leader. A method must name its action to get through.
 struct LeaderGate: Sendable {
@@ -45,6 +46,10 @@ struct UserCall: Sendable {
   /// Relays to nodes need the runtime. They must first authorize their task with `cluster`.
   let runtime: MasterRuntime
   let masters: MasterGroup
+  /// The text by which the client marks the repeats of this call. Empty: none.
+  var requestID = ""
+  /// `nil`: the method has a stream.
+  var request: (method: String, message: any Message)?
 
   var permit: Permit { cluster.permit }
   var caller: Caller { cluster.caller }

@@ -12,10 +12,10 @@ extension UserCall {
     guard user.user != UserRecord.defaultName else {
       throw Refusal(.invalid, field: "user", "invalid user name \"*\"", hint: "name one user")
     }
-    let record = try Self.record(.user(user), lifetime: lifetime, field: field)
+    var record = try await newRecord(.user(user), lifetime: lifetime, field: field)
     let addresses = try await masters.reachableAddresses()
     let object = "\(CredentialRecord.text(ofID: record.id)) user=\(user.user) access=\(user.access.rawValue)"
-    try await change(.create(record), "create-token", object: object)
+    record = try await change(.create(record), "create-token", object: object).first ?? record
     let token = UserToken(id: record.id, caller: user, expires: record.expires.wholeSeconds)
     return (record, runtime.logins.login(token, at: addresses))
   }
@@ -24,13 +24,10 @@ extension UserCall {
   func invite(count: UInt32, lifetime: TimeSpan, field: String) async throws(Refusal)
     -> (CredentialRecord, Invitation)
   {
-    let record = try Self.record(.invitation(usesLeft: count), lifetime: lifetime, field: field)
+    var record = try await newRecord(.invitation(usesLeft: count), lifetime: lifetime, field: field)
     let addresses = try await masters.reachableAddresses()
-    try await change(
-      .create(record),
-      "invite",
-      object: "\(CredentialRecord.text(ofID: record.id)) count=\(count)"
-    )
+    let object = "\(CredentialRecord.text(ofID: record.id)) count=\(count)"
+    record = try await change(.create(record), "invite", object: object).first ?? record
     return (record, Invitation(id: record.id, at: addresses, signedBy: runtime.token))
   }
 
@@ -40,19 +37,21 @@ extension UserCall {
     try await change(.revoke(id), "revoke-token", object: CredentialRecord.text(ofID: id)).first
   }
 
-  @discardableResult
+  /// A repeat returns the record of the first call.
   func change(_ request: AccessRequest, _ verb: String, object: String) async throws(Refusal)
     -> [CredentialRecord]
   {
     try await permit.audited(verb, object: object) { () async throws(Refusal) in
-      try await runtime.access(request, by: caller.user)
+      try await runtime.access(request, by: caller.user, as: commandID())
     }
   }
 
-  private static func record(_ purpose: CredentialRecord.Subject, lifetime: TimeSpan, field: String)
-    throws(Refusal) -> CredentialRecord
+  private func newRecord(_ purpose: CredentialRecord.Subject, lifetime: TimeSpan, field: String)
+    async throws(Refusal) -> CredentialRecord
   {
     try CredentialRecord.validate(lifetime: lifetime, field: field)
+    // Otherwise the audit file would show an unused ID for a repeat.
+    if case .credential(let first)? = try await receipt(for: commandID())?.outcome { return first }
     let expires = WallTime(microseconds: WallTime.machine.microseconds + lifetime.microseconds)
     return CredentialRecord(id: CredentialRecord.randomID(), purpose, expires: expires)
   }
@@ -60,8 +59,11 @@ extension UserCall {
 
 extension MasterRuntime {
   /// Sends a request to the core. The answer comes when its changes are durable.
-  func access(_ request: AccessRequest, by user: String = "") async throws(Refusal) -> [CredentialRecord] {
-    try await ask(accessRequests) { .accessRequested($0, request, by: user) }.value.get()
+  func access(_ request: AccessRequest, by user: String = "", as id: CommandID? = nil) async throws(Refusal)
+    -> [CredentialRecord]
+  {
+    try await ask(accessRequests) { MasterEvent.accessRequested($0, request, by: user).identified(by: id) }
+      .value.get()
   }
 }
 

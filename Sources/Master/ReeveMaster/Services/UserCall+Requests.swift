@@ -46,8 +46,10 @@ extension UserCall {
   func forget(node: String) async throws(Refusal) -> Int {
     try await permit.audited("forget-node", object: node) { () async throws(Refusal) in
       try TaskName.validate(node, of: "node", field: "node")
-      return try await runtime.ask(runtime.forgets) { .forgetRequested($0, node: node, by: caller.user) }
-        .value.get()
+      let id = try commandID()
+      return try await runtime.ask(runtime.forgets) {
+        MasterEvent.forgetRequested($0, node: node, by: caller.user).identified(by: id)
+      }.value.get()
     }
   }
 

@@ -15,13 +15,31 @@ struct ResizeRequests: Sendable {
   private let pendingReplies = LockedDictionary<UInt64, Promise<Result<Resources, Refusal>>>()
   /// Requests take turns. Otherwise several could pass the owner's limit with the same old resources.
   private let turns = AsyncSemaphore(1)
+  /// The keys of the last changes of each attempt. A new leader repeats the command of one that has died.
+  private let appliedKeys = LatestValue<[AttemptID: [UInt64]]>()
 
+  /// More than the changes that an attempt gets during a fail-over.
+  private static let keysMax = 100
   private static let admissionTimeout = TimeSpan.seconds(3)
 
   /// - Returns: The new resources of the attempt, after its limits have changed.
-  func resize(_ attempt: AttemptID, _ change: ResourceChange) async throws(Refusal) -> Resources {
+  func resize(_ attempt: AttemptID, _ change: ResourceChange, key: UInt64 = 0) async throws(Refusal)
+    -> Resources
+  {
     let pass = await turns.pass()
     defer { pass.release() }
+    guard key != 0 else { return try await admitAndApply(change, to: attempt) }
+    var keys = (appliedKeys.value ?? [:]).filter { running[$0.key] != nil }
+    if keys[attempt]?.contains(key) == true, let current = running[attempt] { return current.resources }
+    let resources = try await admitAndApply(change, to: attempt)
+    keys[attempt] = [key] + keys[attempt, default: []].prefix(Self.keysMax - 1)
+    appliedKeys.value = keys
+    return resources
+  }
+
+  private func admitAndApply(_ change: ResourceChange, to attempt: AttemptID) async throws(Refusal)
+    -> Resources
+  {
     guard let old = running[attempt], change.applied(to: old.resources) != old.resources else {
       return try await apply(change, to: attempt)
     }

@@ -144,6 +144,15 @@ package struct MasterCore: Core {
     case .attemptOwnerWanted(let request, let attempt):
       effects.append(.answered(request, .jobs(owners(of: attempt), next: 0)))
     case .restricted(let event): handle(restricted: event, at: now, into: &effects)
+    case .once(let id, let event): handle(once: event, as: id, at: now, into: &effects)
+    case .receiptWanted(let request, let id, let outcome):
+      if let outcome, cluster.state.receipts.receipt(for: id) == nil {
+        commit(
+          .receiptIssued(cluster.state.makeReceipt(for: id, outcome, at: now.wall), changes: 0),
+          into: &effects
+        )
+      }
+      effects.append(.receiptFound(request, cluster.state.receipts.receipt(for: id)))
     case .watchOpened(let request, let jobs): openWatch(jobs, for: request, into: &effects)
     case .followOpened(let request, let selector): openFollow(selector, for: request, into: &effects)
     case .frameworkSubscribed(let session, let info, let job):

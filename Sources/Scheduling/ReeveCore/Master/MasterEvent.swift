@@ -36,6 +36,10 @@ package enum MasterEvent: Sendable {
   case attemptOwnerWanted(RequestNumber, AttemptID)
   /// A submission or a framework's request of a user who may not read the data of other users.
   indirect case restricted(MasterEvent)
+  /// A command that may be a repeat: `ordered`, `forgetRequested`, or an `accessRequested` that changes a record.
+  indirect case once(CommandID, MasterEvent)
+  /// A request for the receipt of a command. With `issuing`, a command without one gets one.
+  indirect case receiptWanted(RequestNumber, CommandID, issuing: CommandReceipt.Outcome?)
   case watchOpened(RequestNumber, [JobID])
   /// A request to follow one task. The client gets its state now and after each start, loss and end.
   case followOpened(RequestNumber, TaskSelector)
@@ -83,6 +87,8 @@ package enum MasterEffect: Equatable, Sendable {
   case forgotten(RequestNumber, Result<Int, Refusal>)
   /// The records that the request has listed, created, found or revoked.
   case accessAnswered(RequestNumber, Result<[CredentialRecord], Refusal>)
+  /// `nil`: the command has no receipt.
+  indirect case receiptFound(RequestNumber, Result<CommandReceipt, Refusal>?)
   indirect case answered(RequestNumber, Answer)
   case copied(RequestNumber, [JobCopy])
   indirect case progress(RequestNumber, JobProgress)

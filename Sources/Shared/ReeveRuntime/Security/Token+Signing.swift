@@ -14,6 +14,8 @@ extension Token {
     case invitation
     /// The signature of a `PlacementTicket`.
     case placement
+    /// The fingerprint of a `CommandID`.
+    case command
   }
 
   /// Signs a text with HMAC-SHA-256. Returns 64 hexadecimal digits.

@@ -68,6 +68,7 @@ extension Reeve_V1_Fact {
     case .writesSettled(let node, let writes):
       (writesSettled.node, writesSettled.writes) = (node.rawValue, Reeve_V1_NodeWrites(writes))
     case .accessChanged(let change): accessChanged = Reeve_V1_AccessChange(change)
+    case .receiptIssued(let receipt, let changes): receiptIssued = .init(receipt, changes: changes)
     case .commanded(let record): commanded = Reeve_V1_CommandRecord(record)
     case .poolChanged(let change): poolChanged = Reeve_V1_PoolChange(change)
     }
@@ -139,11 +140,15 @@ extension JournalEntry {
     case .writesSettled(let row):
       self = .writesSettled(NodeNumber(row.node), try NodeWrites("writes_settled.writes", wire: row.writes))
     case .accessChanged(let change): self = .accessChanged(try AccessChange("access_changed", wire: change))
-    case .commanded(let record):
-      self = .commanded(try part("commanded") { () throws(WireError) in try CommandRecord(wire: record) })
+    case .commanded(let record): self = .commanded(try CommandRecord(wire: record))
+    case .receiptIssued(let row): self = try JournalEntry(issued: row)
     case .poolChanged(let change): self = .poolChanged(try PoolChange("pool_changed", wire: change))
     case nil: throw WireError("fact", "missing, or unknown to this version")
     }
+  }
+
+  private init(issued: Reeve_V1_ReceiptIssued) throws(WireError) {
+    self = .receiptIssued(try CommandReceipt(wire: issued.receipt), changes: Int(issued.changes))
   }
 
   private init(subscribed: Reeve_V1_SubscribedFramework) throws(WireError) {

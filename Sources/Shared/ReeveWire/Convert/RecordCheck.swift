@@ -15,7 +15,7 @@ extension JournalEntry {
       .held, .released, .prioritySet, .roundBegan, .endsAcknowledged, .jobSubmitted, .commanded:
       break
     case .termBegan, .policySet, .frameworkSubscribed, .frameworkRemoved, .roleSet, .roleForgotten,
-      .limitChanged,
+      .limitChanged, .receiptIssued,
       .jobClosed, .accessChanged, .poolChanged, .writesSettled, .resized, .repeatsCounted,
       .rackGranted, .nodePlaced, .nodeMarked, .nodeDrained, .nodeResumed, .filesDeleted, .nodeKept,
       .nodeForgotten:

@@ -28,6 +28,7 @@ extension Reeve_V1_SnapshotPart {
     case .unacknowledged(let rows): unacknowledged = Reeve_V1_SnapshotUnacknowledged(rows)
     case .outputs(let rows): outputs = Reeve_V1_SnapshotOutputs(rows)
     case .cancellations(let records): cancellations.records = records.map { Reeve_V1_CommandRecord($0) }
+    case .receipts(let rows): receipts.receipts = rows.map { Reeve_V1_CommandReceipt($0) }
     case .pools(let snapshot): pools = Reeve_V1_PoolSnapshot(snapshot)
     case .writes(let rows): writes.nodes = rows.map { Reeve_V1_SnapshotNodeWrites($0) }
     }
@@ -66,6 +67,8 @@ extension SnapshotPart {
       )
     case .cancellations(let rows):
       self = .cancellations(try parts("cancellations.records", rows.records, CommandRecord.init(wire:)))
+    case .receipts(let rows):
+      self = .receipts(try parts("receipts.receipts", rows.receipts, CommandReceipt.init(wire:)))
     case .pools(let pools):
       self = .pools(try part("pools") { () throws(WireError) in try PoolSnapshot(wire: pools) })
     case .writes(let rows): self = .writes(try parts("writes.nodes", rows.nodes, SnapshotWrites.init(wire:)))

@@ -320,6 +320,14 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     set {fact = .commanded(newValue)}
   }
 
+  package var receiptIssued: Reeve_V1_ReceiptIssued {
+    get {
+      if case .receiptIssued(let v)? = fact {return v}
+      return Reeve_V1_ReceiptIssued()
+    }
+    set {fact = .receiptIssued(newValue)}
+  }
+
   package var poolChanged: Reeve_V1_PoolChange {
     get {
       if case .poolChanged(let v)? = fact {return v}
@@ -455,6 +463,7 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     case resumed(Reeve_V1_StartColumns)
     case accessChanged(Reeve_V1_AccessChange)
     case commanded(Reeve_V1_CommandRecord)
+    case receiptIssued(Reeve_V1_ReceiptIssued)
     case poolChanged(Reeve_V1_PoolChange)
     case writesSettled(Reeve_V1_WritesSettled)
     case gangAssigned(Reeve_V1_GangAssigned)
@@ -674,6 +683,84 @@ package nonisolated struct Reeve_V1_CommandRecord: Sendable {
   package init() {}
 
   fileprivate var _cancelled: Reeve_V1_TaskRuns? = nil
+}
+
+package nonisolated struct Reeve_V1_ReceiptIssued: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var receipt: Reeve_V1_CommandReceipt {
+    get {_receipt ?? Reeve_V1_CommandReceipt()}
+    set {_receipt = newValue}
+  }
+  /// Returns true if `receipt` has been explicitly set.
+  package var hasReceipt: Bool {self._receipt != nil}
+  /// Clears the value of `receipt`. Subsequent reads from it will return its default value.
+  package mutating func clearReceipt() {self._receipt = nil}
+
+  /// the number of facts that the command has caused
+  package var changes: UInt32 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _receipt: Reeve_V1_CommandReceipt? = nil
+}
+
+/// The outcome of a command, which answers its repeats.
+package nonisolated struct Reeve_V1_CommandReceipt: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var user: String = String()
+
+  package var key: UInt64 = 0
+
+  package var fingerprint: UInt64 = 0
+
+  package var issuedMicros: Int64 = 0
+
+  package var nextAttempt: UInt64 = 0
+
+  package var outcome: Reeve_V1_CommandReceipt.OneOf_Outcome? = nil
+
+  package var count: Int64 {
+    get {
+      if case .count(let v)? = outcome {return v}
+      return 0
+    }
+    set {outcome = .count(newValue)}
+  }
+
+  package var credential: Reeve_V1_CredentialRecord {
+    get {
+      if case .credential(let v)? = outcome {return v}
+      return Reeve_V1_CredentialRecord()
+    }
+    set {outcome = .credential(newValue)}
+  }
+
+  package var response: Data {
+    get {
+      if case .response(let v)? = outcome {return v}
+      return Data()
+    }
+    set {outcome = .response(newValue)}
+  }
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated enum OneOf_Outcome: Equatable, Sendable {
+    case count(Int64)
+    case credential(Reeve_V1_CredentialRecord)
+    case response(Data)
+
+  }
+
+  package init() {}
 }
 
 package nonisolated struct Reeve_V1_LimitChange: Sendable {
@@ -1523,7 +1610,7 @@ nonisolated extension Reeve_V1_JournalGroup: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Fact"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}round_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0\u{3}gang_assigned\0\u{3}members_started\0\u{3}members_ended\0\u{2}\u{c}resized\0\u{3}repeats_counted\0\u{3}files_recorded\0\u{4}\u{12}files_deleted\0\u{3}limit_changed\0\u{4}1jobs_archived\0\u{3}job_unarchived\0\u{3}jobs_forgotten\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}round_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0\u{3}gang_assigned\0\u{3}members_started\0\u{3}members_ended\0\u{2}\u{c}resized\0\u{3}repeats_counted\0\u{3}files_recorded\0\u{4}\u{12}files_deleted\0\u{3}limit_changed\0\u{4}1jobs_archived\0\u{3}job_unarchived\0\u{3}jobs_forgotten\0\u{3}receipt_issued\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2119,6 +2206,19 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
           self.fact = .jobsForgotten(v)
         }
       }()
+      case 123: try {
+        var v: Reeve_V1_ReceiptIssued?
+        var hadOneofValue = false
+        if let current = self.fact {
+          hadOneofValue = true
+          if case .receiptIssued(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.fact = .receiptIssued(v)
+        }
+      }()
       default: break
       }
     }
@@ -2313,6 +2413,10 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
     case .jobsForgotten?: try {
       guard case .jobsForgotten(let v)? = self.fact else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 122)
+    }()
+    case .receiptIssued?: try {
+      guard case .receiptIssued(let v)? = self.fact else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 123)
     }()
     case nil: break
     }
@@ -2707,6 +2811,144 @@ nonisolated extension Reeve_V1_CommandRecord: SwiftProtobuf.Message, SwiftProtob
     if lhs.user != rhs.user {return false}
     if lhs.command != rhs.command {return false}
     if lhs._cancelled != rhs._cancelled {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_ReceiptIssued: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ReceiptIssued"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}receipt\0\u{1}changes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._receipt) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.changes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._receipt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.changes != 0 {
+      try visitor.visitSingularUInt32Field(value: self.changes, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ReceiptIssued, rhs: Reeve_V1_ReceiptIssued) -> Bool {
+    if lhs._receipt != rhs._receipt {return false}
+    if lhs.changes != rhs.changes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_CommandReceipt: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CommandReceipt"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}key\0\u{1}fingerprint\0\u{3}issued_micros\0\u{3}next_attempt\0\u{1}count\0\u{1}credential\0\u{1}response\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.user) }()
+      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.key) }()
+      case 3: try { try decoder.decodeSingularFixed64Field(value: &self.fingerprint) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.issuedMicros) }()
+      case 5: try { try decoder.decodeSingularFixed64Field(value: &self.nextAttempt) }()
+      case 6: try {
+        var v: Int64?
+        try decoder.decodeSingularInt64Field(value: &v)
+        if let v = v {
+          if self.outcome != nil {try decoder.handleConflictingOneOf()}
+          self.outcome = .count(v)
+        }
+      }()
+      case 7: try {
+        var v: Reeve_V1_CredentialRecord?
+        var hadOneofValue = false
+        if let current = self.outcome {
+          hadOneofValue = true
+          if case .credential(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.outcome = .credential(v)
+        }
+      }()
+      case 8: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.outcome != nil {try decoder.handleConflictingOneOf()}
+          self.outcome = .response(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 1)
+    }
+    if self.key != 0 {
+      try visitor.visitSingularFixed64Field(value: self.key, fieldNumber: 2)
+    }
+    if self.fingerprint != 0 {
+      try visitor.visitSingularFixed64Field(value: self.fingerprint, fieldNumber: 3)
+    }
+    if self.issuedMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.issuedMicros, fieldNumber: 4)
+    }
+    if self.nextAttempt != 0 {
+      try visitor.visitSingularFixed64Field(value: self.nextAttempt, fieldNumber: 5)
+    }
+    switch self.outcome {
+    case .count?: try {
+      guard case .count(let v)? = self.outcome else { preconditionFailure() }
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 6)
+    }()
+    case .credential?: try {
+      guard case .credential(let v)? = self.outcome else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    }()
+    case .response?: try {
+      guard case .response(let v)? = self.outcome else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 8)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_CommandReceipt, rhs: Reeve_V1_CommandReceipt) -> Bool {
+    if lhs.user != rhs.user {return false}
+    if lhs.key != rhs.key {return false}
+    if lhs.fingerprint != rhs.fingerprint {return false}
+    if lhs.issuedMicros != rhs.issuedMicros {return false}
+    if lhs.nextAttempt != rhs.nextAttempt {return false}
+    if lhs.outcome != rhs.outcome {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -168,6 +168,9 @@ package nonisolated struct Reeve_V1_ResizeRequest: Sendable {
   /// Clears the value of `change`. Subsequent reads from it will return its default value.
   package mutating func clearChange() {self._change = nil}
 
+  /// a repeat with the same key changes nothing; 0: none
+  package var key: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -198,6 +201,9 @@ package nonisolated struct Reeve_V1_ResizeReply: Sendable {
   package var hasResources: Bool {self._resources != nil}
   /// Clears the value of `resources`. Subsequent reads from it will return its default value.
   package mutating func clearResources() {self._resources = nil}
+
+  /// 0: none
+  package var timeLimitMicros: Int64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -452,7 +458,7 @@ nonisolated extension Reeve_V1_SubmitReply: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_ResizeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ResizeRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{1}node\0\u{1}change\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{1}node\0\u{1}change\0\u{1}key\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -463,6 +469,7 @@ nonisolated extension Reeve_V1_ResizeRequest: SwiftProtobuf.Message, SwiftProtob
       case 1: try { try decoder.decodeSingularFixed64Field(value: &self.attempt) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.node) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._change) }()
+      case 4: try { try decoder.decodeSingularFixed64Field(value: &self.key) }()
       default: break
       }
     }
@@ -482,6 +489,9 @@ nonisolated extension Reeve_V1_ResizeRequest: SwiftProtobuf.Message, SwiftProtob
     try { if let v = self._change {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     } }()
+    if self.key != 0 {
+      try visitor.visitSingularFixed64Field(value: self.key, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -489,6 +499,7 @@ nonisolated extension Reeve_V1_ResizeRequest: SwiftProtobuf.Message, SwiftProtob
     if lhs.attempt != rhs.attempt {return false}
     if lhs.node != rhs.node {return false}
     if lhs._change != rhs._change {return false}
+    if lhs.key != rhs.key {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -496,7 +507,7 @@ nonisolated extension Reeve_V1_ResizeRequest: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_V1_ResizeReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ResizeReply"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}problem\0\u{1}resources\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}problem\0\u{1}resources\0\u{3}time_limit_micros\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -506,6 +517,7 @@ nonisolated extension Reeve_V1_ResizeReply: SwiftProtobuf.Message, SwiftProtobuf
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._problem) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._resources) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.timeLimitMicros) }()
       default: break
       }
     }
@@ -522,12 +534,16 @@ nonisolated extension Reeve_V1_ResizeReply: SwiftProtobuf.Message, SwiftProtobuf
     try { if let v = self._resources {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
+    if self.timeLimitMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.timeLimitMicros, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_ResizeReply, rhs: Reeve_V1_ResizeReply) -> Bool {
     if lhs._problem != rhs._problem {return false}
     if lhs._resources != rhs._resources {return false}
+    if lhs.timeLimitMicros != rhs.timeLimitMicros {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

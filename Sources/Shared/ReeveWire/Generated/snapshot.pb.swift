@@ -123,6 +123,14 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     set {part = .gang(newValue)}
   }
 
+  package var receipts: Reeve_V1_SnapshotReceipts {
+    get {
+      if case .receipts(let v)? = part {return v}
+      return Reeve_V1_SnapshotReceipts()
+    }
+    set {part = .receipts(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Part: Equatable, Sendable {
@@ -138,6 +146,7 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     case pools(Reeve_V1_PoolSnapshot)
     case writes(Reeve_V1_SnapshotWrites)
     case gang(Reeve_V1_SnapshotGang)
+    case receipts(Reeve_V1_SnapshotReceipts)
 
   }
 
@@ -184,6 +193,18 @@ package nonisolated struct Reeve_V1_SnapshotCancellations: Sendable {
   // methods supported on all messages.
 
   package var records: [Reeve_V1_CommandRecord] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_SnapshotReceipts: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var receipts: [Reeve_V1_CommandReceipt] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1032,7 +1053,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotPart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0\u{1}gang\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0\u{1}gang\0\u{1}receipts\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1183,6 +1204,19 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
           self.part = .gang(v)
         }
       }()
+      case 12: try {
+        var v: Reeve_V1_SnapshotReceipts?
+        var hadOneofValue = false
+        if let current = self.part {
+          hadOneofValue = true
+          if case .receipts(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.part = .receipts(v)
+        }
+      }()
       default: break
       }
     }
@@ -1237,6 +1271,10 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
     case .gang?: try {
       guard case .gang(let v)? = self.part else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+    }()
+    case .receipts?: try {
+      guard case .receipts(let v)? = self.part else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
     }()
     case nil: break
     }
@@ -1319,6 +1357,36 @@ nonisolated extension Reeve_V1_SnapshotCancellations: SwiftProtobuf.Message, Swi
 
   package static func ==(lhs: Reeve_V1_SnapshotCancellations, rhs: Reeve_V1_SnapshotCancellations) -> Bool {
     if lhs.records != rhs.records {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_SnapshotReceipts: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SnapshotReceipts"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}receipts\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.receipts) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.receipts.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.receipts, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_SnapshotReceipts, rhs: Reeve_V1_SnapshotReceipts) -> Bool {
+    if lhs.receipts != rhs.receipts {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -42,7 +42,7 @@ struct InviteNodes: Command {
       $0.machineCount = Int32(clamping: count)
       if let lifetime { $0.lifetime = Google_Protobuf_Duration(lifetime) }
     }
-    let response = try await connection.change(once: true, fields: ["lifetime": "for"]) {
+    let response = try await connection.change(fields: ["lifetime": "for"]) {
       try await $0.cluster.createInvitation(request, options: $0.options)
     }
     let invitation = try Invitation(parsing: response.invitation)

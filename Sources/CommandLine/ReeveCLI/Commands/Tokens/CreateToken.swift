@@ -52,7 +52,7 @@ struct CreateToken: Command {
       $0.accessLevel = Reeve_Api_V1_AccessLevel.allCases.first { $0.shown == access?.rawValue } ?? .user
       if let expires { $0.lifetime = Google_Protobuf_Duration(expires) }
     }
-    let response = try await connection.change(once: true, fields: ["lifetime": "expires"]) {
+    let response = try await connection.change(fields: ["lifetime": "expires"]) {
       try await $0.cluster.createToken(request, options: $0.options)
     }
     let login = try ClusterLogin(parsing: response.login, from: "the answer")

@@ -35,7 +35,7 @@ struct RevokeToken: Command {
 
   @concurrent func perform() async throws -> Int32 {
     let request = Reeve_Api_V1_RevokeTokenRequest.with { $0.tokenID = CredentialRecord.text(ofID: id) }
-    let token = try await connection.change(once: true) {
+    let token = try await connection.change {
       try await $0.cluster.revokeToken(request, options: $0.options)
     }
     let row = TokenRow(token)

@@ -79,7 +79,9 @@ enum ClusterMethods {
     async throws
     -> Reeve_Api_V1_PromoteMasterResponse
   {
-    let address = try await call.promote(request.address)
-    return .with { $0.address = address }
+    try await call.rememberResponse {
+      let address = try await call.promote(request.address)
+      return .with { $0.address = address }
+    }
   }
 }

@@ -21,7 +21,7 @@ extension UserCall {
   /// - Throws: The reason why the command changed nothing.
   @discardableResult
   func perform(_ command: OperatorCommand, fields: [String: String] = [:]) async throws(Refusal) -> Int {
-    do throws(Refusal) { return try await cluster.execute(command, []) } catch {
+    do throws(Refusal) { return try await execute(command, []) } catch {
       throw error.renaming(fields)
     }
   }

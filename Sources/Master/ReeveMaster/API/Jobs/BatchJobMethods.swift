@@ -78,7 +78,7 @@ enum BatchJobMethods {
   {
     let selectors = try ids(of: request).map { TaskSelector(job: $0) }
     do throws(Refusal) {
-      let count = try await call.cluster.execute(command, selectors)
+      let count = try await call.execute(command, selectors)
       var response = Reeve_Api_V1_ChangeJobsResponse()
       response.taskCount = Int64(count)
       for id in request.jobIds where command == .deleteFiles {

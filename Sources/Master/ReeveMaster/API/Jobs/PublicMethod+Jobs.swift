@@ -74,7 +74,7 @@ extension PublicMethod {
           change: try ResourceChange(request.change)
         )
         return Reeve_Api_V1_Job(
-          try await call.apply(command, toJob: request.jobID, requestID: request.requestID)
+          try await call.identified(by: request.requestID).apply(command, toJob: request.jobID)
         )
       },
       .unary(JobRPC.HoldJob.descriptor, .manageJob) { (request: Reeve_Api_V1_HoldJobRequest, call) in
@@ -91,7 +91,11 @@ extension PublicMethod {
         Reeve_Api_V1_Job(try await call.apply(.close, toJob: request.jobID))
       },
       .unary(JobRPC.DeleteJob.descriptor, .manageJob) { (request: Reeve_Api_V1_DeleteJobRequest, call) in
-        Reeve_Api_V1_Job(try await call.apply(request.forget ? .forget : .deleteFiles, toJob: request.jobID))
+        try await call.rememberResponse {
+          Reeve_Api_V1_Job(
+            try await call.apply(request.forget ? .forget : .deleteFiles, toJob: request.jobID)
+          )
+        }
       },
     ]
   }

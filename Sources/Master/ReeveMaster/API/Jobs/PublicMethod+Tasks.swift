@@ -58,7 +58,7 @@ extension PublicMethod {
   private static var taskCommands: [PublicMethod] {
     [
       .unary(TaskRPC.ResizeTasks.descriptor, .manageJob) { (request: Reeve_Api_V1_ResizeTasksRequest, call) in
-        try await call.resizeTasks(request)
+        try await call.rememberResponse { try await call.resizeTasks(request) }
       },
       .unary(TaskRPC.CancelTasks.descriptor, .manageJob) { (request: Reeve_Api_V1_CancelTasksRequest, call) in
         try await call.changeTasks(request.selectors, .cancel)
@@ -69,7 +69,7 @@ extension PublicMethod {
           alsoCompleted: request.includeCompleted,
           change: try ResourceChange(request.change)
         )
-        return try await call.changeTasks(request.selectors, command, requestID: request.requestID)
+        return try await call.identified(by: request.requestID).changeTasks(request.selectors, command)
       },
       .unary(TaskRPC.HoldTasks.descriptor, .manageJob) { (request: Reeve_Api_V1_HoldTasksRequest, call) in
         try await call.changeTasks(request.selectors, .hold)

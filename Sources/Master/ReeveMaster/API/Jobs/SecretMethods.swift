@@ -13,12 +13,12 @@ enum SecretMethods {
       try EncryptedSecret.validate(name: request.name, field: "name")
       try EncryptedSecret.validate(value: request.value.utf8, field: "value")
       let secret = try call.runtime.token.encrypt(request.value, as: request.name, of: call.caller.user)
-      try await call.change(
+      let records = try await call.change(
         .setSecret(secret, id: CredentialRecord.randomID()),
         "set-secret",
         object: secret.name
       )
-      return message(secret, call)
+      return message(records.first?.secret ?? secret, call)
     },
     .unary(Method.ListSecrets.descriptor, .submit) { (_: Reeve_Api_V1_ListSecretsRequest, call) in
       let secrets = try await call.runtime.access(.listSecrets, by: call.caller.user).compactMap(\.secret)
@@ -34,7 +34,7 @@ enum SecretMethods {
   private static func message(_ secret: EncryptedSecret, _ call: UserCall) -> Reeve_Api_V1_Secret {
     .with {
       ($0.name, $0.updateTime) = (secret.name, Google_Protobuf_Timestamp(secret.updated))
-      $0.unreadable = call.runtime.token.decrypt(secret) == nil
+      $0.unreadable = !secret.ciphertext.isEmpty && call.runtime.token.decrypt(secret) == nil
     }
   }
 }

@@ -69,7 +69,8 @@ extension UserCall {
       throw .mutuallyExclusive("job_file", and: "tasks, defaults, hold or allow_pending")
     }
     let addition =
-      request.requestID.isEmpty ? String(UInt64.random(in: 0 ... .max), radix: 36) : request.requestID
+      request.requestID.isEmpty
+      ? try key(ofRequest: "") ?? String(UInt64.random(in: 0 ... .max), radix: 36) : request.requestID
     try JobID(addition).validate(field: "request_id")
     let options = try JobFileOptions(request.fileOptions)
     let source: JobSource =

@@ -126,53 +126,23 @@ extension UserCall {
 
   /// Applies a command to a whole job.
   /// - Returns: the job after the command, or before it was forgotten.
-  func apply(_ command: OperatorCommand, toJob id: String, requestID: String = "") async throws(Refusal)
+  func apply(_ command: OperatorCommand, toJob id: String) async throws(Refusal)
     -> JobProgress
   {
+    if command == .forget, try await receipt(for: commandID()) != nil {
+      try await runtime.awaitArchive()
+      return JobProgress(id: JobID(id), user: "")
+    }
     // Otherwise the ID `nightly.17` could select a task of another job.
     let previous = try await job(id)
     do throws(Refusal) {
-      _ = try await apply(command, to: [TaskSelector(job: id)], requestID: requestID)
+      _ = try await execute(command, [TaskSelector(job: id)])
     } catch {
       // The job exists, so this error means that it has no tasks to change.
       if error.code == .notFound, error.field == "task" { return try await job(id) }
       throw error.field == "task" ? error.at("job_id") : error.withChangeField.forExistingJob.withRequestField
     }
     return command == .forget ? previous : try await job(id)
-  }
-
-  /// Applies a command to tasks, at most once for each request ID. Errors name the fields of the model.
-  /// - Returns: the number of changed tasks.
-  func apply(
-    _ command: OperatorCommand,
-    to selectors: [TaskSelector],
-    requestID: String
-  ) async throws(Refusal) -> Int {
-    guard let key = try key(ofRequest: requestID) else {
-      return try await cluster.execute(command, selectors)
-    }
-    var hasher = Hasher()
-    hasher.combine(command)
-    hasher.combine(selectors)
-    return try await runtime.recentCommands.runOnce(key, by: caller.user, fingerprint: hasher.finalize()) {
-      () async throws(Refusal) in try await cluster.execute(command, selectors)
-    }
-  }
-
-  /// Derives a key from a request ID. It includes the user, so that IDs of different users never collide.
-  /// - Returns: `nil` if the ID is empty.
-  func key(ofRequest id: String) throws(Refusal) -> String? {
-    let bytesMax = 128
-    guard id.utf8.count <= bytesMax else {
-      throw Refusal(
-        .invalid,
-        field: "request_id",
-        "the request ID has \(id.utf8.count) bytes",
-        hint: "use at most \(bytesMax)"
-      )
-    }
-    guard !id.isEmpty else { return nil }
-    return String(DataChecksum.sha256(of: Array("\(caller.user)\n\(id)".utf8)).description.prefix(32))
   }
 }
 

@@ -30,8 +30,12 @@ extension UserCall {
   private func resizeTasks(_ selector: TaskSelector, by change: ResourceChange) async throws(Refusal)
     -> Reeve_Api_V1_ResizeTasksResponse
   {
-    let active = try await activeTasks(selector)
-    var count = try await cluster.execute(.resize(change), [selector])
+    var active = try await activeTasks(selector)
+    var count = try await execute(.resize(change), [selector])
+    // A repeat can find attempts that have started with the new request.
+    if let receipt = try await receipt(for: commandID()) {
+      active.removeAll { $0.attempt >= receipt.nextAttempt }
+    }
     var resources: Resources?
     let deadline = ContinuousClock.now + .seconds(5)
     for task in active {
@@ -110,7 +114,7 @@ extension UserCall {
     }
     var wire = Reeve_V1_ResizeRequest()
     (wire.attempt, wire.node) = (task.attempt.rawValue, task.node)
-    wire.change = Reeve_V1_ResourceChange(change)
+    (wire.change, wire.key) = (Reeve_V1_ResourceChange(change), try commandID()?.key ?? 0)
     let reply: Reeve_V1_ResizeReply
     do throws(Refusal) { reply = try await resize(wire) } catch {
       // The node only reports that it has too little free. Trying again can't help if it is too small.
@@ -118,8 +122,13 @@ extension UserCall {
       guard try await awaitStart(of: view, until: deadline) == nil else { throw error }
       return nil
     }
-    if change.time != nil, let limit = change.timeLimit(replacing: view.timeLimit) {
-      _ = try await cluster.execute(.timeLimit(limit), [TaskSelector(job: task.job, task: task.name)])
+    if change.time != nil, reply.timeLimitMicros > 0 {
+      let limit = min(TimeSpan(microseconds: reply.timeLimitMicros), Limits.timeLimit)
+      _ = try await cluster.execute(
+        .timeLimit(limit),
+        [TaskSelector(job: task.job, task: task.name)],
+        as: nil
+      )
     }
     return try? Resources(wire: reply.resources)
   }

@@ -13,8 +13,7 @@ extension UserCall {
 
   func changeTasks(
     _ messages: [Reeve_Api_V1_TaskSelector],
-    _ command: OperatorCommand,
-    requestID: String = ""
+    _ command: OperatorCommand
   ) async throws(Refusal) -> Reeve_Api_V1_ChangeTasksResponse {
     guard !messages.isEmpty else { throw .missing("selectors") }
     guard messages.count <= Self.selectorsMax else {
@@ -33,7 +32,7 @@ extension UserCall {
     }
     var response = Reeve_Api_V1_ChangeTasksResponse()
     do throws(Refusal) {
-      response.changedCount = Int32(clamping: try await apply(command, to: selectors, requestID: requestID))
+      response.changedCount = Int32(clamping: try await execute(command, selectors))
     } catch {
       if error.field == "what" { throw error.at("selectors") }
       throw ["job", "task", "user"].contains(error.field)

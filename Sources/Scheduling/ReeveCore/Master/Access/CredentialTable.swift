@@ -83,3 +83,23 @@ extension Refusal {
     )
   }
 }
+
+extension CredentialTable {
+  /// The record of an invitation with one use less.
+  func invitation(afterUseOf id: UInt64, at wall: WallTime) throws(Refusal) -> CredentialRecord {
+    func rejection(_ problem: String) -> Refusal {
+      Refusal(
+        .denied,
+        field: "join",
+        "the invitation \(problem)",
+        hint: "get a new one with `reeve nodes invite`"
+      )
+    }
+    guard var record = records[id], case .invitation(let usesLeft) = record.purpose
+    else { throw rejection("has expired or was revoked") }
+    guard usesLeft > 0 else { throw rejection("has already been used") }
+    guard !record.hasExpired(at: wall) else { throw rejection("has expired") }
+    record.purpose = .invitation(usesLeft: usesLeft - 1)
+    return record
+  }
+}

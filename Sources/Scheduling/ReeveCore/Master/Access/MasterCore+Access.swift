@@ -118,7 +118,7 @@ extension MasterCore {
   ) throws(Refusal) -> CredentialRecord {
     let credential = cluster.state.credentials.record(ofNode: name)
     if let credential, credential.purpose == record.purpose { return credential }
-    let invitation = try invitation(afterUseOf: id, at: wall)
+    let invitation = try cluster.state.credentials.invitation(afterUseOf: id, at: wall)
     guard credential == nil, cluster.state.registry.node(named: name) == nil else {
       throw Refusal(
         .conflict,
@@ -131,24 +131,6 @@ extension MasterCore {
     commit(.accessChanged(.recorded(invitation)), into: &effects)
     commit(.accessChanged(.recorded(record)), into: &effects)
     _ = unblock(name, into: &effects)
-    return record
-  }
-
-  /// The record of an invitation with one use less.
-  private func invitation(afterUseOf id: UInt64, at wall: WallTime) throws(Refusal) -> CredentialRecord {
-    func rejection(_ problem: String) -> Refusal {
-      Refusal(
-        .denied,
-        field: "join",
-        "the invitation \(problem)",
-        hint: "get a new one with `reeve nodes invite`"
-      )
-    }
-    guard var record = cluster.state.credentials.records[id], case .invitation(let usesLeft) = record.purpose
-    else { throw rejection("has expired or was revoked") }
-    guard usesLeft > 0 else { throw rejection("has already been used") }
-    guard !record.hasExpired(at: wall) else { throw rejection("has expired") }
-    record.purpose = .invitation(usesLeft: usesLeft - 1)
     return record
   }
 

@@ -182,7 +182,12 @@ extension ClusterState {
 }
 
 extension MasterEvent {
-  fileprivate var unrestricted: MasterEvent { if case .restricted(let event) = self { event } else { self } }
+  fileprivate var unrestricted: MasterEvent {
+    switch self {
+    case .restricted(let event), .once(_, let event): event
+    default: self
+    }
+  }
 
   fileprivate var isQuery: Bool {
     switch self {

@@ -23,28 +23,11 @@ extension MasterCore {
       let count = try apply(command, selectors, at: now, into: &effects)
       protectHolds(of: holds, by: user, into: &effects)
       if command == .cancel {
-        record.cancelled = Self.cancelled(by: effects[countBefore...], in: cluster.state)
+        record.cancelled = effects[countBefore...].cancelledTasks(in: cluster.state)
       }
       if effects[countBefore...].contains(where: \.isRecord) { noteActor(record, into: &effects) }
       effects.append(.obeyed(request, .success(count)))
     } catch { effects.append(.obeyed(request, .failure(error))) }
-  }
-
-  /// The tasks that the entries of a command have cancelled, in the order of their numbers.
-  private static func cancelled(by effects: ArraySlice<MasterEffect>, in state: ClusterState) -> [TaskRange] {
-    var tasks: [TaskRange] = []
-    for case .record(let entry) in effects {
-      switch entry {
-      case .calledOff(let ranges, .cancelled, _): tasks += ranges
-      case .endOrdered(let numbers, .cancelled):
-        for task in numbers {
-          let isInSameJob = tasks.last.map { state.jobs.job(of: $0.first) == state.jobs.job(of: task) }
-          tasks.append(TaskRange(first: task, count: 1), joining: isInSameJob ?? false)
-        }
-      default: break
-      }
-    }
-    return tasks.distinct
   }
 
   /// Applies a command. If a selector matches no task, nothing is changed.

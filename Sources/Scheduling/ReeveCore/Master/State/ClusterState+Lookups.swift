@@ -36,3 +36,10 @@ extension ClusterState {
     return role.isEmpty ? frameworks[jobs[job].framework].info.role : role
   }
 }
+
+extension ClusterState {
+  func makeReceipt(for id: CommandID, _ outcome: CommandReceipt.Outcome, at wall: WallTime) -> CommandReceipt
+  {
+    CommandReceipt(id: id, outcome: outcome, issued: wall, nextAttempt: firstFreeAttempt)
+  }
+}

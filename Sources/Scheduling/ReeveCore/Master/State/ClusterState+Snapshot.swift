@@ -42,6 +42,7 @@ extension ClusterState {
     try Self.forEachPart(of: outputs, size.bytes, weight: { $0.wireBytesMax }) { try body(.outputs($0)) }
     if pools != PoolState() { try body(.pools(pools.snapshot)) }
     for row in writes.snapshot(in: jobs) { try body(.writes([row])) }
+    try receipts.forEachPart(body)
     let records = cancellations.records(in: jobs)
     for start in stride(from: 0, to: records.count, by: size.tasks) {
       try body(.cancellations(Array(records[start...].prefix(size.tasks))))

@@ -35,6 +35,7 @@ package struct ClusterState: Equatable, Sendable {
   package private(set) var credentials = CredentialTable()
   package internal(set) var pools = PoolState()
   var cancellations = CancellationTable()
+  var receipts = ReceiptTable()
   var writes = WriteTable()
   package internal(set) var ledger = UsageLedger()
   var limits = LimitTable()
@@ -152,6 +153,7 @@ package struct ClusterState: Equatable, Sendable {
     case .writesSettled(let node, let reported): writes.settle(reported, of: node, in: jobs)
     case .poolChanged(let change): pools.apply(change)
     case .accessChanged(let change): credentials.apply(change)
+    case .receiptIssued(let receipt, _): receipts.add(receipt)
     case .commanded(let record): cancellations.set(record.user, of: record.cancelled, in: jobs)
     }
   }

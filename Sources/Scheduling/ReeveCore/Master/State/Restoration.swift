@@ -26,6 +26,7 @@ package struct Restoration: Sendable {
   private var outputs: [TaskNumber: TaskOutputs] = [:]
   private var frameworks = FrameworkTable()
   private var cancellations = CancellationTable()
+  private var receipts = ReceiptTable()
   private var pools = PoolState()
   private var writes = WriteTable()
   private var closedJobs: [(JobNumber, FailureReason, WallTime)] = []
@@ -46,6 +47,7 @@ package struct Restoration: Sendable {
     case .unacknowledged(let rows): for row in rows { try restore(row) }
     case .outputs(let rows): for row in rows { try restore(row) }
     case .cancellations(let records): for record in records { try restore(record) }
+    case .receipts(let rows): for row in rows { receipts.add(row) }
     case .pools(let snapshot): try restore(snapshot)
     case .writes(let rows): for row in rows { try restore(row) }
     }
@@ -84,6 +86,7 @@ package struct Restoration: Sendable {
       frameworks: frameworks
     )
     state.cancellations = cancellations
+    state.receipts = receipts
     state.gangs = gangs
     state.pools = pools
     state.writes = writes

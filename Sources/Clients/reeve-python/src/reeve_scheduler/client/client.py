@@ -333,7 +333,7 @@ class Client:
 
         Amounts such as `memory="8GiB"` apply to all of them, except those that never ran because of a dependency.
         """
-        request = tasks_pb.RetryTasksRequest(change=encode_change(amounts), request_id=uuid.uuid4().hex)
+        request = tasks_pb.RetryTasksRequest(change=encode_change(amounts))
         request.include_cancelled, request.include_completed = cancelled, completed
         return self._change("RetryTasks", request, targets)
 

@@ -5,6 +5,7 @@ import math
 import random
 import threading
 import time
+import uuid
 from collections.abc import Callable, Iterator, Sequence
 from contextvars import ContextVar
 from typing import Any, TypeVar
@@ -86,7 +87,7 @@ def _retry_seconds(failure: Any) -> float:
 
 
 class Connection:
-    """A channel to one master at a time. Threads can share it. A request may arrive twice, so it must be idempotent."""
+    """A channel to one master at a time. Threads can share it. All tries of a call have the same request ID."""
 
     def __init__(self, cluster: Cluster, patience: float) -> None:
         self._cluster = cluster
@@ -127,6 +128,7 @@ class Connection:
         """
         cancellation = Cancellation.current.get(None) or Cancellation()
         end = time.monotonic() + timeout
+        request_id = uuid.uuid4().hex
         limit, outage, may_renew = self._patience, None, True
         while not cancellation.requested.is_set():
             channel = call = None
@@ -134,7 +136,7 @@ class Connection:
                 error = self._connect(lambda: cancellation.requested.is_set() or time.monotonic() >= end)
                 status = grpc.StatusCode.UNAVAILABLE
                 if not error:
-                    channel, call = self._start(method, request(), kind, end)
+                    channel, call = self._start(method, request(), request_id, kind, end)
                     if not call:
                         continue
                     cancellation.attach(call)
@@ -191,7 +193,7 @@ class Connection:
         return None
 
     def _start(
-        self, method: str, request: Message | Sequence[Message], kind: type[M], end: float
+        self, method: str, request: Message | Sequence[Message], request_id: str, kind: type[M], end: float
     ) -> tuple[grpc.Channel | None, Any]:
         """Returns no call while another thread replaces the channel."""
         with self._lock:
@@ -204,7 +206,7 @@ class Connection:
             call = make(f"/reeve.api.v1.{method}", lambda message: message.SerializeToString(), kind.FromString)(
                 request if isinstance(request, Message) else iter(request),
                 timeout=None if end == math.inf else end - time.monotonic(),
-                metadata=(("authorization", f"Bearer {self._token}"),),
+                metadata=(("authorization", f"Bearer {self._token}"), ("idempotency-key", request_id)),
             )
             return channel, call
 
