@@ -101,6 +101,8 @@ package struct SubmittedJob: Hashable, Sendable {
   ///
   /// It is only set in clusters whose nodes can end, because each time limit then makes a shape of its own.
   package var needsTimeLeft: Bool
+  /// The term of the submission, in snapshots and in the archive. The journal implies it, and has 0.
+  package var term: Term
 
   package init(
     number: JobNumber,
@@ -110,7 +112,8 @@ package struct SubmittedJob: Hashable, Sendable {
     spec: JobSpec,
     externalTargets: [ExternalTarget] = [],
     constraints: [AttributeConstraint] = [],
-    needsTimeLeft: Bool = false
+    needsTimeLeft: Bool = false,
+    term: Term = Term(0)
   ) {
     self.number = number
     self.firstTask = firstTask
@@ -120,6 +123,7 @@ package struct SubmittedJob: Hashable, Sendable {
     self.externalTargets = externalTargets
     self.constraints = constraints
     self.needsTimeLeft = needsTimeLeft
+    self.term = term
   }
 
   /// The templates used to launch the tasks.

@@ -135,7 +135,8 @@ extension RandomValues {
       spec: jobSpec(),
       externalTargets: list { ExternalTarget(job: JobNumber($0.u32()), first: $0.u32(), count: $0.u32()) },
       constraints: list { $0.constraint() },
-      needsTimeLeft: bool()
+      needsTimeLeft: bool(),
+      term: attempt().term
     )
   }
 }

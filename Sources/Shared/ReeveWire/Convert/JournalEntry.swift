@@ -226,6 +226,7 @@ extension Reeve_V1_JobSubmitted {
     outerTargets = submitted.externalTargets.map { Reeve_V1_OuterTarget($0) }
     constraints = submitted.constraints.map { Reeve_V1_AttributeConstraint($0) }
     needsTimeLeft = submitted.needsTimeLeft
+    term = submitted.term.rawValue
   }
 }
 
@@ -255,7 +256,8 @@ extension SubmittedJob {
         ExternalTarget(job: JobNumber($0.job), first: $0.first, count: $0.count)
       },
       constraints: wire.constraints.map { AttributeConstraint(wire: $0) },
-      needsTimeLeft: wire.needsTimeLeft
+      needsTimeLeft: wire.needsTimeLeft,
+      term: Term(wire.term)
     )
   }
 }

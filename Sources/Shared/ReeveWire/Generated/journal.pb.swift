@@ -971,6 +971,9 @@ package nonisolated struct Reeve_V1_JobSubmitted: Sendable {
   /// the time limits of its tasks are constraints on "time-left"
   package var needsTimeLeft: Bool = false
 
+  /// of the submission; 0 in the journal
+  package var term: UInt32 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3236,7 +3239,7 @@ nonisolated extension Reeve_V1_TermBegan: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_JobSubmitted: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobSubmitted"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{3}first_task\0\u{3}first_template\0\u{3}wall_micros\0\u{1}spec\0\u{3}outer_targets\0\u{1}constraints\0\u{3}needs_time_left\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{3}first_task\0\u{3}first_template\0\u{3}wall_micros\0\u{1}spec\0\u{3}outer_targets\0\u{1}constraints\0\u{3}needs_time_left\0\u{1}term\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3252,6 +3255,7 @@ nonisolated extension Reeve_V1_JobSubmitted: SwiftProtobuf.Message, SwiftProtobu
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.outerTargets) }()
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.constraints) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.needsTimeLeft) }()
+      case 9: try { try decoder.decodeSingularUInt32Field(value: &self.term) }()
       default: break
       }
     }
@@ -3286,6 +3290,9 @@ nonisolated extension Reeve_V1_JobSubmitted: SwiftProtobuf.Message, SwiftProtobu
     if self.needsTimeLeft != false {
       try visitor.visitSingularBoolField(value: self.needsTimeLeft, fieldNumber: 8)
     }
+    if self.term != 0 {
+      try visitor.visitSingularUInt32Field(value: self.term, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3298,6 +3305,7 @@ nonisolated extension Reeve_V1_JobSubmitted: SwiftProtobuf.Message, SwiftProtobu
     if lhs.outerTargets != rhs.outerTargets {return false}
     if lhs.constraints != rhs.constraints {return false}
     if lhs.needsTimeLeft != rhs.needsTimeLeft {return false}
+    if lhs.term != rhs.term {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -98,9 +98,8 @@ extension MasterCore {
   ) -> [ReferredOutput] {
     let lookup = queue.pacer.lookUp(taskIndex, in: job, nodes: nodes, cluster.state, at: now.boot)
     record(lookup.readFiles, into: &effects)
-    guard let first = cluster.state.repeats[cluster.state.jobs[job].task(taskIndex)]?.firstValidCheckpoint,
-      first != .none
-    else { return lookup.values }
+    let first = cluster.state.firstValidCheckpoint(of: taskIndex, in: job)
+    guard first != .none else { return lookup.values }
     return lookup.values + [ReferredOutput(name: RepeatRecord.checkpointKey, value: first.description)]
   }
 

@@ -45,9 +45,21 @@ extension ClusterState {
       || !jobs[job].inputSets.isEmpty && jobs[job].inputSets.contains { head(ofSet: $0) != nil }
   }
 
-  /// Whether a launch may need `RepeatRecord.firstValidCheckpoint`. Dependents of readers need no inputs for that.
+  /// Whether a launch may need `firstValidCheckpoint`. Dependents of readers need no inputs for that.
   func mayHaveOutdatedCheckpoint(_ template: TemplateNumber) -> Bool {
-    !repeats.isEmpty && templates[template.submitted.index].checkpoint != nil
+    (!repeats.isEmpty || term > Term(1)) && templates[template.submitted.index].checkpoint != nil
+  }
+
+  /// The first attempt from whose checkpoints a task may continue.
+  ///
+  /// Nodes name all other files by attempts, but checkpoints by tasks. One from before the job's term belongs to
+  /// a lost job with the same number.
+  func firstValidCheckpoint(of taskIndex: Int, in job: JobNumber) -> AttemptID {
+    if let first = repeats[jobs[job].task(taskIndex)]?.firstValidCheckpoint, first != .none { return first }
+    guard jobs[job].term > Term(1), mayHaveOutdatedCheckpoint(jobs.template(at: taskIndex, of: job)) else {
+      return .none
+    }
+    return AttemptID(term: jobs[job].term, number: 1)
   }
 }
 

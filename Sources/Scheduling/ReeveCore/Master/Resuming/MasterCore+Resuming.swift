@@ -121,10 +121,11 @@ extension ClusterState {
     return spec.id.fileID(serial: UInt64(jobs.next.rawValue) + jobs.ids.last)
   }
 
+  /// Adds the name and the term that tell the files of a new job from those of earlier ones.
   func namingFiles(of job: SubmittedJob) -> SubmittedJob {
-    guard let id = fileID(ofNew: job.spec) else { return job }
     var job = job
-    job.spec.files.id = id
+    if let id = fileID(ofNew: job.spec) { job.spec.files.id = id }
+    job.term = term
     return job
   }
 }

@@ -145,7 +145,8 @@ extension ClusterState {
         spec: job.spec,
         externalTargets: job.externalTargets,
         constraints: job.constraints,
-        needsTimeLeft: job.needsTimeLeft
+        needsTimeLeft: job.needsTimeLeft,
+        term: job.term
       ),
       ended: job.ended,
       closed: jobs.open(job.number)?.closed ?? .none,

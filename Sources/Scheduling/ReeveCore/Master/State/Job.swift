@@ -21,6 +21,8 @@ package struct Job: Equatable, Sendable {
   let constraints: [AttributeConstraint]
   /// Whether the time limits of its tasks are constraints.
   let needsTimeLeft: Bool
+  /// The term of the submission.
+  let term: Term
   package var ended = WallTime.none
   package private(set) var counts = TaskCounts()
   package private(set) var states: TaskStates
@@ -76,7 +78,7 @@ package struct Job: Equatable, Sendable {
     firstTemplate = job.firstTemplate
     submitted = job.submitted
     externalTargets = job.externalTargets
-    (constraints, needsTimeLeft) = (job.constraints, job.needsTimeLeft)
+    (constraints, needsTimeLeft, term) = (job.constraints, job.needsTimeLeft, job.term)
     graph = Dependents(of: job.spec)
     eachDependencies = EachDependency.all(of: job, layout)
     // Invalid references were rejected at submission.
