@@ -33,6 +33,7 @@ extension Simulate: Command {
       hasGangs: hasGangs
     )
     if hasPowerCuts { options.hasPowerCuts = true }
+    options.hasBitFlips = hasBitFlips
     return options
   }
 

@@ -57,6 +57,16 @@ struct Disk: Sendable {
     storeSnapshot(next)
   }
 
+  /// Gives up the entries from an index on, as a repair does.
+  /// - Returns: the remaining state.
+  mutating func cut(at index: Int) -> ClusterState {
+    durable.removeSubrange(index...)
+    snapshots.removeAll { $0.position > index }
+    takeSnapshot()
+    snapshots.removeFirst(snapshots.count - 1)
+    return snapshots[0].state
+  }
+
   /// Keeps a snapshot and its predecessor.
   mutating func storeSnapshot(_ snapshot: Snapshot) {
     if let last = snapshots.last, last.position == snapshot.position { snapshots.removeLast() }

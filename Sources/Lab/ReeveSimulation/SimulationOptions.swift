@@ -20,6 +20,8 @@ package struct SimulationOptions: Sendable {
   package var hasGangs: Bool
   /// Whether a machine that dies loses the files that it hasn't synced.
   package var hasPowerCuts = false
+  /// Whether flipped bits destroy durable entries of the journal.
+  package var hasBitFlips = false
   /// The number of the event before which the master dies, in addition to other faults.
   package var masterDiesBefore: Int?
   package var bug: PlantedBug?
@@ -49,6 +51,7 @@ package struct SimulationOptions: Sendable {
     self.masterDiesBefore = masterDiesBefore
     self.bug = bug
     hasPowerCuts = bug == .hidesPowerCut
+    hasBitFlips = bug == .reusesNumbers
   }
 
   /// Whether the machines of pools have an object storage.
@@ -80,6 +83,7 @@ package struct SimulationOptions: Sendable {
     if hasPools { words += " --pools" }
     if hasGangs { words += " --gangs" }
     if hasPowerCuts { words += " --power-cuts" }
+    if hasBitFlips { words += " --bit-flips" }
     return words + " --trace"
   }
 }

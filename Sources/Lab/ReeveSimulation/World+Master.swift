@@ -5,6 +5,7 @@ import ReeveModel
 extension World {
   mutating func startMaster() {
     begin(.master)
+    mayFlipBit()
     recover()
     (master.ledSince, scheduling) = (now, SchedulingChecks())
     let replayedState = master.core.state
@@ -14,7 +15,7 @@ extension World {
     master.requests.removeAll()
     master.frameworkRequests.removeAll()
     var effects: [MasterEffect] = []
-    let term = Term(replayedState.term.rawValue + 1)
+    let term = Term(max(replayedState.term.rawValue, bitFlips.highestTerm) + 1)
     addTrace(.master, 10, "leads in term \(term), with \(master.disk.durable.count) facts")
     // The clock starts at the latest wall time in the journal, because that never runs backwards.
     master.lifecycle.lastWall = invariants.ledger.lastWall

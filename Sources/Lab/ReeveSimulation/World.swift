@@ -11,6 +11,7 @@ struct World {
   var random: Generator
   var answerLosses: Generator
   var faults: FaultPlan
+  var bitFlips: BitFlips
   var connections: [SimulatedConnection] = []
   var partitions: [Partition] = []
   var master = MasterProcess()
@@ -67,6 +68,7 @@ struct World {
     self.options = options
     answerLosses = Generator(seed: ~options.seed)
     faults = FaultPlan(options, &chance)
+    bitFlips = BitFlips(seed: options.seed)
     var workload = Workload(options, &chance)
     if options.seed % 4 == 3 { workload.addTeams() }
     // Each rack may have a second process for a while. Standby processes have no rack of their own.
@@ -97,7 +99,8 @@ struct World {
       if eventCount == options.masterDiesBefore, master.lifecycle.isUp { die(.master) }
       eventCount += 1
       handleEvent(next.happening)
-      if faults.isHealed, isAllOver { break }
+      if hasOutlivedLosses { return checkEndAfterLosses() }
+      if faults.isHealed, !bitFlips.hasLosses, isAllOver { break }
       if now > faults.deadline { findLiveness() }
       if steps > Self.stepsMax { reportViolation("no spinning", "\(steps) turns, and no end") }
     }
@@ -174,7 +177,7 @@ struct World {
     case .resumeProcess(let process, let incarnation):
       if isAlive(process, incarnation) { resumeProcess(process) }
     case .heal: heal()
-    case .inspection: inspect()
+    case .inspection: if !bitFlips.hasLosses { inspect() }
     case .cloud(let event): handleEvent(event)
     }
   }
@@ -199,6 +202,7 @@ struct World {
   }
 
   mutating func reportViolation(_ invariant: String, _ violation: String) {
+    guard !bitFlips.hasLosses || invariant == "no spinning" else { return }
     invariants.findings.append(Finding(invariant: invariant, violation: violation, time: now))
     addTrace(.master, 99, "FOUND against \"\(invariant)\": \(violation)")
   }

@@ -152,6 +152,7 @@ final class ChaosCluster: Sendable {
   func begin(_ fault: Fault) {
     switch fault {
     case .kill(let role): roles[role]?.send(SIGKILL)
+    case .flipBits(let master, let seed): flipBits(of: master, seed: seed)
     case .terminate(let role): roles[role]?.send(SIGTERM)
     case .pause(let role, _): roles[role]?.send(SIGSTOP)
     case .cut(let line, let cut, _): if let (proxy, peer) = lines[line] { proxy.cut(peer, cut) }
@@ -168,7 +169,7 @@ final class ChaosCluster: Sendable {
     case .pause(let role, _): roles[role]?.send(SIGCONT)
     case .cut(let line, _, _): if let (proxy, peer) = lines[line] { proxy.cut(peer, nil) }
     case .fill(let master, _): unlink(ballast(of: master))
-    case .kill, .terminate, .shutDown, .setClock, .killRoles, .killMachine: break
+    case .kill, .flipBits, .terminate, .shutDown, .setClock, .killRoles, .killMachine: break
     }
   }
 

@@ -99,6 +99,8 @@ enum Cut: String, CaseIterable {
 enum Fault: Hashable, CustomStringConvertible {
   /// SIGKILL. The role is started again, like by `reeve up`.
   case kill(Role)
+  /// SIGKILL for a master, after a bit has flipped in each kind of file that it can replace. The number is a seed.
+  case flipBits(Role, UInt64)
   /// SIGTERM. The role is started again.
   case terminate(Role)
   /// SIGSTOP, then SIGCONT after this number of milliseconds.
@@ -120,7 +122,7 @@ enum Fault: Hashable, CustomStringConvertible {
   /// Milliseconds until the fault is healed.
   var length: Int {
     switch self {
-    case .kill, .terminate, .shutDown, .setClock, .killRoles, .killMachine: 0
+    case .kill, .flipBits, .terminate, .shutDown, .setClock, .killRoles, .killMachine: 0
     case .pause(_, let length), .cut(_, _, let length), .fill(_, let length): length
     }
   }
@@ -135,6 +137,7 @@ enum Fault: Hashable, CustomStringConvertible {
   var kind: String {
     switch self {
     case .kill(let role): "kill \(Self.level(role))"
+    case .flipBits: "flipped bits of a master"
     case .terminate(let role): "terminate \(Self.level(role))"
     case .pause(let role, let length): "\(length >= Self.long ? "long pause" : "pause") \(Self.level(role))"
     case .cut(let line, let cut, let length):
@@ -169,6 +172,7 @@ enum Fault: Hashable, CustomStringConvertible {
   var description: String {
     switch self {
     case .kill(let role): "kill \(role)"
+    case .flipBits(let role, let seed): "flip bits of \(role) by seed \(seed), and kill it"
     case .terminate(let role): "terminate \(role)"
     case .pause(let role, let length): "pause \(role) for \(length) ms"
     case .cut(let line, let cut, let length): "cut \(line), \(cut.rawValue), for \(length) ms"
@@ -196,7 +200,11 @@ struct FaultPlan {
     steps = (0..<count).map { i in
       let wait = Int.random(in: 100...1_500, using: &random)
       if let long = Self.longFault(i, &random) { return Step(wait: wait, fault: long) }
-      return Step(wait: wait, fault: Self.fault(store, &random))
+      let fault = Self.fault(store, &random)
+      if case .kill(let role) = fault, role.isMaster, i.isMultiple(of: 2) {
+        return Step(wait: wait, fault: .flipBits(role, seed &+ UInt64(i)))
+      }
+      return Step(wait: wait, fault: fault)
     }
   }
 

@@ -68,6 +68,7 @@ extension Fault {
     case .cut(.nodeToRack(let i), _, _), .cut(.nodeToMaster(let i), _, _):
       Role.node(i).concerns(node)
     case .cut(.rackToMaster(let i), _, _): Role.rack(i).concerns(node)
+    case .flipBits: true
     case .shutDown(let i): Role.node(i).concerns(node)
     case .cut(.clientToMaster, _, _), .cut(.masterToEtcd, _, _), .fill, .killRoles, .killMachine: true
     }

@@ -92,6 +92,15 @@ import Testing
     for result in await simulate(worlds).failures { Issue.record("\(result.command): \(result.findings)") }
   }
 
+  @Test func `a cluster recovers from flipped bits, and reuses no number`() async {
+    let worlds = Self.seeds(30).map { seed in
+      var options = SimulationOptions(seed: seed, nodes: 3, jobs: 8, hasGangs: seed.isMultiple(of: 3))
+      options.hasBitFlips = true
+      return options
+    }
+    for result in await simulate(worlds).failures { Issue.record("\(result.command): \(result.findings)") }
+  }
+
   @Test func `a seed with pools gives the same world each time`() {
     for seed in 1...3 as ClosedRange<UInt64> {
       let options = SimulationOptions(

@@ -47,6 +47,8 @@ package struct Simulate: ParsableCommand, Sendable {
   @Flag(name: .customLong("gangs"), help: "Add tasks on several nodes") package var hasGangs = false
   @Flag(name: .customLong("power-cuts"), help: "Let dying machines lose their unsynced files")
   package var hasPowerCuts = false
+  @Flag(name: .customLong("bit-flips"), help: "Damage and repair the journal of stopped masters")
+  package var hasBitFlips = false
   @Flag(name: .customLong("trace"), help: "Print a line for each event, with its simulated time")
   package var isTraced = false
   /// Measures how many seeds the checkers need to find a planted bug, from nine different first seeds. `all`:
@@ -83,6 +85,7 @@ package struct Simulate: ParsableCommand, Sendable {
       ("--seed", seed != nil, [.faults, .pods, .blocks, .shares]), ("--seeds", seeds != nil, [.faults]),
       ("--jobs", jobs != nil, [.faults]), ("--pools", hasPools, [.faults]), ("--trace", isTraced, [.faults]),
       ("--power-cuts", hasPowerCuts, [.faults]), ("--gangs", hasGangs, [.faults]),
+      ("--bit-flips", hasBitFlips, [.faults]),
       ("--planted-bug", plantedBug != nil, [.faults]),
       ("--nodes", nodes != nil, [.faults, .log, .workflow, .blocks]),
       ("--racks", !racks.isEmpty, [.faults] + SimulationKind.workloads),

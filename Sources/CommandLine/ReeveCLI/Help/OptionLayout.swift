@@ -56,7 +56,7 @@ struct OptionLayout {
   private static let simulations = OptionLayout(
     titles: [
       ("Cluster", "nodes racks seed"),
-      ("Random clusters with faults", "seeds jobs pools gangs power-cuts trace"),
+      ("Random clusters with faults", "seeds jobs pools gangs power-cuts bit-flips trace"),
       ("All workloads", "policy criteria svg json"),
       ("Job logs", "cores memory max-jobs users starts"),
       ("Workflows", "unknown-times"),

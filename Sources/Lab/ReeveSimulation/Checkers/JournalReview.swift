@@ -6,7 +6,7 @@ package import ReeveModel
 ///   at rest.
 package func reviewJournal(_ entries: some Sequence<JournalEntry>) -> [String] {
   var checkers: [any Checker] = [
-    Attempts(), SingleEndCheck(), Dependencies(), PolicyOrder(), Cancellation(), Fences(),
+    Attempts(), SingleEndCheck(), Dependencies(), PolicyOrder(), Cancellation(), Fences(), UniqueNumbers(),
   ]
   var ledger = ReferenceLedger()
   for (index, entry) in entries.enumerated() {

@@ -29,6 +29,10 @@ package struct RecordAudit: Sendable {
   private var parts: [AuditedPart] = []
   private var partsOf: [JobID: [Int]] = [:]
   private var tasks: [AuditedTask] = []
+  /// Where the numbers of tasks jump, because a term has followed a torn end. `offset` leads to the index.
+  private var gaps = [(first: TaskNumber(0), offset: 1)]
+  private var term = Term(0)
+  private var maySkipNumbers = false
   private var highest = AttemptID.none
   /// The first problems, as sentences.
   package private(set) var findings: [String] = []
@@ -41,6 +45,8 @@ package struct RecordAudit: Sendable {
   /// Checks the next entry of the journal. The first call needs the first entry.
   package mutating func checkEntry(_ entry: JournalEntry) {
     switch entry {
+    case .termBegan(let next):
+      (maySkipNumbers, term) = (maySkipNumbers || next.rawValue > term.rawValue + 1, next)
     case .jobSubmitted(let job): add(job)
     case .assigned(_, let first, let numbers):
       if first <= highest { reportViolation("attempt \(first) is given after \(highest)") }
@@ -103,7 +109,10 @@ package struct RecordAudit: Sendable {
   // MARK: Journal entries
 
   private mutating func add(_ job: SubmittedJob) {
-    if job.firstTask.index != tasks.count + 1 {
+    if exchange(&maySkipNumbers, with: false), position(of: job.firstTask) > tasks.count {
+      gaps.append((job.firstTask, job.firstTask.index - tasks.count))
+    }
+    if position(of: job.firstTask) != tasks.count {
       reportViolation("job \(job.spec.id) begins with task \(job.firstTask), after \(tasks.count)")
     }
     partsOf[job.spec.id, default: []].append(parts.count)
@@ -187,8 +196,12 @@ package struct RecordAudit: Sendable {
 
   // MARK: Names
 
+  private func position(of number: TaskNumber) -> Int {
+    number.index - (gaps.last { $0.first <= number }?.offset ?? 1)
+  }
+
   private mutating func index(of number: TaskNumber) -> Int? {
-    if tasks.indices.contains(number.index - 1) { return number.index - 1 }
+    if tasks.indices.contains(position(of: number)) { return position(of: number) }
     reportViolation("task \(number) is spoken of, and was never submitted")
     return nil
   }

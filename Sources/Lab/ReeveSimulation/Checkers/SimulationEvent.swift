@@ -74,6 +74,7 @@ struct InvariantChecks: Sendable {
   var tally = CoverageTally()
   private(set) var ledger = ReferenceLedger()
   private var checkers: [any Checker]
+  private var hasLedger = true
 
   init(_ options: SimulationOptions) {
     checkers = [
@@ -86,7 +87,7 @@ struct InvariantChecks: Sendable {
       TrueEnds(),
       Reasons(),
       OrderedEnds(), Losses(), Overlaps(), FailureDetectorCheck(nodeTimeout: options.master.nodeTimeout),
-      WallTimes(), UsageSums(),
+      WallTimes(), UsageSums(), UniqueNumbers(),
       Shown(), Outboxes(), Fences(),
       Replay(interval: options.checksEachStep ? 1 : 64),
     ]
@@ -100,6 +101,12 @@ struct InvariantChecks: Sendable {
     checkers.append(RemadeOutputs())
   }
 
+  /// Keeps only the checkers that need no ledger, because the journal has lost durable entries.
+  mutating func abandonLedger() {
+    hasLedger = false
+    checkers.removeAll { !($0 is UniqueNumbers || $0 is CapacityCheck) }
+  }
+
   mutating func observe(_ event: SimulationEvent, at time: Instant) {
     ledger.now = time
     for i in checkers.indices {
@@ -109,7 +116,7 @@ struct InvariantChecks: Sendable {
       // Later checkers may rely on the invariant that was just violated.
       guard findings.isEmpty else { return }
     }
-    guard case .durable(let entry) = event else { return }
+    guard hasLedger, case .durable(let entry) = event else { return }
     count(entry)
     tally.countGangs(in: entry, ledger)
     ledger.apply(entry)

@@ -79,6 +79,8 @@ package enum PlantedBug: String, Sendable, CaseIterable {
   case favoursUser
   /// An agent doesn't notice that its machine has lost power.
   case hidesPowerCut
+  /// A damaged journal is cut without skipping numbers.
+  case reusesNumbers
   /// The master doesn't learn that a member was returned, so that the others keep their nodes.
   case keepsPartialGang
   /// The command of a gang starts before the other members.
@@ -107,6 +109,7 @@ package enum PlantedBug: String, Sendable, CaseIterable {
     case .forgetsReceipts: SingleEffectCheck.invariant
     case .favoursUser: UserOrder.invariant
     case .hidesPowerCut: LostFiles.invariant
+    case .reusesNumbers: UniqueNumbers.invariant
     case .skipsBarrier: GangMembers.invariant
     case .sparesMembers, .killsMembersOnce: GangProgressCheck.stopInvariant
     case .endsGangEarly: GangResults.invariant
