@@ -74,7 +74,7 @@ extension ClusterTests.ParallelTests {
         try rewrite(path, harmed)
         let up = try await cluster.reeve("up", "--data", cluster.data)
         #expect(up.status == 6 && up.stdout.isEmpty, "\(up)")
-        for words in ["is damaged at byte", path, "nothing was changed", "truncate --size"] {
+        for words in ["is damaged at byte", path, "nothing was changed", "reeve store repair"] {
           #expect(up.stderr.contains(words), "\(words): \(up.stderr)")
         }
         #expect(try Data(contentsOf: URL(filePath: path)) == harmed)

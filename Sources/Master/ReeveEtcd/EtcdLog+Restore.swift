@@ -21,7 +21,9 @@ extension EtcdLog {
     term: UInt32
   ) throws {
     // The compaction frees the space of the replaced cluster.
-    let revision = try writeToEmptyStore([.put(store.key("term"), Self.text(UInt64(term)))])
+    let revision = try writeToEmptyStore(
+      ["term", "restore"].map { .put(store.key($0), Self.text(UInt64(term))) }
+    )
     let usage = try wait { [store] in
       try await store.client.compact(before: revision, within: store.longTimeout)
       return try await store.usage()

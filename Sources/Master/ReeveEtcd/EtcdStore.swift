@@ -17,6 +17,7 @@ import ReeveWire
 /// | `masters/ADDRESS` | a standby, deleted with its lease |
 /// | `successor` | the address of the chosen successor |
 /// | `term` | the highest term, if the journal was restored to an earlier state |
+/// | `restore` | the value of `term` when a backup was restored |
 /// | `usage/SLOT` | a sample of the cluster's load |
 package struct EtcdStore: Sendable {
   let client: EtcdClient
@@ -110,8 +111,13 @@ package struct EtcdStore: Sendable {
 
   /// The highest term that earlier masters had, if the journal may lack it. 0: the journal has all terms.
   /// - Throws: `JournalError`.
-  package func highestTerm() async throws -> UInt32 {
-    let answer = try await transact([.range(key("term"))])
+  package func highestTerm() async throws -> UInt32 { try await term(named: "term") }
+
+  /// The term to which the last restore of a backup has skipped. 0: there was none.
+  package func restoredTerm() async throws -> UInt32 { try await term(named: "restore") }
+
+  private func term(named name: String) async throws -> UInt32 {
+    let answer = try await transact([.range(key(name))])
     return answer.responses.first?.responseRange.kvs.first.flatMap { UInt32($0.text) } ?? 0
   }
 

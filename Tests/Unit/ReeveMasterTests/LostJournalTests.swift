@@ -39,7 +39,7 @@ import Testing
     // Tries twice, because a refused start must change nothing.
     for _ in 0..<2 {
       let error = #expect(throws: JournalError.self) { try data.open() }
-      for words in words + ["nothing was changed", "reeve store reset --data \(data.path)"] {
+      for words in words + ["nothing was changed", "--data \(data.path)"] {
         #expect(error?.description.contains(words) == true, "\(words): \(error?.description ?? "")")
       }
       #expect(throws: JournalError.self) { try StoreCheck.run(on: data.path) }
@@ -52,7 +52,7 @@ import Testing
     try remove("journal")
     expectRefusal("position 6")
     try remove("snapshots")
-    expectRefusal("has no journal", "position 6")
+    expectRefusal("has no journal", "position 6", "reeve store reset")
   }
 
   @Test func `an older copy of the journal is refused`() throws {
@@ -62,7 +62,7 @@ import Testing
     _ = try data.open().append([.termBegan(Term(4))], at: .none)
     try FileManager.default.removeItem(atPath: master + "/journal")
     try FileManager.default.copyItem(atPath: copy, toPath: master + "/journal")
-    expectRefusal("up to position 6", "term 4", "--keep")
+    expectRefusal("up to position 6", "term 4", "reeve store repair")
   }
 
   @Test func `an older copy of the whole directory is refused`() throws {
@@ -72,7 +72,7 @@ import Testing
     _ = try data.open().append([.termBegan(Term(4))], at: .none)
     try FileManager.default.removeItem(atPath: master)
     try FileManager.default.copyItem(atPath: copy, toPath: master)
-    expectRefusal("up to position 6", "term 4", "--keep")
+    expectRefusal("up to position 6", "term 4", "reeve store repair")
   }
 
   @Test func `a missing journal is refused even if the term files are missing too`() throws {
@@ -130,7 +130,7 @@ import Testing
     let segment = try #require(try data.segments().last)
     // The journal now ends after its second term.
     try cut(master + "/journal/" + segment, behind: 4)
-    expectRefusal("up to position 4", "--keep")
+    expectRefusal("up to position 4", "reeve store repair")
     var reset: StoreReset? = try await StoreReset(of: data.path, nil)
     #expect(try await reset?.keepRemainingState() == 4)
     reset = nil
@@ -150,6 +150,29 @@ import Testing
     #expect(jobs.nextTask == TaskNumber(10_000_000_007))
   }
 
+  @Test(arguments: 0..<6) func `after a flipped bit in any entry, the next term skips numbers`(intact: Int)
+    throws
+  {
+    try write()
+    let path = master + "/journal/" + (try #require(try data.segments().last))
+    var bytes = [UInt8](try Data(contentsOf: URL(filePath: path)))
+    bytes[offset(behind: intact, in: bytes) + 24] ^= 1
+    try Data(bytes).write(to: URL(filePath: path))
+    do {
+      let repair = try StoreRepair(of: StoreLayout(data.path))
+      #expect(repair.isNeeded == (intact < 5))
+      #expect(
+        repair.loss.jobs.map(\.id.text) == Array(["job-1", "job-2", "job-3"].dropFirst((intact + 1) / 2))
+      )
+      if repair.isNeeded { #expect(FileManager.default.fileExists(atPath: try repair.run() + "/journal")) }
+    }
+    // This master ends before its first entry, so the next one sees no damage.
+    _ = try MasterFiles(under: FileLease(taking: master)) { _ in }
+    let state = try data.state()
+    #expect(state.jobs.jobs.count == intact / 2)
+    #expect(try data.open().nextTerm(after: state.term) > Term(10_003))
+  }
+
   @Test func `a reset is refused while a master runs`() async throws {
     try write()
     let files = try data.open()
@@ -157,16 +180,19 @@ import Testing
     withExtendedLifetime(files) {}
   }
 
-  /// Keeps the first `count` frames of a segment. Each begins with a header of 24 bytes, with its length at
-  /// byte 8.
+  /// Keeps the first `count` frames of a segment.
   private func cut(_ path: String, behind count: Int) throws {
-    var bytes = [UInt8](try Data(contentsOf: URL(filePath: path)))
+    let bytes = [UInt8](try Data(contentsOf: URL(filePath: path)))
+    try Data(bytes[..<offset(behind: count, in: bytes)]).write(to: URL(filePath: path))
+  }
+
+  /// Each frame begins with a header of 24 bytes, with its length at byte 8.
+  private func offset(behind count: Int, in bytes: [UInt8]) -> Int {
     var offset = 4_096
     for _ in 0..<count {
       let length = (0..<4).reduce(0) { $0 | Int(bytes[offset + 8 + $1]) << (8 * $1) }
       offset += (24 + length + 7) / 8 * 8
     }
-    bytes.removeSubrange(offset...)
-    try Data(bytes).write(to: URL(filePath: path))
+    return offset
   }
 }

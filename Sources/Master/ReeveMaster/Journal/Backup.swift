@@ -48,8 +48,10 @@ package struct Backup: Codable, Sendable {
     func addEntries(_ entries: [JournalEntry]) throws {
       for case .ended(let ends) in entries { try file.add(.results, encodeResults(ends)) }
     }
+    let restoredTerm = try await store?.restoredTerm() ?? 0
     let directories = try layout.directories(usesEtcd: usesEtcd).filter {
       try ClusterID.read(in: $0) == cluster
+        && !StoreRestore.isOutdated($0, of: cluster, restoredAt: restoredTerm)
     }
     var checks: [StoreCheck] = []
     if let store {

@@ -174,9 +174,7 @@ struct Compaction: Sendable {
     // Entries before the snapshot aren't replayed. Their results must therefore be in the history.
     try history.sync()
     if archive.hasUnwritten { try archive.flush() }
-    let newSnapshot = try snapshots.write(position: position) { add in
-      try restored.state.forEachPart(at: restored.wall) { try add(encodeSnapshotPart($0)) }
-    }
+    let newSnapshot = try restored.write(to: snapshots)
     try terms.reached(position)
     try history.removeSegments(keeping: restored.state.jobs.taskRanges, before: restored.state.jobs.nextTask)
     // The base of this snapshot becomes the older of the two. It was just read, so it is intact.

@@ -38,7 +38,8 @@ package struct MasterFiles {
     self.replica = replica
     let directory = lease.directory
     cluster = try ClusterID.readOrCreate(in: directory)
-    terms = try TermFile(under: lease, of: cluster)
+    let terms = try TermFile(under: lease, of: cluster)
+    self.terms = terms
     let snapshots = try FileSnapshots(of: cluster, in: directory)
     restored = try followedState ?? RestoredState(from: snapshots, isUrgent: true, warn: warn)
     journal = try FileJournal(
@@ -49,7 +50,13 @@ package struct MasterFiles {
         after: restored.position,
         lastPositionMin: restored.unreadable,
         termRecord: isCopy ? nil : terms.record
-      )
+      ),
+      beforeCut: {
+        // A copy gets its lost entries from etcd again.
+        guard !isCopy, let record = terms.record, record.term > 0 else { return }
+        try terms.skip(through: record.term + Term.skipped(forAge: .zero))
+        warn("the end of the journal is lost, so new jobs skip at least a million numbers")
+      }
     )
     history = try FileHistory(directory: directory)
     let archive = try JobArchive(in: directory)
@@ -60,6 +67,13 @@ package struct MasterFiles {
     history.complete(restored.unwrittenEnds)
     // An earlier leader may have died before it had added the last results to the history.
     history.complete(restored.lastEnds)
+    // A standby has read these entries before they were damaged. No file has them any more.
+    if followedState != nil, journal.hasHoles {
+      do {
+        try history.sync()
+        try restored.write(to: snapshots)
+      } catch { warn("the snapshot at position \(restored.position) isn't written: \(error)") }
+    }
     state = TransferBox(restored.state)
     restored.state = ClusterState()
     compaction = Compaction(
@@ -283,7 +297,7 @@ extension ClusterID {
         .invalid,
         field: "cluster",
         "\"\(path)\" doesn't contain a cluster ID of 32 hexadecimal digits",
-        hint: "restore the file that belongs to this journal"
+        hint: JournalError.restoreOrRepair(path)
       )
     }
     return ClusterID(value: value)

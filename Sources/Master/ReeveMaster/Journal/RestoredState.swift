@@ -126,6 +126,12 @@ package struct RestoredState: Sendable {
     return Term.skipped(forAge: TimeSpan(microseconds: age))
   }
 
+  @discardableResult func write(to snapshots: FileSnapshots) throws -> SnapshotManifest {
+    try snapshots.write(position: position) { add in
+      try state.forEachPart(at: wall) { try add(encodeSnapshotPart($0)) }
+    }
+  }
+
   /// Notes that a snapshot of this state was made.
   mutating func noteSnapshot(bytes: Int) { (self.bytes, journalBytes) = (bytes, 0) }
 

@@ -31,6 +31,15 @@ package struct StoreCheck: Sendable {
   package static func run(on data: String) throws -> StoreCheck {
     var check = try run(in: StoreLayout(data).shared, of: StoreLayout(data))
     check.warnings += try check.warnings(about: ArchiveFile(in: StoreLayout(data).shared))
+    let damaged = try HistoryScan(directory: StoreLayout(data).shared).damagedTasks()
+    if let first = damaged.first {
+      let name = check.restored.state.jobs.number(of: first).map {
+        "job \(check.restored.state.jobs[$0].spec.id)"
+      }
+      check.warnings.append(
+        "\(StoreLayout(data).shared)/history has damaged results (\(damaged.count)), the first of \(name ?? "an archived job")"
+      )
+    }
     return check
   }
 
@@ -142,10 +151,8 @@ package struct StoreCheck: Sendable {
       do {
         let snapshot = try RestoredState(manifest, of: files)
         snapshots.insert(manifest.position, at: 0)
-        guard var olderState = state else {
-          state = snapshot
-          continue
-        }
+        // A master needs only the newest snapshot, even if the journal before it is damaged.
+        guard var olderState = exchange(&state, with: snapshot) else { continue }
         try olderState.advance(through: manifest.position, of: journal)
         if olderState.state != snapshot.state {
           warn(
@@ -153,9 +160,9 @@ package struct StoreCheck: Sendable {
               + "previous snapshot"
           )
         }
-        state = snapshot
       } catch let error as JournalError where error.code == .damaged {
-        warn("the snapshot at position \(manifest.position) is unusable: \(error)")
+        let problem = state?.position == manifest.position ? "follows a damaged journal" : "is unusable"
+        warn("the snapshot at position \(manifest.position) \(problem): \(error.message)")
       }
     }
     var newest = state ?? RestoredState()

@@ -16,6 +16,11 @@ package struct StoreLayout: Sendable {
   var backupToImport: String { "\(data)/\(Self.importName)" }
   static let importName = "import.backup"
 
+  /// A new path for files that an operation replaces.
+  func replaced(_ cluster: ClusterID, by operation: String) -> String {
+    "\(data)/\(StoreReset.backupDirectory)/\(cluster)/\(operation)-\(UUID().uuidString)"
+  }
+
   /// The existing directories of masters with or without etcd.
   func directories(usesEtcd: Bool) -> [String] {
     guard usesEtcd else { return FileManager.default.fileExists(atPath: shared) ? [shared] : [] }

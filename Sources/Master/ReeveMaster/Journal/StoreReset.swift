@@ -108,11 +108,11 @@ package struct StoreReset: Sendable {
 
   /// Lets the next master continue with the remaining state, in a higher term than all earlier ones.
   /// - Returns: The last position of that state.
-  /// - Throws: `JournalError` with a solution if the state is damaged, or `Refusal` if there is none.
+  /// - Throws: `JournalError`, or `Refusal` if no state is left.
   package func keepRemainingState() async throws -> UInt64 {
     guard let cluster = loss.cluster else { throw Self.nothingLeft(data) }
     try confirmLeases()
-    guard let store else { return try keepFiles(of: cluster) }
+    guard let store else { return try keepFiles() }
     guard try await store.cluster() != nil else { throw Self.nothingLeft("the store") }
     // The check comes first, because a damaged store may need the copies on this machine.
     let remaining = try await StoreCheck.run(on: store).restored
@@ -130,29 +130,17 @@ package struct StoreReset: Sendable {
       for name in ["archive", "history"] where FileManager.default.fileExists(atPath: "\(target)/\(name)") {
         try moveDurably("\(target)/\(name)", to: "\(lease.directory)/\(name)")
       }
+      try HistoryScan(directory: lease.directory).removeResults(from: remaining.state.firstFreeAttempt)
     }
     return remaining.position
   }
 
-  private func keepFiles(of cluster: ClusterID) throws -> UInt64 {
-    let directory = "\(data)/master"
-    let snapshots = try FileSnapshots(of: cluster, in: directory)
-    var state = try RestoredState(from: snapshots, isUrgent: true) { _ in }
-    let journal = JournalFiles(directory: directory)
-    let expected = JournalExpectation(
-      cluster: cluster.value,
-      after: state.position,
-      lastPositionMin: state.unreadable
-    )
-    let end = try journal.check(expecting: expected) { _ in }
-    guard end > 0 else { throw Self.nothingLeft(directory) }
-    try state.advance(through: end, of: journal)
-    guard let lease = leases.first else { throw Self.nothingLeft(directory) }
-    let hasJournal = end > state.position || (try? journal.hasSegments) ?? false
-    let terms = try TermFile(under: lease, of: cluster)
-    try terms.accept(state.state.term.rawValue, at: hasJournal ? end : 0)
-    try terms.skip(state.skippedTerms)
-    return end
+  private func keepFiles() throws -> UInt64 {
+    guard let lease = leases.first else { throw Self.nothingLeft(data) }
+    let repair = try StoreRepair(of: StoreLayout(data), under: lease)
+    guard repair.position > 0 else { throw Self.nothingLeft(lease.directory) }
+    _ = try repair.run()
+    return repair.position
   }
 
   /// Waits until the store has no masters. A master that has just died remains listed until its lease

@@ -118,12 +118,11 @@ package struct StoreRestore: Sendable {
     try HistoryCopy(into: files).read(backup: path)
     let terms = try TermFile(in: directory, of: backup.clusterValue)
     try terms.accept(restored.state.term.rawValue, at: backup.position)
-    try terms.skip(term - restored.state.term.rawValue)
+    try terms.skip(through: term)
   }
 
   private func replaceFiles(by staged: String, as target: String) throws {
-    let replaced =
-      "\(layout.data)/\(StoreReset.backupDirectory)/\(backup.cluster)/restored-\(UUID().uuidString)"
+    let replaced = layout.replaced(backup.cluster, by: "restored")
     let tokenPath = layout.data + "/token"
     let hasToken = (try? Token.read(tokenPath).text) == backup.token
     for name in ["master", "masters", "term", StoreLayout.importName] + (hasToken ? [] : ["token"])
@@ -132,5 +131,32 @@ package struct StoreRestore: Sendable {
     }
     if !hasToken { try writeWhole(backup.token + "\n", to: tokenPath) }
     try moveDurably(staged, to: target)
+  }
+}
+
+// The masters on other machines learn of a restore from etcd.
+extension StoreRestore {
+  /// Whether a master's directory is from before the restore that skipped to `term`.
+  static func isOutdated(_ directory: String, of cluster: ClusterID, restoredAt term: UInt32) -> Bool {
+    (try? TermFile.read(in: directory, of: cluster.value)).map { $0.highest < term } ?? false
+  }
+
+  /// Moves files from before the last restore away, because they have results that are lost.
+  /// - Returns: Whether there were any.
+  static func follow(in store: EtcdStore, under lease: FileLease, of cluster: ClusterID, _ data: String)
+    async throws -> Bool
+  {
+    let (term, directory) = (try await store.restoredTerm(), lease.directory)
+    let hasOldFiles = isOutdated(directory, of: cluster, restoredAt: term)
+    if hasOldFiles {
+      let replaced = StoreLayout(data).replaced(cluster, by: "restored")
+      for name in try FileManager.default.contentsOfDirectory(atPath: directory)
+      where !["cluster", "lease", "lock", "term"].contains(name) {
+        try moveDurably("\(directory)/\(name)", to: "\(replaced)/\(name)")
+      }
+    }
+    try TermFile.removeIfDamaged(in: directory)
+    try TermFile(under: lease, of: cluster).skip(through: term)
+    return hasOldFiles
   }
 }

@@ -75,7 +75,8 @@ final class EtcdStandby: Sendable {
         if let first = leader.value { writeClientAddresses(proxies.address, first) }
         if masters.leader != nil { leaderSeen = .now }
         if copy == nil {
-          if hasNoClusterID { try await JournalCopy.replace(files, with: journal, of: cluster) }
+          let isRestored = try await StoreRestore.follow(in: store, under: files, of: cluster, options.data)
+          if hasNoClusterID || isRestored { try await JournalCopy.replace(files, with: journal, of: cluster) }
           hasNoClusterID = false
           copy = try await JournalCopy(files, options, log, of: journal)
         }
@@ -99,7 +100,7 @@ final class EtcdStandby: Sendable {
         try await lease.publishPosition(copy?.restored.position ?? 0)
         try await Task.sleep(for: Self.pause)
       } catch let error as JournalError where [.segmentMissing, .damaged].contains(error.code) {
-        log.notice("restoring snapshot from etcd", metadata: ["reason": "\(error)"])
+        log.notice("restoring snapshot from etcd", metadata: ["reason": "\(error.message)"])
         (copy, hasNoClusterID) = (nil, true)
         try await Task.sleep(for: Self.outagePause)
       } catch let error as JournalError where [.unreachable, .diskFull, .unusable].contains(error.code) {

@@ -66,3 +66,13 @@ package func moveDurably(_ path: String, to target: String) throws(JournalError)
   guard rename(path, target) == 0 else { throw .system(errno, "move", path) }
   for path in [target, path] { try Directory.sync(Directory.parent(of: path)) }
 }
+
+/// Makes a directory durable, with all files and directories in it.
+package func syncFiles(in path: String) throws(JournalError) {
+  for name in try Directory.names(in: path) where name != "." && name != ".." {
+    let isDirectory = access("\(path)/\(name)/.", F_OK) == 0
+    try isDirectory
+      ? syncFiles(in: "\(path)/\(name)") : Descriptor(opening: "\(path)/\(name)", flags: O_RDONLY).sync()
+  }
+  try Directory.sync(path)
+}

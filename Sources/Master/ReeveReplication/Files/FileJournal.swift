@@ -15,6 +15,9 @@ import Glibc
 package final class FileJournal: Journal {
   package private(set) var nextPosition: UInt64
 
+  /// Whether entries up to `JournalExpectation.after` were found to be damaged.
+  package let hasHoles: Bool
+
   /// The free capacity of the journal.
   package let room: JournalCapacity
 
@@ -41,13 +44,15 @@ package final class FileJournal: Journal {
   ///   - segmentBytes: The maximum length of a segment (at least 8 KiB). A large payload can exceed it.
   ///   - warn: Called with a sentence for each problem that was repaired or ignored.
   ///   - expected: The known properties of the journal.
+  ///   - beforeCut: Called before the end is cut off. Afterwards, nothing shows that entries may be lost.
   /// - Throws: `JournalError`.
   /// - Complexity: Reads every byte of the segments after the snapshot, one segment in memory at a time.
   package init(
     under lease: FileLease,
     segmentBytes: Int = 64 << 20,
     warn: (String) -> Void,
-    expecting expected: JournalExpectation
+    expecting expected: JournalExpectation,
+    beforeCut: () throws -> Void = {}
   ) throws {
     self.lease = lease
     files = JournalFiles(directory: lease.directory)
@@ -61,6 +66,9 @@ package final class FileJournal: Journal {
     after = expected.after
     var opening = JournalRecovery(files: files, expected)
     try opening.readSegments(warn: warn)
+    if opening.tornLength != nil { try beforeCut() }
+    try opening.eraseTornEnd()
+    hasHoles = opening.hasHoles
     let capacity = min(Self.firstSegmentBytes, self.segmentBytes)
     nextPosition = opening.nextPosition
     activeSegment =
@@ -125,7 +133,7 @@ package final class FileJournal: Journal {
       throw JournalError(
         .segmentMissing,
         "\(file.path) was deleted while the master was running",
-        hint: "restore the file, or run `reeve store reset`"
+        hint: JournalError.restoreOrRepair(file.path)
       )
     }
     try writer.load(payload)

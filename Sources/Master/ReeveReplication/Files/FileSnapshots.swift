@@ -107,11 +107,13 @@ package struct FileSnapshots: Snapshots, Sendable {
     return manifest
   }
 
-  package func removeOlder(than position: UInt64) throws {
-    for olderPosition in try positions() where olderPosition < position {
+  package func removeOlder(than position: UInt64) throws { try remove { $0 < position } }
+
+  package func remove(where isUnneeded: (_ position: UInt64) -> Bool) throws {
+    for position in try positions() where isUnneeded(position) {
       // The manifest is deleted first, so that an incomplete snapshot doesn't count.
-      unlink("\(path(of: olderPosition))/\(ManifestFile.name)")
-      try Directory.remove(path(of: olderPosition))
+      unlink("\(path(of: position))/\(ManifestFile.name)")
+      try Directory.remove(path(of: position))
     }
   }
 

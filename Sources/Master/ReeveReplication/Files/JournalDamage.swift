@@ -1,19 +1,24 @@
+import ReeveModel
+
 /// Messages for journals that can't be opened. They name the file, the offset and a solution.
 extension JournalError {
-  static func damaged(
-    _ path: String,
-    offset: Int,
-    position: UInt64,
-    because reason: String,
-    laterSegments: Bool
-  ) -> JournalError {
+  /// The advice to repair the journal. `path` is the master's directory, or a file in it.
+  package static func repairAdvice(_ path: String) -> String {
+    let parts = path.split(separator: "/", omittingEmptySubsequences: false)
+    let data = parts.lastIndex(of: "master").map { parts[..<$0].joined(separator: "/").shellWord } ?? "DIR"
+    return "run `reeve store repair --data \(data) --yes`; without --yes, it first lists the losses"
+  }
+
+  package static func restoreOrRepair(_ path: String) -> String {
+    "put an intact copy back, or " + repairAdvice(path)
+  }
+
+  static func damaged(_ path: String, offset: Int, position: UInt64, because reason: String) -> JournalError {
     JournalError(
       .damaged,
       "\(path) is damaged at byte \(offset) (position \(position)), and not by an interrupted "
         + "append, because \(reason); nothing was changed",
-      hint: "restore the file from a backup; without one, run `truncate --size=\(offset) "
-        + "\(path)`\(laterSegments ? " and move all later segments away" : ""), which loses position "
-        + "\(position) and all later ones"
+      hint: restoreOrRepair(path)
     )
   }
 
@@ -36,8 +41,7 @@ extension JournalError {
       .newerFormat,
       "this version of Reeve can't read the entry at byte \(offset) (position \(position)) of "
         + "\(path): \(reason); nothing was changed",
-      hint: "start the version that wrote it, or a later one; otherwise run `truncate --size=\(offset) "
-        + "\(path)` and move all later segments away, which loses this entry and all later ones"
+      hint: "start the version that wrote it, or a later one; otherwise " + repairAdvice(path)
     )
   }
 
@@ -47,8 +51,7 @@ extension JournalError {
       JournalError(
         .damaged,
         "\(path) is damaged at byte 0: the segment header is missing; nothing was changed",
-        hint: "restore the file from a backup; without one, move it and all later segments away, which "
-          + "loses their entries"
+        hint: restoreOrRepair(path)
       )
     case .newer(let version):
       newer(path, noun: "format \(version)")
@@ -86,7 +89,8 @@ extension JournalError {
     JournalError(
       .otherCluster,
       "\(path) belongs to cluster \(hexadecimal(found)), not to \(hexadecimal(expected))",
-      hint: "start that cluster here, or use another directory"
+      hint: "start that cluster here, or use another directory; if the file `cluster` is damaged, "
+        + repairAdvice(path)
     )
   }
 
@@ -96,8 +100,7 @@ extension JournalError {
       .segmentMissing,
       "\(path) is missing: \(directory) has a gap from position \(positions.lowerBound) to "
         + "\(positions.upperBound - 1); nothing was changed",
-      hint: "restore the file from a backup; without one, move all later segments away, which loses "
-        + "position \(positions.lowerBound) and all later ones"
+      hint: restoreOrRepair(path)
     )
   }
 
@@ -108,13 +111,11 @@ extension JournalError {
     after snapshot: UInt64,
     in directory: String
   ) -> JournalError {
-    let start = snapshot > 0 ? "the snapshot at position \(snapshot)" : "an empty state"
-    return JournalError(
+    JournalError(
       .segmentMissing,
       "\(path) is missing: \(directory) starts at position \(first), and no usable snapshot has the "
         + "positions \(snapshot + 1) to \(first - 1); nothing was changed",
-      hint: "restore that file, or a newer snapshot next to \(directory), from a backup; without one, "
-        + "move all segments away to continue from \(start), which loses all later entries"
+      hint: restoreOrRepair(path)
     )
   }
 
@@ -129,13 +130,11 @@ extension JournalError {
       expected.lastPositionMin > expected.after
       ? (
         "\(snapshot) and can't be read at the moment",
-        "make the snapshot readable, or restore it from a backup; otherwise move it away, which "
-          + "loses all entries after position \(position)"
+        "make the snapshot readable; otherwise move it away, and " + repairAdvice(directory)
       )
       : (
         "\(snapshot), so entries are missing",
-        "restore the files from a backup; without one, move all segments away, which loses all "
-          + "entries after the snapshot"
+        restoreOrRepair(directory)
       )
     return JournalError(
       .segmentMissing,
@@ -149,8 +148,7 @@ extension JournalError {
     JournalError(
       .segmentMissing,
       "\(path) is missing: \(last) refers to it at byte \(mark); nothing was changed",
-      hint: "restore the file from a backup; without one, run `truncate --size=\(mark) \(last)`, which "
-        + "loses position \(position) and all later ones"
+      hint: restoreOrRepair(path)
     )
   }
 

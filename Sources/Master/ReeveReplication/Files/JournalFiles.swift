@@ -83,7 +83,38 @@ package struct JournalFiles: Sendable {
     if isChanged { try Directory.sync(directory) }
   }
 
-  package var hasSegments: Bool { get throws { try !firstPositions().isEmpty } }
+  /// Reads all intact payloads in order, and steps over damaged and missing ones.
+  /// - Throws: `JournalError` if a segment is from another cluster or version, or the error of `body`.
+  package func salvage(of cluster: UInt128, _ body: (_ position: UInt64, _ payload: [UInt8]) throws -> Void)
+    throws
+  {
+    guard access(directory, F_OK) == 0 else { return }
+    let compressor = ChunkCompressor()
+    for first in try firstPositions() {
+      let bytes = try Descriptor(opening: path(of: first), flags: O_RDONLY).contents()
+      let read = Result { () throws(SegmentHeader.Flaw) in try SegmentHeader.read(bytes) }
+      switch read.map(\.header.cluster) {
+      case .success(cluster), .failure(.damaged): break
+      case .success(let other):
+        throw JournalError.otherCluster(path(of: first), found: other, expected: cluster)
+      case .failure(let flaw): throw JournalError.header(flaw, path(of: first))
+      }
+      let positions = first...first + UInt64(bytes.count / Frame.headerBytes)
+      try bytes.withUnsafeBytes { segment in
+        for seed in SegmentHeader.seeds(of: segment) {
+          var offset = SegmentHeader.blockBytes
+          while offset < segment.count {
+            let frame = Frame(in: segment, at: offset, positions: positions, seed: seed)
+            offset = frame?.end ?? offset + Frame.alignment
+            guard let frame, frame.flags.isSubset(of: .packed),
+              let payload = frame.payload(in: bytes, compressor)
+            else { continue }
+            try body(frame.position, payload)
+          }
+        }
+      }
+    }
+  }
 
   func firstPositions() throws -> [UInt64] {
     try Directory.names(in: directory).compactMap(PositionFileName.segment.position).sorted()

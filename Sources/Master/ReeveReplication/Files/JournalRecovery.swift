@@ -4,7 +4,8 @@ import Glibc
 ///
 /// Each append waits for its sync, and a new segment for the last append of the previous one. A crash can
 /// therefore damage only the last frame of the last segment. If no valid frame follows it, the damaged bytes
-/// are an unanswered append. Any other damage affects durable entries.
+/// may be an unanswered append, or an acknowledged one that was damaged later. Any other damage affects
+/// durable entries.
 ///
 /// Damage of entries in the snapshot is skipped. The search continues at the next valid frame that is also in
 /// the snapshot or directly follows it. If there is none, the lost entries are unknown, and the journal
@@ -12,12 +13,16 @@ import Glibc
 struct JournalRecovery {
   let files: JournalFiles
   private let expected: JournalExpectation
-  /// Whether to change nothing. Segments are then neither synced nor cut.
+  /// Whether to change nothing. Segments are then not synced.
   private let isDry: Bool
   /// The newest segment. `nil`: the directory is empty.
   private(set) var last: Segment?
   /// The position after the last one found.
   private(set) var nextPosition: UInt64
+  /// The length of the newest segment, if its end is damaged or missing.
+  private(set) var tornLength: Int?
+  /// Whether damage was skipped, because the caller has those entries.
+  private(set) var hasHoles = false
 
   init(files: JournalFiles, _ expected: JournalExpectation, isDry: Bool = false) {
     self.isDry = isDry
@@ -93,8 +98,7 @@ struct JournalRecovery {
           path,
           offset: walk.end,
           position: walk.position,
-          because: "the journal continues in later segments",
-          laterSegments: true
+          because: "the journal continues in later segments"
         )
       }
       throw JournalError.missing(self.path(of: walk.position), walk.position..<successor, files.directory)
@@ -104,8 +108,7 @@ struct JournalRecovery {
         path,
         offset: walk.end,
         position: successor,
-        because: "the next segment has that position too",
-        laterSegments: true
+        because: "the next segment has that position too"
       )
     }
     keep(image, path, walk, warn: warn)
@@ -129,8 +132,7 @@ struct JournalRecovery {
         path,
         offset: walk.end,
         position: walk.position,
-        because: "position \(laterFrame.frame.position) follows intact at byte \(laterFrame.offset)",
-        laterSegments: false
+        because: "position \(laterFrame.frame.position) follows intact at byte \(laterFrame.offset)"
       )
     }
     // This check comes before the cut. If a snapshot contains the entry, its frame was durable and is
@@ -142,18 +144,11 @@ struct JournalRecovery {
     }
     keep(image, path, walk, warn: warn)
     let torn = image.lastWritten(from: walk.end)
-    if !isDry, torn != nil || image.count != image.header.capacity {
-      try Self.eraseIncompleteAppend(
-        path,
-        from: walk.end,
-        capacity: image.header.capacity,
-        length: image.count
-      )
-    }
+    if torn != nil || image.count != image.header.capacity { tornLength = image.count }
     if let torn {
       warn(
-        "\(path) ends with an interrupted append (position \(walk.position), bytes \(walk.end) to "
-          + "\(torn)), which was never acknowledged and \(isDry ? "will be" : "has been") cut; all "
+        "\(path) ends with an incomplete or damaged entry (position \(walk.position), bytes \(walk.end) to "
+          + "\(torn)), which \(isDry ? "will be" : "is") cut although it may have been acknowledged; all "
           + "earlier entries are intact"
       )
     }
@@ -161,6 +156,7 @@ struct JournalRecovery {
 
   private mutating func keep(_ image: SegmentImage, _ path: String, _ walk: Walk, warn: (String) -> Void) {
     for hole in walk.holes {
+      hasHoles = true
       warn(
         "\(path) is damaged from byte \(hole.bytes.lowerBound) to \(hole.bytes.upperBound - 1) "
           + "(positions \(hole.positions.lowerBound) to \(hole.positions.upperBound - 1)); the snapshot "
@@ -220,10 +216,10 @@ struct JournalRecovery {
   }
 
   /// Overwrites an incomplete append with zeroes, and restores the length of the file.
-  private static func eraseIncompleteAppend(_ path: String, from offset: Int, capacity: Int, length: Int)
-    throws
-  {
-    let file = try Descriptor(opening: path, flags: O_RDWR)
+  func eraseTornEnd() throws {
+    guard let last, let length = tornLength else { return }
+    let (offset, capacity) = (last.end, last.header.capacity)
+    let file = try Descriptor(opening: last.path, flags: O_RDWR)
     try file.zero(min(offset, capacity)..<capacity)
     if length > capacity { try file.truncate(to: capacity) }
     try file.sync()

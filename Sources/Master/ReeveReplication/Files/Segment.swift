@@ -40,6 +40,13 @@ struct SegmentHeader: Equatable {
     return (block, seed)
   }
 
+  /// The possible seeds of a segment whose header may be damaged: its stored checksum and its computed one.
+  static func seeds(of segment: UnsafeRawBufferPointer) -> Set<UInt32> {
+    guard segment.count >= bytes else { return [] }
+    let stored = UInt32(littleEndian: segment.loadUnaligned(fromByteOffset: 60, as: UInt32.self))
+    return [stored, CRC32C.checksum(UnsafeRawBufferPointer(rebasing: segment[..<60]))]
+  }
+
   /// The reason why this version can't use a header.
   enum Flaw: Error, Equatable {
     case damaged

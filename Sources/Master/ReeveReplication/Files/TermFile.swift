@@ -8,7 +8,7 @@ import Synchronization
 ///
 /// It has one line of fixed length, which is overwritten in place because that takes one sync:
 ///
-///     reeve-term 1 CLUSTER HIGHEST TERM POSITION
+///     reeve-term 2 CLUSTER HIGHEST TERM POSITION CHECKSUM
 package final class TermFile: Sendable {
   package struct Record: Equatable, Sendable {
     /// The highest term of any leader.
@@ -23,7 +23,7 @@ package final class TermFile: Sendable {
     }
   }
 
-  private static let format = "reeve-term 1"
+  private static let format = "reeve-term 2"
   private static let bytes = 128
 
   private let directory: String
@@ -42,12 +42,29 @@ package final class TermFile: Sendable {
 
   /// Reads the record, and changes nothing. `nil`: there is none.
   package static func read(in directory: String, of cluster: UInt128) throws -> Record? {
-    let ownRecord = try record(at: directory + name, of: cluster)
-    guard let outerPath = outerPath(directory), let outer = try? record(at: outerPath, of: cluster) else {
-      return ownRecord
+    let outer = outerPath(directory).flatMap { try? contents(of: $0) }.flatMap {
+      $0.cluster == cluster ? $0.record : nil
     }
-    if let ownRecord, ownRecord.highest > outer.highest { return ownRecord }
-    return outer
+    do {
+      guard let inner = try contents(of: directory + name) else { return outer }
+      guard inner.cluster == cluster else {
+        throw JournalError.otherCluster(directory + name, found: inner.cluster, expected: cluster)
+      }
+      return outer.map { $0.highest < inner.record.highest ? inner.record : $0 } ?? inner.record
+    } catch let error as JournalError where error.code == .damaged && outer != nil { return outer }
+  }
+
+  /// The cluster that the file names. `nil`: it is missing or damaged.
+  package static func cluster(in directory: String) -> UInt128? {
+    (try? contents(of: directory + name))?.cluster
+  }
+
+  /// Removes the file if it is damaged. The caller must know the highest term from elsewhere.
+  package static func removeIfDamaged(in directory: String) throws {
+    do { _ = try contents(of: directory + name) } catch let error as JournalError where error.code == .damaged
+    {
+      unlink(directory + name)
+    }
   }
 
   private static let name = "/term"
@@ -58,20 +75,23 @@ package final class TermFile: Sendable {
     directory.hasSuffix("/master") ? String(directory.dropLast("/master".count)) + name : nil
   }
 
-  private static func record(at path: String, of cluster: UInt128) throws -> Record? {
+  private static func contents(of path: String) throws -> (cluster: UInt128, record: Record)? {
     guard access(path, F_OK) == 0 else { return nil }
     let bytes = try Descriptor(opening: path, flags: O_RDONLY).contents()
     guard !bytes.isEmpty else { return nil }
     let fields = String(decoding: bytes, as: UTF8.self).split { $0 == " " || $0 == "\n" }.map(String.init)
-    guard fields.count == 6, fields.prefix(2).joined(separator: " ") == format,
+    if fields.starts(with: ["reeve-term", "1"]) { throw JournalError.older(path, noun: "format 1") }
+    guard fields.count == 7, fields.prefix(2).joined(separator: " ") == format,
+      fields[6] == checksum(of: fields.prefix(6).joined(separator: " ")),
       let owner = UInt128(fields[2], radix: 16), let highest = UInt32(fields[3]),
       let term = UInt32(fields[4]),
       let position = UInt64(fields[5])
     else { throw JournalError.noTerm(path) }
-    guard owner == cluster else {
-      throw JournalError.otherCluster(path, found: owner, expected: cluster)
-    }
-    return Record(highest: highest, term: term, position: position)
+    return (owner, Record(highest: highest, term: term, position: position))
+  }
+
+  private static func checksum(of text: String) -> String {
+    String(Array(text.utf8).withUnsafeBytes { CRC32C.checksum($0) }, radix: 16)
   }
 
   /// The current record. `nil`: no master of this version has opened the directory yet.
@@ -99,9 +119,11 @@ package final class TermFile: Sendable {
     }
   }
 
-  /// Treats the next `count` terms as used.
-  package func skip(_ count: UInt32) throws {
-    try change { $0?.highest += count }
+  /// Treats all terms up to this one as used.
+  package func skip(through term: UInt32) throws {
+    try change { record in
+      if let highest = record?.highest, highest < term { record?.highest = term }
+    }
   }
 
   private func change(_ body: (inout Record?) -> Void) throws {
@@ -109,8 +131,9 @@ package final class TermFile: Sendable {
       var newState = state
       body(&newState)
       guard let newState, newState != state else { return }
-      let line =
+      let text =
         "\(Self.format) \(String(cluster, radix: 16)) \(newState.highest) \(newState.term) \(newState.position)"
+      let line = "\(text) \(Self.checksum(of: text))"
       let padding = String(repeating: " ", count: Self.bytes - 1 - line.utf8.count)
       try write(Array((line + padding + "\n").utf8))
       state = newState
@@ -135,7 +158,7 @@ extension JournalError {
     JournalError(
       .damaged,
       "\(path) is damaged: it should contain the cluster's highest term",
-      hint: "restore the file from a backup; without one, remove it if the journal is intact"
+      hint: repairAdvice(path)
     )
   }
 
@@ -163,9 +186,9 @@ extension JournalError {
       .segmentMissing,
       "\(directory) \(end), but the master of term \(record.term) wrote position \(record.position): "
         + "files are missing or outdated; nothing was changed",
-      hint: "restore the latest files in \(directory); without them, `reeve store reset --data \(data)` "
-        + "creates a new cluster"
-        + (actualPosition == 0 ? "" : ", or continues with the remaining files if you add --keep")
+      hint: "restore the latest files in \(directory); without them, "
+        + (actualPosition == 0
+          ? "`reeve store reset --data \(data)` creates a new cluster" : repairAdvice(directory))
     )
   }
 }

@@ -28,24 +28,29 @@ import Testing
       try expectRefusal(
         .damaged,
         [
-          path, "at byte \(offsets[1])", "position 2 ", "position 3 follows intact",
-          "truncate --size=\(offsets[1])",
+          path, "at byte \(offsets[1])", "(position 2)", "position 3 follows intact",
+          "reeve store repair",
         ]
       )
       try files.change(path) { $0[index] ^= 0x20 }
     }
   }
 
-  @Test func `the advice in the message leads to a journal that ends before the damage`() throws {
+  private func salvagedPositions() throws -> [UInt64] {
+    var positions: [UInt64] = []
+    try JournalFiles(directory: files.directory).salvage(of: 7) { position, _ in positions.append(position) }
+    return positions
+  }
+
+  @Test func `a wrong byte hides only its frame from a repair, and none if it is in the header`() throws {
     try files.append([payload(1), payload(2), payload(3)])
     let path = try files.segments()[0]
-    let offset = TemporaryJournal.offsets(of: [40])[1]
-    try files.change(path) { $0[offset + 30] ^= 1 }
-    try expectRefusal(.damaged, ["truncate --size=\(offset) \(path)"])
-    try files.change(path) { $0.removeSubrange(offset...) }
-    #expect(try files.payloads() == [payload(1)])
-    #expect(try files.open().append(payload(9)) == 2)
-    #expect(try files.payloads() == [payload(1), payload(9)])
+    let offsets = TemporaryJournal.offsets(of: [40, 40])
+    for index in Array(0..<64) + Array(offsets[1]..<offsets[2]) {
+      try files.change(path) { $0[index] ^= 1 }
+      #expect(try salvagedPositions() == (index < 64 ? [1, 2, 3] : [1, 3]))
+      try files.change(path) { $0[index] ^= 1 }
+    }
   }
 
   @Test func `a damaged last frame is refused if another segment follows`() throws {
@@ -55,7 +60,7 @@ import Testing
     try files.change(path) { $0[last[62] + 30] ^= 1 }
     try expectRefusal(
       .damaged,
-      [path, "at byte \(last[62])", "position 63 ", "move all later segments away"]
+      [path, "at byte \(last[62])", "(position 63)", "reeve store repair"]
     )
   }
 
@@ -82,18 +87,13 @@ import Testing
     #expect(try files.payloads().count == 200)
   }
 
-  @Test func `the advice for a missing segment leads to a journal that ends before the missing segment`()
-    throws
-  {
+  @Test func `a repair can read the segments after a missing one`() throws {
     try files.append((0..<200).map { payload($0) })
     let segments = try files.segments()
     try files.remove(segments[2])
-    try expectRefusal(.segmentMissing, ["move all later segments away"])
-    try files.remove(segments[3])
-    let mark = TemporaryJournal.offsets(of: [Int](repeating: 40, count: 63))[63]
-    try expectRefusal(.segmentMissing, ["truncate --size=\(mark) \(segments[1])"])
-    try files.change(segments[1]) { $0.removeSubrange(mark...) }
-    #expect(try files.payloads() == (0..<126).map { payload($0) })
+    try expectRefusal(.segmentMissing, ["reeve store repair"])
+    let expected: [UInt64] = Array(1...126) + Array(190...200)
+    #expect(try salvagedPositions() == expected)
   }
 
   @Test func `a segment with the name of another one is refused`() throws {

@@ -33,9 +33,21 @@ import Testing
   @Test func `a term file that is damaged or of another cluster is refused`() throws {
     try TermFile(in: directory, of: 7).begin(1, at: 1)
     #expect(throws: JournalError.self) { try TermFile(in: directory, of: 8) }
-    try Data("reeve-term 1 7 x".utf8).write(to: URL(filePath: directory + "/term"))
+    try Data("reeve-term 2 7 x".utf8).write(to: URL(filePath: directory + "/term"))
     let error = #expect(throws: JournalError.self) { try TermFile(in: directory, of: 7) }
     #expect(error?.code == .damaged)
+  }
+
+  @Test func `no flipped bit changes the record, because the second copy replaces a damaged one`() throws {
+    let master = try FileLease(taking: directory + "/master").directory
+    try TermFile(in: master, of: 7).begin(25, at: 310)
+    for path in [master + "/term", directory + "/term"] {
+      for bit in 0..<40 * 8 {
+        try files.change(path) { $0[bit / 8] ^= 1 << (bit % 8) }
+        #expect(try TermFile.read(in: master, of: 7) == TermFile.Record(highest: 25, term: 25, position: 310))
+        try files.change(path) { $0[bit / 8] ^= 1 << (bit % 8) }
+      }
+    }
   }
 
   @Test func `a journal that ends too early is refused, and not replaced`() throws {

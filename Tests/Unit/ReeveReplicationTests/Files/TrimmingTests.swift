@@ -71,7 +71,7 @@ import Testing
       let error = #expect(throws: JournalError.self) { try open(after: position) }
       #expect(error?.code == .segmentMissing)
       let words = [
-        "starts at position", "no usable snapshot", "restore that file, or a newer snapshot",
+        "starts at position", "no usable snapshot", "put an intact copy back",
       ]
       for word in words { #expect(error?.description.contains(word) == true, "\(error?.description ?? "")") }
     }

@@ -5,12 +5,12 @@ import ReeveOutput
 struct Store: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "store",
-    abstract: "Back up, restore, check or replace the journal of a cluster",
+    abstract: "Back up, restore, check, repair or replace the journal of a cluster",
     discussion: """
       Example:
         reeve store save reeve.backup --data /var/lib/reeve
       """,
-    subcommands: [SaveStore.self, RestoreStore.self, CheckStore.self, ResetStore.self]
+    subcommands: [SaveStore.self, RestoreStore.self, CheckStore.self, RepairStore.self, ResetStore.self]
   )
 
   /// Asks on the terminal whether the user accepts a loss.

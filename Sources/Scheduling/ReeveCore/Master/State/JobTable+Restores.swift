@@ -22,6 +22,13 @@ extension JobTable {
   /// It skips at least ten billion task numbers, because nodes name checkpoints by them.
   private static let tasksPerSkippedTerm: UInt64 = 1_000_000
 
+  /// The number of skipped terms that passes the numbers of a lost job.
+  package func terms(toSkip job: SubmittedJob) -> UInt32 {
+    let numbers = UInt64(max(job.number.index - next.index, 0))
+    let tasks = max(job.firstTask.rawValue + UInt64(job.spec.count), nextTask.rawValue) - nextTask.rawValue
+    return UInt32(clamping: max(numbers / Self.numbersPerSkippedTerm, tasks / Self.tasksPerSkippedTerm) + 1)
+  }
+
   /// Skips the numbers of lost jobs if `term` is the first after a restore.
   mutating func begin(_ term: Term, after previous: Term) {
     let gap = term.rawValue - previous.rawValue

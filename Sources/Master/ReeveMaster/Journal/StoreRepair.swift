@@ -1,0 +1,180 @@
+import Foundation
+import ReeveCore
+package import ReeveModel
+import ReeveReplication
+import ReeveRuntime
+import ReeveWire
+
+/// Continues a cluster from the last entry before the damage in its files. It skips numbers as a restore does.
+///
+/// Intact entries after a damaged one are given up too, because they build on it.
+package struct StoreRepair: Sendable {
+  /// The changes after the damage, as far as they can be read.
+  package struct Loss: Sendable {
+    package var jobs: [(id: JobID, user: String, tasks: Int)] = []
+    package var results = 0
+    package var commands: [CommandRecord] = []
+    /// Changes of logins, secrets and the identities of nodes.
+    package var accessChanges = 0
+    /// The known number of damaged or missing entries. More may have followed the last intact one.
+    package var unreadableEntries = 0
+  }
+
+  package private(set) var loss = Loss()
+  /// Whether no master can start with these files.
+  package private(set) var isNeeded = false
+  /// The last position that is kept.
+  package var position: UInt64 { remaining.position }
+
+  private let layout: StoreLayout
+  private let lease: FileLease
+  private let cluster: ClusterID
+  private var remaining: RestoredState
+  private let snapshotPosition: UInt64
+  private var highestTerm: UInt32 = 0
+  /// The terms to skip for the numbers of the readable lost jobs.
+  private var termsForLostJobs: UInt32 = 0
+
+  /// Finds the damage, and changes nothing.
+  /// - Throws: `Refusal` if a master is running or the directory has no journal of its own, or `JournalError`.
+  package init(of layout: StoreLayout) throws {
+    guard let directory = layout.directories(usesEtcd: false).first else { throw Self.noJournal(in: layout) }
+    guard let lease = try FileLease.acquire(directory) else { throw StoreReset.isInUse(directory) }
+    try self.init(of: layout, under: lease)
+  }
+
+  init(of layout: StoreLayout, under lease: FileLease) throws {
+    (self.layout, self.lease) = (layout, lease)
+    // The term file comes first, because it has a checksum.
+    let namedCluster = layout.cluster(usesEtcd: false)
+    guard let cluster = TermFile.cluster(in: lease.directory).map({ ClusterID(value: $0) }) ?? namedCluster
+    else {
+      throw Self.noJournal(in: layout)
+    }
+    self.cluster = cluster
+    remaining = try RestoredState(from: FileSnapshots(of: cluster, in: lease.directory), isUrgent: true) {
+      _ in
+    }
+    snapshotPosition = remaining.position
+    let (journal, record) = (
+      JournalFiles(directory: lease.directory), try? TermFile(under: lease, of: cluster).record
+    )
+    try read(journal, reaching: record?.position ?? 0)
+    guard remaining.unreadable <= position else {
+      throw Refusal(
+        .unavailable,
+        "the snapshot at position \(remaining.unreadable) can't be read at the moment, but may be intact",
+        hint: "make it readable, or move it out of \(lease.directory)/snapshots"
+      )
+    }
+    highestTerm = max(highestTerm, record?.highest ?? 0, remaining.state.term.rawValue)
+    let expected = JournalExpectation(cluster: cluster.value, after: snapshotPosition, termRecord: record)
+    let end = try? journal.check(expecting: expected) { _ in }
+    isNeeded = end != position || record == nil || namedCluster != cluster
+  }
+
+  private mutating func read(_ journal: JournalFiles, reaching knownEnd: UInt64) throws {
+    var last = position
+    try journal.salvage(of: cluster.value) { next, payload in
+      guard next > last else { return }
+      loss.unreadableEntries += Int(clamping: next - last - 1)
+      last = next
+      guard let group = try? decodeGroup(payload) else { return loss.unreadableEntries += 1 }
+      if next == position + 1 {
+        remaining.apply(group.entries, at: next, group.at, bytes: payload.count) { _, _ in }
+      } else {
+        for entry in group.entries { recordLoss(of: entry) }
+      }
+    }
+    loss.unreadableEntries += Int(clamping: max(knownEnd, last) - last)
+  }
+
+  private mutating func recordLoss(of entry: JournalEntry) {
+    switch entry {
+    case .termBegan(let term): highestTerm = max(highestTerm, term.rawValue)
+    case .jobSubmitted(let job):
+      termsForLostJobs = max(termsForLostJobs, remaining.state.jobs.terms(toSkip: job))
+      loss.jobs.append((job.spec.id, job.spec.user, job.spec.count))
+    case .ended(let ends): loss.results += ends.count
+    case .commanded(let command): loss.commands.append(command)
+    case .accessChanged: loss.accessChanges += 1
+    default: break
+    }
+  }
+
+  /// Replaces the journal by a snapshot of the remaining state. An interrupted repair can be repeated.
+  /// - Returns: The path of a copy of the old files.
+  package func run() throws -> String {
+    let (directory, copy) = (lease.directory, try copyFiles())
+    lease.renew()
+    guard lease.isHeld else { throw StoreReset.isInUse(directory) }
+    // The terms come first, so that no master can start without skipping numbers.
+    try TermFile.removeIfDamaged(in: directory)
+    let terms = try TermFile(under: lease, of: cluster)
+    try terms.skip(through: highestTerm + remaining.skippedTerms + termsForLostJobs)
+    try writeWhole("\(cluster)\n", to: directory + "/cluster")
+    try rewindHistory()
+    let snapshots = try FileSnapshots(of: cluster, in: directory)
+    if position > snapshotPosition { try remaining.write(to: snapshots) }
+    try snapshots.remove { $0 != position }
+    if FileManager.default.fileExists(atPath: directory + "/journal") {
+      try FileManager.default.removeItem(atPath: directory + "/journal")
+    }
+    _ = try FileJournal(
+      under: lease,
+      warn: { _ in },
+      expecting: JournalExpectation(cluster: cluster.value, after: position)
+    )
+    try terms.accept(remaining.state.term.rawValue, at: position)
+    return copy
+  }
+
+  private func copyFiles() throws -> String {
+    let staging = layout.data + "/repairing"
+    try? FileManager.default.removeItem(atPath: staging)
+    defer { try? FileManager.default.removeItem(atPath: staging) }
+    do {
+      try FileManager.default.copyItem(
+        atPath: URL(filePath: lease.directory).resolvingSymlinksInPath().path,
+        toPath: staging
+      )
+    } catch {
+      throw Refusal(
+        .unavailable,
+        "can't copy \(lease.directory), so nothing was changed: \(error)",
+        hint: "check the free space and the permissions of \(layout.data.quoted)"
+      )
+    }
+    try syncFiles(in: staging)
+    let target = layout.replaced(cluster, by: "repaired") + "/master"
+    try moveDurably(staging, to: target)
+    return target
+  }
+
+  /// Removes lost results, and repeats the writes to history and archive that a replay would repeat.
+  private func rewindHistory() throws {
+    try HistoryScan(directory: lease.directory).removeResults(from: remaining.state.firstFreeAttempt)
+    let (history, archive) = (
+      try FileHistory(directory: lease.directory), try JobArchive(in: lease.directory)
+    )
+    history.remember(remaining.state.registry)
+    try JournalFiles(directory: lease.directory).salvage(of: cluster.value) { next, payload in
+      guard next <= position, let entries = try? decodeGroup(payload).entries else { return }
+      for case .ended(let ends) in entries { history.complete(ends) }
+      for case .jobsForgotten(let jobs) in entries { archive.enqueue(.jobsForgotten(jobs)) }
+    }
+    try history.sync()
+    if archive.hasUnwritten { try archive.flush() }
+  }
+
+  private static func noJournal(in layout: StoreLayout) -> Refusal {
+    Refusal(
+      .notFound,
+      field: "data",
+      "no cluster with a journal in files found in \(layout.data.quoted)",
+      hint: layout.directories(usesEtcd: true).isEmpty
+        ? "name another directory with --data"
+        : "start the master, which replaces a damaged journal from etcd; if a file `cluster` is damaged, remove it"
+    )
+  }
+}
