@@ -8,6 +8,7 @@ import Synchronization
 /// The journal of a cluster in etcd. The leader appends to it, and the other masters read it.
 package final class EtcdLog: Sendable {
   let store: EtcdStore
+  private let cluster: UInt128
   private let codec: Mutex<FrameCodec>
   /// A separate codec for snapshots, so that they don't delay the journal.
   let slowCodec: Mutex<FrameCodec>
@@ -25,7 +26,7 @@ package final class EtcdLog: Sendable {
   ///   - cluster: The ID of the cluster.
   ///   - warn: Called with a sentence if a write has to wait.
   package init(_ store: EtcdStore, cluster: UInt128, warn: @escaping @Sendable (String) -> Void) {
-    self.store = store
+    (self.store, self.cluster) = (store, cluster)
     self.warn = warn
     codec = Mutex(FrameCodec(cluster: cluster))
     slowCodec = Mutex(FrameCodec(cluster: cluster))
@@ -37,8 +38,12 @@ package final class EtcdLog: Sendable {
   ///
   /// If the answer is lost, the payload is sent again. The key `head` then shows whether the first try
   /// succeeded, because no other master could write.
+  ///
+  /// `token` is the hash of a new token for the cluster. It takes effect together with the payload.
   /// - Throws: `JournalError`, with the code `locked` if another master leads.
-  package func append(_ payload: [UInt8], at position: UInt64, under lease: EtcdLease) async throws {
+  package func append(_ payload: [UInt8], at position: UInt64, under lease: EtcdLease, token: String? = nil)
+    async throws
+  {
     let pieces = try Self.pieces(of: payload, at: position, codec)
     let name = Self.sortableKey(position)
     let isNext = Etcdserverpb_Compare.holds(Self.text(position - 1), store.key("head"))
@@ -50,11 +55,12 @@ package final class EtcdLog: Sendable {
       )
     }
     guard let last = pieces.last else { return }
+    let newToken = token.map { [store.putCluster(cluster, token: $0)] } ?? []
     try await write(
       [
         .put(store.key("journal/\(name)/\(Self.sortableKey(pieces.count - 1))"), last),
         .put(store.key("head"), Self.text(position)),
-      ],
+      ] + newToken,
       if: isNext,
       orHead: position,
       under: lease

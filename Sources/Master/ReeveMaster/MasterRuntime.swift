@@ -176,6 +176,7 @@ final class MasterRuntime: Sendable {
     if let warning = clockWarning(clock) {
       log.warning("clock behind journal", metadata: ["reason": "\(warning)"])
     }
+    try token.checkIsNotRetired(in: core.state)
     activeCredentials.replace(with: Set(core.state.credentials.records.keys))
     for record in core.state.userRecords.values { budgets.apply(record) }
     let term = try files.nextTerm(after: core.state.term, knownTerm)

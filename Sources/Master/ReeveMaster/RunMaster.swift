@@ -26,6 +26,7 @@ import ReeveWire
     attributes: [.posixPermissions: 0o700]
   )
   try StoreLayout(options.data).check(usesEtcd: options.store != nil)
+  try StoreLayout(options.data).checkToken()
   let token = try Token.readOrCreate(options.data + "/token")
   let logins = try LoginIssuer(token)
   LocalLogins(issuer: logins, data: options.data, access: options.localAccess).serve(log: log)

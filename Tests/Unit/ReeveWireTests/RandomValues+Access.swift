@@ -2,9 +2,11 @@ import ReeveModel
 
 extension RandomValues {
   mutating func credential() -> CredentialRecord {
+    var history = TokenHistory()
+    (history.retired, history.current, history.firstTrustedTask) = ([word()], word(), TaskNumber(bits(40)))
     let purposes: [CredentialRecord.Subject] = [
       .user(Caller(user: word(), access: one(of: AccessLevel.allCases))), .invitation(usesLeft: u32()),
-      .node(name: word(), keyDigest: word()),
+      .node(name: word(), keyDigest: word()), .tokenHistory(history),
       .secret(EncryptedSecret(user: word(), name: word(), ciphertext: Array(word().utf8), updated: wall())),
     ]
     return CredentialRecord(id: bits(64), one(of: purposes), expires: wall())

@@ -35,7 +35,9 @@ struct StoreOption: ParsableArguments {
 
   /// Checks that the store suits the data directory, and passes it on to child processes.
   func pass(for data: String?) throws {
-    try StoreLayout(data ?? ClusterAddress.dataDirectory()).check(usesEtcd: url != nil)
+    let layout = StoreLayout(data ?? ClusterAddress.dataDirectory())
+    try layout.check(usesEtcd: url != nil)
+    try layout.checkToken()
     if let store { setenv(Self.variable, store, 1) }
   }
 }

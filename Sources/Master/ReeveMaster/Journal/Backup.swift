@@ -42,7 +42,7 @@ package struct Backup: Codable, Sendable {
       hint: "run the command as the master's user on its machine, and name its directory with --data"
     )
     guard let cluster = layout.cluster(usesEtcd: usesEtcd) else { throw missing }
-    let token = try Token.read(layout.data + "/token")
+    let token = try Token.read(layout.token)
     let file = try BackupFile(creating: path, content: snapshotContentVersion)
     // The history may lack the latest results.
     func addEntries(_ entries: [JournalEntry]) throws {
@@ -61,6 +61,7 @@ package struct Backup: Codable, Sendable {
       checks = try directories.map { try StoreCheck.run(in: $0, of: layout, note: addEntries) }
     }
     guard let check = checks.max(by: { $0.position < $1.position }), check.position > 0 else { throw missing }
+    try token.checkIsNotRetired(in: check.restored.state)
     for warning in check.warnings { warn(warning) }
     if usesEtcd, store == nil {
       warn("this machine's copy of the journal may be behind etcd; add --store to read etcd")

@@ -12,6 +12,9 @@ package struct StoreLayout: Sendable {
   var shared: String { data + "/master" }
   /// The directory for copies of the journal in etcd. Its file `cluster` shows that the cluster uses etcd.
   var copies: String { data + "/masters" }
+  var token: String { data + "/token" }
+  /// The token of an unfinished replacement. Empty: the replacement is due, but hasn't begun.
+  var nextToken: String { data + "/token.next" }
   /// A backup from which the next master takes old jobs and results.
   var backupToImport: String { "\(data)/\(Self.importName)" }
   static let importName = "import.backup"
@@ -34,6 +37,17 @@ package struct StoreLayout: Sendable {
     (usesEtcd ? [copies] + directories(usesEtcd: true) : [shared]).lazy.compactMap {
       try? ClusterID.read(in: $0)
     }.first
+  }
+
+  /// Rejects a directory with an unfinished replacement of the token.
+  package func checkToken() throws(Refusal) {
+    guard FileManager.default.fileExists(atPath: nextToken) else { return }
+    throw Refusal(
+      .conflict,
+      field: "token",
+      "the token in \(data.quoted) must be replaced before the cluster can continue",
+      hint: "run `reeve token replace` with the same --data and --store"
+    )
   }
 
   /// Rejects a store other than the one that the directory's cluster uses, because it would lack the jobs.

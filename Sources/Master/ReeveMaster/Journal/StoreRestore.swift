@@ -11,6 +11,8 @@ package struct StoreRestore: Sendable {
   package let backup: Backup
   /// Whether the directory or etcd has a later state of the cluster, or one that can't be read.
   package private(set) var losesChanges = false
+  /// Whether the backup's token was replaced later. Masters then start only after another replacement.
+  package private(set) var hasRetiredToken = false
 
   private let path: String
   private let layout: StoreLayout
@@ -44,6 +46,11 @@ package struct StoreRestore: Sendable {
     for usesEtcd in [false, true] {
       try checkCluster(layout.cluster(usesEtcd: usesEtcd), in: layout.data.quoted)
     }
+    // The token can outlast the journal.
+    if let token = try? Token.read(layout.token), token.text != backup.token {
+      hasRetiredToken =
+        token.poolTag == Token(text: backup.token).poolTag && !token.isRetired(in: restored.state)
+    }
     // A term file can outlast the shared directory.
     for directory in directories + [layout.shared] {
       highestTerm = max(
@@ -72,6 +79,7 @@ package struct StoreRestore: Sendable {
 
   private mutating func compare(with replaced: StoreCheck?) {
     guard let replaced else { return losesChanges = true }
+    if Token(text: backup.token).isRetired(in: replaced.restored.state) { hasRetiredToken = true }
     let term = replaced.restored.state.term
     highestTerm = max(highestTerm, term.rawValue)
     if (term, replaced.position) > (restored.state.term, backup.position) { losesChanges = true }
@@ -103,6 +111,8 @@ package struct StoreRestore: Sendable {
       lease.renew()
       if !lease.isHeld { throw StoreReset.isInUse(lease.directory) }
     }
+    // An unfinished replacement may have the only copy of the current token.
+    if hasRetiredToken, access(layout.nextToken, F_OK) != 0 { try writeWhole("", to: layout.nextToken) }
     guard let store else { return try replaceFiles(by: staging, as: layout.shared) }
     guard try wait({ try await store.clear() }) else { throw StoreReset.isInUse("the store") }
     let journal = EtcdLog(store, cluster: backup.clusterValue) { _ in }

@@ -25,8 +25,7 @@ extension MasterRuntime {
 
   private func reply(to call: ProviderCall) async throws(ProviderFailure) -> ProviderReply {
     let pool = call.pool
-    // The tag follows from the token, so the machines are still found after a lost journal.
-    let provider = try pool.makeProvider(tag: logins.authority.fingerprint.cluster, awsCache: awsCache)
+    let provider = try pool.makeProvider(tag: token.poolTag, awsCache: awsCache)
     switch call.operation {
     case .list: return .listed(pool: pool.name, .success(try await provider.list()))
     case .start(let count, let key):

@@ -41,6 +41,14 @@ struct AccessService: Reeve_V1_Access.SimpleServiceProtocol {
     // The secret comes first, so that strangers cause no work in the core.
     try Invitation.verify(id: request.invitation, secret: request.secret, with: runtime.token)
     try TaskName.validate(request.node, of: "node", field: "name")
+    guard request.cluster.isEmpty || ClusterID(bytes: request.cluster) == runtime.cluster else {
+      throw Refusal(
+        .conflict,
+        field: "join",
+        "the files of node \(request.node.quoted) belong to another cluster than the invitation",
+        hint: "use another --data directory, or delete this one"
+      )
+    }
     guard let digest = ProcessKey.digest(ofPublic: key) else {
       throw Refusal(
         .invalid,

@@ -11,6 +11,10 @@ struct IdentityFile: Sendable {
   var addresses: [Address]
   /// The ID of the invitation with which the node has joined.
   var invitation: UInt64
+  /// The key for joining under another authority. The old key may have been stolen with the old token.
+  var nextKey: ProcessKey?
+  /// The fingerprints of the node's earlier authorities.
+  var retired: [String] = []
 
   static func path(in directory: String) -> String { directory + "/identity" }
 
@@ -44,6 +48,10 @@ struct IdentityFile: Sendable {
     }
     (self.key, self.certificate, self.authority) = (key, certificate, authority)
     (self.addresses, self.invitation) = (addresses, invitation)
+    nextKey =
+      value("next-key").isEmpty
+      ? nil : [UInt8](base64URL: value("next-key")).flatMap { ProcessKey(privateBytes: $0) }
+    retired = value("retired").split(separator: ",").map(String.init)
   }
 
   func save(in directory: String) throws(Refusal) {
@@ -53,6 +61,8 @@ struct IdentityFile: Sendable {
       addresses=\(addresses.list)
       fingerprint=\(authority)
       invitation=\(CredentialRecord.text(ofID: invitation))
+      retired=\(retired.joined(separator: ","))
+      next-key=\(nextKey?.privateBytes.base64URL ?? "")
       key=\(key.privateBytes.base64URL)
       certificate=\(certificate.base64URL)
 

@@ -33,7 +33,8 @@ package struct JoinedIdentity: Sendable {
     if let invitation, storedIdentity?.invitation != invitation.id || storedIdentity?.certificate == [] {
       var file = try prepare(for: invitation, after: storedIdentity, in: directory)
       let masters = MasterEndpoints(addresses ?? invitation.addresses)
-      file.certificate = try await join(as: node, key: file.key, with: invitation, at: masters)
+      let cluster = try FencingRecord(directory: directory).cluster
+      file.certificate = try await join(as: node, of: cluster, key: file.key, with: invitation, at: masters)
       try file.save(in: directory)
       storedIdentity = file
     }
@@ -61,25 +62,32 @@ package struct JoinedIdentity: Sendable {
     after storedIdentity: IdentityFile?,
     in directory: String
   ) throws(Refusal) -> IdentityFile {
-    let file = IdentityFile(key: storedIdentity?.key ?? ProcessKey(), invitation)
-    guard let storedIdentity, !storedIdentity.certificate.isEmpty else {
+    var file = IdentityFile(key: storedIdentity?.key ?? ProcessKey(), invitation)
+    guard var storedIdentity, !storedIdentity.certificate.isEmpty else {
       try file.save(in: directory)
       return file
     }
-    guard storedIdentity.authority == invitation.authority else {
+    file.retired = storedIdentity.retired
+    guard storedIdentity.authority != invitation.authority else { return file }
+    guard !file.retired.contains("\(invitation.authority)") else {
       throw Refusal(
-        .conflict,
+        .denied,
         field: "join",
-        "the node in \"\(directory)\" has joined cluster \(storedIdentity.authority.cluster), but the "
-          + "invitation is for cluster \(invitation.authority.cluster)",
-        hint: "use another --data directory, or delete this one"
+        "the invitation is from before the cluster's token was replaced",
+        hint: "start the agent without --join and REEVE_JOIN"
       )
     }
+    // The old identity stays until the master accepts, because the invitation may be for another cluster.
+    file.key = storedIdentity.nextKey ?? ProcessKey()
+    file.retired.append("\(storedIdentity.authority)")
+    storedIdentity.nextKey = file.key
+    try storedIdentity.save(in: directory)
     return file
   }
 
   @concurrent private static func join(
     as node: String,
+    of cluster: ClusterID?,
     key: ProcessKey,
     with invitation: Invitation,
     at masters: MasterEndpoints
@@ -87,6 +95,7 @@ package struct JoinedIdentity: Sendable {
     var request = Reeve_V1_JoinRequest()
     (request.invitation, request.secret) = (invitation.id, invitation.secret)
     (request.node, request.publicKey) = (node, Data(key.publicBytes))
+    request.cluster = Data(cluster?.bytes ?? [])
     let log = Logger(label: "reeve.agent.\(node)")
     var backoff = Backoff()
     while true {

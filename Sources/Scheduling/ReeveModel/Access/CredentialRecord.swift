@@ -6,9 +6,10 @@ package struct CredentialRecord: Hashable, Sendable {
     case user(Caller)
     /// A used invitation stays until it expires, so that the next machine gets a precise error.
     case invitation(usesLeft: UInt32)
-    /// `keyDigest` identifies the node's public key.
+    /// `keyDigest` identifies the node's public key. Empty: the node must join again, with any key.
     case node(name: String, keyDigest: String)
     case secret(EncryptedSecret)
+    case tokenHistory(TokenHistory)
   }
 
   /// A random number, never 0. A counter could repeat after a lost journal, and revive revoked tokens.
@@ -35,7 +36,12 @@ package struct CredentialRecord: Hashable, Sendable {
     if case .secret(let secret) = purpose { secret } else { nil }
   }
 
-  package var isTokenOrInvitation: Bool { nodeName == nil && secret == nil }
+  package var isTokenOrInvitation: Bool {
+    switch purpose {
+    case .user, .invitation: true
+    case .node, .secret, .tokenHistory: false
+    }
+  }
 
   /// Checks the time for which a new token or invitation is valid.
   package static func validate(lifetime: TimeSpan, field: String) throws(Refusal) {

@@ -90,7 +90,7 @@ package struct Authority: Sendable {
   }
 
   /// Writes the authority's certificate to a file, unless the file already has one with this key.
-  func saveCertificate(to path: String) throws(Refusal) {
+  package func saveCertificate(to path: String) throws(Refusal) {
     func isSaved() -> Bool {
       let savedCertificate = try? Certificate(pemEncoded: String(contentsOfFile: path, encoding: .utf8))
       return savedCertificate?.publicKey == Certificate.PublicKey(key.publicKey)

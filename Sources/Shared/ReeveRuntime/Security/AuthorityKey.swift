@@ -73,7 +73,9 @@ package struct AuthorityKey: Sendable, Equatable, CustomStringConvertible {
         .denied,
         field: "certificate",
         "the certificate belongs to another cluster: \(cluster.quoted) instead of \(self.cluster.quoted)",
-        hint: "use the address and the token or login of the same cluster"
+        hint:
+          "use the address and the token or login of the same cluster; after `reeve token replace`, get a new "
+          + "login or invitation"
       )
     }
     return (process, certificate.notValidBefore...certificate.notValidAfter)

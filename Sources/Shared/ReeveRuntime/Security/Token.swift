@@ -8,6 +8,19 @@ package struct Token: Sendable {
 
   package init(text: String) { self.text = text }
 
+  /// Makes a token with 256 random bits. It inherits the `poolTag` of the token that it replaces.
+  package static func random(replacing old: Token? = nil) -> Token {
+    let secret = (0..<32).map { _ in UInt8.random(in: .min ... .max) }.hexadecimal
+    return Token(text: secret + (old.map { tagPrefix + $0.poolTag } ?? ""))
+  }
+
+  /// The public mark on the machines of pools. It is in the token, so that they are found after a lost journal.
+  package var poolTag: String {
+    text.dropLast(8).hasSuffix(Self.tagPrefix) ? String(text.suffix(8)) : Authority(self).fingerprint.cluster
+  }
+
+  private static let tagPrefix = "-pools-"
+
   /// Reads a token file. Throws if other users can read the file.
   package static func read(_ path: String) throws(Refusal) -> Token {
     let text = try readSecret(path)
@@ -78,9 +91,8 @@ package struct Token: Sendable {
 
   /// Writes a random token, unless another master does that first. The file is never seen incomplete.
   private static func create(_ path: String) throws(Refusal) {
-    var random = SystemRandomNumberGenerator()
     let temporary = "\(path).\(getpid())"
-    try writeWhole((0..<32).map { _ in random.next() as UInt8 }.hexadecimal + "\n", to: temporary)
+    try writeWhole(random().text + "\n", to: temporary)
     defer { unlink(temporary) }
     guard link(temporary, path) != 0, errno != EEXIST else { return }
     throw Refusal(

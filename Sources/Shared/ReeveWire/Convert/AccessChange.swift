@@ -13,6 +13,9 @@ extension Reeve_V1_CredentialRecord {
     case .secret(let model):
       (secret.user, secret.name) = (model.user, model.name)
       (secret.ciphertext, secret.updatedMicros) = (Data(model.ciphertext), model.updated.microseconds)
+    case .tokenHistory(let model):
+      (tokenHistory.retired, tokenHistory.current) = (model.retired, model.current)
+      tokenHistory.firstTrustedTask = model.firstTrustedTask.rawValue
     }
   }
 }
@@ -34,6 +37,11 @@ extension CredentialRecord {
       purpose = .secret(
         EncryptedSecret(user: secret.user, name: secret.name, ciphertext: ciphertext, updated: updated)
       )
+    case .tokenHistory(let message):
+      var history = TokenHistory()
+      (history.retired, history.current) = (message.retired, message.current)
+      history.firstTrustedTask = TaskNumber(message.firstTrustedTask)
+      purpose = .tokenHistory(history)
     case nil: throw WireError("purpose", "missing, or unknown to this version")
     }
     self.init(id: wire.id, purpose, expires: try WallTime("expires_micros", wire: wire.expiresMicros))

@@ -40,6 +40,9 @@ package nonisolated struct Reeve_V1_JoinRequest: Sendable {
   /// P-256, in the format of ANSI X9.63
   package var publicKey: Data = Data()
 
+  /// empty: the node belongs to none yet
+  package var cluster: Data = Data()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -77,7 +80,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_JoinRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JoinRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}invitation\0\u{1}secret\0\u{1}node\0\u{3}public_key\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}invitation\0\u{1}secret\0\u{1}node\0\u{3}public_key\0\u{1}cluster\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -89,6 +92,7 @@ nonisolated extension Reeve_V1_JoinRequest: SwiftProtobuf.Message, SwiftProtobuf
       case 2: try { try decoder.decodeSingularStringField(value: &self.secret) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.node) }()
       case 4: try { try decoder.decodeSingularBytesField(value: &self.publicKey) }()
+      case 5: try { try decoder.decodeSingularBytesField(value: &self.cluster) }()
       default: break
       }
     }
@@ -107,6 +111,9 @@ nonisolated extension Reeve_V1_JoinRequest: SwiftProtobuf.Message, SwiftProtobuf
     if !self.publicKey.isEmpty {
       try visitor.visitSingularBytesField(value: self.publicKey, fieldNumber: 4)
     }
+    if !self.cluster.isEmpty {
+      try visitor.visitSingularBytesField(value: self.cluster, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -115,6 +122,7 @@ nonisolated extension Reeve_V1_JoinRequest: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.secret != rhs.secret {return false}
     if lhs.node != rhs.node {return false}
     if lhs.publicKey != rhs.publicKey {return false}
+    if lhs.cluster != rhs.cluster {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -529,6 +529,14 @@ package nonisolated struct Reeve_V1_CredentialRecord: Sendable {
     set {purpose = .secret(newValue)}
   }
 
+  package var tokenHistory: Reeve_V1_TokenHistory {
+    get {
+      if case .tokenHistory(let v)? = purpose {return v}
+      return Reeve_V1_TokenHistory()
+    }
+    set {purpose = .tokenHistory(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Purpose: Equatable, Sendable {
@@ -537,8 +545,28 @@ package nonisolated struct Reeve_V1_CredentialRecord: Sendable {
     case invitationUses(UInt32)
     case node(Reeve_V1_JoinedNode)
     case secret(Reeve_V1_EncryptedSecret)
+    case tokenHistory(Reeve_V1_TokenHistory)
 
   }
+
+  package init() {}
+}
+
+/// The replacements of the cluster's token.
+package nonisolated struct Reeve_V1_TokenHistory: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// hashes of earlier tokens
+  package var retired: [String] = []
+
+  /// hash of the last new token
+  package var current: String = String()
+
+  package var firstTrustedTask: UInt64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 }
@@ -584,6 +612,7 @@ package nonisolated struct Reeve_V1_JoinedNode: Sendable {
 
   package var name: String = String()
 
+  /// empty: the node must join again
   package var keyDigest: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2435,7 +2464,7 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension Reeve_V1_CredentialRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CredentialRecord"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{3}expires_micros\0\u{1}user\0\u{3}invitation_uses\0\u{1}node\0\u{1}secret\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{3}expires_micros\0\u{1}user\0\u{3}invitation_uses\0\u{1}node\0\u{1}secret\0\u{3}token_history\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2492,6 +2521,19 @@ nonisolated extension Reeve_V1_CredentialRecord: SwiftProtobuf.Message, SwiftPro
           self.purpose = .secret(v)
         }
       }()
+      case 7: try {
+        var v: Reeve_V1_TokenHistory?
+        var hadOneofValue = false
+        if let current = self.purpose {
+          hadOneofValue = true
+          if case .tokenHistory(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.purpose = .tokenHistory(v)
+        }
+      }()
       default: break
       }
     }
@@ -2525,6 +2567,10 @@ nonisolated extension Reeve_V1_CredentialRecord: SwiftProtobuf.Message, SwiftPro
       guard case .secret(let v)? = self.purpose else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
     }()
+    case .tokenHistory?: try {
+      guard case .tokenHistory(let v)? = self.purpose else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -2534,6 +2580,46 @@ nonisolated extension Reeve_V1_CredentialRecord: SwiftProtobuf.Message, SwiftPro
     if lhs.id != rhs.id {return false}
     if lhs.expiresMicros != rhs.expiresMicros {return false}
     if lhs.purpose != rhs.purpose {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_TokenHistory: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".TokenHistory"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}retired\0\u{1}current\0\u{3}first_trusted_task\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.retired) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.current) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.firstTrustedTask) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.retired.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.retired, fieldNumber: 1)
+    }
+    if !self.current.isEmpty {
+      try visitor.visitSingularStringField(value: self.current, fieldNumber: 2)
+    }
+    if self.firstTrustedTask != 0 {
+      try visitor.visitSingularUInt64Field(value: self.firstTrustedTask, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_TokenHistory, rhs: Reeve_V1_TokenHistory) -> Bool {
+    if lhs.retired != rhs.retired {return false}
+    if lhs.current != rhs.current {return false}
+    if lhs.firstTrustedTask != rhs.firstTrustedTask {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -140,6 +140,32 @@ import Testing
     #expect(isOwn && !isOther)
   }
 
+  @Test(arguments: [false, true])
+  mutating func `a new cluster token ends all credentials, and nodes keep their names`(trustsJobs: Bool)
+    throws
+  {
+    ask(.create(token))
+    ask(.setSecret(secret("KEY"), id: 2))
+    invite(2)
+    ask(join("a"))
+    _ = isLocated("a", credential: 10)
+    master.submit(.of(1))
+    let change = TokenChange(of: master.core.state, from: "old", to: "new", trustsJobs: trustsJobs) { _ in [2]
+    }
+    master = MasterStory(after: master.entries + change.entries)
+    #expect(master.core.state.credentials.tokenHistory.retired == ["old"])
+    #expect(ask(.list) == .success([]))
+    #expect(ask(.listSecrets) == .success([CredentialRecord(id: 2, .secret(secret("KEY", 2)))]))
+    #expect(problem(.revoke(TokenHistory.recordID)).contains("not found"))
+    #expect(problem(.admitLogin(1)).isEmpty == trustsJobs)
+    #expect(problem(.admitLogin(2)) == "")
+    #expect(problem(join("a", id: 11)).contains("revoked"))
+    invite(2)
+    #expect(problem(join("a", id: 11, key: "new")) == "")
+    #expect(problem(join("a", id: 12)).contains("already exists"))
+    try expectDurable()
+  }
+
   @Test mutating func `a removed node loses its tasks, and a new leader still rejects it`() throws {
     invite(2)
     ask(join("a"))

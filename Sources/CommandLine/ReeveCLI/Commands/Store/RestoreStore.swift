@@ -45,6 +45,11 @@ struct RestoreStore: Command {
         try Store.confirm("the cluster will return to the backup's \(contents), and lose all later changes")
       }
       try await onThread { Result { try restore.run() } }.get()
+      if restore.hasRetiredToken {
+        StandardError.write(
+          "reeve: the backup has an old token\nhint: run `reeve token replace` before you start a master\n"
+        )
+      }
       output.report(
         restore.backup.fields,
         line: "restored \(contents) to \(etcd == nil ? directory : "etcd")"

@@ -113,7 +113,7 @@ extension Reeve_Api_V1_Token {
       (kind, user, accessLevel) = (.user, caller.user, Reeve_Api_V1_AccessLevel(caller.access))
     case .invitation(let usesLeft): (kind, remainingUses) = (.invitation, Int64(usesLeft))
     // The core neither lists nor revokes the records of nodes and secrets as tokens.
-    case .node, .secret: break
+    case .node, .secret, .tokenHistory: break
     }
   }
 }

@@ -22,6 +22,28 @@ package struct CredentialTable: Equatable, Sendable {
   /// The record of a node. `nil`: the node hasn't joined with an invitation.
   package func record(ofNode name: String) -> CredentialRecord? { nodeIDs[name].flatMap { records[$0] } }
 
+  package var tokenHistory: TokenHistory {
+    if case .tokenHistory(let history) = records[TokenHistory.recordID]?.purpose { history } else { .init() }
+  }
+
+  /// The record of a node that joins. A node that must join again keeps its ID.
+  /// - Throws: `conflict` if another node has the name.
+  func admit(_ record: CredentialRecord, ofNode name: String, isRegistered: Bool) throws(Refusal)
+    -> CredentialRecord
+  {
+    let former = self.record(ofNode: name)
+    if former == nil, !isRegistered { return record }
+    if let former, former.purpose == .node(name: name, keyDigest: "") {
+      return CredentialRecord(id: former.id, record.purpose)
+    }
+    throw Refusal(
+      .conflict,
+      field: "name",
+      "node \(name.quoted) already exists",
+      hint: "choose another --name, or first run `reeve nodes remove \(name)` on the master"
+    )
+  }
+
   /// The records of a user's secrets, sorted by name.
   func secrets(of user: String) -> [CredentialRecord] {
     secretIDs[user, default: [:]].sorted { $0.key < $1.key }.compactMap { records[$0.value] }

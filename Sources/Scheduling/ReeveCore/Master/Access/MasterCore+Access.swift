@@ -119,15 +119,9 @@ extension MasterCore {
     let credential = cluster.state.credentials.record(ofNode: name)
     if let credential, credential.purpose == record.purpose { return credential }
     let invitation = try cluster.state.credentials.invitation(afterUseOf: id, at: wall)
-    guard credential == nil, cluster.state.registry.node(named: name) == nil else {
-      throw Refusal(
-        .conflict,
-        field: "name",
-        "node \(name.quoted) already exists",
-        hint: "choose another --name, or first run `reeve nodes remove \(name)` on the master"
-      )
-    }
     try checkRoom(for: record)
+    let isRegistered = cluster.state.registry.node(named: name) != nil
+    let record = try cluster.state.credentials.admit(record, ofNode: name, isRegistered: isRegistered)
     commit(.accessChanged(.recorded(invitation)), into: &effects)
     commit(.accessChanged(.recorded(record)), into: &effects)
     _ = unblock(name, into: &effects)

@@ -106,6 +106,7 @@ extension MasterCore {
 
   /// Denies a login to the jobs of a revoked user, including those that an earlier login could still submit.
   func admitLogin(of task: TaskNumber) throws(Refusal) {
+    try cluster.state.credentials.tokenHistory.admitLogin(of: task)
     guard let job = cluster.state.jobs.number(of: task) else { return }
     let user = cluster.state.jobs[job].spec.user
     try admit(AddedWork(), of: user)
