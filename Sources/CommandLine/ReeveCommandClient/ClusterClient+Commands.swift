@@ -121,13 +121,14 @@ extension ClusterClient {
     try await change { try await $0.cluster.setPolicy(.with { $0.policy = policy }, options: $0.options) }
   }
 
-  /// Makes a standby master the leader. `nil`: the one that is least behind.
+  /// Makes a standby master the leader. `nil`: the healthiest one that is least behind.
   /// - Returns: Its address.
   @concurrent package func promote(_ address: String?) async throws -> String {
     // Always names the successor, so that the call can be repeated. The answer may be lost when the old
     // leader exits.
     let standbys = try await masters().dropFirst()
-    let successor = address ?? standbys.min { $0.lag < $1.lag }?.address ?? ""
+    let successor =
+      address ?? standbys.min { ($0.faults.count, $0.lag) < ($1.faults.count, $1.lag) }?.address ?? ""
     return try await change {
       try await $0.cluster.promoteMaster(.with { $0.address = successor }, options: $0.options).address
     }

@@ -122,6 +122,11 @@ package enum CoverageMark: Int, Sendable, CaseIterable {
   // Jobs that moved to the archive, and that returned.
   case archived
   case unarchived
+  // Faults of masters with their own disks.
+  case leaderDiskFull
+  case archiveDamaged
+  case returnedAfterTrim
+  case handOvers
 
   package var name: String { "\(self)" }
 }

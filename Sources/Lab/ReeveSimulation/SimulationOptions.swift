@@ -57,7 +57,9 @@ package struct SimulationOptions: Sendable {
   /// Whether the machines of pools have an object storage.
   var hasStorage: Bool { hasPools && seed.isMultiple(of: 2) }
   /// Whether the master keeps so few finished jobs that it archives some.
-  var hasArchive: Bool { bug == nil && seed % 5 == 4 }
+  var hasArchive: Bool { bug == nil && seed % 5 == 4 || hasReplicas }
+  /// Whether three masters have disks and archives of their own, which fail.
+  var hasReplicas: Bool { bug == nil ? seed % 10 == 9 : bug?.invariant == Replicas.invariant }
   /// Whether two users compete for a node with equal tasks.
   var hasRivals: Bool { bug == .favoursUser || seed.isMultiple(of: 20) }
 

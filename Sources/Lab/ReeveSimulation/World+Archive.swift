@@ -5,13 +5,21 @@ import ReeveModel
 extension World {
   mutating func store(_ rows: [ArchiveRow]) {
     let isStored = faults.isHealed || random.chance(0.9)
-    for row in rows where isStored { master.archive[row.job.number] = row }
+    for row in rows where isStored {
+      master.archive[row.job.number] = row
+      if let leader = replicas?.leader { replicas?.all[leader].archive[row.job.number] = row }
+    }
     answerLater(.archived(isStored: isStored), within: .seconds(3))
   }
 
   mutating func lookUp(_ keys: [ArchiveKey], _ number: UInt64) {
-    let rows = master.archive.values.filter { keys.contains(where: $0.matches) }
-    answerLater(.lookedUp(number, .success(rows.map { $0.job })), within: .milliseconds(500))
+    let leader = replicas.map { $0.all[$0.leader] }
+    let isComplete = leader?.faults.contains(.archive) != true
+    let rows = (leader?.archive ?? master.archive).values.filter { keys.contains(where: $0.matches) }
+    answerLater(
+      .lookedUp(number, .success(rows.map { $0.job }), isComplete: isComplete),
+      within: .milliseconds(500)
+    )
   }
 
   private mutating func answerLater(_ event: MasterEvent, within limit: TimeSpan) {

@@ -99,6 +99,12 @@ extension World {
     addTrace(.client(clientIndex), 50, "hears \(effect)")
     clients[clientIndex].lifecycle.attemptsToConnect = 0
     switch effect {
+    case .submitted(_, .failure(let refusal)) where isOfImpairedLeader(refusal),
+      .obeyed(_, .failure(let refusal)) where isOfImpairedLeader(refusal),
+      .watchEnded(_, let refusal?) where isOfImpairedLeader(refusal),
+      .followRefused(_, let refusal) where isOfImpairedLeader(refusal):
+      clients[clientIndex].plannedRequests[tag].sentOn = nil
+      clients[clientIndex].plannedRequests[tag].time = now + .seconds(1)
     case .submitted(_, .success(let submission)):
       if submission.isDuplicate { invariants.tally[.sameJobAgain] += 1 }
       if clients[clientIndex].plannedRequests[tag].mustBeRefused {
@@ -137,6 +143,11 @@ extension World {
 }
 
 extension World {
+  /// Whether a client repeats its request until a healthy master leads.
+  func isOfImpairedLeader(_ refusal: Refusal) -> Bool {
+    options.hasReplicas && refusal.code == .unavailable && ["disk", "archive"].contains(refusal.field)
+  }
+
   /// Checks that a repeated call without an ID gets the job that the first one created.
   private mutating func checkKey(of submission: Submission, _ request: Request) {
     guard case .submit(let spec) = request, !spec.key.isEmpty else { return }

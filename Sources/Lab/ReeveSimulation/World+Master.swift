@@ -7,6 +7,7 @@ extension World {
     begin(.master)
     mayFlipBit()
     recover()
+    electReplica()
     (master.ledSince, scheduling) = (now, SchedulingChecks())
     let replayedState = master.core.state
     observe(.replayed(replayedState))

@@ -15,6 +15,8 @@ struct World {
   var connections: [SimulatedConnection] = []
   var partitions: [Partition] = []
   var master = MasterProcess()
+  /// `nil`: all masters share one disk.
+  var replicas: Replicas?
   var racks: [SimulatedRackProcess]
   var agents: [AgentProcess]
   var clients: [Client]
@@ -48,6 +50,7 @@ struct World {
     case transferred(agent: Int, life: Int, DataItem, from: String)
     case fault(Fault)
     case snapshot
+    case replicaStep
     indirect case archiveAnswered(MasterEvent, life: Int)
     case restart(ProcessID)
     case resumeProcess(ProcessID, life: Int)
@@ -89,6 +92,7 @@ struct World {
     invariants = InvariantChecks(options)
     trace = Trace(keepsLines: options.trace)
     self.random = chance.branch()
+    if options.hasReplicas { replicas = Replicas(random: chance.branch()) }
   }
 
   /// Runs until everything has ended, or an invariant is violated.
@@ -117,6 +121,7 @@ struct World {
     }
     if random.chance(0.8) { snapshotNowAndThen() }
     for fault in faults.schedule { queue.schedule(.fault(fault.fault), at: fault.time) }
+    stepReplicas()
     queue.schedule(.heal, at: faults.healsAt)
     queue.schedule(.inspection, at: faults.settlesAt)
     for process in everybody {
@@ -168,6 +173,7 @@ struct World {
     case .writesSynced(let agent, let incarnation, let record, let attempts):
       if isAlive(.agent(agent), incarnation) { endSync(record, of: attempts, on: agent) }
     case .fault(let fault): strike(fault)
+    case .replicaStep: stepReplicas()
     case .snapshot: snapshotNowAndThen()
     case .archiveAnswered(let event, let incarnation):
       if isAlive(.master, incarnation) { post(.archiveAnswered(event), to: .master) }

@@ -1,5 +1,5 @@
 import Foundation
-import ReeveModel
+package import ReeveModel
 package import ReeveReplication
 import ReeveRuntime
 import ReeveWire
@@ -19,6 +19,7 @@ package final class EtcdLease: Lease {
 
   private struct State {
     var record: MasterRecord
+    var published: MasterRecord?
     /// The revision of the key `leader`, which is unique. `nil`: another master leads.
     var term: Int64?
     var reportedAt = Instant(microseconds: 0)
@@ -60,11 +61,14 @@ package final class EtcdLease: Lease {
       within: store.timeout
     )
     note(id)
+    var record = MasterRecord(address: address, http: http)
+    // It hasn't read the journal yet.
+    record.faults = .journal
     let lease = EtcdLease(
       store,
       id: id,
       until: sent + seconds * 1_000_000 - safetyMarginMicros,
-      MasterRecord(address: address, http: http)
+      record
     )
     try await lease.publishRecord()
     return lease
@@ -110,13 +114,15 @@ package final class EtcdLease: Lease {
     BootClock.boot().microseconds >= expiryMicros.load(ordering: .relaxed) + Self.electionMicros
   }
 
-  /// Publishes the last position that this standby has, at most once a second.
-  package func publishPosition(_ position: UInt64) async throws {
+  /// Publishes this master's faults if they have changed, and its last position at most once a second.
+  package func publish(_ faults: MasterFaults, position: UInt64? = nil) async throws {
     let now = BootClock.boot()
     let isWorthReporting = state.withLock { state in
-      guard state.record.count != position, now - state.reportedAt > .seconds(1) else { return false }
-      (state.record.count, state.reportedAt) = (position, now)
-      return true
+      state.record.faults = faults
+      if let position, state.record.count != position, now - state.reportedAt > .seconds(1) {
+        (state.record.count, state.reportedAt) = (position, now)
+      }
+      return state.record != state.published
     }
     if isWorthReporting { try await publishRecord() }
   }
@@ -140,10 +146,10 @@ package final class EtcdLease: Lease {
   }
 
   private func publishRecord() async throws {
-    let record = state.withLock { $0.record }
-    _ = try await store.transact([
-      .put(store.key("masters/\(record.address)"), Data(record.encoded), lease: id)
-    ])
+    let (record, leads) = state.withLock { ($0.record, $0.term != nil) }
+    let key = store.key(leads ? "leader" : "masters/\(record.address)")
+    _ = try await store.transact(if: leads ? [isLeading] : [], [.put(key, Data(record.encoded), lease: id)])
+    state.withLock { $0.published = record }
   }
 
   // MARK: For the leader. These functions block the calling thread.
@@ -157,16 +163,8 @@ package final class EtcdLease: Lease {
   }
 
   package func listens(at address: String, http: String) {
-    let record = state.withLock { state in
-      (state.record.address, state.record.http) = (address, http)
-      return state.record
-    }
-    _ = try? wait { [self] in
-      try await store.transact(
-        if: [isLeading],
-        [.put(store.key("leader"), Data(record.encoded), lease: id)]
-      )
-    }
+    state.withLock { ($0.record.address, $0.record.http) = (address, http) }
+    try? wait { try await self.publishRecord() }
   }
 
   package func handOver(to successor: String) {

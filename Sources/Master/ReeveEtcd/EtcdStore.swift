@@ -182,15 +182,9 @@ package struct EtcdMasters: Sendable {
   /// The address of the chosen successor. Empty: any standby may lead.
   package let successor: String
 
-  /// Whether a master may try to lead. There must be no leader, and no other standby that was chosen as the
-  /// successor.
-  ///
-  /// `isLate` ignores the chosen successor, because it has had enough time.
-  package func mayLead(_ address: String, isLate: Bool = false) -> Bool {
-    // If an earlier answer was lost, this master may already lead.
-    if let leader, (leader.address.isEmpty ? leader.successor : leader.address) != address { return false }
-    return isLate || successor.isEmpty || successor == address
-      || !standbys.contains { $0.address == successor }
+  /// Whether the master at this address has won the lease, even if it doesn't listen yet.
+  package func isLeader(_ address: String) -> Bool {
+    leader.map { $0.address.isEmpty ? $0.successor : $0.address } == address
   }
 }
 

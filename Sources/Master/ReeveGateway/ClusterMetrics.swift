@@ -11,8 +11,17 @@ package struct ClusterMetrics: Sendable {
     var text = MetricsText()
     if case .overview(let overview) = await cluster.answer(.overview) { Self.write(overview, to: &text) }
     if case .usage(let ledger) = await cluster.answer(.usage) { Self.write(ledger, to: &text) }
-    let standbys = await cluster.masters().dropFirst()
-    text.add(.behind, by: "master", standbys.map { ($0.address, Double($0.behind)) })
+    let masters = await cluster.masters()
+    for master in masters {
+      for part in MasterFaults.all.names {
+        text.add(
+          .impaired,
+          master.faults.names.contains(part) ? 1 : 0,
+          labels: ["master": master.address, "part": part]
+        )
+      }
+    }
+    text.add(.behind, by: "master", masters.dropFirst().map { ($0.address, Double($0.behind)) })
     text.add(.listeners, Double(feed.listenerCount))
     return text
   }

@@ -32,6 +32,10 @@ struct MasterMetrics: Sendable {
   @concurrent private static func measureStores(_ options: MasterOptions) async {
     let etcd = options.store.map { EtcdStore($0) }
     while !Task.isCancelled {
+      var mark = stat()
+      Metric.backup.meter.set(
+        stat(StoreLayout(options.data).lastBackup, &mark) == 0 ? mark.st_mtim.tv_sec : 0
+      )
       var disk = statvfs()
       if statvfs(options.data, &disk) == 0 {
         let block = Double(disk.f_frsize)

@@ -36,6 +36,8 @@ package struct MasterOptions: Sendable {
   package var archiveAfter: Int?
   /// The S3 URL to which the machines of pools copy the files of tasks. `nil`: there is none.
   package var storage: String?
+  /// Whether the parent process starts the master again when it exits.
+  package var isSupervised = false
 
   /// The replay of this much takes less than a second.
   package static let defaultSnapshotBytes = 16 << 20

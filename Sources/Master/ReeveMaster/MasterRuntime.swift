@@ -49,7 +49,7 @@ final class MasterRuntime: Sendable {
   let masterList = LatestValue<String>()
   private let offers = Metric.offers.counter
   private let refusalCounter = Metric.refused.counter
-  private let room: JournalCapacity
+  let room: JournalCapacity
   private let clock: BootClock
   let loop: CoreLoop<MasterCore>
 
@@ -122,27 +122,13 @@ final class MasterRuntime: Sendable {
     }
   }
 
-  init(
-    cluster: ClusterID,
-    token: Token,
-    logins: LoginIssuer,
-    room: JournalCapacity,
-    history: FileHistory,
-    archive: JobArchive,
-    keepFinished: TimeSpan,
-    storage: ClusterStorage?,
-    clock: BootClock,
-    log: Logger
-  ) {
+  init(_ files: MasterFiles, _ options: MasterOptions, token: Token, logins: LoginIssuer, log: Logger) throws
+  {
     self.log = log
     budgets = UserBudgets(log: log, onFreedMemory: FreedMemory.trimSoon)
-    self.cluster = cluster
-    self.token = token
-    self.room = room
-    self.history = history
-    (self.archive, self.keepFinished) = (archive, keepFinished)
-    self.storage = storage
-    self.clock = clock
+    (cluster, room, history, archive) = (files.cluster, files.journal.room, files.history, files.archive)
+    (self.token, keepFinished, clock) = (token, options.keepFinished, BootClock())
+    storage = try options.storage.map { try ClusterStorage($0, of: files.cluster) }
     self.logins = logins
     certificate = ProcessCertificate(.master, issuedBy: logins.authority)
     loop = CoreLoop(clock: clock)
@@ -167,12 +153,7 @@ final class MasterRuntime: Sendable {
       compactor.appended(bytes: bytes, at: position)
     }
     changeArchive { try archive.reconcile(with: core.state) }
-    if !archive.isComplete {
-      log.error(
-        "archive incomplete, old jobs and results may be missing",
-        metadata: ["path": "\(archive.file.path)"]
-      )
-    }
+    files.finishArchiveRepair()
     if let warning = clockWarning(clock) {
       log.warning("clock behind journal", metadata: ["reason": "\(warning)"])
     }

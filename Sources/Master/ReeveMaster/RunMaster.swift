@@ -103,18 +103,7 @@ private struct MasterEnding {
     isCopy: succession.replica != nil
   ) { log.warning("journal problem", metadata: ["reason": "\($0)"]) }
   files.importBackup(of: StoreLayout(options.data), log: log)
-  let runtime = MasterRuntime(
-    cluster: files.cluster,
-    token: token,
-    logins: logins,
-    room: files.journal.room,
-    history: files.history,
-    archive: files.archive,
-    keepFinished: options.keepFinished,
-    storage: try options.storage.map { try ClusterStorage($0, of: files.cluster) },
-    clock: BootClock(),
-    log: log
-  )
+  let runtime = try MasterRuntime(files, options, token: token, logins: logins, log: log)
   let compactor = Compactor(files.compaction, after: files.restored, minimum: options.snapshotBytes, log: log)
   let writer = try runtime.start(files, compactor, options.core, under: lease, after: succession.term)
   startMaintenance(of: runtime, options)
@@ -123,7 +112,14 @@ private struct MasterEnding {
   // The standby's proxies release the ports here.
   await succession.proxies?.close()
   let address = succession.proxies?.address ?? options.address
-  let cluster = LeaderAPI(runtime: runtime, masterGroup: MasterGroup(lease: lease) { compactor.position })
+  let health = HealthWatch(
+    runtime: runtime,
+    compactor: compactor,
+    directory: succession.files.directory,
+    lease: lease as? EtcdLease
+  )
+  let masters = MasterGroup(lease: lease, position: { compactor.position }, faults: { health.faults() })
+  let cluster = LeaderAPI(runtime: runtime, masterGroup: masters)
   let entrances = LeaderEntrances(cluster, options)
   let listener = entrances.listener(at: address)
   try await withThrowingTaskGroup(of: Void.self) { group in
@@ -144,11 +140,16 @@ private struct MasterEnding {
     cluster.masterGroup.listens(at: "\(ownAddress)", http: "\(page)")
     runtime.listeningGroup.value = (ownAddress, cluster.masterGroup)
     log.info("listening", metadata: ["address": "\(ownAddress)", "http": "\(http)"])
+    group.addTask { await health.run() }
     defer { group.cancelAll() }
     try await group.next()
     entrances.health.stop()
     runtime.stop()
     await onThread { resign(lease, keeper, writer, entrances.gate.audit) }
+    // An impaired master repairs itself as a standby.
+    if health.hasHandedOver.value == true, !options.isSupervised, ending.isNear.value != true {
+      restartProcess()
+    }
     // The process exits without cancelling the listener, because other masters wait for its end. Cancelling
     // also crashes if a stream opens at that moment (grpc-swift-nio-transport 2.9, "Deinited NIOAsyncWriter
     // without calling finish()").

@@ -8,12 +8,14 @@ package struct MasterView: Hashable, Sendable {
   package var pid: Int
   /// Address of the HTTP API, as `host:port`. Empty: the master doesn't serve HTTP.
   package var http: String
+  package var faults: MasterFaults
 
-  package init(address: String, isLeading: Bool, behind: Int, pid: Int, http: String = "") {
+  package init(address: String, isLeading: Bool, behind: Int, pid: Int, http: String, faults: MasterFaults) {
     self.address = address
     self.isLeading = isLeading
     self.behind = behind
     self.pid = pid
     self.http = http
+    self.faults = faults
   }
 }

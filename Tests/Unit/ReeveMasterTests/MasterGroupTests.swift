@@ -10,7 +10,7 @@ import Testing
     let lease = try FileLease(taking: data.path)
     let standby = try StandbyRecord(in: data.path, at: "a:3", http: "a:4")
     defer { withExtendedLifetime(standby) {} }
-    let group = MasterGroup(lease: lease) { 0 }
+    let group = MasterGroup(lease: lease, position: { 0 }, faults: { [] })
     async let early = group.masters
     try await Task.sleep(for: .milliseconds(50))
     group.listens(at: "a:1", http: "a:2")
@@ -26,7 +26,7 @@ import Testing
 
   /// Otherwise a master whose HTTP port is in use could never exit.
   @Test func `a cancelled request doesn't wait for the leader's addresses`() async throws {
-    let group = MasterGroup(lease: try FileLease(taking: data.path)) { 0 }
+    let group = MasterGroup(lease: try FileLease(taking: data.path), position: { 0 }, faults: { [] })
     let request = Task { await group.masters }
     request.cancel()
     #expect(await request.value.isEmpty)

@@ -434,6 +434,9 @@ public nonisolated struct Reeve_Api_V1_Master: Sendable {
   /// The ID of the process on its machine.
   public var pid: Int32 = 0
 
+  /// The impaired parts of the master: "archive", "disk" or "journal". Empty: it is healthy.
+  public var faults: [String] = []
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1614,7 +1617,7 @@ nonisolated extension Reeve_Api_V1_Token: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_Api_V1_Master: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Master"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}address\0\u{3}http_address\0\u{1}leader\0\u{1}lag\0\u{1}pid\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}address\0\u{3}http_address\0\u{1}leader\0\u{1}lag\0\u{1}pid\0\u{1}faults\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1627,6 +1630,7 @@ nonisolated extension Reeve_Api_V1_Master: SwiftProtobuf.Message, SwiftProtobuf.
       case 3: try { try decoder.decodeSingularBoolField(value: &self.leader) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.lag) }()
       case 5: try { try decoder.decodeSingularInt32Field(value: &self.pid) }()
+      case 6: try { try decoder.decodeRepeatedStringField(value: &self.faults) }()
       default: break
       }
     }
@@ -1648,6 +1652,9 @@ nonisolated extension Reeve_Api_V1_Master: SwiftProtobuf.Message, SwiftProtobuf.
     if self.pid != 0 {
       try visitor.visitSingularInt32Field(value: self.pid, fieldNumber: 5)
     }
+    if !self.faults.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.faults, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1657,6 +1664,7 @@ nonisolated extension Reeve_Api_V1_Master: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.leader != rhs.leader {return false}
     if lhs.lag != rhs.lag {return false}
     if lhs.pid != rhs.pid {return false}
+    if lhs.faults != rhs.faults {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

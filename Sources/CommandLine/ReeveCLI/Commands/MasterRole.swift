@@ -51,6 +51,8 @@ struct MasterRole: Command {
   @concurrent func perform() async throws -> Int32 {
     role.begin()
     do {
+      var options = try options
+      options.isSupervised = role.parentDeathPipe.exitWithParent
       try await runMaster(options)
     } catch let error as JournalError {
       throw Refusal(error)

@@ -49,6 +49,10 @@ package enum PlantedBug: String, Sendable, CaseIterable {
   case obeysOldSession
   /// Snapshots contain entries that aren't durable.
   case snapshotsUndurable
+  /// A master counts as healthy although its archive has lost a job.
+  case hidesArchiveDamage
+  /// A master counts as healthy although the journal was trimmed while it was away.
+  case trustsOutdatedArchive
   /// Racks don't receive constraints.
   case ignoresConstraints
   /// A restarted agent has forgotten who owns its custom resources.
@@ -103,6 +107,7 @@ package enum PlantedBug: String, Sendable, CaseIterable {
   var invariant: String? {
     switch self {
     case .hidesFreeCPUs: IdleNodeCheck.invariant
+    case .hidesArchiveDamage, .trustsOutdatedArchive: Replicas.invariant
     case .hidesVictims: PreemptionCheck.victimInvariant
     case .dropsGrants: PreemptionCheck.startInvariant
     case .preventsReservations: PassingCheck.invariant

@@ -8,7 +8,7 @@ import Synchronization
 
 /// The SQLite file of the archive, with one writer and any number of readers. Readers don't wait for the writer.
 ///
-/// A damaged file is renamed and replaced by an empty one. Otherwise no job could be submitted.
+/// A damaged file is marked, and stays in use until `replaceDamaged` has a new one.
 final class ArchiveFile: Sendable {
   let folder: String
   let path: String
@@ -16,18 +16,29 @@ final class ArchiveFile: Sendable {
   private let writer = Mutex<SQLiteDatabase?>(nil)
   /// The generation rises whenever the writer changes.
   private let readers = Mutex<(idle: [SQLiteDatabase], generation: Int, isOpen: Bool)>(([], 0, false))
+  /// Keeps a new reader from combining the files of two folders.
+  private let renaming = Mutex(())
+  private let faults = Mutex<(isDamaged: Bool, failedAt: ContinuousClock.Instant?)>((false, nil))
   private let log = Logger(label: "reeve.master")
 
+  /// The object that has opened each folder last. A standby opens its files again to lead, and a salvage by the earlier
+  /// object must not move them then.
+  private static let owners = Mutex<[String: ObjectIdentifier]>([:])
+
   /// Raise the first number if the tables change.
-  private static let version = 3_000 + Int64(snapshotContentVersion)
+  private static let version = 4_000 + Int64(snapshotContentVersion)
   /// Each connection has a cache of 2 MB.
   private static let idleReadersMax = 2
 
   /// Times are in microseconds. `is_current` is 0 while a job is back in the core.
-  private static let schema = """
+  ///
+  /// Each value has a checksum or a copy in an index, so that a flipped bit shows. If the archive is incomplete, jobs up to
+  /// the number `outdated` may have changed or been forgotten while this master was away.
+  static let schema = """
     CREATE TABLE jobs(
       number INTEGER PRIMARY KEY, user TEXT, id TEXT, name TEXT, state TEXT, submitted INTEGER, ended INTEGER,
-      reasons INTEGER, file_id TEXT, last_use INTEGER, is_current INTEGER, progress BLOB, bytes INTEGER);
+      reasons INTEGER, file_id TEXT, last_use INTEGER, is_current INTEGER, progress BLOB, bytes INTEGER,
+      checksum INTEGER);
     CREATE INDEX jobs_bytes ON jobs(user, last_use, bytes);
     CREATE INDEX jobs_user ON jobs(user);
     CREATE INDEX jobs_id ON jobs(id);
@@ -38,25 +49,44 @@ final class ArchiveFile: Sendable {
     CREATE TABLE records(job INTEGER PRIMARY KEY REFERENCES jobs ON DELETE CASCADE, frame BLOB);
     CREATE TABLE names(job INTEGER REFERENCES jobs ON DELETE CASCADE, name TEXT, PRIMARY KEY(job, name)) WITHOUT ROWID;
     CREATE INDEX names_name ON names(name);
+    CREATE INDEX names_twin ON names(name);
     CREATE TABLE results(
       next_task INTEGER PRIMARY KEY, first_task INTEGER, job INTEGER REFERENCES jobs ON DELETE CASCADE, frame BLOB,
       frame_with_files BLOB);
-    CREATE INDEX results_job ON results(job);
-    CREATE TABLE status(is_complete INTEGER);
-    INSERT INTO status VALUES(0);
+    CREATE INDEX results_job ON results(job, first_task);
+    CREATE TABLE status(is_complete INTEGER, outdated INTEGER);
+    INSERT INTO status VALUES(0, 0);
     """
 
   /// - Parameter directory: The master's directory. Nothing is opened yet.
-  init(in directory: String) {
-    folder = directory + "/archive"
+  convenience init(in directory: String) { self.init(folder: directory + "/archive") }
+
+  private init(folder: String) {
+    self.folder = folder
     path = folder + "/jobs.db"
   }
 
   var exists: Bool { FileManager.default.fileExists(atPath: path) }
 
+  /// The size of the file without its log.
+  var bytes: Int {
+    var status = stat()
+    return stat(path, &status) == 0 ? status.st_size : 0
+  }
+
+  /// This empty file tells the next process about damage.
+  private var damageMark: String { folder + "/damaged" }
+
+  var isDamaged: Bool { faults.withLock { $0.isDamaged } }
+
+  /// Whether the disk has rejected a write lately. Failed writes are repeated within this time.
+  var isUnwritable: Bool { faults.withLock { $0.failedAt.map { .now - $0 < .seconds(12) } ?? false } }
+
   /// Opens or creates the file. Most errors are left to later calls, so that the master can start.
   /// - Throws: `JournalError` if the file is from another version.
   func open() throws {
+    Self.owners.withLock { $0[folder] = ObjectIdentifier(self) }
+    faults.withLock { $0.isDamaged = FileManager.default.fileExists(atPath: damageMark) }
     do { try writer.withLock { _ = try open(&$0) } } catch let error as JournalError
       where [.newerFormat, .olderFormat].contains(error.code)
     { throw error } catch {
@@ -75,7 +105,7 @@ final class ArchiveFile: Sendable {
     let (idle, generation, isOpen) = readers.withLock { ($0.idle.popLast(), $0.generation, $0.isOpen) }
     do {
       if idle == nil, !isOpen || !exists { try writer.withLock { _ = try open(&$0) } }
-      let database = try idle ?? connect()
+      let database = try idle ?? renaming.withLock { _ in try connect() }
       let value = try body(database)
       readers.withLock {
         if $0.generation == generation, $0.idle.count < Self.idleReadersMax { $0.idle.append(database) }
@@ -87,7 +117,10 @@ final class ArchiveFile: Sendable {
   /// Changes are durable on return.
   func write(_ body: (SQLiteDatabase) throws -> Void) throws(Refusal) {
     let generation = readers.withLock { $0.generation }
-    do { try writer.withLock { try body(open(&$0)) } } catch { throw handle(error, in: generation) }
+    do { try writer.withLock { try body(open(&$0)) } } catch {
+      if (error as? SQLiteDatabase.Failure)?.isOfDisk == true { faults.withLock { $0.failedAt = .now } }
+      throw handle(error, in: generation)
+    }
   }
 
   private func open(_ writer: inout SQLiteDatabase?) throws -> SQLiteDatabase {
@@ -141,7 +174,31 @@ final class ArchiveFile: Sendable {
     )
   }
 
-  /// Explains an error, and renames the file if it is damaged.
+  /// Builds a new file from the damaged one, and keeps that in another folder. Writers wait meanwhile.
+  func replaceDamaged(_ fill: (_ old: SQLiteDatabase, _ new: SQLiteDatabase) throws -> Void) throws {
+    try Self.owners.withLock { if isDamaged, $0[folder] == ObjectIdentifier(self) { try rebuild(fill) } }
+  }
+
+  private func rebuild(_ fill: (SQLiteDatabase, SQLiteDatabase) throws -> Void) throws {
+    try writer.withLock { writer in
+      let (next, kept) = (folder + ".next", "\(folder).damaged-\(WallTime.machine.microseconds)")
+      try? FileManager.default.removeItem(atPath: next)
+      defer { try? FileManager.default.removeItem(atPath: next) }
+      try ArchiveFile(folder: next).write { new in
+        try new.transaction { try fill(SQLiteDatabase(path), new) }
+      }
+      try renaming.withLock { _ in
+        try moveDurably(folder, to: kept)
+        try moveDurably(next, to: folder)
+      }
+      replace(&writer, by: nil)
+      faults.withLock { $0.isDamaged = false }
+      log.warning("archive salvaged", metadata: ["kept": "\(kept)"])
+      _ = try open(&writer)
+    }
+  }
+
+  /// Explains an error, and marks the file if it is damaged.
   private func handle(_ error: any Error, in generation: Int) -> Refusal {
     if let refusal = error as? Refusal { return refusal }
     guard (error as? SQLiteDatabase.Failure)?.isDamage == true else {
@@ -151,20 +208,17 @@ final class ArchiveFile: Sendable {
         hint: "check the master's disk and its free space"
       )
     }
-    writer.withLock { writer in
-      let target = "\(folder).damaged-\(WallTime.machine.microseconds)"
-      guard readers.withLock({ $0.generation }) == generation, (try? moveDurably(folder, to: target)) != nil
-      else { return }
-      log.error(
-        "archive damaged, starting an empty one",
-        metadata: ["kept": "\(target)", "reason": "\(error)"]
-      )
-      replace(&writer, by: nil)
+    if readers.withLock({ $0.generation }) == generation,
+      !faults.withLock({ exchange(&$0.isDamaged, with: true) })
+    {
+      try? Data().write(to: URL(filePath: damageMark))
+      log.error("archive damaged", metadata: ["path": "\(path)", "reason": "\(error)"])
     }
     return Refusal(
       .unavailable,
-      "the archive \(path) is damaged, so old jobs are missing",
-      hint: "try again; an operator can import them from a backup"
+      field: "archive",
+      "the archive \(path) is damaged",
+      hint: "try again when the master has salvaged it"
     )
   }
 }

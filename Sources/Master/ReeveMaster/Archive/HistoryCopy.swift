@@ -49,6 +49,7 @@ struct HistoryCopy: Sendable {
     to add: (BackupFile.Kind, [UInt8]) throws -> Void
   ) throws {
     // The history comes first, because results move from there to the archive.
+    for end in history.unwritten { try add(.results, encodeResults([end])) }
     try history.readAll { try add(.results, encodeResults($0)) }
     guard archive.exists else { return }
     let outgoing = try TemporaryArchive(in: folder)
@@ -58,7 +59,7 @@ struct HistoryCopy: Sendable {
       throw Refusal(
         .unavailable,
         "can't copy the archive \(archive.path): \(error)",
-        hint: error.isDamage ? "stop the master, and move the archive's folder away" : "check the free space"
+        hint: error.isDamage ? "try again when a master has salvaged it" : "check the free space"
       )
     }
     while let piece = try outgoing.handle.read(upToCount: pieceBytes), !piece.isEmpty {
@@ -141,9 +142,12 @@ struct HistoryService: Reeve_V1_History.SimpleServiceProtocol {
 
   private func send(to response: RPCWriter<Reeve_V1_HistoryPiece>) throws {
     try runtime.archive.flush()
-    try runtime.history.sync()
+    // Damage must not spread to other masters.
+    try runtime.archive.read(JobArchive.verify)
     let file = runtime.archive.file
-    try HistoryCopy.send(runtime.history, file, through: file.folder) { kind, payload in
+    // A leader with a full disk can only hand over after a standby has this copy.
+    let folder = [file.folder, "/var/tmp", "/tmp"].first { MasterFaults.hasSpace(in: $0, for: file.bytes) }
+    try HistoryCopy.send(runtime.history, file, through: folder ?? file.folder) { kind, payload in
       var piece = Reeve_V1_HistoryPiece()
       (piece.kind, piece.payload) = (UInt32(kind.rawValue), Data(payload))
       try wait { [piece] in try await response.write(piece) }

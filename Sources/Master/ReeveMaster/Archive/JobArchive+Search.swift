@@ -17,6 +17,7 @@ extension JobArchive {
     throws(Refusal) -> [ListedJob]
   {
     guard states.isEmpty || !states.isSubset(of: ["pending", "running"]) else { return [] }
+    let forgotten = forgotten.map { " \($0) " }.joined()
     return try read { database in
       // Numbers follow the order of submission, so a period is a range of numbers.
       let (since, until) = (
@@ -37,7 +38,7 @@ extension JobArchive {
         filter.before &- 1,
         filter.period.upperBound.microseconds == .max ? UInt64.max : UInt64(newest)
       )
-      var sql = "SELECT number, progress FROM jobs WHERE number BETWEEN ?1 AND ?2"
+      var sql = "SELECT \(Self.checkedColumns) FROM jobs WHERE number BETWEEN ?1 AND ?2"
       var values = [Value(low), Value(high)]
       func require(_ condition: String, _ arguments: Value...) {
         sql += " AND \(condition)"
@@ -49,6 +50,7 @@ extension JobArchive {
           "SELECT number FROM jobs INDEXED BY jobs_last_use WHERE last_use >= ? AND number BETWEEN ?1 AND ?2"
         require("number IN (\(used)) AND ended >= ?", cutoff, cutoff)
       }
+      if !forgotten.isEmpty { require("NOT instr(?, ' ' || number || ' ')", .text(forgotten)) }
       if let user = filter.user { require("user = ?", .text(user)) }
       if !states.isEmpty { require("instr(?, state)", .text(states.joined(separator: " "))) }
       if !filter.reasons.isEmpty { require("reasons & ?", Value(filter.reasons.rawValue)) }
@@ -63,7 +65,7 @@ extension JobArchive {
       // The plus signs keep SQLite from using this index, after which it would have to sort.
       require("is_current AND +submitted >= ? AND +submitted < ?", since, until)
       return try database.rows(sql + " ORDER BY number DESC LIMIT ?", values + [Value(filter.limit)]) { row in
-        let bytes = row.blob(1)
+        let bytes = try Self.progress(in: row)
         return ListedJob(
           number: UInt64(clamping: row.integer(0)),
           message: try Reeve_Api_V1_Job(serializedBytes: bytes),

@@ -13,8 +13,10 @@ final class JobArchive: Sendable {
   typealias Value = SQLiteDatabase.Value
 
   let file: ArchiveFile
-  /// Whether the archive had no jobs when it was opened, for example because it was lost.
-  let wasEmpty: Bool
+  /// Whether a replay stores the jobs again, because the archive was empty or incomplete. A failure ends that.
+  let isRefilling = Atomic(false)
+  /// When the next search for damage begins. `nil`: a search or a salvage is under way.
+  let scrubDue = Mutex<ContinuousClock.Instant?>(.now)
   /// Orders the writes of a leader.
   let queue = DispatchQueue(label: "archive")
   /// Durable entries that the next write applies. They wait here while the disk is full.
@@ -33,15 +35,31 @@ final class JobArchive: Sendable {
   init(in directory: String) throws {
     file = ArchiveFile(in: directory)
     try file.open()
-    wasEmpty = (try? file.read { try $0.integer("SELECT max(number) FROM jobs") }) == 0
     TemporaryArchive.removeAll(in: file.folder)
+    scrubIfSmall()
+    let isEmpty = (try? read { try $0.integer("SELECT max(number) FROM jobs") }) == 0
+    isRefilling.store(isEmpty || !isComplete, ordering: .relaxed)
   }
 
-  /// Whether this master has seen or copied all jobs and results.
-  var isComplete: Bool { (try? read { try $0.integer("SELECT is_complete FROM status") }) == 1 }
+  /// Whether this master has seen or copied all jobs and results, and still has them.
+  var isComplete: Bool {
+    (try? read { try $0.integer("SELECT is_complete FROM status") }) == 1 && !file.isDamaged
+  }
 
-  func mark(isComplete: Bool) throws(Refusal) {
-    try write { try $0.run("UPDATE status SET is_complete = ?", [.integer(isComplete ? 1 : 0)]) }
+  static let completion = "UPDATE main.status SET is_complete = 1, outdated = 0"
+
+  func markComplete() throws(Refusal) { try write { try $0.run(Self.completion) } }
+
+  /// Records that this master skips entries of the journal.
+  func markOutdated() throws(Refusal) {
+    try write {
+      try $0.run("UPDATE status SET is_complete = 0, outdated = (SELECT coalesce(max(number), 0) FROM jobs)")
+    }
+  }
+
+  /// The forgotten jobs whose rows still exist, because the disk is full. Readers skip them.
+  var forgotten: Set<Int64> {
+    unwritten.withLock { Set($0.filter { $0.isForgotten }.map { Int64($0.job.rawValue) }) }
   }
 
   // MARK: Reading
@@ -50,33 +68,51 @@ final class JobArchive: Sendable {
     try file.read(body)
   }
 
-  /// The jobs that match any key, by ascending number.
-  func jobs(matching keys: [ArchiveKey]) throws(Refusal) -> [ArchivedJob] {
-    try read { database in
+  /// The jobs that match any key, by ascending number, and whether no others can exist.
+  func jobs(matching keys: [ArchiveKey]) throws(Refusal) -> (jobs: [ArchivedJob], isComplete: Bool) {
+    let (forgotten, isDamaged) = (forgotten, file.isDamaged)
+    return try read { database in
+      try database.run("BEGIN")
+      defer { try? database.run("COMMIT") }
+      let isComplete = try database.integer("SELECT is_complete FROM status") == 1
+      let outdated = isComplete ? 0 : try database.integer("SELECT outdated FROM status")
       let numbers = Set(try keys.flatMap { try Self.numbers(matching: $0, in: database) })
       // The core asks by number for the relatives of a job, which can't be read apart.
       let isBounded = keys.contains { if case .number = $0 { false } else { true } }
       var (jobs, bytes) = ([ArchivedJob](), 0)
-      for number in numbers.sorted() {
+      for number in numbers.sorted() where number > outdated && !forgotten.contains(number) {
         guard bytes < Self.lookUpBytesMax || !isBounded else {
           let problem = "the request names more than \(Self.lookUpBytesMax >> 20)MiB of archived jobs"
           throw Refusal(.tooLarge, field: "job", problem, hint: "name fewer jobs at a time")
         }
-        jobs += try database.rows("SELECT frame FROM records WHERE job = ?", [.integer(number)]) {
-          let record = try payload(of: $0.blob(0), job: number)
-          bytes += record.count
-          return try decodeArchivedJob(record)
+        let frame = try database.rows("SELECT frame FROM records WHERE job = ?", [.integer(number)]) {
+          $0.blob(0)
         }
+        let record = try Self.payload(of: frame.first ?? [], job: number)
+        bytes += record.count
+        jobs.append(try decodeArchivedJob(record))
       }
-      return jobs
+      return (jobs, isComplete && !isDamaged)
     }
+  }
+
+  /// Asks two indices, because a flipped bit in one would free the ID of a job.
+  private static func numbers(named name: String, in database: SQLiteDatabase) throws -> [Int64] {
+    let found = try database.rows("SELECT job FROM names INDEXED BY names_name WHERE name = ?", [.text(name)])
+    { $0.integer(0) }
+    let twins = try database.rows("SELECT job FROM names INDEXED BY names_twin WHERE name = ?", [.text(name)])
+    { $0.integer(0) }
+    guard found == twins else { throw SQLiteDatabase.Failure.damage("the indices of the names differ") }
+    return found
   }
 
   private static func numbers(matching key: ArchiveKey, in database: SQLiteDatabase) throws -> [Int64] {
     switch key {
-    case .number(let number): [Int64(number.rawValue)]
-    case .name(let name):
-      try database.rows("SELECT job FROM names WHERE name = ?", [.text(name)]) { $0.integer(0) }
+    case .number(let number):
+      try database.rows("SELECT number FROM jobs WHERE number = ?", [Value(number.rawValue)]) {
+        $0.integer(0)
+      }
+    case .name(let name): try numbers(named: name, in: database)
     case .task(let task):
       try database.rows(
         "SELECT job FROM (SELECT first_task, job \(nextBlock)) WHERE first_task <= ?1",
@@ -107,29 +143,30 @@ final class JobArchive: Sendable {
         row in
         let (first, next) = (UInt64(clamping: row.integer(0)), UInt64(clamping: row.integer(1)))
         guard first <= task else { return (task..<first, []) }
-        return (first..<max(first, next), try decodeResults(payload(of: row.blob(3), job: row.integer(2))))
+        return (
+          first..<max(first, next), try decodeResults(Self.payload(of: row.blob(3), job: row.integer(2)))
+        )
       }
     }
     return blocks.first ?? (task..<UInt64.max, [])
   }
 
-  private func payload(of frame: [UInt8], job: Int64) throws -> [UInt8] {
-    guard let payload = FrameCodec(cluster: 0).decode(frame, position: UInt64(clamping: job)) else {
-      throw Refusal(
-        .conflict,
-        "a record of the job is damaged in the archive \(file.path)",
-        hint: "an operator can import it from a backup"
-      )
+  static func payload(of frame: [UInt8], job: Int64, codec: FrameCodec = FrameCodec(cluster: 0)) throws
+    -> [UInt8]
+  {
+    guard let payload = codec.decode(frame, position: UInt64(clamping: job)) else {
+      throw SQLiteDatabase.Failure.damage("a record of job number \(job) is unreadable")
     }
     return payload
   }
 
   /// The users that have a job with this ID or file ID.
   func owners(of id: JobID) throws(Refusal) -> [String] {
-    try read { database in
-      try database.rows("SELECT user FROM jobs WHERE id = ?1 OR file_id = ?1", [.text(id.text)]) {
-        $0.text(0)
-      }
+    let forgotten = forgotten
+    return try read { database in
+      try database.rows("SELECT user, number FROM jobs WHERE id = ?1 OR file_id = ?1", [.text(id.text)]) {
+        forgotten.contains($0.integer(1)) ? nil : $0.text(0)
+      }.compactMap { $0 }
     }
   }
 
@@ -137,6 +174,11 @@ final class JobArchive: Sendable {
   func complete(_ needs: FileNeeds) throws(Refusal) -> FileNeeds {
     var result = needs
     result.unknown = []
+    // Another master may know these jobs, so their files stay.
+    guard isComplete else {
+      result.recent += needs.unknown
+      return result
+    }
     let oldestKept = WallTime.machine.microseconds - needs.keptFor.microseconds
     for id in needs.unknown {
       let lastUse = try read {
@@ -155,20 +197,11 @@ final class JobArchive: Sendable {
     // The results are read first, because a read can need the writer's lock.
     var statements = StatementSpool(folder: file.folder)
     for row in rows {
-      var job = row.progress
-      if !row.job.parts[0].job.spec.files.isDeleted { job.keptUntil = job.ended }
       let position = UInt64(row.job.number.rawValue)
       let number = Value(position)
-      let columns: [Value] = [
-        number, .text(job.user), .text(job.id.text), .text(job.name), .text(job.shown),
-        .integer(job.submitted.microseconds), .integer(job.ended.microseconds), Value(job.reasons.rawValue),
-        .text(row.fileID.text), .integer(row.lastUse.microseconds),
-        .blob(try Reeve_Api_V1_Job(job).serializedBytes()),
-      ]
-      try statements.add("REPLACE INTO jobs VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 1, ?, 0)", columns)
+      try Self.describe(row) { try statements.add($0, $1) }
       let record = try codec.encode(encodeArchivedJob(row.job), position: position)
       try statements.add("INSERT INTO records VALUES(?, ?)", [number], blobs: [record])
-      for name in row.names { try statements.add("REPLACE INTO names VALUES(?, ?)", [number, .text(name)]) }
       for range in row.tasks {
         for first in stride(from: range.first.rawValue, to: range.end.rawValue, by: Self.blockTasks) {
           let next = min(first + UInt64(Self.blockTasks), range.end.rawValue)
@@ -193,7 +226,25 @@ final class JobArchive: Sendable {
     }
   }
 
-  private static let measureJob = """
+  /// Passes the statements for the rows that find and list a job to `run`. They replace all rows of the job.
+  static func describe(_ row: ArchiveRow, run: (String, [Value]) throws -> Void) throws {
+    var job = row.progress
+    if !row.job.parts[0].job.spec.files.isDeleted { job.keptUntil = job.ended }
+    let (number, progress): (Value, [UInt8]) = (
+      Value(row.job.number.rawValue), try Reeve_Api_V1_Job(job).serializedBytes()
+    )
+    let texts = "\(job.name)\(job.shown)\(job.ended.microseconds)\(Int64(clamping: job.reasons.rawValue))"
+    let columns: [Value] = [
+      number, .text(job.user), .text(job.id.text), .text(job.name), .text(job.shown),
+      .integer(job.submitted.microseconds), .integer(job.ended.microseconds), Value(job.reasons.rawValue),
+      .text(row.fileID.text), .integer(row.lastUse.microseconds), .blob(progress),
+      .integer(checksum(progress + texts.utf8)),
+    ]
+    try run("REPLACE INTO jobs VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 1, ?, 0, ?)", columns)
+    for name in row.names { try run("REPLACE INTO names VALUES(?, ?)", [number, .text(name)]) }
+  }
+
+  static let measureJob = """
     UPDATE jobs SET bytes = \(rowBytes) + length(progress) + (SELECT length(frame) FROM records WHERE job = ?1)
       + (SELECT coalesce(sum(\(rowBytes) + length(frame) + coalesce(length(frame_with_files), 0)), 0)
         FROM results WHERE job = ?1) WHERE number = ?1
@@ -258,7 +309,7 @@ final class JobArchive: Sendable {
     }
   }
 
-  private static let markReturned = "UPDATE jobs SET is_current = 0 WHERE number = ?"
+  static let markReturned = "UPDATE jobs SET is_current = 0 WHERE number = ?"
 
   /// Removes the jobs whose last use is longer ago than `time`.
   func expire(after time: TimeSpan) throws(Refusal) {
@@ -285,8 +336,10 @@ final class JobArchive: Sendable {
     defer { try? file.write { try $0.run("DETACH other") } }
     try write { database in
       if try database.integer("SELECT is_complete FROM other.status") == 1 {
-        try database.run("UPDATE main.status SET is_complete = 1")
+        try database.run(Self.completion)
         if isLatest { try database.run("DELETE FROM main.jobs") }
+      } else {
+        try database.run("DELETE FROM other.jobs WHERE number <= (SELECT outdated FROM other.status)")
       }
       try database.run(
         script: """

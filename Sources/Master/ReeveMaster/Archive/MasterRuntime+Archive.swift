@@ -13,7 +13,10 @@ extension MasterRuntime {
   func startLookUps(in effects: [MasterEffect]) {
     for case .lookUp(let number, let keys) in effects {
       lookUps.async { [self] in
-        post(.lookedUp(number, Result { () throws(Refusal) in try archive.jobs(matching: keys) }))
+        do throws(Refusal) {
+          let (jobs, isComplete) = try archive.jobs(matching: keys)
+          post(.lookedUp(number, .success(jobs), isComplete: isComplete))
+        } catch { post(.lookedUp(number, .failure(error))) }
       }
     }
   }
@@ -41,14 +44,8 @@ extension MasterRuntime {
     }
   }
 
-  /// Waits until the rows of forgotten jobs are deleted.
-  func awaitArchive() async throws(Refusal) {
-    let result = Promise<Result<Void, Refusal>>()
-    archive.queue.async { [archive] in
-      result.fulfill(Result { () throws(Refusal) in try archive.write { _ in } })
-    }
-    try await result.value.get()
-  }
+  /// Waits until the archive has deleted or hidden the rows of forgotten jobs.
+  func awaitArchive() async { await onThread { [archive] in archive.queue.sync {} } }
 
   /// Removes expired jobs until the process ends.
   func maintainArchive(keptFor time: TimeSpan) {

@@ -24,8 +24,14 @@ final class SQLiteDatabase: @unchecked Sendable {
   }
 
   struct Failure: Error, CustomStringConvertible {
-    let isDamage: Bool
+    let code: Int32
     let description: String
+
+    var isDamage: Bool { code == SQLITE_CORRUPT || code == SQLITE_NOTADB }
+    var isOfDisk: Bool { [SQLITE_FULL, SQLITE_IOERR, SQLITE_READONLY, SQLITE_CANTOPEN].contains(code) }
+
+    /// Damage that SQLite can't see, because its pages have no checksums.
+    static func damage(_ description: String) -> Self { Self(code: SQLITE_CORRUPT, description: description) }
   }
 
   private var handle: OpaquePointer?
@@ -95,7 +101,7 @@ final class SQLiteDatabase: @unchecked Sendable {
   @discardableResult private func check(_ code: Int32) throws -> Int32 {
     if code == SQLITE_OK || code == SQLITE_ROW || code == SQLITE_DONE { return code }
     throw Failure(
-      isDamage: code == SQLITE_CORRUPT || code == SQLITE_NOTADB,
+      code: code,
       description: String(cString: sqlite3_errmsg(handle))
     )
   }

@@ -23,6 +23,7 @@ final class Compactor: Sendable {
     var limit: Int
     /// Whether a snapshot was requested or is being made.
     var isDue = false
+    var hasFoundDamage = false
   }
 
   private let account: Mutex<JournalGrowth>
@@ -65,6 +66,9 @@ final class Compactor: Sendable {
   /// The last durable position of the journal.
   var position: UInt64 { account.withLock { $0.position } }
 
+  /// Whether the last snapshot has failed because this master's journal is damaged.
+  var hasFoundDamage: Bool { account.withLock { $0.hasFoundDamage } }
+
   /// Counts a durable payload, and requests a snapshot if one is due.
   func appended(bytes: Int, at position: UInt64) {
     let isDue = account.withLock { account in
@@ -89,6 +93,7 @@ final class Compactor: Sendable {
   private func compact() {
     let (position, bytes) = account.withLock { ($0.position, $0.bytes) }
     let start = ContinuousClock.now
+    var failure: JournalError.Code?
     do {
       let newSnapshot = try compaction.run(through: position) { [log] in
         log.warning("snapshot problem", metadata: ["reason": "\($0)"])
@@ -103,12 +108,14 @@ final class Compactor: Sendable {
       account.withLock { $0.limit = Self.limit(minimum, snapshotBytes: newSnapshot.unpackedBytes) }
     } catch {
       // The journal still has all entries. The next try follows when it has grown by the limit again.
+      failure = (error as? JournalError)?.code
       log.error("snapshot failed", metadata: ["reason": "\(error)"])
     }
     // The snapshot needed a second state. Its memory lies between live blocks, so `free` doesn't return it.
     malloc_trim(0)
     account.withLock { account in
       account.bytes -= bytes
+      account.hasFoundDamage = failure == .damaged || failure == .segmentMissing
       account.isDue = false
     }
   }

@@ -6,6 +6,7 @@ package import ReeveModel
 package import ReeveReplication
 package import ReeveRuntime
 import ReeveWire
+import Synchronization
 
 /// The files of a master. Its lease keeps other processes from writing them.
 package struct MasterFiles {
@@ -61,7 +62,7 @@ package struct MasterFiles {
     history = try FileHistory(directory: directory)
     let archive = try JobArchive(in: directory)
     self.archive = archive
-    if journal.nextPosition == 1 { try? archive.mark(isComplete: true) }
+    if journal.nextPosition == 1 { try? archive.markComplete() }
     history.setFallback { try archive.results(around: $0, withFiles: $1) }
     history.remember(restored.state.registry)
     history.complete(restored.unwrittenEnds)
@@ -185,10 +186,17 @@ package struct MasterFiles {
 
   /// Repeats the writes to the archive that may be missing at a start. `state` is the state before the entry.
   func repairArchive(_ entry: JournalEntry, on state: ClusterState) {
-    if archive.wasEmpty, case .jobsArchived = entry {
-      try? archive.replay(entry, on: state, history: history)
+    if case .jobsArchived = entry, archive.isRefilling.load(ordering: .relaxed),
+      (try? archive.replay(entry, on: state, history: history)) == nil
+    {
+      archive.isRefilling.store(false, ordering: .relaxed)
     }
     archive.enqueue(entry)
+  }
+
+  /// Ends a replay with `repairArchive`. A journal without a snapshot has brought all jobs back.
+  func finishArchiveRepair() {
+    if restored.position == 0, archive.isRefilling.load(ordering: .relaxed) { try? archive.markComplete() }
   }
 
   private struct RecordedTurn: Sendable {

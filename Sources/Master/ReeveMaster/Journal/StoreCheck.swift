@@ -48,17 +48,8 @@ package struct StoreCheck: Sendable {
     let missing = hasArchive ? ["the archive \(archive.path) is missing or incomplete"] : []
     guard archive.exists else { return missing }
     do {
-      let (database, codec) = (try archive.connect(), FrameCodec(cluster: 0))
-      let frames = try database.rows(
-        "SELECT job, frame FROM records UNION ALL SELECT job, frame FROM results "
-          + "UNION ALL SELECT job, frame_with_files FROM results WHERE length(frame_with_files)"
-      ) {
-        codec.decode($0.blob(1), position: UInt64(clamping: $0.integer(0))) != nil
-      }
-      guard !frames.contains(false), try database.rows("PRAGMA quick_check(1)", [], { $0.text(0) }) == ["ok"]
-      else {
-        return ["the archive \(archive.path) is damaged"]
-      }
+      let database = try archive.connect()
+      try JobArchive.verify(database)
       return try database.integer("SELECT is_complete FROM status") == 1 ? [] : missing
     } catch let error as SQLiteDatabase.Failure {
       return ["the archive \(archive.path) is \(error.isDamage ? "damaged" : "unreadable"): \(error)"]

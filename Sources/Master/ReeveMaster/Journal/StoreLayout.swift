@@ -15,6 +15,8 @@ package struct StoreLayout: Sendable {
   var token: String { data + "/token" }
   /// The token of an unfinished replacement. Empty: the replacement is due, but hasn't begun.
   var nextToken: String { data + "/token.next" }
+  /// An empty file that each backup replaces, so that the metrics have its time.
+  var lastBackup: String { data + "/last-backup" }
   /// A backup from which the next master takes old jobs and results.
   var backupToImport: String { "\(data)/\(Self.importName)" }
   static let importName = "import.backup"
@@ -48,6 +50,26 @@ package struct StoreLayout: Sendable {
       "the token in \(data.quoted) must be replaced before the cluster can continue",
       hint: "run `reeve token replace` with the same --data and --store"
     )
+  }
+
+  /// Declares the incomplete archives of this directory complete. Their masters may be running.
+  /// - Returns: The number of these archives.
+  package func acceptArchiveLoss() throws -> Int {
+    let archives = (directories(usesEtcd: false) + directories(usesEtcd: true)).map { ArchiveFile(in: $0) }
+      .filter(\.exists)
+    guard !archives.isEmpty else {
+      throw Refusal(
+        .notFound,
+        field: "data",
+        "no archive found in \(data.quoted)",
+        hint: "run the command as the leader's user on its machine, and name its directory with --data"
+      )
+    }
+    return try archives.count { archive in
+      let database = try archive.connect()
+      try database.run(JobArchive.completion + " WHERE is_complete IS NOT 1")
+      return try database.integer("SELECT changes()") > 0
+    }
   }
 
   /// Rejects a store other than the one that the directory's cluster uses, because it would lack the jobs.

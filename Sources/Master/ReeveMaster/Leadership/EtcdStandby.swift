@@ -1,12 +1,10 @@
 import Foundation
 import Logging
-import Metrics
 import ReeveCore
 import ReeveEtcd
 import ReeveModel
 import ReeveReplication
 import ReeveRuntime
-import ReeveWire
 import Synchronization
 
 /// Waits as a standby until this master can lead. The masters can run on different machines and share an etcd
@@ -28,8 +26,8 @@ final class EtcdStandby: Sendable {
   private static let reminder = Duration.seconds(30)
   private static let pause = Duration.milliseconds(50)
   private static let keepAliveEvery = Duration.milliseconds(700)
-  /// The time for which a chosen successor comes first. After that, any standby can lead, because the
-  /// successor may have failed.
+  /// The time for which a chosen successor or a healthier standby comes first. After that, any standby can lead,
+  /// because the other may have failed.
   private var successorHeadStart: Duration { store.lease + .seconds(2) }
   /// The pause between two tries while etcd doesn't answer or has no space.
   private static let outagePause = Duration.milliseconds(500)
@@ -82,14 +80,14 @@ final class EtcdStandby: Sendable {
         }
         // Only a master with the complete journal tries to lead.
         if try await copy?.catchUp(with: journal) ?? true { continue }
-        await copy?.completeHistory(from: leader.value?.address ?? "", of: store, token: token)
+        let (faults, position) = (copy?.checkHealth() ?? .journal, copy?.restored.position ?? 0)
+        try await lease.publish(faults, position: position)
+        if await copy?.completeHistory(from: leader.value, of: store, token: token) == true { continue }
         // The lease may have expired while a snapshot was read or written.
         guard lease.isHeld else { continue }
-        let yields = copy?.lacksHistory == true && masters.standbys.count > 1
-        if !yields || .now - leaderSeen > successorHeadStart,
-          masters.mayLead(ownAddress, isLate: .now - leaderSeen > successorHeadStart),
-          try await lease.lead()
-        {
+        let candidate = Election.Candidate(address: ownAddress, faults: faults, position: position)
+        // If an earlier answer was lost, this master already leads.
+        if masters.isLeader(ownAddress) || campaigns(candidate, masters, leaderSeen), try await lease.lead() {
           // No other master writes now. Few entries can be left.
           while try await copy?.catchUp(with: journal) ?? false {}
           try await lease.keepAlive()
@@ -97,22 +95,41 @@ final class EtcdStandby: Sendable {
           guard lease.isHeld, let state = copy.take()?.handOver() else { continue }
           return succession(lease, files, state, journal, proxies, after: term)
         }
-        try await lease.publishPosition(copy?.restored.position ?? 0)
         try await Task.sleep(for: Self.pause)
       } catch let error as JournalError where [.segmentMissing, .damaged].contains(error.code) {
         log.notice("restoring snapshot from etcd", metadata: ["reason": "\(error.message)"])
         (copy, hasNoClusterID) = (nil, true)
-        try await Task.sleep(for: Self.outagePause)
+        try await pause(after: error, lastLease, files)
       } catch let error as JournalError where [.unreachable, .diskFull, .unusable].contains(error.code) {
         logError(error)
-        leader.value = nil
+        if error.code == .unreachable { leader.value = nil }
         // The file couldn't be written, so it is opened again.
         if error.code == .unusable { copy = nil }
-        try await Task.sleep(for: Self.outagePause)
+        try await pause(after: error, lastLease, files)
       }
     }
     await lastLease?.end()
     return nil
+  }
+
+  private func campaigns(
+    _ master: Election.Candidate,
+    _ masters: EtcdMasters,
+    _ leaderSeen: ContinuousClock.Instant
+  ) -> Bool {
+    let (standbys, isLate) = (
+      masters.standbys.map { Election.Candidate($0) }, .now - leaderSeen > successorHeadStart
+    )
+    return masters.leader == nil
+      && Election.campaigns(master, among: standbys, successor: masters.successor, isLate: isLate)
+  }
+
+  /// Tells the other masters that this one can't follow the journal, and waits before the next try.
+  private func pause(after error: JournalError, _ lease: EtcdLease?, _ files: FileLease) async throws {
+    if error.code != .unreachable {
+      try? await lease?.publish(MasterFaults.hasSpace(in: files.directory) ? .journal : [.journal, .disk])
+    }
+    try await Task.sleep(for: Self.outagePause)
   }
 
   private func checkAddress() throws(Refusal) {
@@ -229,130 +246,5 @@ final class EtcdStandby: Sendable {
         try await Task.sleep(for: Self.outagePause)
       }
     }
-  }
-}
-
-/// This master's copy of the journal in etcd, and the state that follows from it.
-private struct JournalCopy {
-  private(set) var restored: RestoredState
-  private let files: MasterFiles
-  private let directory: String
-  private let options: MasterOptions
-  /// When to copy the leader's history. `nil`: this master lacks nothing that a leader has offered.
-  private var historyDue: ContinuousClock.Instant?
-  private let log: Logger
-
-  init(_ lease: FileLease, _ options: MasterOptions, _ log: Logger, of journal: EtcdLog) async throws {
-    self.log = log
-    directory = lease.directory
-    self.options = options
-    files = try MasterFiles(under: lease, isCopy: true) {
-      log.warning("journal problem", metadata: ["reason": "\($0)"])
-    }
-    restored = files.restored
-    restored.state = files.takeState()
-    try files.replay { [files] position, entries, wall, bytes in
-      restored.apply(entries, at: position, wall, bytes: bytes, prepare: files.repairArchive)
-    }
-    files.importBackup(of: StoreLayout(options.data), log: log)
-    do { try files.copyFromFormerMaster(in: StoreLayout(options.data)) } catch {
-      log.warning("archive of former master not copied", metadata: ["reason": "\(error)"])
-    }
-    if !files.archive.isComplete { historyDue = .now }
-    try await checkOrigin(journal)
-  }
-
-  /// Replaces the copy by the newest snapshot in etcd.
-  static func replace(_ lease: FileLease, with journal: EtcdLog, of cluster: ClusterID) async throws {
-    var parts: [[UInt8]] = []
-    let position = try await journal.readSnapshot(content: snapshotContentVersion) { parts.append($0) }
-    if position != nil {
-      let archive = try JobArchive(in: lease.directory)
-      try orReopen { try archive.mark(isComplete: false) }
-    }
-    for name in ["snapshots", "journal"] {
-      let (path, removedPath) = ("\(lease.directory)/\(name)", "\(lease.directory)/\(name).gone")
-      // Files are renamed before they are deleted. Otherwise an incomplete deletion would look like damage.
-      try? FileManager.default.removeItem(atPath: removedPath)
-      try? FileManager.default.moveItem(atPath: path, toPath: removedPath)
-      try? FileManager.default.removeItem(atPath: removedPath)
-    }
-    guard let position else { return }
-    let snapshots = try FileSnapshots(of: cluster, in: lease.directory)
-    _ = try snapshots.write(position: position) { add in for part in parts { try add(part) } }
-    // Without a first segment, the next start would warn of lost entries.
-    let expected = JournalExpectation(cluster: cluster.value, after: position)
-    _ = try FileJournal(under: lease, warn: { _ in }, expecting: expected)
-  }
-
-  /// Turns an error into one after which the standby opens its files again.
-  private static func orReopen(_ body: () throws -> Void) throws {
-    do { try body() } catch { throw JournalError(.unusable, "\(error)") }
-  }
-
-  /// Whether other masters may have old jobs or results that this one lacks. They should lead first.
-  var lacksHistory: Bool { historyDue != nil }
-
-  /// Copies the results and the archive that this master lacks. `leader` is empty if there is none.
-  mutating func completeHistory(from leader: String, of store: EtcdStore, token: Token) async {
-    guard let historyDue, historyDue <= .now, !leader.isEmpty else { return }
-    do {
-      let copy = try HistoryCopy(into: files)
-      try await HistoryCopy.fetch(from: leader, of: store, token: token) { try copy.add($0, $1) }
-      try await onThread { Result { try copy.finish(isLatest: true) } }.get()
-      self.historyDue = nil
-      log.info("archive copied from leader", metadata: ["leader": "\(leader)"])
-    } catch {
-      self.historyDue = .now + .seconds(5)
-      log.warning("archive not copied, retrying", metadata: ["leader": "\(leader)", "reason": "\(error)"])
-    }
-  }
-
-  /// Checks that the last entry of this copy is the same in etcd. It differs if etcd was restored from a
-  /// backup and other masters have continued from there.
-  private func checkOrigin(_ journal: EtcdLog) async throws {
-    let last = restored.position
-    var ownPayload: [UInt8]?
-    if last > 0 {
-      try? JournalFiles(directory: directory).read(after: last - 1, through: last) { ownPayload = $1 }
-    }
-    guard let ownPayload, try await journal.firstPosition() <= last else { return }
-    _ = try await journal.read(after: last - 1) { position, payload in
-      guard position == last, payload != ownPayload else { return }
-      throw JournalError(
-        .otherCluster,
-        "position \(last) of the journal differs between etcd and this master: etcd was restored to "
-          + "an earlier state and has continued from there",
-        hint: "to use etcd's state, run `reeve store reset --keep` with the same --store and --data"
-      )
-    }
-  }
-
-  /// The state with which this master starts to lead.
-  func handOver() -> RestoredState { files.handOver(restored) }
-
-  /// Reads new entries from etcd.
-  /// - Returns: Whether there may be more.
-  mutating func catchUp(with journal: EtcdLog) async throws -> Bool {
-    let hasMore = try await journal.read(after: restored.position) { [files] position, payload in
-      let (entries, wall) = try UnreadableEntry.name(position) { try decodeGroup(payload) }
-      // The archive comes before the journal, so that a restart needn't write it again.
-      try restored.apply(entries, at: position, wall, bytes: payload.count) { entry, state in
-        try Self.orReopen { try files.archive.replay(entry, on: state, history: files.history) }
-      }
-      try Self.orReopen { _ = try files.journal.append(payload) }
-      files.history.remember(entries)
-      try files.noteTerms(in: entries)
-    }
-    Metric.term.meter.set(restored.state.term.rawValue)
-    if restored.journalBytes > Compactor.limit(options.snapshotBytes, snapshotBytes: restored.bytes) {
-      try Self.orReopen {
-        try files.archive.reconcile(with: restored.state)
-        try files.archive.expire(after: options.keepHistory)
-      }
-      let newSnapshot = try files.compact { log.warning("snapshot problem", metadata: ["reason": "\($0)"]) }
-      restored.noteSnapshot(bytes: newSnapshot.unpackedBytes)
-    }
-    return hasMore
   }
 }

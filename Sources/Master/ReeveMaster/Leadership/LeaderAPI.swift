@@ -50,32 +50,39 @@ struct LeaderAPI: ClusterAPI {
         )
       }
     }
-    if command == .forget { try await deleteFiles(beforeForgetting: selectors, by: user) }
+    let remainingFiles =
+      command == .forget ? try await deleteFiles(beforeForgetting: selectors, by: user) : []
     let count = try await runtime.ask(runtime.commands) {
       MasterEvent.ordered($0, command, selectors, by: user).identified(by: id)
     }.value.get()
     if command == .deleteFiles { try await runtime.deleteFiles(of: selectors.map { JobID($0.job) }) }
-    if command == .forget { try await runtime.awaitArchive() }
+    if command == .forget { await runtime.awaitArchive() }
+    if !remainingFiles.isEmpty { _ = try await runtime.deleteFiles(named: remainingFiles) }
     return count
   }
 
+  /// - Returns: The file IDs to delete afterwards, because a full disk keeps their jobs in the archive.
   private func deleteFiles(beforeForgetting selectors: [TaskSelector], by user: String) async throws(Refusal)
+    -> Set<JobID>
   {
     // The core will refuse to forget jobs that others need, and a refused command must change nothing.
-    var (selected, reusers) = (Set<JobID>(), Set<JobID>())
+    var (selected, reusers, files) = (Set<JobID>(), Set<JobID>(), Set<JobID>())
     for selector in selectors {
       for part in await copies(.job(JobID(selector.job))) {
-        if part.isAwaited { return }
+        if part.isAwaited { return [] }
+        files.formUnion(part.deletable)
         selected.insert(part.spec.id.qualified(by: part.user))
         reusers.formUnion(part.reusers.map { $0.qualified(by: part.user) })
       }
     }
-    guard reusers.isSubset(of: selected) else { return }
+    guard reusers.isSubset(of: selected) else { return [] }
     do throws(Refusal) { _ = try await execute(.deleteFiles, selectors, by: user, as: nil) } catch {
       var refusal = error
+      if refusal.field == "disk" { return files }
       if refusal.code == .unavailable { refusal.message += "; the records and IDs of the jobs stay" }
       if refusal.code != .notFound { throw refusal }
     }
+    return []
   }
 
   func watch(_ job: JobID, onUpdate: @Sendable (JobProgress) async -> Void) async throws(Refusal) {

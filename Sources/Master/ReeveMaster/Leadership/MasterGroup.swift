@@ -10,12 +10,19 @@ package struct MasterGroup: Sendable {
   private let lease: any Lease
   /// The last position of the journal.
   private let position: @Sendable () -> UInt64
+  /// Measures the leader's health, and may block.
+  private let faults: @Sendable () -> MasterFaults
   /// The leader's record. `nil`: it doesn't listen on both ports yet.
   private let leaderRecord = LatestValue<MasterRecord>()
 
   private static let answerTime = DispatchTimeInterval.milliseconds(10)
 
-  package init(lease: any Lease, position: @escaping @Sendable () -> UInt64) {
+  package init(
+    lease: any Lease,
+    position: @escaping @Sendable () -> UInt64,
+    faults: @escaping @Sendable () -> MasterFaults
+  ) {
+    self.faults = faults
     self.lease = lease
     self.position = position
   }
@@ -32,10 +39,14 @@ package struct MasterGroup: Sendable {
   /// The leader, followed by the standbys. Empty: the lease's store doesn't answer, or the task is cancelled.
   private func records() async -> [MasterRecord] {
     while leaderRecord.value == nil, !Task.isCancelled { try? await Task.sleep(for: .milliseconds(5)) }
-    let storedMasters = await onThread(lease.masters)
+    let (storedMasters, faults) = await onThread { (lease.masters(), self.faults()) }
     guard let ownAddress = leaderRecord.value, !storedMasters.isEmpty else { return [] }
     // The store gets the leader's addresses later. Until then, its address there is empty.
-    return [ownAddress] + storedMasters.filter { !$0.address.isEmpty && $0.address != ownAddress.address }
+    var records =
+      [ownAddress] + storedMasters.filter { !$0.address.isEmpty && $0.address != ownAddress.address }
+    // Masters with common files have the same faults.
+    for i in records.indices where i == 0 || etcd == nil { records[i].faults = faults }
+    return records
   }
 
   /// All masters, the leader first.
@@ -48,7 +59,8 @@ package struct MasterGroup: Sendable {
           isLeading: i == 0,
           behind: i == 0 ? 0 : Int(position - min(record.count, position)),
           pid: Int(record.process.pid),
-          http: record.http
+          http: record.http,
+          faults: record.faults
         )
       }
     }
@@ -65,14 +77,16 @@ package struct MasterGroup: Sendable {
     return masterAddresses.map(\.reachable)
   }
 
-  /// Transfers the leadership to a standby. An empty address: to the one that is least behind.
+  /// Transfers the leadership to a standby. An empty address: to the healthiest one that is least behind.
   /// - Returns: The address of the next leader.
   func promote(_ address: String) async throws(Refusal) -> String {
     let masterRecords = await records()
     let standbys = masterRecords.dropFirst()
     guard address.isEmpty || address != masterRecords.first?.address else { return address }
     let successor =
-      address.isEmpty ? standbys.max { $0.count < $1.count } : standbys.first { $0.address == address }
+      address.isEmpty
+      ? standbys.max { ($1.faults, $0.count) < ($0.faults, $1.count) }
+      : standbys.first { $0.address == address }
     guard let successor else {
       let standbyList = standbys.map(\.address).joined(separator: ", ")
       throw Refusal(
@@ -83,6 +97,14 @@ package struct MasterGroup: Sendable {
           : "no standby master found at \(address.quoted)",
         hint: standbys.isEmpty
           ? "start one with `reeve master` on the same data directory" : "use one of: \(standbyList)"
+      )
+    }
+    guard successor.faults.isEmpty || masterRecords.allSatisfy({ !$0.faults.isEmpty }) else {
+      throw Refusal(
+        .unavailable,
+        field: "address",
+        "the standby at \(successor.address) is impaired: \(successor.faults.names.joined(separator: ", "))",
+        hint: "wait until `reeve masters` shows it as healthy, or promote another one"
       )
     }
     // The master ends as if by SIGTERM, which keeps all decisions. The delay lets the answer leave first.

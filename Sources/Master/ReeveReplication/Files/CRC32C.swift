@@ -2,7 +2,7 @@
 ///
 /// It detects every burst of up to 32 wrong bits. It doesn't protect against manipulation. The code uses
 /// tables, because zstd doesn't export its hash and not every machine has the CPU instruction.
-enum CRC32C {
+package enum CRC32C {
   /// Eight tables of 256 entries. Entry `k * 256 + b` is the effect of byte `b` followed by `k` zero bytes.
   private static let tables: [UInt32] = {
     let polynomial: UInt32 = 0x82F6_3B78
@@ -20,7 +20,7 @@ enum CRC32C {
   }()
 
   /// Continues the checksum `seed` with `bytes`. 0: start a new one.
-  static func checksum(_ bytes: UnsafeRawBufferPointer, seed: UInt32 = 0) -> UInt32 {
+  package static func checksum(_ bytes: UnsafeRawBufferPointer, seed: UInt32 = 0) -> UInt32 {
     tables.withUnsafeBufferPointer { tables in
       var crc = ~seed
       var offset = 0

@@ -39,6 +39,9 @@ package final class JournalCapacity: Sendable {
     }
   }
 
+  /// Whether the disk had no space for the next segment.
+  package var isShort: Bool { preparer.failure != nil }
+
   package func release(_ bytes: Int) { state.withLock { $0.promised -= bytes } }
 
   /// Updates the free capacity of the current segment.

@@ -1,9 +1,10 @@
 import Glibc
+package import ReeveModel
 
 /// The state of a master in a file that other masters read. It is one line of fixed length, written with one
 /// call:
 ///
-///     PID STARTED COUNT ADDRESS SUCCESSOR HTTP MACHINE HOST
+///     PID STARTED COUNT ADDRESS SUCCESSOR HTTP MACHINE HOST FAULTS
 ///
 /// Unknown fields are `-`.
 package struct MasterRecord: Equatable, Sendable {
@@ -21,6 +22,8 @@ package struct MasterRecord: Equatable, Sendable {
   package var machine = ""
   /// The name of the machine, for messages.
   package var host = ""
+  /// Set only in etcd, because masters with common files have the same faults.
+  package var faults: MasterFaults = []
 
   /// Creates a record for this process.
   package init(address: String = "", http: String = "") {
@@ -43,13 +46,14 @@ package struct MasterRecord: Equatable, Sendable {
     // The end of a long line may be cut off.
     func text(_ index: Int) -> String { index < fields.count && fields[index] != "-" ? fields[index] : "" }
     (address, successor, http, machine, host) = (text(3), text(4), text(5), text(6), text(7))
+    faults = MasterFaults(rawValue: UInt8(text(8)) ?? 0)
   }
 
   package var encoded: [UInt8] {
     let fields = [
       "\(process.pid)", "\(process.started)", "\(count)", address.isEmpty ? "-" : address,
       successor.isEmpty ? "-" : successor, http.isEmpty ? "-" : http,
-      machine.isEmpty ? "-" : machine, host,
+      machine.isEmpty ? "-" : machine, host.isEmpty ? "-" : host, "\(faults.rawValue)",
     ]
     let line = Array(fields.joined(separator: " ").utf8.prefix(Self.bytes - 1))
     return line + [UInt8](repeating: UInt8(ascii: " "), count: Self.bytes - 1 - line.count) + [

@@ -162,7 +162,8 @@ package struct MasterCore: Core {
     case .frameworkDisconnected(let session): disconnectFramework(session, at: now.boot, into: &effects)
     case .diskChanged(let isLow): (leadership.isDiskLow, cluster.archive.needsReview) = (isLow, true)
     case .archived(let isStored): finishMove(isStored: isStored, at: now, into: &effects)
-    case .lookedUp(let number, let result): continueLookup(number, with: result, at: now, into: &effects)
+    case .lookedUp(let number, let result, let isComplete):
+      continueLookup(number, with: result, isComplete: isComplete, at: now, into: &effects)
     case .providerReplied(let reply): notifyScaler(.replied(reply), at: now, into: &effects)
     case .filesSaved(let request, let problem):
       membership.observer.saves.record(request, problem: problem, at: now.boot)

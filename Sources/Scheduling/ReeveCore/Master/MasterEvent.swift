@@ -56,8 +56,8 @@ package enum MasterEvent: Sendable {
   indirect case filesSaved(FileSaveRequest, problem: String?)
   /// The answer to an effect `archive`. `false`: the jobs must stay.
   case archived(isStored: Bool)
-  /// The answer to an effect `lookUp`: the jobs that match any of its keys.
-  indirect case lookedUp(UInt64, Result<[ArchivedJob], Refusal>)
+  /// The answer to an effect `lookUp`: the jobs that match any of its keys. An incomplete archive may lack some.
+  indirect case lookedUp(UInt64, Result<[ArchivedJob], Refusal>, isComplete: Bool = true)
   /// The client of a watch or follow has gone.
   case closed(RequestNumber)
 }

@@ -9,6 +9,9 @@ package struct MasterRow: Row {
 
   package var selector: String { master.address }
   package var state: String { master.leader ? "leading" : "standby" }
+  private var health: String {
+    master.faults.isEmpty ? "healthy" : "impaired: " + master.faults.joined(separator: ", ")
+  }
   package static var stateColumn: Int { 1 }
 
   package var fields: [Field] {
@@ -18,17 +21,21 @@ package struct MasterRow: Row {
       Field("behind", .integer(master.lag)),
       Field("pid", .integer(master.pid)),
       Field("http", .word(master.httpAddress)),
+      Field("health", .text(health)),
     ]
   }
 
   package static var columns: [Table.Column] {
-    [Table.Column("MASTER"), Table.Column("STATE"), Table.Column("BEHIND", isNumber: true)]
+    [
+      Table.Column("MASTER"), Table.Column("STATE"), Table.Column("BEHIND", isNumber: true),
+      Table.Column("HEALTH"),
+    ]
   }
 
   package static var wideColumns: [Table.Column] {
     [Table.Column("PID", isNumber: true), Table.Column("HTTP")]
   }
 
-  package func cells(at now: WallTime) -> [String] { [master.address, state, "\(master.lag)"] }
+  package func cells(at now: WallTime) -> [String] { [master.address, state, "\(master.lag)", health] }
   package func wideCells(at now: WallTime) -> [String] { ["\(master.pid)", Cell.word(master.httpAddress)] }
 }

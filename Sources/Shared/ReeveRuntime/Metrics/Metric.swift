@@ -24,6 +24,7 @@ package enum Metric: String, Sendable, CaseIterable {
   case journal = "reeve_journal_seconds"
   case journalBytes = "reeve_journal_bytes_total"
   case behind = "reeve_master_behind"
+  case impaired = "reeve_master_impaired"
   case listeners = "reeve_event_listeners"
   case waits = "reeve_task_wait_seconds"
   case rejected = "reeve_jobs_rejected_total"
@@ -32,6 +33,7 @@ package enum Metric: String, Sendable, CaseIterable {
   case leader = "reeve_master_leader"
   case term = "reeve_master_term"
   case store = "reeve_store_bytes"
+  case backup = "reeve_backup_timestamp_seconds"
   // All roles.
   case decisions = "reeve_decision_seconds"
   case refused = "reeve_sessions_refused_total"
@@ -66,6 +68,7 @@ package enum Metric: String, Sendable, CaseIterable {
     case .journal: "Time to make one batch of journal entries durable, in seconds."
     case .journalBytes: "Bytes of journal entries before compression."
     case .behind: "Journal positions that a standby master is behind the leader."
+    case .impaired: "1 if this part of a master is impaired."
     case .listeners: "Number of open event streams."
     case .waits: "Time from the submission of a task to its first start, in seconds."
     case .rejected: "Submissions rejected, by error code."
@@ -73,6 +76,7 @@ package enum Metric: String, Sendable, CaseIterable {
     case .leader: "1 if this master is the leader, 0 if it is a standby."
     case .term: "Term of the latest leader that this master knows."
     case .store: "Space on the master's disk and in etcd, in bytes."
+    case .backup: "Unix time of the last backup from this master's data directory, or 0."
     case .decisions: "Time that the scheduler takes for one batch of events, in seconds."
     case .refused:
       "Sessions closed because a newer session replaced them."

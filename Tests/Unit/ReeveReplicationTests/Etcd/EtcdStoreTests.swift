@@ -65,11 +65,11 @@ import Testing
     try await log.append([1], at: 1, under: first)
     var masters = try await store.masters()
     #expect(masters.leader?.address == "" && masters.standbys.map(\.address) == ["127.0.0.1:2"])
-    #expect(masters.mayLead("127.0.0.1:1"))
+    #expect(masters.isLeader("127.0.0.1:1"))
     await onThread { first.listens(at: "127.0.0.1:1", http: "127.0.0.1:2") }
     masters = try await store.masters()
     #expect(masters.leader?.address == "127.0.0.1:1")
-    #expect(!masters.mayLead("127.0.0.1:2"))
+    #expect(!masters.isLeader("127.0.0.1:2"))
     await first.end()
     #expect(!first.isHeld)
     #expect(try await second.lead())

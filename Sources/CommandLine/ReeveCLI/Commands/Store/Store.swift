@@ -10,7 +10,9 @@ struct Store: ParsableCommand {
       Example:
         reeve store save reeve.backup --data /var/lib/reeve
       """,
-    subcommands: [SaveStore.self, RestoreStore.self, CheckStore.self, RepairStore.self, ResetStore.self]
+    subcommands: [
+      SaveStore.self, RestoreStore.self, CheckStore.self, RepairStore.self, ResetStore.self, AcceptLoss.self,
+    ]
   )
 
   /// Asks on the terminal whether the user accepts a loss.

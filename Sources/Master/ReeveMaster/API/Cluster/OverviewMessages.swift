@@ -40,5 +40,6 @@ extension Reeve_Api_V1_Master {
     self.init()
     (address, httpAddress, leader) = (master.address, master.http, master.isLeading)
     (lag, pid) = (Int64(master.behind), Int32(clamping: master.pid))
+    faults = master.faults.names
   }
 }

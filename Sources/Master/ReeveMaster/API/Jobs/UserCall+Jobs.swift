@@ -19,7 +19,9 @@ extension UserCall {
   ) async throws(Failure) -> Value {
     let ownIDs = ids.map { $0.qualified(by: caller.user) }
     do throws(Failure) { return try await body(ownIDs) } catch {
-      guard ownIDs != ids, (error as? Refusal)?.code == .notFound else { throw error }
+      guard ownIDs != ids, let refusal = error as? Refusal,
+        refusal.code == .notFound || refusal.field == "archive"
+      else { throw error }
     }
     return try await body(ids)
   }

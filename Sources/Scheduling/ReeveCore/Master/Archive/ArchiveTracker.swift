@@ -35,6 +35,9 @@ struct ArchiveTracker: Sendable {
     var isRepeated = false
   }
 
+  /// The archived jobs that the current command may forget. They stay outside the state, because the disk is full.
+  var forgettable: [ArchivedJob] = []
+
   /// The jobs that the runtime is writing.
   var batch: [ArchivedJob] = []
   /// Whether jobs may have to move, and the earliest time to search for them.

@@ -17,6 +17,15 @@ extension ClusterState {
     )
   }
 
+  /// Describes an archived job again, from its record and those of its relatives.
+  package static func archiveRow(of job: ArchivedJob, relatives: [ArchivedJob]) -> ArchiveRow {
+    var state = ClusterState()
+    for member in (relatives + [job]).sorted(by: { $0.number < $1.number }) { state.insert(member) }
+    var row = state.archiveRow(of: job.number)
+    row.job = job
+    return row
+  }
+
   func archivedJob(_ head: JobNumber) -> ArchivedJob {
     let (parts, tasks) = (jobs.parts(of: head), jobs.tasks(of: [head]))
     var job = ArchivedJob(parts: parts.map { snapshot(of: jobs[$0]) })
@@ -42,9 +51,9 @@ extension ClusterState {
     return numbers.compactMap { task in table[task].map { NumberedTask(task: task, value: $0) } }
   }
 
-  /// Removes jobs for good.
+  /// Removes jobs for good. Some may be in the archive.
   mutating func forgetJobs(_ heads: [JobNumber]) {
-    let next = jobs.next
+    let (heads, next) = (heads.filter { jobs.has($0) }, jobs.next)
     for fileID in heads.map({ jobs[$0].spec.fileID }) where !fileID.isNumber && !fileID.isFileID {
       jobs.removed.forgottenSets[fileID] = next
     }
@@ -150,6 +159,32 @@ extension JobTable {
       unvisited += relatives(of: next).filter { members.insert($0).inserted }
     }
     return members.sorted()
+  }
+
+  /// Rejects forgetting jobs that other jobs need.
+  func checkUnneeded(_ heads: [JobNumber]) throws(Refusal) {
+    let awaited = awaitedJobs
+    for head in heads {
+      let problem = "job \"\(self[head].spec.id)\" can't be forgotten, because"
+      guard awaited[head] == nil else {
+        throw Refusal(
+          .conflict,
+          field: "job",
+          "\(problem) unfinished jobs depend on it",
+          hint: "wait for them, or cancel them first"
+        )
+      }
+      guard let reuser = reusers(of: head).last(where: { !heads.contains($0) }) else {
+        continue
+      }
+      let id = self[reuser].spec.id
+      throw Refusal(
+        .conflict,
+        field: "job",
+        "\(problem) job \"\(id)\" reuses its results",
+        hint: "delete job \(id) first"
+      )
+    }
   }
 
   /// The jobs that unfinished jobs depend on, each with the user of one of these. Its own user takes precedence.

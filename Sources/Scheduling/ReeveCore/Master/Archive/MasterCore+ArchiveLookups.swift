@@ -15,7 +15,7 @@ extension MasterCore {
       cluster.archive.lookups[number]?.laterEvents.append(event)
       return
     }
-    let keys = missingKeys(of: event)
+    let keys = missingJobs(of: event).keys
     guard !keys.isEmpty else { return dispatch(event, at: now, into: &effects) }
     if event.isQuery, let cache = cluster.archive.cache,
       cache.keys == Set(keys) || keys.allSatisfy(cache.state.has)
@@ -44,6 +44,7 @@ extension MasterCore {
   mutating func continueLookup(
     _ number: UInt64,
     with result: Result<[ArchivedJob], Refusal>,
+    isComplete: Bool,
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
@@ -60,8 +61,12 @@ extension MasterCore {
       }
       let relatives = jobs.flatMap { $0.relatives }.filter { lookup.matches[$0] == nil }
       if lookUp(relatives.map { .number($0) }, for: lookup, into: &effects) { return }
+      if !isComplete {
+        try missingJobs(of: event).checkFound(among: jobs, searched: lookup.keys, isQuery: event.isQuery)
+      }
+      defer { cluster.archive.forgettable = [] }
       if !event.isQuery { try unarchive(jobs, for: event.unrestricted, at: now.boot, into: &effects) }
-      let keys = missingKeys(of: event)
+      let keys = missingJobs(of: event).keys
       if lookUp(keys, for: lookup, into: &effects) { return }
       if event.isQuery, !jobs.isEmpty, !keys.isEmpty {
         var state = ClusterState()
@@ -84,6 +89,9 @@ extension MasterCore {
     throws(Refusal)
   {
     guard !jobs.isEmpty else { return }
+    if leadership.isDiskLow, case .ordered(_, .forget, _, _) = event {
+      return cluster.archive.forgettable = jobs
+    }
     guard !leadership.isDiskLow else { throw Self.diskLow }
     if let job = jobs.first(where: { $0.parts.count > 1 && $0.wireBytesMax > Self.returnBytesMax }) {
       throw Refusal(
@@ -122,7 +130,7 @@ extension MasterCore {
     }
   }
 
-  private func missingKeys(of event: MasterEvent) -> [ArchiveKey] {
+  private func missingJobs(of event: MasterEvent) -> MissingJobs {
     var missing = MissingJobs(in: cluster.state.jobs)
     switch event.unrestricted {
     case .submitted(_, let spec, _): missing.add(spec)
@@ -148,7 +156,7 @@ extension MasterCore {
     case .watchOpened(_, let ids): for id in ids { missing.add(id) }
     default: break
     }
-    return missing.keys
+    return missing
   }
 
   private mutating func answer(

@@ -95,36 +95,25 @@ extension MasterCore {
   mutating func forgetJobs(_ selectors: [TaskSelector], at now: Now, into effects: inout [MasterEffect])
     throws(Refusal) -> Int
   {
-    let count = try checkDeletion(of: selectors)
-    let heads = Set(selectors.compactMap { cluster.state.jobs[JobID($0.job)] }).sorted()
-    let awaited = cluster.state.jobs.awaitedJobs
-    for head in heads {
-      let problem = "job \"\(cluster.state.jobs[head].spec.id)\" can't be forgotten, because"
-      guard awaited[head] == nil else {
-        throw Refusal(
-          .conflict,
-          field: "job",
-          "\(problem) unfinished jobs depend on it",
-          hint: "wait for them, or cancel them first"
-        )
-      }
-      guard let reuser = cluster.state.jobs.reusers(of: head).last(where: { !heads.contains($0) }) else {
-        continue
-      }
-      let id = cluster.state.jobs[reuser].spec.id
-      throw Refusal(
-        .conflict,
-        field: "job",
-        "\(problem) job \"\(id)\" reuses its results",
-        hint: "delete job \(id) first"
-      )
-    }
+    let (count, heads) = try checkForgetting(selectors)
     cluster.archive.forgottenAt = cluster.archive.forgottenAt.filter {
       $0.value + Self.forgottenKept > now.boot
     }
     for head in heads { cluster.archive.forgottenAt[head] = now.boot }
-    removeJobs(heads, by: { .jobsForgotten($0) }, at: now, into: &effects)
+    let present = heads.filter { cluster.state.jobs.has($0) }
+    removeJobs(present, by: { _ in .jobsForgotten(heads) }, at: now, into: &effects)
     return count
+  }
+
+  private func checkForgetting(_ selectors: [TaskSelector]) throws(Refusal) -> (Int, [JobNumber]) {
+    var (copy, unused) = (self, [MasterEffect]())
+    for job in cluster.archive.forgettable where copy.cluster.state.canInsert(job) {
+      copy.commit(.jobUnarchived(job), into: &unused)
+    }
+    let (count, jobs) = (try copy.checkDeletion(of: selectors), copy.cluster.state.jobs)
+    let heads = Set(selectors.compactMap { jobs[JobID($0.job)] }).sorted()
+    try jobs.checkUnneeded(heads)
+    return (count, heads)
   }
 
   private mutating func removeJobs(

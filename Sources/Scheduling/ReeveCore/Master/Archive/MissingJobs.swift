@@ -4,6 +4,8 @@ import ReeveModel
 struct MissingJobs {
   private let jobs: JobTable
   private(set) var keys: [ArchiveKey] = []
+  /// Each missing ID, with the names of which its job would have one.
+  private var ids: [(id: JobID, names: [String])] = []
 
   init(in jobs: JobTable) { self.jobs = jobs }
 
@@ -20,9 +22,7 @@ struct MissingJobs {
 
   mutating func add(_ task: TaskNumber) { if jobs.number(of: task) == nil { keys.append(.task(task)) } }
 
-  mutating func add(_ id: JobID?) {
-    if let id, !id.text.isEmpty, jobs[id] == nil { keys.append(.name(id.text)) }
-  }
+  mutating func add(_ id: JobID?) { if let id { add(anyOf: [id], of: nil) } }
 
   mutating func add(key: String) {
     if !key.isEmpty, jobs.ids.job(withKey: key) == nil { keys.append(.name("key \(key)")) }
@@ -30,20 +30,55 @@ struct MissingJobs {
 
   mutating func add(_ selector: TaskSelector) {
     guard jobs[JobID(selector.job)] == nil else { return }
-    add(JobID(selector.job))
-    add(TaskSelector.indexed(selector.job).map { JobID($0.name) })
+    add(dependency: JobID(selector.job), of: nil)
   }
 
   /// Adds an ID from a user's submission.
-  mutating func add(_ id: JobID, of user: String) {
-    guard !id.text.isEmpty, !id.isAbsolute else { return add(id) }
-    guard jobs[id.qualified(by: user)] == nil else { return }
-    keys += [.name(id.qualified(by: user).text), .name("files \(id)")]
+  mutating func add(_ id: JobID, of user: String) { add(anyOf: [id], of: user) }
+
+  private mutating func add(dependency id: JobID, of user: String?) {
+    add(anyOf: TaskSelector.indexed(id.text).map { [id, JobID($0.name)] } ?? [id], of: user)
   }
 
-  private mutating func add(dependency id: JobID, of user: String) {
-    add(id, of: user)
-    if let indexed = TaskSelector.indexed(id.text) { add(JobID(indexed.name), of: user) }
+  /// Adds the readings of one reference. `user` owns its job. `nil`: any user.
+  private mutating func add(anyOf readings: [JobID], of user: String?) {
+    var names: [String] = []
+    for id in readings where !id.text.isEmpty {
+      let owner = id.isAbsolute ? nil : user
+      let name = owner.map { id.qualified(by: $0) } ?? id
+      guard jobs[name] == nil else { continue }
+      names.append(name.text)
+      keys.append(.name(name.text))
+      if owner != nil { keys.append(.name("files \(id)")) }
+    }
+    if names.count == readings.count { ids.append((readings[0], names)) }
+  }
+
+  /// Rejects an event whose result depends on a job that an incomplete archive may have lost.
+  ///
+  /// An unknown key of a submission passes, because each new job has one.
+  func checkFound(among found: [ArchivedJob], searched: Set<ArchiveKey>, isQuery: Bool) throws(Refusal) {
+    let names = Set(found.flatMap { Self.names(of: $0.parts[0].job.spec) })
+    let numbers = Set(found.map { $0.number })
+    let problem: String
+    if let unknown = ids.first(where: {
+      $0.names.allSatisfy { searched.contains(.name($0)) && !names.contains($0) }
+    }) {
+      problem = "can't tell whether job \(unknown.id.text.quoted) exists"
+    } else if !isQuery,
+      let job = found.first(where: { $0.relatives.contains { !numbers.contains($0) && !jobs.has($0) } })
+    {
+      problem = "lacks a job that shares results with job \"\(job.parts[0].job.spec.id)\""
+    } else {
+      return
+    }
+    throw Refusal(
+      .unavailable,
+      field: "archive",
+      "the leader's archive is incomplete, so it \(problem)",
+      hint:
+        "submit new jobs without an ID; an operator can start a healthy master, or run `reeve store accept-loss`"
+    )
   }
 
   mutating func add(inputs: [String], of user: String) {
