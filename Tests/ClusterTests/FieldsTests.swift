@@ -7,7 +7,7 @@ extension ClusterTests.ParallelTests {
       "id", "job", "name", "index", "state", "phase", "reason", "node", "rack", "attempts", "exitCode",
       "signal",
       "priority", "cpus", "memory", "disk", "submitted", "started", "ended", "cpuSeconds", "memoryPeak",
-      "readBytes", "writeBytes", "labels", "inputs", "outputs", "constraints", "placement",
+      "readBytes", "writeBytes", "labels", "inputs", "outputs", "constraints", "prefer", "placement",
       "exclusive", "apart", "apartBy", "resources", "memoryMax", "reusedFrom", "powerCut", "nodes",
       "sameRack",
     ]

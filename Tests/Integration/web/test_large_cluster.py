@@ -4,7 +4,7 @@ import pytest
 from sleeper import Sleeper
 
 pytestmark = [pytest.mark.long, pytest.mark.alone]
-UP_OPTIONS = ["--virtual", "1000", "--racks", "40", "--run-time", "1h"]
+UP_OPTIONS = ["--virtual", "1000", "--racks", "40", "--cpus", "2", "--run-time", "1h"]
 
 
 def test_all_nodes_fit_on_two_screens(browser, api_cluster):

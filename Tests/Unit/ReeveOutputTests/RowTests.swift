@@ -25,7 +25,7 @@ import Testing
     let names =
       "id job name index state phase reason node rack attempts exitCode signal priority cpus memory disk "
       + "submitted started ended cpuSeconds memoryPeak readBytes writeBytes labels inputs outputs constraints "
-      + "placement exclusive apart apartBy resources memoryMax reusedFrom powerCut nodes sameRack"
+      + "prefer placement exclusive apart apartBy resources memoryMax reusedFrom powerCut nodes sameRack"
     #expect(TaskRow(.init(task)).fields.map(\.name).joined(separator: " ") == names)
     #expect(
       JSON.line(.object(TaskRow(.init(task), labels: ["team": "x"]).fields))
@@ -34,7 +34,7 @@ import Testing
         + #""priority":0,"cpus":0.5,"memory":67108864,"disk":0,"submitted":"1970-01-01T00:00:01.000Z","#
         + #""started":"1970-01-01T00:00:01.000Z","ended":"1970-01-01T00:00:03.500Z","cpuSeconds":null,"#
         + #""memoryPeak":null,"readBytes":null,"writeBytes":null,"#
-        + #""labels":{"team":"x"},"inputs":[],"outputs":[],"constraints":[],"#
+        + #""labels":{"team":"x"},"inputs":[],"outputs":[],"constraints":[],"prefer":[],"#
         + #""placement":null,"exclusive":null,"apart":null,"apartBy":null,"resources":{},"memoryMax":null,"reusedFrom":null,"powerCut":null,"#
         + #""nodes":1,"sameRack":null}"#
     )
@@ -190,6 +190,7 @@ import Testing
             "inputs": ["x y","z"],
             "outputs": [],
             "constraints": [],
+            "prefer": [],
             "placement": null,
             "exclusive": null,
             "apart": null,

@@ -35,6 +35,13 @@ extension [AttributeConstraint] {
 }
 
 extension JobSpec {
+  /// Whether the master may have to test all nodes for each task of an array.
+  package var hasCostlyPreferences: Bool {
+    templates.contains {
+      $0.preferences.nodeNames == nil && $0.preferences.contains(where: \.hasPlaceholders)
+    }
+  }
+
   package func preferences(at taskIndex: Int, _ layout: TaskLayout) -> [AttributeConstraint] {
     let rules = templates[Int(taskTemplates[layout.entry(at: taskIndex)])].preferences
     guard rules.contains(where: \.hasPlaceholders) else { return rules }

@@ -48,7 +48,7 @@ import Testing
       "defaults: {cpus: 500m, env: {A: 1}}\ntasks:\n- {id: 7, command: [x]}\n- {command: x, after: [7, {task: 7}]}",
       "tasks: [{command: x, time: 1:30:00, grace: 5, onNodeLoss: wait, directory: /d, priority: 5.0}]",
       "maxFailures: 3\nhold: true\ntasks: [{id: a, command: x, array: 0-9%2, retries: {limit: 3, exitCodes: [75]}}]",
-      "tasks: [{command: x, values: [a, 1, {b: c}], inputs: [i], outputs: [o], labels: {l: m}, constraints: [gpu=a, 'z!=b,c'], time: 9m, warning: USR1@1m}]",
+      "tasks: [{command: x, values: [a, 1, {b: c}], inputs: [i], outputs: [o], labels: {l: m}, prefer: [node=a], constraints: [gpu=a, 'z!=b,c'], time: 9m, warning: USR1@1m}]",
       "tasks: [{id: a, command: x, array: 1-3}, {command: x, array: 4-6, after: [{task: a, each: true, when: ended}, {job: j}]}]",
     ]
   )

@@ -22,6 +22,7 @@ import Testing
     "memoryLimit": { $0.task.memoryLimit = $0.task.resources.memory },
     "memoryMax": { $0.task.memoryMax = 1 << 30 },
     "constraints": { $0.task.constraints = [AttributeConstraint("zone", in: ["a"])] },
+    "preferences": { $0.task.preferences = [AttributeConstraint("node", in: ["a"])] },
     "rule=pack": { $0.task.placement.rule = .pack },
     "rule=spread": { $0.task.placement.rule = .spread },
     "units": { $0.task.placement.units = [CustomResourceAmount(gpuMillis: 500)] },

@@ -89,7 +89,7 @@ package struct Job: Equatable, Sendable {
     inputSets = sets
     isPaced =
       !references.isEmpty || !sets.isEmpty && job.spec.hasCostlyProducers
-      || LaunchCost.costlySteps(of: job.spec) > 0
+      || LaunchCost.costlySteps(of: job.spec) > 0 || job.spec.hasCostlyPreferences
     let priorities = job.spec.templates.lazy.map(\.priority)
     templatePriorities = (priorities.min() ?? 0)...(priorities.max() ?? 0)
     outcomes = Array(repeating: DependencyOutcome(), count: job.spec.arrays.count)
