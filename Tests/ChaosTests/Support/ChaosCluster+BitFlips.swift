@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import ReeveFaults
 import ReeveModel
 
 extension ChaosCluster {

@@ -1,0 +1,180 @@
+"""Flipped bits in the files of masters, and results from a lost part of the journal."""
+
+import json
+import os
+import pathlib
+
+import pytest
+
+from servers import Servers, start_etcd
+from support import PATIENCE_SECONDS, checked_output, wait_for
+
+pytestmark = [pytest.mark.etcd, pytest.mark.needs("etcd", "etcdctl")]
+
+FILES = ["journal/*.segment", "snapshots/*/part-0", "snapshots/*/manifest*", "history/*.ends", "history/*.details", "term"]
+
+
+def flip(path, offset):
+    content = bytearray(path.read_bytes())
+    content[offset] ^= 1
+    path.write_bytes(content)
+
+
+class Damaged(Servers):
+    def do(self, *words):
+        return checked_output(self.patiently(*words))
+
+    def submit(self):
+        return int(self.do("submit", "-q", "--hold", "--", "true"))
+
+    def journal_end(self):
+        """The journal's file, and the offset of its next entry."""
+        path = max(self.directory.glob("a/master/journal/*.segment"))
+        content, offset = path.read_bytes(), 4096
+        while length := int.from_bytes(content[offset + 8 : offset + 12], "little"):
+            offset += (24 + length + 7) // 8 * 8
+        return path, offset
+
+    def fail_once(self):
+        assert self.patiently("run", "--id", "job", "--", "sh", "-c", "mkdir once && echo why >&2 && exit 7; true").returncode == 7
+
+    def retry(self):
+        self.do("retry", "job")
+        self.do("wait", "job")
+
+    def exit_code(self, master="a"):
+        return json.loads(wait_for("an answer", lambda: self.ask(master, "ps", "job", "-o", "jsonl").stdout)).get("exitCode")
+
+    def await_snapshots(self, master):
+        def has_two():
+            self.try_reeve("secret", "set", "FILLER", input=os.urandom(4000).hex())
+            seen.update(path.parent for path in self.directory.glob(f"{master}/snapshots/*/manifest*"))
+            return len(seen) > 4
+
+        seen = set()
+        wait_for("the snapshots", has_two)
+
+
+def test_a_repair_lists_the_losses_keeps_a_copy_and_skips_numbers():
+    cluster = Damaged()
+    cluster.start_master()
+    cluster.start_node()
+    cluster.fail_once()
+    journal, end = cluster.journal_end()
+    cluster.retry()
+    lost = cluster.submit()
+    assert "in use by a master" in cluster.rejection("store", "repair", "--yes")
+    cluster.stop()
+    assert "nothing was changed" in cluster.reeve("store", "repair")
+    flip(journal, end + 24)
+    damaged = journal.read_bytes()
+    assert "reeve store repair" in cluster.rejection("master")
+    unconfirmed = cluster.try_reeve("store", "repair")
+    assert f"lost: job {lost} " in unconfirmed.stdout and "--yes" in unconfirmed.stderr
+
+    report = json.loads(cluster.reeve("store", "repair", "--yes", "--json"))
+    assert [job["id"] for job in report["lost"]["jobs"]] == [str(lost)]
+    assert pathlib.Path(report["files"], "journal", journal.name).read_bytes() == damaged
+    cluster.reeve("store", "check")
+    cluster.start_master()
+    assert cluster.exit_code() == 7
+    assert cluster.submit() > lost
+    cluster.retry()
+    cluster.close()
+
+
+@pytest.mark.long
+def test_a_damaged_last_entry_skips_numbers():
+    cluster = Damaged()
+    cluster.start_master()
+    cluster.submit()
+    journal, end = cluster.journal_end()
+    lost = cluster.submit()
+    cluster.stop()
+    flip(journal, end + 24)
+    cluster.start_master()
+    assert "may have been acknowledged" in cluster.log("a")
+    assert cluster.submit() > lost
+    cluster.close()
+
+
+@pytest.mark.long
+def test_a_job_with_the_number_of_a_vanished_job_gets_none_of_its_files():
+    cluster = Damaged()
+    cluster.start_master()
+    cluster.start_node()
+    journal, end = cluster.journal_end()
+    run = ["run", "--checkpoint", "saved", "--checkpoint-every", "1s", "--", "sh", "-c"]
+    saved = f"until find {cluster.directory}/n1 -name '*.tar.zst' | grep -q .; do sleep 0.3; done"
+    assert cluster.patiently(*run, f"echo secret | tee saved/state; {saved}; exit 7").returncode == 7
+    cluster.stop()
+    journal.write_bytes(journal.read_bytes()[:end].ljust(journal.stat().st_size, b"\0"))
+    cluster.start_master()
+    assert cluster.do(*run, "ls saved") == ""
+    assert cluster.do("logs", "1") == ""
+    cluster.close()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("pattern", [*FILES, "cluster"])
+def test_a_flipped_bit_outside_the_entries_loses_no_job(pattern):
+    cluster = Damaged()
+    cluster.start_master("--snapshot-every=1B")
+    cluster.start_node()
+    cluster.fail_once()
+    number = cluster.submit()
+    cluster.await_snapshots("a/master")
+    cluster.stop()
+    flip(max(cluster.directory.glob(f"a/master/{pattern}")), 20)
+    assert cluster.try_reeve("store", "check").returncode != 0 or pattern == "term"
+    assert "lost:" not in cluster.reeve("store", "repair", "--yes")
+    cluster.start_master()
+    assert cluster.do("ps", "--all", "-o", "name").split() == [str(number), "job"]
+    assert cluster.submit() > number
+    cluster.close()
+
+
+@pytest.mark.long
+def test_a_standby_with_etcd_replaces_each_damaged_file():
+    cluster = Damaged()
+    options = [start_etcd(cluster), "--snapshot-every=1B"]
+    first = cluster.start_master(*options)
+    cluster.start_node()
+    cluster.start_master(*options, name="b")
+    cluster.fail_once()
+    cluster.await_snapshots("b/masters/*")
+    for pattern in FILES:
+        cluster.stop()
+        flip(max(cluster.directory.glob(f"b/masters/*/{pattern}")), 20)
+        cluster.start_master(*options, name="b")
+        cluster.await_snapshots("b/masters/*")
+    first.terminate()
+    first.wait(PATIENCE_SECONDS)
+    assert cluster.exit_code("b") == 7
+    cluster.close()
+
+
+@pytest.mark.long
+def test_no_master_keeps_a_result_from_after_the_backup():
+    cluster = Damaged()
+    store = start_etcd(cluster)
+    first = cluster.start_master(store)
+    cluster.start_node()
+    cluster.start_master(store, name="b")
+    cluster.fail_once()
+    cluster.reeve("store", "save", "backup", store)
+    cluster.retry()
+    first.terminate()
+    first.wait(PATIENCE_SECONDS)
+    assert cluster.exit_code("b") == 0
+    cluster.stop()
+
+    cluster.reeve("store", "restore", "backup", store, "--yes")
+    first = cluster.start_master(store)
+    assert cluster.exit_code() == 7
+    cluster.start_master(store, name="b")
+    wait_for("the copy", lambda: "archive copied" in cluster.log("b"))
+    first.terminate()
+    first.wait(PATIENCE_SECONDS)
+    assert cluster.exit_code("b") == 7
+    cluster.close()
