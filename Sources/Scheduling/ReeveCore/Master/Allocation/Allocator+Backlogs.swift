@@ -27,7 +27,7 @@ extension Allocator {
       choice = unreserved
     }
     let sharingInputs =
-      run.readsData ? data.windows[run.laneIndex]?.count(sharingInputsOf: run.front.first) : nil
+      run.hasAffinity ? data.windows[run.laneIndex]?.count(sharingInputsOf: run.front.first) : nil
     let tasks = queue.ready.accept(
       run,
       count: min(countMax, choice.room, sharingInputs ?? .max),
@@ -67,7 +67,7 @@ extension Allocator {
     round.racksWithBacklogRoom = racks
     guard !racks.isEmpty else { return nil }
     let needs = cluster.shapes.needs(of: run.shape)
-    let nearRacks = run.readsData ? data.racks(near: run, in: cluster, at: now) : nil
+    let nearRacks = run.hasAffinity ? data.racks(near: run, in: cluster, at: now) : nil
     var best: (rack: RackNumber, room: Int)?
     for rack in racks where nearRacks?.contains(rack) ?? true {
       let room = backlogRoom(on: rack, at: now, &cluster)

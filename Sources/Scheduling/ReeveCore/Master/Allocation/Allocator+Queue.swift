@@ -14,7 +14,7 @@ extension Allocator {
     guard request.run != nil || frameworks[request.key.framework].waitingCount(of: request.key) > 0 else {
       throw .paused
     }
-    let wait = request.run?.readsData == true ? cluster.localityWait : nil
+    let wait = request.run?.hasAffinity == true ? cluster.localityWait : nil
     if wait != nil, let run = request.run {
       data.extendWindow(of: run, in: &queue.ready, &cluster, &queue.pacer, at: round.now)
     }

@@ -20,7 +20,7 @@ extension ReadyQueue {
     let rank = queues[laneIndex.queue].cappedRank(of: frontRange)
     return LaneRun(
       shape: kind.shape,
-      readsData: kind.readsData,
+      hasAffinity: kind.hasAffinity,
       limit: kind.limit,
       front: frontRange,
       laneIndex: laneIndex,

@@ -25,7 +25,7 @@ package struct ReadyQueue: Sendable {
   package struct LaneRun: Comparable, Sendable {
     package var shape: ShapeNumber
     /// Whether the tasks have an `Affinity`.
-    var readsData: Bool
+    var hasAffinity: Bool
     /// Time limit of each task. `nil`: no limit, or the queue doesn't use backfilling.
     package var limit: TimeSpan?
     package var front: ReadyTaskRange
@@ -76,7 +76,7 @@ package struct ReadyQueue: Sendable {
   ///   - user: owner of the tasks.
   ///   - role: role of the tasks.
   ///   - limit: time limit of each task.
-  ///   - readsData: whether the tasks have an `Affinity`.
+  ///   - hasAffinity: whether the tasks have an `Affinity`.
   ///   - isLimited: whether the tasks can wait for their user's limit or pace, so that they need their own lane.
   package mutating func add(
     _ run: ReadyTaskRange,
@@ -85,11 +85,11 @@ package struct ReadyQueue: Sendable {
     of user: UserNumber,
     in role: String = Role.batchName,
     limit: TimeSpan?,
-    readsData: Bool = false,
+    hasAffinity: Bool = false,
     isLimited: Bool = false
   ) {
     let queue = queue(of: shares.account(of: distinguishesUsers ? user : UserNumber(0), in: role))
-    var kind = UserQueue.LaneKey(shape: shape, limit: backfills ? limit : nil, readsData: readsData)
+    var kind = UserQueue.LaneKey(shape: shape, limit: backfills ? limit : nil, hasAffinity: hasAffinity)
     if isLimited { kind.limitedUser = user }
     queues[queue].add(run, of: kind, resources)
     while readyCountsByShape.count <= shape.index { readyCountsByShape.append(0) }

@@ -179,7 +179,7 @@ extension SchedulingQueue {
       of: cluster.state.jobs.user(of: run.job),
       in: cluster.state.role(ofJob: run.job),
       limit: kind.limit,
-      readsData: kind.readsData,
+      hasAffinity: kind.hasAffinity,
       isLimited: kind.limitedUser != nil
     )
   }
@@ -194,7 +194,7 @@ extension SchedulingQueue {
     return UserQueue.LaneKey(
       shape: shape,
       limit: cluster.state.templates[index].timeLimit,
-      readsData: !cluster.state.templates[index].inputs.isEmpty
+      hasAffinity: !cluster.state.templates[index].inputs.isEmpty
         || !cluster.state.templates[index].preferences.isEmpty
         || cluster.state.templates[index].preferredImage(under: cluster.state.policy.placement ?? .pack)
           != nil,

@@ -11,7 +11,7 @@ struct UserQueue: Sendable {
     /// Time limit of each task. Always `nil` without backfilling, because only backfilling looks at it.
     var limit: TimeSpan?
     /// Whether the tasks have an `Affinity`.
-    var readsData: Bool
+    var hasAffinity: Bool
     /// The owner, if that has a limit. Otherwise its tasks could block those of others in a common queue.
     var limitedUser: UserNumber?
   }

@@ -19,7 +19,7 @@ package struct TemplateTable: Sendable {
     /// Unique for each template. The number isn't, because it is reused.
     var kind: FailureTracker.Kind
     /// Whether it has inputs, an image or preferences. A look at the template would copy it.
-    var readsData: Bool
+    var hasAffinity: Bool
     var useCount = 0
     var isOfSession = true
   }
@@ -57,7 +57,7 @@ package struct TemplateTable: Sendable {
       ),
       constraints: constraints,
       kind: lastKind,
-      readsData: !template.inputs.isEmpty || template.hasImage || !template.preferences.isEmpty
+      hasAffinity: !template.inputs.isEmpty || template.hasImage || !template.preferences.isEmpty
     )
     if localNumber.index < records.count {
       records[localNumber.index] = record
@@ -75,7 +75,7 @@ package struct TemplateTable: Sendable {
 
   package func role(of localNumber: TemplateNumber) -> RoleNumber { records[localNumber.index].template.role }
 
-  func readsData(_ localNumber: TemplateNumber) -> Bool { records[localNumber.index].readsData }
+  func hasAffinity(_ localNumber: TemplateNumber) -> Bool { records[localNumber.index].hasAffinity }
 
   package func kind(of localNumber: TemplateNumber) -> FailureTracker.Kind { records[localNumber.index].kind }
 

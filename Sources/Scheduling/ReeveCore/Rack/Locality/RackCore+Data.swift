@@ -79,7 +79,7 @@ extension RackCore {
   ///
   /// `.none`: no inputs, or an invalid name. The node reports invalid names.
   mutating func inputs(of launch: LaunchBatch.Launch, line: Int, of batch: LaunchBatch) -> InputsNumber {
-    guard launches.templates.readsData(launch.template) else { return .none }
+    guard launches.templates.hasAffinity(launch.template) else { return .none }
     let sharedTemplate = launches.templates[launch.template]
     guard !sharedTemplate.template.inputs.isEmpty || !sharedTemplate.template.preferences.isEmpty else {
       return sharedTemplate.template.hasImage ? image(of: sharedTemplate.template) : .none
