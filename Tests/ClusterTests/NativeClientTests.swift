@@ -192,6 +192,9 @@ extension ClusterTests {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let example = try await cluster.shell("'\(build)/example-client'")
         #expect(example.status == 0 && example.stdout.hasSuffix("exit code 1:\npart 3\n"), "\(example)")
+        let generated = try await cluster.shell("'\(build)/example-protobuf'")
+        #expect(generated.status == 0, "\(generated)")
+        #expect(generated.stdout.hasSuffix("4 completed, 1 failed\ncheck.3: checking 3\n"))
         async let checks = cluster.shell("cd \(cluster.directory) && '\(build)/check-client' >said")
         try await waitUntil("the client follows a task") { cluster.text("said").contains("following") }
         try await cluster.killRole("master")

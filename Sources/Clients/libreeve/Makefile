@@ -31,7 +31,7 @@ PROTOS = $(addprefix reeve/api/v1/,analysis common file_service framework_servic
 PB_C = $(PROTOS:%=$(GENERATED)/%.pb-c.c)
 PB_H = $(PB_C:.c=.h)
 
-SOURCES = client cluster configuration connection file_calls incoming inside job_calls login messages news offers outbox requests session stream tasks unix_socket upload
+SOURCES = client cluster configuration connection file_calls incoming inside job_calls login messages method_calls news offers outbox requests session stream tasks unix_socket upload
 
 all: $(BUILD)/libreeve.a $(BUILD)/libreeve.so
 
@@ -80,14 +80,17 @@ $(BUILD)/check: $(TEST_OBJECTS) $(checked_OBJECTS)
 check: $(BUILD)/check
 	PROTO=$(abspath $(PROTO)) $<
 
-# These two need a cluster, so ClusterTests runs them.
+# These need a cluster, so ClusterTests runs them.
 $(BUILD)/check-client: $(TESTS)/client.c $(checked_OBJECTS)
 	$(CC) $(COMMON) $(WARNINGS) $(SANITIZE) -o $@ $(filter %.c %.o,$^) $(LIBRARIES)
 
 $(BUILD)/example-client: ../../../Examples/api/with_libreeve.c $(checked_OBJECTS)
 	$(CC) $(COMMON) $(WARNINGS) $(SANITIZE) -o $@ $(filter %.c %.o,$^) $(LIBRARIES)
 
-clients: $(BUILD)/check-client $(BUILD)/example-client
+$(BUILD)/example-protobuf: ../../../Examples/api/with_protobuf_c.c $(checked_OBJECTS)
+	$(CC) $(COMMON) $(WARNINGS) $(SANITIZE) -o $@ $(filter %.c %.o,$^) $(LIBRARIES)
+
+clients: $(addprefix $(BUILD)/,check-client example-client example-protobuf)
 
 $(BUILD)/bench: $(addprefix $(TESTS)/,bench.c certificates.c master.c story.c) $(TESTS)/story.h $(TESTS)/master.h $(BUILD)/libreeve.a
 	$(CC) $(COMMON) $(WARNINGS) $(CFLAGS) -o $@ $(filter %.c %.a,$^) $(LIBRARIES)

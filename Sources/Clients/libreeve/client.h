@@ -15,16 +15,25 @@ struct reeve_client {
   char code[32], error[2048];
 };
 
-/// A call with one request. It must be safe to repeat.
+/// The point up to which a broken call is repeated.
+enum repeat {
+  UNTIL_COMPLETE,  // `take` skips the responses that it has seen, and sets `is_complete`
+  UNTIL_ANSWERED,
+  UNTIL_SENT,
+};
+
 struct call {
   const char *method;
   const ProtobufCMessage *request;
   const ProtobufCMessageDescriptor *response;
   /// Gets each response. Returns 0 to continue, or the status with which the call ends.
   int (*take)(struct call *, const ProtobufCMessage *);
-  /// Set by `take` at the last response. A call that ends without it is repeated.
+  /// Set by `take` at the last response. Only for `UNTIL_COMPLETE`.
   bool is_complete;
   void *context;
+  enum repeat repeat;
+  /// Supplies further requests, as for `reeve_stream`. NULL: there are none.
+  int (*next)(struct call *, const ProtobufCMessage **);
 };
 
 /// Returns 0 or a negative `enum reeve_status`.

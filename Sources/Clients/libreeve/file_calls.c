@@ -62,7 +62,8 @@ static int list_files(reeve_client *client, const char *job, const char *task, c
   request.task_id = text(task);
   request.path = text(path);
   struct call call = {
-      "/reeve.api.v1.FileService/ListFiles", &request.base, &reeve__api__v1__list_files_response__descriptor, take_files, false, list};
+      "/reeve.api.v1.FileService/ListFiles", &request.base, &reeve__api__v1__list_files_response__descriptor, take_files, false,
+      list, UNTIL_COMPLETE, NULL};
   return client_call(client, &call);
 }
 
@@ -231,7 +232,7 @@ static int read_files(struct download *download, const char *attempt) {
   request.n_paths = download->count;
   struct call call = {
       "/reeve.api.v1.FileService/ReadFiles", &request.base, &reeve__api__v1__read_files_response__descriptor, take_part, false,
-      download};
+      download, UNTIL_COMPLETE, NULL};
   int status = client_call(download->client, &call);
   discard_output(download);
   download->count = download->completed = 0;

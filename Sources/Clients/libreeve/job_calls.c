@@ -53,7 +53,7 @@ static int call_for_job(reeve_client *client, const char *method, const Protobuf
   if (reader.out == NULL || reader.out->size < sizeof *reader.out) {
     return client_fail(client, REEVE_INVALID, "out: invalid size; set it to sizeof (struct reeve_job_status)");
   }
-  struct call call = {method, request, &reeve__api__v1__job__descriptor, take_job, false, &reader};
+  struct call call = {method, request, &reeve__api__v1__job__descriptor, take_job, false, &reader, UNTIL_COMPLETE, NULL};
   return client_call(client, &call);
 }
 
@@ -242,7 +242,7 @@ int reeve_tasks(
     request.page_token = text(reader.next_page);
     struct call call = {
         "/reeve.api.v1.TaskService/ListTasks", &request.base, &reeve__api__v1__list_tasks_response__descriptor, take_tasks, false,
-        &reader};
+        &reader, UNTIL_COMPLETE, NULL};
     status = client_call(client, &call);
   } while (status == 0 && *reader.next_page != 0);
   gpr_free(reader.next_page);
@@ -288,6 +288,6 @@ int reeve_logs(
   struct log_reader reader = {.client = client, .output = output, .context = context};
   struct call call = {
       "/reeve.api.v1.TaskService/StreamLogs", &request.base, &reeve__api__v1__stream_logs_response__descriptor, take_log, false,
-      &reader};
+      &reader, UNTIL_COMPLETE, NULL};
   return client_call(client, &call);
 }

@@ -7,7 +7,8 @@
 ///         reeve_wait(client, status.id, NULL, NULL, &status)) fprintf(stderr, "%s\n", reeve_client_error(client));
 ///     reeve_client_close(client);
 ///
-/// All calls block, and survive a restart or fail-over of the master. They return 0 or a negative `enum reeve_status`.
+/// All calls block. Unless they say otherwise, they survive a restart or fail-over of the master.
+/// They return 0 or a negative `enum reeve_status`.
 /// Only one thread may use a client at a time. A callback may make other calls with the same client. Its arguments are
 /// valid until it returns. If it returns anything but 0, the call stops with `REEVE_STOPPED`. Strings are UTF-8.
 #ifndef REEVE_CLIENT_H
@@ -140,6 +141,28 @@ struct reeve_download_options {
 /// Returns `REEVE_FILE_ERROR` if a file is in the way or can't be written. If the node can't read a file, it returns
 /// `REEVE_UNAVAILABLE` after the others.
 REEVE_API int reeve_download(reeve_client *, const struct reeve_download_options *, size_t *omitted);
+
+struct ProtobufCMessage;
+struct ProtobufCServiceDescriptor;
+
+/// Calls any method with one request and one response, such as "GetJob" of `reeve__api__v1__job_service__descriptor`.
+/// Free `*response` with `protobuf_c_message_free_unpacked(*response, NULL)`. It is NULL after a failure.
+/// The call takes effect once, even if the library repeats it during an outage.
+REEVE_API int reeve_call(
+    reeve_client *, const struct ProtobufCServiceDescriptor *, const char *method, const struct ProtobufCMessage *request,
+    struct ProtobufCMessage **response);
+
+/// Calls any method with a stream in one or both directions. It sends `request`, and calls `receive` for each response.
+///
+/// `next` supplies further requests. NULL: there are none. It sets `*request` to a message that stays valid until the next
+/// callback. If it sets none, it is called again after the next response or 20 ms. It returns `REEVE_ENDED` to close your side.
+///
+/// If the connection breaks after a response or a further request, you get `REEVE_UNAVAILABLE`. For a stream in both
+/// directions, that applies from the first request on.
+REEVE_API int reeve_stream(
+    reeve_client *, const struct ProtobufCServiceDescriptor *, const char *method, const struct ProtobufCMessage *request,
+    int (*next)(const struct ProtobufCMessage **request, void *context),
+    int (*receive)(const struct ProtobufCMessage *response, void *context), void *context);
 
 #ifdef __cplusplus
 }

@@ -63,9 +63,10 @@ void stream_destroy(struct stream *s) {
 
 void stream_open(struct stream *s, const char *method, const char *address, const char *authority, const char *authorization) {
   s->channel = open_channel(address, authority, s->ping_millis);
+  grpc_slice path = grpc_slice_from_copied_string(method);
   s->call = grpc_channel_create_call(
-      s->channel, NULL, GRPC_PROPAGATE_DEFAULTS, s->queue,
-      grpc_slice_from_static_string(method), NULL, gpr_inf_future(GPR_CLOCK_MONOTONIC), NULL);
+      s->channel, NULL, GRPC_PROPAGATE_DEFAULTS, s->queue, path, NULL, gpr_inf_future(GPR_CLOCK_MONOTONIC), NULL);
+  grpc_slice_unref(path);
   s->has_status = false;
   grpc_metadata_array_init(&s->initial_metadata);
   grpc_metadata_array_init(&s->trailing_metadata);
@@ -133,6 +134,7 @@ static void close_call(struct stream *s) {
   copy_trailer(s, "reeve-code", s->code, sizeof s->code);
   copy_trailer(s, "reeve-field", s->field, sizeof s->field);
   copy_trailer(s, "reeve-retry-ms", s->retry_millis, sizeof s->retry_millis);
+  copy_trailer(s, "reeve-answered", s->answered, sizeof s->answered);
   grpc_call_unref(s->call);
   grpc_channel_destroy(s->channel);
   grpc_metadata_array_destroy(&s->initial_metadata);

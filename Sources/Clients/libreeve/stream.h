@@ -36,6 +36,7 @@ struct stream {
   char *reason;  // the reason why the last call ended. Valid until the next call ends
   char code[32], field[512];  // from the master's error that ended the last call. Empty: none
   char retry_millis[12];      // from the same error: the time after which to repeat the call
+  char answered[8];           // from the same error. Not empty: it comes from the method, and not from an outage
   int ping_millis;            // the time for answers to HTTP/2 pings. 0: no pings
 };
 
@@ -44,7 +45,7 @@ void stream_create(struct stream *);
 void stream_destroy(struct stream *);
 
 /// Calls a master over TLS, and trusts only the certificate `authority`. Failures come as STREAM_CLOSED.
-/// `method` is a path such as "/PACKAGE.SERVICE/METHOD", in static memory.
+/// `method` is a path such as "/PACKAGE.SERVICE/METHOD".
 void stream_open(struct stream *, const char *method, const char *address, const char *authority, const char *authorization);
 
 /// Sends a copy of the bytes. Don't call it while `sending`.

@@ -270,7 +270,7 @@ static int send_archive(struct upload *upload, struct strings *checksums) {
     Reeve__Api__V1__WriteUploadResponse progress;
     struct call call = {
         "/reeve.api.v1.FileService/WriteUpload", &request.base, &reeve__api__v1__write_upload_response__descriptor, take_progress,
-        false, &progress};
+        false, &progress, UNTIL_COMPLETE, NULL};
     int status = client_call(upload->client, &call);
     if (status != 0 || progress.complete) return status;
     idle_answers = progress.received_bytes > request.offset ? 0 : idle_answers + 1;

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "file_calls.h"
+#include "reeve/api/v1/framework_service.pb-c.h"
+#include "reeve/api/v1/job_service.pb-c.h"
 #include "reeve_client.h"
 
 static reeve_client *client;
@@ -101,6 +103,45 @@ static void a_job_file_gets_the_files_that_git_does_not_ignore(void) {
   CHECK(reeve_wait(client, status.id, NULL, NULL, &status) == 0 && status.completed == 1);
 }
 
+static const ProtobufCServiceDescriptor *jobs = &reeve__api__v1__job_service__descriptor;
+
+static void wrong_calls_of_methods_are_explained(void) {
+  Reeve__Api__V1__GetJobRequest get = REEVE__API__V1__GET_JOB_REQUEST__INIT;
+  get.job_id = "missing";
+  ProtobufCMessage *job;
+  CHECK(reeve_call(client, jobs, "GetJob", &get.base, &job) == REEVE_REJECTED && job == NULL);
+  CHECK(strcmp(reeve_client_error_code(client), "not-found") == 0);
+  CHECK(reeve_call(client, jobs, "get_job", &get.base, &job) == REEVE_INVALID);
+  CHECK(reeve_call(client, jobs, "CancelJob", &get.base, &job) == REEVE_INVALID);
+  for (unsigned i = 0; i < jobs->n_methods; i++) {
+    CHECK(reeve_call(client, jobs, jobs->methods[i].name, NULL, &job) == REEVE_INVALID);
+    CHECK(strstr(reeve_client_error(client), jobs->methods[i].input->c_name) != NULL);
+  }
+}
+
+struct series {
+  Reeve__Api__V1__CreateJobRequest request;
+  int sent, completed;
+};
+
+static int next_job(const ProtobufCMessage **request, void *context) {
+  struct series *series = context;
+  if (series->completed < series->sent) return 0;
+  *request = &series->request.base;
+  return ++series->sent == 3 ? REEVE_ENDED : 0;
+}
+
+static int count_job(const ProtobufCMessage *job, void *series) {
+  ((struct series *)series)->completed += ((const Reeve__Api__V1__Job *)job)->task_counts->completed;
+  return 0;
+}
+
+static void requests_of_a_stream_can_wait_for_responses(void) {
+  struct series series = {REEVE__API__V1__CREATE_JOB_REQUEST__INIT, 1, 0};
+  series.request.job_file = "tasks: [{command: 'true'}]";
+  CHECK(reeve_stream(client, jobs, "RunJobs", &series.request.base, next_job, count_job, &series) == 0 && series.completed == 3);
+}
+
 static void output_arrives_once_although_the_master_dies(void) {
   const char *script = "echo $GREETING; until [ -e go ]; do sleep 0.05; done; echo two; echo three >&2";
   struct reeve_job job = {
@@ -114,15 +155,44 @@ static void output_arrives_once_although_the_master_dies(void) {
   CHECK(reeve_wait(client, status.id, NULL, NULL, &status) == 0 && status.state == REEVE_PHASE_COMPLETED);
 }
 
+static int stay_silent(const ProtobufCMessage **request, void *context) { return *request != NULL || context == NULL; }
+
+static int lose_master(const ProtobufCMessage *response, void *subscriptions) {
+  const Reeve__Api__V1__OpenSessionResponse *event = (const Reeve__Api__V1__OpenSessionResponse *)response;
+  if (event->event_case != REEVE__API__V1__OPEN_SESSION_RESPONSE__EVENT_SUBSCRIBED) return 0;
+  CHECK(++*(int *)subscriptions == 1);
+  output_arrives_once_although_the_master_dies();
+  return 0;
+}
+
+static void an_answered_stream_is_not_repeated(void) {
+  Reeve__Api__V1__Subscribe subscribe = REEVE__API__V1__SUBSCRIBE__INIT;
+  subscribe.framework_id = "session-from-c";
+  Reeve__Api__V1__OpenSessionRequest request = REEVE__API__V1__OPEN_SESSION_REQUEST__INIT;
+  request.request_case = REEVE__API__V1__OPEN_SESSION_REQUEST__REQUEST_SUBSCRIBE;
+  request.subscribe = &subscribe;
+  int subscriptions = 0;
+  const ProtobufCServiceDescriptor *service = &reeve__api__v1__framework_service__descriptor;
+  CHECK(reeve_stream(client, service, "OpenSession", &request.base, stay_silent, lose_master, &subscriptions) == REEVE_UNAVAILABLE);
+  CHECK(subscriptions == 1);
+}
+
 int main(void) {
   struct reeve_client_options nowhere = {.size = sizeof nowhere, .addresses = "127.0.0.1:1", .outage_micros = 1};
   struct reeve_job_status status = {.size = sizeof status};
   CHECK(reeve_client_open(&nowhere, &client) == 0 && reeve_cancel(client, "a", &status) == REEVE_UNAVAILABLE);
+  // A request that was never sent waits for a master, even if it isn't safe to repeat.
+  Reeve__Api__V1__CreateJobRequest create = REEVE__API__V1__CREATE_JOB_REQUEST__INIT;
+  ProtobufCMessage *job;
+  CHECK(reeve_call(client, jobs, "RunJobs", &create.base, &job) == REEVE_UNAVAILABLE);
+  CHECK(strstr(reeve_client_error(client), "no answer") != NULL);
   reeve_client_close(client);
   CHECK(reeve_client_open(NULL, &client) == 0);
   errors_name_the_field();
   a_job_file_is_listed_in_pages_and_cancelled();
-  output_arrives_once_although_the_master_dies();
+  wrong_calls_of_methods_are_explained();
+  requests_of_a_stream_can_wait_for_responses();
+  an_answered_stream_is_not_repeated();
   paths_and_links_that_lead_outside_are_left_out();
   a_directory_is_uploaded_and_results_are_downloaded();
   a_job_file_gets_the_files_that_git_does_not_ignore();
