@@ -1,11 +1,13 @@
 import HTTPTypes
 import Hummingbird
 import NIOCore
-import ReeveModel
+package import ReeveAPI
+package import ReeveModel
 import ReeveOutput
 import ReeveRuntime
+import SwiftProtobuf
 
-/// A failed HTTP request. Its JSON is the message `ApiError`.
+/// A failed HTTP request. Its body is the message `ApiError`.
 struct APIFailure: Error {
   let refusal: Refusal
   private let status: HTTPResponse.Status
@@ -50,12 +52,25 @@ struct APIFailure: Error {
     return bytes
   }
 
-  var response: Response {
-    Response(
+  /// Encoding fails only beyond 2 GiB.
+  var protobuf: [UInt8] { (try? Reeve_Api_V1_ApiError(refusal).serializedBytes()) ?? [] }
+
+  func response(to request: Request) -> Response {
+    let format = BodyFormat(answering: request)
+    return Response(
       status: status,
-      headers: headers + [.contentType: "application/json", .cacheControl: "no-store"],
-      body: ResponseBody(byteBuffer: ByteBuffer(bytes: json + [UInt8(ascii: "\n")]))
+      headers: headers + [.contentType: format.rawValue, .cacheControl: "no-store"],
+      body: ResponseBody(
+        byteBuffer: ByteBuffer(bytes: format == .protobuf ? protobuf : json + [UInt8(ascii: "\n")])
+      )
     )
+  }
+}
+
+extension Reeve_Api_V1_ApiError {
+  package init(_ refusal: Refusal) {
+    self.init()
+    (code, field, message, hint) = (refusal.code.rawValue, refusal.field, refusal.message, refusal.hint)
   }
 }
 

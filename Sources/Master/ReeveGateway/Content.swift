@@ -17,7 +17,7 @@ struct Content: ResponseGenerator {
     // Clients must revalidate the content before each use, because it may have changed. Shared caches must
     // not store it.
     var headers: HTTPFields = [
-      .contentType: type, .cacheControl: "private, no-cache", .vary: "accept-encoding",
+      .contentType: type, .cacheControl: "private, no-cache", .vary: "accept, accept-encoding",
     ]
     if request.method == .get {
       let tag = "\"\(SHA256.hash(data: bytes).prefix(12).map { String($0, radix: 36) }.joined())\""

@@ -118,8 +118,8 @@ private struct OriginMiddleware: RouterMiddleware {
       try authenticator.checkSource(of: request)
       response = try await next(request, context)
     } catch let error as HTTPError where error.status == .notFound {
-      response = APIFailure.unknownPath(of: request).response
-    } catch { response = APIFailure(error).response }
+      response = APIFailure.unknownPath(of: request).response(to: request)
+    } catch { response = APIFailure(error).response(to: request) }
     response.headers[.xContentTypeOptions] = "nosniff"
     return response
   }

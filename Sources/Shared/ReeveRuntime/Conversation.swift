@@ -28,7 +28,7 @@ package func rpcError(for error: any Error) -> any Error {
 ///   - outbox: The messages to write. It is closed at the end if there is a `write`.
 ///   - heartbeat: The message that is sent each second, unless another one was sent just before.
 ///   - heartbeatTimeout: The silence after which the other end counts as lost. Its messages are at most 1.5
-///     seconds apart.
+///     seconds apart. `nil`: unlimited.
 ///   - inbound: The messages of the other end.
 ///   - stream: Runs `write` and `handle` on its event loop. `nil`: they may take too long for that.
 ///   - write: Writes a batch of messages in order. `nil`: another task writes them, such as that of a
@@ -38,7 +38,7 @@ package func rpcError(for error: any Error) -> any Error {
 @concurrent package func converse<Inbound: Message, Down: Sendable>(
   outbox: Outbox<Down>,
   heartbeat: Down,
-  heartbeatTimeout: @autoclosure @escaping @Sendable () -> TimeSpan,
+  heartbeatTimeout: @autoclosure @escaping @Sendable () -> TimeSpan?,
   inbound: RPCAsyncSequence<Inbound, any Error>,
   on stream: DirectStream? = nil,
   write: (@concurrent @Sendable ([Down]) async throws -> Void)? = nil,
@@ -77,9 +77,9 @@ package func rpcError(for error: any Error) -> any Error {
         lateness = TimeSpan(
           microseconds: max(slept.microseconds - pause.microseconds, lateness.microseconds * 3 / 4)
         )
+        guard let timeout = heartbeatTimeout() else { continue }
         let silence = now - lastHeard.time
-        let toleratedSilence =
-          heartbeatTimeout() + TimeSpan(microseconds: latenessFactor * lateness.microseconds)
+        let toleratedSilence = timeout + TimeSpan(microseconds: latenessFactor * lateness.microseconds)
         if silence > toleratedSilence {
           throw PeerTimeout(span: silence, mayBeBusy: !lastHeard.isAnswered.load(ordering: .relaxed))
         }

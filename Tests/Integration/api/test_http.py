@@ -1,6 +1,7 @@
 """Tests how HTTP requests under /v1/ become calls of the public API. It needs a cluster."""
 import base64
 import gzip
+import io
 import json
 import os
 import re
@@ -9,10 +10,21 @@ from http.client import HTTPConnection
 from pathlib import Path
 
 import pytest
-from reflected import OPERATOR
+from google.protobuf import message_factory, proto
+from reflected import OPERATOR, methods
 from support import wait_for
 
 pytestmark = pytest.mark.api
+PROTOBUF = "application/x-protobuf"
+
+
+def message(name):
+    pool = methods()["GetJob"].containing_service.file.pool
+    return message_factory.GetMessageClass(pool.FindMessageTypeByName(f"reeve.api.v1.{name}"))
+
+
+def encoded(name, **fields):
+    return message(name)(**fields).SerializeToString()
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -52,6 +64,38 @@ class HTTPTests(unittest.TestCase):
         self.assertEqual(self.response.headers["Content-Type"], "application/json")
         self.assertEqual(list(self.error), ["code", "field", "message", "hint"])
         return self.response.status, self.error["code"], self.error["field"]
+
+    def decoded(self, name, status, *request, **options):
+        response = self.open(*request, **{"Content_Type": PROTOBUF, **options})
+        self.assertEqual((response.status, response.headers["Content-Type"]), (status, PROTOBUF))
+        return message(name).FromString(response.read())
+
+    def test_protobuf_is_accepted_and_returned(self):
+        body = encoded("CreateJobRequest", job_id="binary", spec={"tasks": [{"command": ["seq", "9999"]}]})
+        self.assertEqual(self.decoded("Job", 200, "POST", "/v1/jobs", body).job_id, "binary")
+        self.addCleanup(self.ask, "DELETE", "/v1/jobs/binary")
+        self.ask("POST", "/v1/jobs", body, Content_Type=PROTOBUF, Accept=f"{PROTOBUF}; q=0.5, application/json")
+        reeve("wait", "binary")
+        stream, output = io.BytesIO(self.open("GET", "/v1/jobs/binary/tasks/0/logs", Accept=PROTOBUF).read()), b""
+        while (item := proto.parse_length_prefixed(message("StreamItem"), stream)) is not None:
+            self.assertFalse(item.HasField("error"))
+            output += message("StreamLogsResponse").FromString(item.result).data
+        self.assertEqual(list(map(int, output.split())), list(range(1, 10_000)))
+        policy = self.decoded("Policy", 200, "GET", "/v1/policy")
+        self.assertEqual(self.decoded("Policy", 200, "POST", "/v1/policy:set", policy.SerializeToString()), policy)
+
+    def test_errors_are_protobuf_too(self):
+        for status, code, *request in [
+            (404, "not-found", "GET", "/v1/jobs/missing:watch"),
+            (404, "not-found", "GET", "/v1/nothing"),
+            (401, "denied", "GET", "/v1/jobs", None, None),
+            (400, "syntax", "POST", "/v1/jobs", b"{}"),
+            (400, "unknown-key", "POST", "/v1/jobs", b"\xf8\x07\x01"),
+            (400, "invalid", "POST", "/v1/jobs/done:cancel", encoded("CancelJobRequest", job_id="held")),
+            # The encoded path would complete this field.
+            (400, "syntax", "POST", "/v1/jobs/done:cancel", b"\x0a\x06"),
+        ]:
+            self.assertEqual(self.decoded("ApiError", status, *request).code, code, request)
 
     def test_the_path_and_the_query_set_fields(self):
         self.assertEqual(self.ask("GET", "/v1/jobs/d%6Fne/tasks/echo.1")["taskId"], "echo.1")
@@ -196,10 +240,13 @@ class HTTPTests(unittest.TestCase):
         token = re.search("^token=(.*)", reeve("token", "create", "--user", "eve", "--access", "viewer"), re.M)[1]
         stream = self.open("GET", "/v1/jobs/watched:watch", token=token, Accept="application/x-ndjson")
         self.assertEqual(json.loads(stream.readline())["result"]["state"], "JOB_STATE_PENDING")
+        binary, item = self.open("GET", "/v1/jobs/watched:watch", token=token, Accept=PROTOBUF), message("StreamItem")
         self.assertEqual(self.failure("POST", "/v1/jobs/watched:cancel", token=token)[:2], (403, "denied"))
         reeve("token", "revoke", *reeve("token", "list", "-o", "name").split())
         reeve("cancel", "watched")
         self.assertEqual([json.loads(line)["error"]["code"] for line in stream], ["denied"])
+        *_, last = iter(lambda: proto.parse_length_prefixed(item, binary), None)
+        self.assertEqual(last.error.code, "denied")
 
     def test_an_abandoned_stream_does_not_break_other_calls_to_its_node(self):
         spec = {"tasks": [{"command": ["sh", "-c", "echo started; sleep 300"], "cpus": 0.5}]}

@@ -481,6 +481,10 @@ public nonisolated struct Reeve_Api_V1_Subscribe: Sendable {
   /// If true, the master may combine its messages into a `batch`, which costs both sides less CPU time.
   public var batches: Bool = false
 
+  /// If true, you needn't send heartbeats. The master sends HTTP/2 pings, and closes the whole connection after ten
+  /// seconds without a byte. gRPC answers them by itself, even while a call holds Python's global lock.
+  public var pings: Bool = false
+
   /// The `job_id` from your earlier `subscribed`. Set it when you reconnect: if that framework has ended meanwhile,
   /// the call ends with ABORTED instead of starting a new one. Default: none.
   public var jobID: String = String()
@@ -1589,7 +1593,7 @@ nonisolated extension Reeve_Api_V1_ResponseBatch: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Reeve_Api_V1_Subscribe: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Subscribe"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{3}display_name\0\u{1}role\0\u{3}failover_timeout\0\u{1}batches\0\u{3}job_id\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{3}display_name\0\u{1}role\0\u{3}failover_timeout\0\u{1}batches\0\u{3}job_id\0\u{2}\u{4}pings\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1603,6 +1607,7 @@ nonisolated extension Reeve_Api_V1_Subscribe: SwiftProtobuf.Message, SwiftProtob
       case 4: try { try decoder.decodeSingularMessageField(value: &self._failoverTimeout) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.batches) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.pings) }()
       default: break
       }
     }
@@ -1631,6 +1636,9 @@ nonisolated extension Reeve_Api_V1_Subscribe: SwiftProtobuf.Message, SwiftProtob
     if !self.jobID.isEmpty {
       try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 6)
     }
+    if self.pings != false {
+      try visitor.visitSingularBoolField(value: self.pings, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1640,6 +1648,7 @@ nonisolated extension Reeve_Api_V1_Subscribe: SwiftProtobuf.Message, SwiftProtob
     if lhs.role != rhs.role {return false}
     if lhs._failoverTimeout != rhs._failoverTimeout {return false}
     if lhs.batches != rhs.batches {return false}
+    if lhs.pings != rhs.pings {return false}
     if lhs.jobID != rhs.jobID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true

@@ -8,8 +8,13 @@
 // For information on using the generated types, please see the documentation:
 //   https://github.com/apple/swift-protobuf/
 
-/// The option that gives each method its HTTP path, and the error that HTTP requests return.
+/// The option that gives each method its HTTP path, and the errors and streams that HTTP requests return.
 
+#if canImport(FoundationEssentials)
+public import FoundationEssentials
+#else
+public import Foundation
+#endif
 public import SwiftProtobuf
 
 // If the compiler emits an error on this type, it is because this file
@@ -26,6 +31,9 @@ fileprivate nonisolated struct _GeneratedWithProtocGenSwiftVersion: SwiftProtobu
 ///
 /// `{name}` in a path sets the request's field with that name. Fields that are neither in the path nor in the body are
 /// query parameters, such as `?pageSize=10&states=JOB_STATE_RUNNING&states=JOB_STATE_FAILED`.
+///
+/// A body is JSON, unless its `Content-Type` is `application/x-protobuf`. Responses and errors have the type that
+/// `Accept` names, or else that of the request.
 public nonisolated struct Reeve_Api_V1_HttpRule: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -70,7 +78,7 @@ public nonisolated struct Reeve_Api_V1_HttpRule: Sendable {
     set {pattern = .delete(newValue)}
   }
 
-  /// The field that the JSON body sets. `*`: the body is the whole request. Empty: the request has no body.
+  /// The field that the body sets. `*`: the body is the whole request. Empty: the request has no body.
   public var body: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -85,6 +93,47 @@ public nonisolated struct Reeve_Api_V1_HttpRule: Sendable {
     case patch(String)
     /// The path of a DELETE request.
     case delete(String)
+
+  }
+
+  public init() {}
+}
+
+/// An item of a stream of the type `application/x-protobuf`. Its length precedes it as a varint.
+public nonisolated struct Reeve_Api_V1_StreamItem: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// If it isn't set, skip the item. It only keeps the connection in use.
+  public var item: Reeve_Api_V1_StreamItem.OneOf_Item? = nil
+
+  /// An encoded response of the method.
+  public var result: Data {
+    get {
+      if case .result(let v)? = item {return v}
+      return Data()
+    }
+    set {item = .result(newValue)}
+  }
+
+  /// The reason why the stream has failed after its start. No item follows.
+  public var error: Reeve_Api_V1_ApiError {
+    get {
+      if case .error(let v)? = item {return v}
+      return Reeve_Api_V1_ApiError()
+    }
+    set {item = .error(newValue)}
+  }
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  /// If it isn't set, skip the item. It only keeps the connection in use.
+  public nonisolated enum OneOf_Item: Equatable, Sendable {
+    /// An encoded response of the method.
+    case result(Data)
+    /// The reason why the stream has failed after its start. No item follows.
+    case error(Reeve_Api_V1_ApiError)
 
   }
 
@@ -255,6 +304,68 @@ nonisolated extension Reeve_Api_V1_HttpRule: SwiftProtobuf.Message, SwiftProtobu
   public static func ==(lhs: Reeve_Api_V1_HttpRule, rhs: Reeve_Api_V1_HttpRule) -> Bool {
     if lhs.pattern != rhs.pattern {return false}
     if lhs.body != rhs.body {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_StreamItem: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".StreamItem"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}result\0\u{1}error\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.item != nil {try decoder.handleConflictingOneOf()}
+          self.item = .result(v)
+        }
+      }()
+      case 2: try {
+        var v: Reeve_Api_V1_ApiError?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .error(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .error(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    switch self.item {
+    case .result?: try {
+      guard case .result(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 1)
+    }()
+    case .error?: try {
+      guard case .error(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_StreamItem, rhs: Reeve_Api_V1_StreamItem) -> Bool {
+    if lhs.item != rhs.item {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

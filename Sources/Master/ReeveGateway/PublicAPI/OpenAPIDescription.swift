@@ -18,7 +18,7 @@ struct OpenAPIDescription {
     (.notFound, "The resource doesn't exist."),
     (.conflict, "The request conflicts with the state of the resource."),
     (.contentTooLarge, "The request exceeds a limit."),
-    (.unsupportedMediaType, "The body isn't JSON."),
+    (.unsupportedMediaType, "The body is neither JSON nor protobuf."),
     (.unprocessableContent, "No node can run a task."),
     (.tooManyRequests, "You have sent too many requests. Wait for the seconds in `Retry-After`."),
     (.internalServerError, "The master has a defect."),
@@ -62,7 +62,7 @@ struct OpenAPIDescription {
     "description": .text(
       "The public API of Reeve, with the JSON mapping of protobuf. Responses leave out fields that have their "
         + "default value: zero, false or empty. A field with `x-optional` is left out only if it isn't set. "
-        + "Integers of 64 bits are strings."
+        + "Integers of 64 bits are strings. Each method also accepts and returns `application/x-protobuf`."
     ),
   ])
 
@@ -104,7 +104,7 @@ struct OpenAPIDescription {
         switch framing {
         case .list: .members(["type": .text("array"), "items": item])
         case .lines: item
-        case .events, .plain: .members(["type": .text("string")])
+        case .events, .plain, .protobuf: .members(["type": .text("string")])
         }
       return Field(framing.rawValue, .members(["schema": type]))
     }

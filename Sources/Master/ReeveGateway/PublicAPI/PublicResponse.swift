@@ -1,22 +1,21 @@
 package import SwiftProtobuf
 import Synchronization
 
-/// A response of the public API. Its JSON is encoded once, even if a thousand streams send it.
+/// A response of the public API. It is encoded once per format, even if a thousand streams send it.
 package final class PublicResponse: Sendable {
   package let message: any Message
-  private let cachedEncoding = Mutex<[UInt8]?>(nil)
+  private let encodings = Mutex<[BodyFormat: [UInt8]]>([:])
 
   package init(_ message: any Message) { self.message = message }
 
   /// Keys of maps are sorted, so that an unchanged resource keeps its ETag.
-  var json: [UInt8] {
-    get throws {
-      if let json = cachedEncoding.withLock({ $0 }) { return json }
-      var options = JSONEncodingOptions()
-      options.useDeterministicOrdering = true
-      let json: [UInt8] = try message.jsonUTF8Bytes(options: options)
-      cachedEncoding.withLock { $0 = json }
-      return json
-    }
+  func encoded(as format: BodyFormat) throws -> [UInt8] {
+    if let bytes = encodings.withLock({ $0[format] }) { return bytes }
+    var (json, binary) = (JSONEncodingOptions(), BinaryEncodingOptions())
+    (json.useDeterministicOrdering, binary.useDeterministicOrdering) = (true, true)
+    let bytes: [UInt8] =
+      try format == .json ? message.jsonUTF8Bytes(options: json) : message.serializedBytes(options: binary)
+    encodings.withLock { $0[format] = bytes }
+    return bytes
   }
 }

@@ -26,7 +26,7 @@ package struct PublicHandler: Sendable {
   }
 }
 
-/// Serves the public API under `/v1/`, with protobuf's JSON mapping.
+/// Serves the public API under `/v1/`, in protobuf's binary encoding or its JSON mapping.
 struct PublicRoutes: RouterMiddleware {
   /// Keys are the names in gRPC, such as `reeve.api.v1.JobService/GetJob`.
   let handlers: [String: PublicHandler]
@@ -86,13 +86,13 @@ struct PublicRoutes: RouterMiddleware {
       )
     }
     return try await admission.respond {
-      let result = LatestValue<[UInt8]>()
+      let (result, format) = (LatestValue<[UInt8]>(), BodyFormat(answering: request))
       try await run {
-        result.value = try $0.first?.json
+        result.value = try $0.first?.encoded(as: format)
         return {}
       }
-      guard let json = result.value else { throw CancellationError() }
-      return Content(bytes: json).response(from: request, context: context)
+      guard let body = result.value else { throw CancellationError() }
+      return Content(bytes: body, type: format.rawValue).response(from: request, context: context)
     }
   }
 
@@ -122,7 +122,8 @@ struct PublicRoutes: RouterMiddleware {
     let (path, query) = (match.values, try Self.query(of: request))
     let isChunked = request.headers[.transferEncoding] != nil
     let length = isChunked ? Int.max : request.headers[.contentLength].flatMap { Int($0) } ?? 0
-    guard length > 0 else { return try binding.bind(path: path, query: query, body: []) }
+    let format = BodyFormat(of: request) ?? .json
+    guard length > 0 else { return try binding.bind(path: path, query: query, body: [], in: format) }
     guard !match.route.body.isEmpty else {
       throw Refusal(.invalid, "\(match.method.name) takes no body", hint: "use query parameters")
     }
@@ -133,7 +134,7 @@ struct PublicRoutes: RouterMiddleware {
     let body = try await readBody(of: request, upTo: bodyLimit, within: Self.bodyTime, into: held)
     // A large body takes seconds, and the pool for Swift tasks has few threads.
     return try await onThread {
-      Result { () throws(Refusal) in try binding.bind(path: path, query: query, body: body) }
+      Result { () throws(Refusal) in try binding.bind(path: path, query: query, body: body, in: format) }
     }.get()
   }
 
@@ -154,16 +155,14 @@ struct PublicRoutes: RouterMiddleware {
   }
 
   private static func checkType(of request: Request, hint: String) throws(APIFailure) {
-    // The second type is the default of curl.
-    let types = ["application/json", "application/x-www-form-urlencoded"]
-    let type = request.headers[.contentType]?.lowercased() ?? types[0]
+    let type = request.headers[.contentType] ?? ""
     let isCompressed = (request.headers[.contentEncoding] ?? "identity") != "identity"
-    guard isCompressed || !types.contains(where: type.hasPrefix) else { return }
+    guard isCompressed || BodyFormat(of: request) == nil else { return }
     let refusal = Refusal(
       .invalid,
       field: isCompressed ? "Content-Encoding" : "Content-Type",
       isCompressed ? "the body is compressed" : "unsupported type \(type.quoted)",
-      hint: isCompressed ? "send application/json without compression" : hint
+      hint: isCompressed ? "send it without compression" : hint
     )
     throw APIFailure(refusal, status: .unsupportedMediaType)
   }

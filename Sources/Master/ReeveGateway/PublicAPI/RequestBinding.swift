@@ -37,15 +37,15 @@ struct RequestBinding: Sendable {
     return fields(of: schema.message(type.protoMessageName), in: [])
   }
 
-  /// The next step for a body that isn't JSON.
+  /// The next step for a body in an unknown format.
   var formatHint: String {
-    schema.message(type.protoMessageName).field(named: "job_file") == nil
-      ? "send application/json"
-      : "send application/json; a job file in YAML goes into the text field \"jobFile\""
+    let takesJobFile = schema.message(type.protoMessageName).field(named: "job_file") != nil
+    return "send application/json or application/x-protobuf"
+      + (takesJobFile ? "; a job file in YAML goes into the text field \"jobFile\"" : "")
   }
 
-  private func parse(_ body: [UInt8]) throws(Refusal) -> Document {
-    do { return try JSONParser.parse(body) } catch {
+  private func checkSyntax(of body: [UInt8]) throws(Refusal) {
+    do { _ = try JSONParser.parse(body) } catch {
       var refusal = error
       let isObject = body.first { $0 > UInt8(ascii: " ") } == UInt8(ascii: "{")
       if !isObject || refusal.hint.isEmpty { refusal.hint = formatHint }
@@ -68,18 +68,15 @@ struct RequestBinding: Sendable {
   /// - Parameters:
   ///   - path: The values of the route's variables, percent-encoded.
   ///   - query: The decoded names and values of the query.
-  ///   - body: JSON. Empty: the body sets no field.
+  ///   - body: Empty: it sets no field.
+  ///   - format: The format of the body.
   /// - Returns: The request in the binary encoding.
   /// - Throws: If a part is unknown or invalid, or if two parts set the same field differently.
-  func bind(path: [Substring], query: [(name: String, value: String)], body: [UInt8]) throws(Refusal)
+  func bind(path: [Substring], query: [(name: String, value: String)], body: [UInt8], in format: BodyFormat)
+    throws(Refusal)
     -> [UInt8]
   {
-    var request: [UInt8] = []
-    let json = body.isEmpty ? nil : try parse(body)
-    if json != nil {
-      let messageJSON = route.body == "*" ? body : Array("{\"\(route.body)\":".utf8) + body + Array("}".utf8)
-      request = try schema.transcode(messageJSON, as: type)
-    }
+    var request = try encode(body, from: format)
     for (variable, encoded) in zip(route.variables, path) {
       guard let value = encoded.removingPercentEncoding else {
         throw Refusal(
@@ -90,10 +87,24 @@ struct RequestBinding: Sendable {
         )
       }
       let fields = fields(to: variable)
-      if let json { try check(json, agreesWith: value, at: fields, named: variable) }
+      try check(request, agreesWith: value, at: fields, named: variable)
       request += try encode(value, at: fields, key: nil)
     }
     return request + (try bind(query))
+  }
+
+  private func encode(_ body: [UInt8], from format: BodyFormat) throws(Refusal) -> [UInt8] {
+    guard format == .json else {
+      let field = schema.message(type.protoMessageName).field(named: route.body)
+      let request = field.map { WireField.header($0.number, length: body.count) + body } ?? body
+      // A truncated field would swallow the parts that follow it.
+      if !route.variables.isEmpty { try type.validate(request, by: schema) }
+      return request
+    }
+    guard !body.isEmpty else { return [] }
+    try checkSyntax(of: body)
+    let json = route.body == "*" ? body : Array("{\"\(route.body)\":".utf8) + body + Array("}".utf8)
+    return try schema.transcode(json, as: type)
   }
 
   private func bind(_ query: [(name: String, value: String)]) throws(Refusal) -> [UInt8] {
@@ -113,7 +124,7 @@ struct RequestBinding: Sendable {
       guard let queryField, queryField.field.isMap == (key != nil) else {
         let names = validFields.map { $0.field.isMap ? "\($0.name)[KEY]" : $0.name }
         let hint =
-          route.body == "*" ? "send fields in the JSON body" : APISchema.hint(for: name, among: names)
+          route.body == "*" ? "send fields in the body" : APISchema.hint(for: name, among: names)
         throw Refusal(.unknownKey, field: name, "unknown parameter \(name.quoted)", hint: hint)
       }
       guard
@@ -142,23 +153,29 @@ struct RequestBinding: Sendable {
     return try schema.transcode(Array(json.utf8), as: type)
   }
 
+  /// All variables of paths are strings.
   private func check(
-    _ body: Document,
+    _ request: [UInt8],
     agreesWith value: String,
     at path: [FieldSchema],
     named name: String
   ) throws(Refusal) {
-    guard route.body == "*" || route.body == path.first?.name else { return }
-    var node: Int? = 0
-    for field in path.dropFirst(route.body == "*" ? 0 : 1) {
-      node = node.flatMap { body.member(field.jsonName, of: $0) ?? body.member(field.name, of: $0) }
+    let bytes = path.reduce(request[...]) { message, field in
+      WireFields(unread: message).reduce([]) { $1.number == field.number ? $1.payload : $0 }
     }
-    guard let node, body.kind(node) != .null, !["", value].contains(body.written(node)) else { return }
+    let inBody = String(decoding: bytes, as: UTF8.self)
+    guard !["", value].contains(inBody) else { return }
     throw Refusal(
       .invalid,
       field: name,
-      "\(name) is \(value.quoted) in the path, but \(body.written(node).quoted) in the body",
+      "\(name) is \(value.quoted) in the path, but \(inBody.quoted) in the body",
       hint: "leave it out of the body"
     )
+  }
+}
+
+extension Message {
+  fileprivate static func validate(_ bytes: [UInt8], by schema: APISchema) throws(Refusal) {
+    let _: Self = try schema.decode(bytes)
   }
 }

@@ -21,6 +21,8 @@ final class ResponseStream: Sendable {
     case events = "text/event-stream"
     /// Only the output of a task.
     case plain = "text/plain"
+    /// Messages `StreamItem`, each after its length.
+    case protobuf = "application/x-protobuf"
 
     static func all(of method: MethodSchema) -> [Framing] {
       allCases.filter { $0 != .plain || method.response == Reeve_Api_V1_StreamLogsResponse.protoMessageName }
@@ -58,7 +60,8 @@ final class ResponseStream: Sendable {
     // A link can't set `Accept`. Some clients of JSON name plain text as their second choice.
     let prefersText =
       accepted.hasPrefix(Framing.plain.rawValue) || request.headers[.secFetchMode] == "navigate"
-    let standard: Framing = prefersText && Framing.all(of: method).contains(.plain) ? .plain : .list
+    let messages: Framing = BodyFormat(answering: request) == .protobuf ? .protobuf : .list
+    let standard = prefersText && Framing.all(of: method).contains(.plain) ? .plain : messages
     framing = [.events, .lines].first { accepted.contains($0.rawValue) } ?? standard
   }
 
@@ -124,7 +127,7 @@ final class ResponseStream: Sendable {
   private func encode(_ responses: [PublicResponse]) throws -> Part {
     let texts = try responses.map { response in
       guard framing == .plain, let message = response.message as? Reeve_Api_V1_StreamLogsResponse else {
-        return try response.json
+        return try response.encoded(as: framing == .protobuf ? .protobuf : .json)
       }
       return output.withLock { $0.text(of: message) }
     }
@@ -138,6 +141,7 @@ final class ResponseStream: Sendable {
     while var part = next {
       do { try admission.checkLogin() } catch { part = .end(APIFailure(error)) }
       switch part {
+      case _ where framing == .protobuf: addItems(of: part, to: &buffer)
       case .messages(let texts, _) where framing == .plain: for text in texts { buffer.writeBytes(text) }
       case .end(let failure?) where framing == .plain:
         buffer.writeBytes(PlainOutput.remark(failure.refusal.text))
@@ -154,6 +158,20 @@ final class ResponseStream: Sendable {
       // A quiet stream keeps nothing of its last message.
       (buffer, part, next) = (ByteBuffer(), .heartbeat, nil)
       next = await iterator.next()
+    }
+  }
+
+  private func addItems(of part: Part, to buffer: inout ByteBuffer) {
+    let (resultField, errorField) = (1, 2)
+    func add(_ message: [UInt8], as field: Int) {
+      let header = WireField.header(field, length: message.count)
+      buffer.writeBytes(WireField.encode(varint: header.count + message.count) + header)
+      buffer.writeBytes(message)
+    }
+    switch part {
+    case .messages(let messages, _): for message in messages { add(message, as: resultField) }
+    case .heartbeat: buffer.writeBytes(WireField.encode(varint: 0))
+    case .end(let failure): if let failure { add(failure.protobuf, as: errorField) }
     }
   }
 

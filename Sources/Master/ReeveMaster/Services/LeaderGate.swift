@@ -20,7 +20,7 @@ struct LeaderGate: Sendable {
   func enter(_ context: ServerContext, for action: AccessAction) throws(Refusal) -> UserCall {
     let permit = try gate.authorize(context.peer, action, object: context.descriptor.method)
     let token: UserToken? = if case .user(let token) = context.peer.identity { token } else { nil }
-    return call(with: GuardedCluster(leader, feed: feed, permit: permit, token: token))
+    return call(with: GuardedCluster(leader, feed: feed, permit: permit, token: token), context: context)
   }
 
   /// Throws the fault of etcd, if there is one.
@@ -35,8 +35,8 @@ struct LeaderGate: Sendable {
   }
 
   /// Creates the call of a caller that this gate or the HTTP gateway has admitted.
-  func call(with cluster: GuardedCluster) -> UserCall {
-    UserCall(cluster: cluster, runtime: leader.runtime, masters: leader.masterGroup)
+  func call(with cluster: GuardedCluster, context: ServerContext? = nil) -> UserCall {
+    UserCall(cluster: cluster, runtime: leader.runtime, masters: leader.masterGroup, context: context)
   }
 }
 
@@ -50,6 +50,8 @@ struct UserCall: Sendable {
   var requestID = ""
   /// `nil`: the method has a stream.
   var request: (method: String, message: any Message)?
+  /// `nil`: the call has come over HTTP.
+  let context: ServerContext?
 
   var permit: Permit { cluster.permit }
   var caller: Caller { cluster.caller }

@@ -104,12 +104,6 @@ final class ConnectionTable: Sendable {
     return channel
   }
 
-  /// Sends heartbeats on a connection from now on. Its client may be silent, because users suspend commands.
-  func sendHeartbeats(on number: UInt64) {
-    guard let socket = state.withLock({ $0.entries[number]?.channel }) else { return }
-    SilenceDetector.start(on: socket, limit: nil)
-  }
-
   /// Records the result of the check of a client's certificate.
   ///
   /// This isn't a login yet, because the client proves only afterwards that it has the key.

@@ -1,4 +1,5 @@
 package import GRPCCore
+import NIOCore
 package import ReeveModel
 
 /// The authenticated client of a call.
@@ -65,6 +66,7 @@ extension ServerContext {
   struct Admission: TransportSpecific {
     let peer: Peer
     let metadata: Metadata
+    let socket: SocketChannel
   }
 
   private var admission: Admission? { transportSpecific as? Admission }
@@ -74,4 +76,10 @@ extension ServerContext {
 
   /// Opens the faster way for the messages of this call.
   package func directStream() -> DirectStream { DirectStream(admission?.metadata ?? [:]) }
+
+  /// Pings the connection of this call from now on, and closes it after a silence of `limit`.
+  package func startPings(limit: TimeSpan) {
+    guard let socket = admission?.socket else { return }
+    SilenceDetector.start(on: socket, limit: .microseconds(limit.microseconds), needsAnswers: true)
+  }
 }

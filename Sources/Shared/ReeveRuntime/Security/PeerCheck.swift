@@ -1,5 +1,6 @@
 package import GRPCCore
 package import Logging
+import NIOCore
 package import ReeveModel
 import Synchronization
 
@@ -62,6 +63,7 @@ package final class PeerCheck: ServerInterceptor {
   ) async throws -> StreamingServerResponse<Output> {
     var peer = Peer(.anonymous, address: String(context.remotePeer.drop { $0 != ":" }.dropFirst()))
     let call: ConnectionTable.LimitTicket
+    let socket: SocketChannel
     var budget: ConnectionBudget?
     do throws(Refusal) {
       let connection = try connections.number(in: request.metadata)
@@ -71,11 +73,11 @@ package final class PeerCheck: ServerInterceptor {
       call = try connections.begin(on: connection, by: peer)
       // A revocation during `identify` hasn't found this connection yet.
       try checkIsActive(peer)
-      if let caller = peer.caller {
-        budget = budgets?.budget(of: caller, on: try connections.channel(of: connection))
-      }
+      socket = try connections.channel(of: connection)
+      if let caller = peer.caller { budget = budgets?.budget(of: caller, on: socket) }
       if request.metadata.contains(where: { $0.key == SilenceDetector.header }) {
-        connections.sendHeartbeats(on: connection)
+        // The client may be silent, because users suspend commands.
+        SilenceDetector.start(on: socket, limit: nil)
       }
     } catch {
       reject(Rejection(peer: peer, method: "\(context.descriptor)", refusal: error))
@@ -85,7 +87,11 @@ package final class PeerCheck: ServerInterceptor {
       )
     }
     var context = context
-    context.transportSpecific = ServerContext.Admission(peer: peer, metadata: request.metadata)
+    context.transportSpecific = ServerContext.Admission(
+      peer: peer,
+      metadata: request.metadata,
+      socket: socket
+    )
     var response =
       if let budget { try await budget.serve(request, context, handler: next) } else {
         try await next(request, context)

@@ -1,15 +1,17 @@
 import NIOCore
 import NIOHTTP2
 
-/// Sends heartbeats on a connection, and closes it if no bytes arrive. Both ends have one.
+/// Sends heartbeats on a connection, and closes it if no bytes arrive.
 ///
 /// The keepalive of gRPC waits for the answer to a ping. On a slow link, that answer is minutes behind the data.
-final class SilenceDetector: ChannelInboundHandler {
+final class SilenceDetector: ChannelInboundHandler, RemovableChannelHandler {
   typealias InboundIn = ByteBuffer
 
   private static let interval = TimeAmount.seconds(2)
   /// Counting intervals ignores the time in which this process was suspended.
   private let silentIntervalsMax: Int64
+  /// Whether the peer must answer each heartbeat, because it has no detector of its own.
+  private let needsAnswers: Bool
 
   private var silentIntervals: Int64 = 0
   private var timer: Scheduled<Void>?
@@ -17,17 +19,21 @@ final class SilenceDetector: ChannelInboundHandler {
   /// The header with which a client requests heartbeats on its connection.
   static let header = "reeve-heartbeats"
 
-  /// - Parameter limit: The tolerated silence. `nil`: unlimited.
-  init(limit: TimeAmount? = .seconds(14)) {
+  /// `limit` is the tolerated silence. `nil`: unlimited.
+  init(limit: TimeAmount? = .seconds(14), needsAnswers: Bool = false) {
+    self.needsAnswers = needsAnswers
     silentIntervalsMax = limit.map { $0.nanoseconds / Self.interval.nanoseconds } ?? .max
   }
 
-  /// Adds a detector to an open connection that has none.
-  static func start(on socket: SocketChannel, limit: TimeAmount?) {
+  /// Adds a detector to an open connection that has none. One that needs answers replaces one that doesn't.
+  static func start(on socket: SocketChannel, limit: TimeAmount?, needsAnswers: Bool = false) {
     socket.eventLoop.execute {
       let pipeline = socket.pipeline.syncOperations
-      guard (try? pipeline.handler(type: SilenceDetector.self)) == nil else { return }
-      try? pipeline.addHandler(SilenceDetector(limit: limit), position: .first)
+      if let existing = try? pipeline.handler(type: SilenceDetector.self) {
+        guard needsAnswers, !existing.needsAnswers else { return }
+        pipeline.removeHandler(existing, promise: nil)
+      }
+      try? pipeline.addHandler(SilenceDetector(limit: limit, needsAnswers: needsAnswers), position: .first)
     }
   }
 
@@ -50,7 +56,7 @@ final class SilenceDetector: ChannelInboundHandler {
     scheduleCheck(of: socket)
     guard (try? socket.pipeline.syncOperations.handler(type: NIOHTTP2Handler.self)) != nil else { return }
     // An acknowledgement gets no answer, and doesn't count against gRPC's limit on pings.
-    let heartbeat = HTTP2Frame(streamID: .rootStream, payload: .ping(HTTP2PingData(), ack: true))
+    let heartbeat = HTTP2Frame(streamID: .rootStream, payload: .ping(HTTP2PingData(), ack: !needsAnswers))
     socket.writeAndFlush(heartbeat, promise: nil)
   }
 }

@@ -2,6 +2,7 @@ import GRPCCore
 import Logging
 import ReeveAPI
 import ReeveCore
+import ReeveGateway
 import ReeveModel
 import ReeveRuntime
 import SwiftProtobuf
@@ -29,9 +30,10 @@ final class PublicFrameworkSession: Sendable {
 
   private let runtime: MasterRuntime
   private let permit: Permit
+  private let context: ServerContext?
   private let session: SessionNumber
   private let outbox = Outbox<MasterRuntime.FrameworkMessage>()
-  private let subscription = LatestValue<(framework: JobID, takesBatches: Bool)>()
+  private let subscription = LatestValue<(framework: JobID, takesBatches: Bool, isPinged: Bool)>()
   /// The unanswered requests under numbers of this session, because a framework's serials needn't be unique.
   private let unansweredRequests = Mutex<(last: UInt64, requests: [UInt64: OpenRequest])>(
     (0, [:])
@@ -39,7 +41,7 @@ final class PublicFrameworkSession: Sendable {
   private let openFullReconciles = Mutex<Set<UInt64>>([])
 
   private init(_ call: UserCall) {
-    (runtime, permit) = (call.runtime, call.permit)
+    (runtime, permit, context) = (call.runtime, call.permit, call.context)
     session = SessionNumber(call.runtime.sessions.next())
   }
 
@@ -60,7 +62,7 @@ final class PublicFrameworkSession: Sendable {
       try await converse(
         outbox: outbox,
         heartbeat: .heartbeat,
-        heartbeatTimeout: Self.heartbeatTimeout,
+        heartbeatTimeout: self.subscription.value?.isPinged == true ? nil : Self.heartbeatTimeout,
         inbound: requests,
         write: { [self] messages in
           try await writer.write(messages, as: response(to:)) {
@@ -93,7 +95,8 @@ final class PublicFrameworkSession: Sendable {
       try job?.validate(field: "job_id")
     } catch { throw error.inSession("subscribe") }
     info.user = permit.caller.user
-    subscription.value = (info.id, message.batches)
+    subscription.value = (info.id, message.batches, message.pings)
+    if message.pings { context?.startPings(limit: Self.heartbeatTimeout) }
     runtime.subscribers.insert(MasterRuntime.PendingSubscription(id: info.id, permit: permit), for: session)
     runtime.log.info(
       "framework subscribed",

@@ -250,13 +250,6 @@ extension TimeSpan {
   }
 }
 
-extension Reeve_Api_V1_ApiError {
-  init(_ refusal: Refusal) {
-    self.init()
-    (code, field, message, hint) = (refusal.code.rawValue, refusal.field, refusal.message, refusal.hint)
-  }
-}
-
 extension Reeve_Api_V1_Offer {
   init(_ offer: FrameworkOffer) {
     self.init()

@@ -288,20 +288,22 @@ class SetDemand(_message.Message):
     def __init__(self, demands: _Optional[_Iterable[_Union[Demand, _Mapping]]] = ...) -> None: ...
 
 class Subscribe(_message.Message):
-    __slots__ = ["batches", "display_name", "failover_timeout", "framework_id", "job_id", "role"]
+    __slots__ = ["batches", "display_name", "failover_timeout", "framework_id", "job_id", "pings", "role"]
     BATCHES_FIELD_NUMBER: _ClassVar[int]
     DISPLAY_NAME_FIELD_NUMBER: _ClassVar[int]
     FAILOVER_TIMEOUT_FIELD_NUMBER: _ClassVar[int]
     FRAMEWORK_ID_FIELD_NUMBER: _ClassVar[int]
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    PINGS_FIELD_NUMBER: _ClassVar[int]
     ROLE_FIELD_NUMBER: _ClassVar[int]
     batches: bool
     display_name: str
     failover_timeout: _duration_pb2.Duration
     framework_id: str
     job_id: str
+    pings: bool
     role: str
-    def __init__(self, framework_id: _Optional[str] = ..., display_name: _Optional[str] = ..., role: _Optional[str] = ..., failover_timeout: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., batches: bool = ..., job_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, framework_id: _Optional[str] = ..., display_name: _Optional[str] = ..., role: _Optional[str] = ..., failover_timeout: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., batches: bool = ..., pings: bool = ..., job_id: _Optional[str] = ...) -> None: ...
 
 class Subscribed(_message.Message):
     __slots__ = ["framework_id", "job_id", "resumed"]

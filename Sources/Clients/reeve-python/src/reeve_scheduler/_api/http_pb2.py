@@ -13,7 +13,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1freeve_scheduler/_api/http.proto\x12\x13reeve_scheduler.api\"e\n\x08HttpRule\x12\r\n\x03get\x18\x01 \x01(\tH\x00\x12\x0e\n\x04post\x18\x02 \x01(\tH\x00\x12\x0f\n\x05patch\x18\x03 \x01(\tH\x00\x12\x10\n\x06\x64\x65lete\x18\x04 \x01(\tH\x00\x12\x0c\n\x04\x62ody\x18\x05 \x01(\tB\t\n\x07pattern\"F\n\x08\x41piError\x12\x0c\n\x04\x63ode\x18\x01 \x01(\t\x12\r\n\x05\x66ield\x18\x02 \x01(\t\x12\x0f\n\x07message\x18\x03 \x01(\t\x12\x0c\n\x04hint\x18\x04 \x01(\tb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1freeve_scheduler/_api/http.proto\x12\x13reeve_scheduler.api\"e\n\x08HttpRule\x12\r\n\x03get\x18\x01 \x01(\tH\x00\x12\x0e\n\x04post\x18\x02 \x01(\tH\x00\x12\x0f\n\x05patch\x18\x03 \x01(\tH\x00\x12\x10\n\x06\x64\x65lete\x18\x04 \x01(\tH\x00\x12\x0c\n\x04\x62ody\x18\x05 \x01(\tB\t\n\x07pattern\"V\n\nStreamItem\x12\x10\n\x06result\x18\x01 \x01(\x0cH\x00\x12.\n\x05\x65rror\x18\x02 \x01(\x0b\x32\x1d.reeve_scheduler.api.ApiErrorH\x00\x42\x06\n\x04item\"F\n\x08\x41piError\x12\x0c\n\x04\x63ode\x18\x01 \x01(\t\x12\r\n\x05\x66ield\x18\x02 \x01(\t\x12\x0f\n\x07message\x18\x03 \x01(\t\x12\x0c\n\x04hint\x18\x04 \x01(\tb\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'reeve_scheduler._api.http_pb2', globals())
@@ -22,6 +22,8 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   DESCRIPTOR._options = None
   _HTTPRULE._serialized_start=56
   _HTTPRULE._serialized_end=157
-  _APIERROR._serialized_start=159
-  _APIERROR._serialized_end=229
+  _STREAMITEM._serialized_start=159
+  _STREAMITEM._serialized_end=245
+  _APIERROR._serialized_start=247
+  _APIERROR._serialized_end=317
 # @@protoc_insertion_point(module_scope)
