@@ -91,6 +91,11 @@ def test_results_are_right_after_a_new_leader_a_killed_worker_a_drain_and_a_lost
     assert racks.json("show", "faults")["state"] == "completed"
 
 
+def test_workers_outlast_calls_that_hold_the_global_lock(racks, driver):
+    racks.output("python3", PROGRAMS / "global_lock.py", driver, "16", timeout=600)
+    racks.wait_until_idle()
+
+
 @pytest.mark.parametrize("name", ["SIGINT", "SIGKILL"])
 def test_workers_end_with_their_program(racks, driver, name):
     with Program(racks, driver) as program:
@@ -98,6 +103,13 @@ def test_workers_end_with_their_program(racks, driver, name):
         # A terminal sends Ctrl-C to the whole process group.
         support.send_signal(-program.process.pid if name == "SIGINT" else program.process.pid, signal.Signals[name])
         assert program.exit_code() != 0
+
+
+def test_workers_end_if_their_program_is_suspended(racks, driver):
+    with Program(racks, driver, failover="1s") as program:
+        program.begin_round()
+        program.process.send_signal(signal.SIGSTOP)
+        racks.wait_until_idle()
 
 
 @pytest.mark.parametrize(

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import psutil
 import pytest
-from distributed import Client
+from distributed import Client, Environ, PipInstall, UploadDirectory
 from distributed.comm import connect
 from stored import files_with
 
@@ -55,7 +55,7 @@ def client():
     with ReeveCluster(1, cpus=2, memory="1GiB", gpus=1, env={"MODE": "fast"}) as cluster, Client(cluster) as client:
         client.wait_for_workers(1, 180)
         yield client
-    assert final_state(cluster) == "completed"
+    assert final_state(cluster) == "completed" and not cluster.workers
 
 
 def test_a_worker_has_its_settings_and_the_directory_of_the_program(client):
@@ -72,6 +72,22 @@ def test_a_worker_has_the_variables_of_the_program(client):
 
 def test_a_worker_imports_modules_next_to_the_program(client):
     assert client.submit(lambda: find_spec("dask_cases").origin).result(180) == __file__
+
+
+def test_plugins_for_nannies_are_rejected(client, tmp_path):
+    for plugin in Environ({"A": "b"}), UploadDirectory(str(tmp_path)), PipInstall(["dask"], restart_workers=True):
+        with pytest.raises(NotImplementedError, match="needs a nanny"):
+            client.register_plugin(plugin)
+
+
+def test_the_cluster_lists_its_workers(client):
+    ((name, worker),) = client.cluster.workers.items()
+    assert (name, worker.node) == (variable(client, "REEVE_TASK_ID"), variable(client, "REEVE_NODE"))
+    assert [worker.address] == list(client.nthreads())
+
+
+def test_missing_heartbeats_remove_no_worker(client):
+    assert "worker-ttl" not in client.cluster.scheduler.periodic_callbacks
 
 
 def test_only_holders_of_the_key_can_connect(client):
@@ -111,6 +127,7 @@ def test_a_killed_worker_is_replaced(client):
     task = variable(client, "REEVE_TASK_ID")
     os.kill(client.submit(os.getpid).result(180), signal.SIGKILL)
     assert variable(client, "REEVE_TASK_ID") != task
+    assert list(client.cluster.workers) == [variable(client, "REEVE_TASK_ID")]
 
 
 def test_an_adaptive_cluster_shrinks_to_nothing_and_grows_again(client):

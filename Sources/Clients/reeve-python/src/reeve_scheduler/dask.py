@@ -6,18 +6,21 @@ import logging
 import math
 import os
 from collections.abc import Collection, Mapping
-from typing import Any, Unpack
+from typing import Any, NoReturn, Unpack
 
 import cloudpickle
 import dask
 from dask.utils import parse_bytes, parse_timedelta
 from distributed import Scheduler, SchedulerPlugin, Security, SpecCluster, Status
+from distributed.comm import Comm
+from distributed.deploy import ProcessInterface
 from distributed.exceptions import WorkerStartTimeoutError
 from distributed.utils import NoOpAwaitable
 from tornado.ioloop import PeriodicCallback
 
 from .framework import FinalState
 from .workers import tls
+from .workers.dask_worker import tolerate_busy_peer
 from .workers.group import Worker, WorkerGroup, check_count, final_state
 from .workers.template import Program, WorkerSettings, module_path
 
@@ -43,6 +46,8 @@ class ReeveCluster(SpecCluster):  # type: ignore[misc]
         security: Dask's credentials (default: mutual TLS with a new key).
         asynchronous, loop, silence_logs: As in `distributed.LocalCluster`.
         settings: The size and the environment of each worker. See `WorkerSettings`.
+
+    `workers` has a `ReeveWorker` for the name of each connected worker.
 
     Raises `ReeveError` if the workers fit on no node. If they can't start, futures and `wait_for_workers` raise it.
     """
@@ -75,7 +80,7 @@ class ReeveCluster(SpecCluster):  # type: ignore[misc]
         worker |= {"resources": {"GPU": shape.gpus}} if shape.gpus else {}
         scheduler = {"host": self._group.host, "port": 0, "security": security}
         super().__init__(
-            scheduler={"cls": _new_scheduler, "options": {**scheduler, **(scheduler_options or {})}},
+            scheduler={"cls": _Scheduler, "options": {**scheduler, **(scheduler_options or {})}},
             worker={"options": {**worker, **(worker_options or {})}},
             security=security,
             asynchronous=asynchronous,
@@ -129,7 +134,7 @@ class ReeveCluster(SpecCluster):  # type: ignore[misc]
     async def _start(self) -> None:
         self.periodic_callbacks["reeve"] = PeriodicCallback(self._fail_stranded_tasks, _POLL_SECONDS * 1_000)
         await super()._start()
-        self.scheduler.add_plugin(_Membership(self._group))
+        self.scheduler.add_plugin(_Membership(self._group, self.workers))
         try:
             await self._group.start(self._program())
         except BaseException:
@@ -142,6 +147,9 @@ class ReeveCluster(SpecCluster):  # type: ignore[misc]
             await super()._close()
         finally:
             await self._group.close("failed" if self._group.error else self._final_state)
+
+    async def _correct_state_internal(self) -> None:
+        """Does nothing, because the group starts and stops the workers."""
 
     async def _wait_for_workers(self, n_workers: int = 0, timeout: float | str | None = None) -> None:
         try:
@@ -207,28 +215,72 @@ class ReeveCluster(SpecCluster):  # type: ignore[misc]
                 self.scheduler.transitions(following, stimulus)
 
 
-class _Membership(SchedulerPlugin):  # type: ignore[misc]
-    """Tells the group which workers the scheduler has."""
+class ReeveWorker(ProcessInterface):  # type: ignore[misc]
+    """A connected worker, with its `address` and its `node`. Its `name` is the ID of its task."""
 
-    def __init__(self, group: WorkerGroup) -> None:
-        self._group = group
+    def __init__(self, group: WorkerGroup, member: Worker, address: str) -> None:
+        super().__init__()
+        self._group, self.name, self.node = group, member.id, member.node
+        self.address = self.worker_address = address
+        self.status = Status.running
+
+    def __repr__(self) -> str:
+        return f"<ReeveWorker {self.name} on node {self.node}: {self.status.name}>"
+
+    async def close(self) -> None:
+        """Waits until the worker has handed over its data and left. It is replaced."""
+        self._group.retire([self.name])
+        await self.finished()
+
+    def _mark_closed(self) -> None:
+        self.status = Status.closed
+        self._event_finished.set()
+
+
+class _Membership(SchedulerPlugin):  # type: ignore[misc]
+    """Tells the group and the cluster which workers the scheduler has."""
+
+    def __init__(self, group: WorkerGroup, workers: dict[str, ReeveWorker]) -> None:
+        self._group, self._workers = group, workers
         self._ids: dict[str, str] = {}
 
     def add_worker(self, scheduler: Scheduler, worker: str) -> None:
-        self._ids[worker] = scheduler.workers[worker].name
-        self._group.mark_ready(self._ids[worker])
+        if self._group.mark_ready(id := scheduler.workers[worker].name):
+            self._ids[worker] = id
+            self._workers[id] = ReeveWorker(self._group, self._group.workers[id], worker)
 
     def remove_worker(self, scheduler: Scheduler, worker: str, **_: object) -> None:
-        asyncio.get_running_loop().call_later(_EXIT_SECONDS_MAX, self._group.kill, [self._ids.pop(worker, "")])
+        if id := self._ids.pop(worker, ""):
+            self._workers.pop(id)._mark_closed()
+            asyncio.get_running_loop().call_later(_EXIT_SECONDS_MAX, self._group.kill, [id])
+
+    async def close(self) -> None:
+        while self._ids:
+            self._workers.pop(self._ids.popitem()[1])._mark_closed()
 
 
-def _new_scheduler(**options: Any) -> Scheduler:
-    if options.get("dashboard_address") or options.get("dashboard"):
-        return Scheduler(**options)
-    # Dask always starts an HTTP server. It has no authentication, and shows logs and call stacks.
-    scheduler = Scheduler(**{**options, "dashboard": False, "dashboard_address": "127.0.0.1:0"})
-    scheduler.services.pop("dashboard").stop()
-    return scheduler
+class _Scheduler(Scheduler):  # type: ignore[misc]
+    def __init__(self, **options: Any) -> None:
+        if options.get("dashboard_address") or options.get("dashboard"):
+            super().__init__(**options)
+        else:
+            # Dask always starts an HTTP server. It has no authentication, and shows logs and call stacks.
+            super().__init__(**{**options, "dashboard": False, "dashboard_address": "127.0.0.1:0"})
+            self.services.pop("dashboard").stop()
+        # Dask's heartbeats need the global locks of both sides. Nodes report the ends of workers without them.
+        key, defaults = "distributed.scheduler.worker-ttl", dask.config.merge(*dask.config.defaults)
+        if not options.get("worker_ttl") and dask.config.get(key) == dask.config.get(key, config=defaults):
+            self.periodic_callbacks.pop("worker-ttl", None)
+
+    async def handle_stream(self, comm: Comm, extra: dict[str, Any] | None = None) -> None:
+        tolerate_busy_peer(comm)
+        await super().handle_stream(comm, extra)
+
+    async def register_nanny_plugin(self, comm: Comm | None, plugin: bytes, name: str, **_: object) -> NoReturn:
+        raise NotImplementedError(
+            f'the plugin "{name}" needs a nanny, but the workers of ReeveCluster have none\n'
+            "hint: use a WorkerPlugin, or the settings `env`, `upload` or `image`"
+        )
 
 
 def _new_security() -> Security:

@@ -7,7 +7,6 @@ import threading
 
 from . import frames
 
-# A busy executor answers late.
 _CONNECT_SECONDS_MAX = 60
 
 
@@ -19,6 +18,8 @@ class Channel:
 
     def __init__(self, address: tuple[str, int], context: ssl.SSLContext) -> None:
         self._socket = socket.create_connection(address, timeout=_CONNECT_SECONDS_MAX)
+        # The kernel has accepted the connection, but the handshake needs the executor's global lock.
+        self._socket.settimeout(None)
         self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         # Guards the three fields below. It is reentrant, because a finalizer may print on the receiving thread.
         self._lock = threading.RLock()
@@ -29,7 +30,6 @@ class Channel:
         except OSError:
             self._socket.close()
             raise
-        self._socket.settimeout(None)
 
     def send(self, frame: frames.Frame) -> None:
         """Sends a frame. Only one thread may do so at a time."""

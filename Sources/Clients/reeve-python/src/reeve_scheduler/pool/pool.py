@@ -69,6 +69,7 @@ class Pool:
         )
         # For each worker without a connection, the time when that began or it was last killed.
         self._absent: dict[str, float] = {}
+        self._last_tick = time.monotonic()
         # The user's calls by the fields of the progress, without the cancelled ones.
         self._counts = {"total": 0, "completed": 0, "failed": 0}
         self._state: FinalState = "completed"
@@ -209,6 +210,10 @@ class Pool:
     def _tick(self, now: float) -> None:
         self._dispatcher.tick(now)
         self._scale()
+        if now - self._last_tick > _ABSENCE_SECONDS_MAX / 2:
+            # This interpreter was busy, so no worker could reconnect.
+            self._absent = dict.fromkeys(self._absent, now)
+        self._last_tick = now
         for task, since in self._absent.items():
             if now - since > _ABSENCE_SECONDS_MAX:
                 self._absent[task] = now

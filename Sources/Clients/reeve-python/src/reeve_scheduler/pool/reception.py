@@ -2,6 +2,7 @@
 
 import asyncio
 import pickle
+import socket
 from collections.abc import Callable
 from contextlib import suppress
 
@@ -33,7 +34,7 @@ class Reception:
         """Listens, and returns the port. Raises `ReeveError`."""
         context = tls.context(credential, is_server=True)
         try:
-            self._server = await asyncio.start_server(self._accept, host, port, ssl=context)
+            self._server = await asyncio.start_server(self._accept, host, port, ssl=context, backlog=socket.SOMAXCONN)
         except OSError as error:
             hint = "set `host` to an address of this machine, and `port` to a free port"
             raise ReeveError("conflict", f"cannot listen on {host}:{port}: {error}", hint=hint) from error

@@ -8,6 +8,7 @@ import logging
 import math
 import os
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -168,7 +169,9 @@ class StandaloneCluster(ABC):
         credential = tls.new_credential()
         context = tls.context(credential, is_server=True)
         try:
-            server = self._loop.run(asyncio.start_server(self._serve, self._group.host, 0, ssl=context))
+            server = self._loop.run(
+                asyncio.start_server(self._serve, self._group.host, 0, ssl=context, backlog=socket.SOMAXCONN)
+            )
         except OSError as error:
             problem = f'cannot listen on "{self._group.host}" ({error.strerror})'
             raise ReeveError("invalid", problem, "host", "use an address of this machine") from None

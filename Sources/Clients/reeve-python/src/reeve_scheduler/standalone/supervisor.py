@@ -3,6 +3,7 @@
 import asyncio
 import importlib.metadata
 import json
+import math
 import os
 import re
 import shutil
@@ -27,7 +28,10 @@ _LINE_BYTES_MAX = 16 << 20
 async def _supervise(name: str, directory: Path) -> str | None:
     """Returns the reason of a failure. `None`: the daemon has retired, or the cluster is gone."""
     context = tls.context(os.environ.pop(CREDENTIAL_VARIABLE), is_server=False)
-    reader, writer = await asyncio.open_connection(sys.argv[1], int(sys.argv[2]), ssl=context)
+    # The handshake needs the program's global lock.
+    reader, writer = await asyncio.open_connection(
+        sys.argv[1], int(sys.argv[2]), ssl=context, ssl_handshake_timeout=math.inf
+    )
     writer.write(f"{name}\n".encode())
     if not (line := await reader.readline()):
         return None
