@@ -88,7 +88,7 @@ def test_each_attempt_gets_the_current_value(cluster):
     assert cluster.reeve("logs", "late") == "new\n"
 
 
-def test_secrets_survive_a_restart_but_not_a_new_token(cluster):
+def test_secrets_survive_a_restart_but_not_a_lost_token(cluster):
     data, run = cluster.directory / "data", ["run", "--secret", "KEY", "--", "sh", "-c", CHECK]
 
     def restart(*without):
