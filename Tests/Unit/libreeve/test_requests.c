@@ -43,6 +43,8 @@ static void a_demand_said_before_there_is_a_connection_is_sent_on_it(void) {
       .kind = REEVE_PINNED,
       .constraints = &constraint,
       .constraint_count = 1,
+      .prefer = (struct reeve_constraint[]){constraint, {.attribute = "rack", .values = racks}},
+      .prefer_count = 2,
   };
   uint64_t serial;
   CHECK(reeve_demand(s.r, &demand, 1, &serial) == 0);
@@ -59,6 +61,7 @@ static void a_demand_said_before_there_is_a_connection_is_sent_on_it(void) {
   CHECK(shape->pinned);
   CHECK(shape->n_constraints == 1 && shape->constraints[0]->negated && shape->constraints[0]->n_values == 2);
   CHECK(strcmp(shape->constraints[0]->values[1], "nvme") == 0);
+  CHECK(shape->n_prefer == 2 && strcmp(shape->prefer[1]->values[0], "west") == 0);
   heard_free(up);
   say_reply(&s, serial, NULL, 0);
   expect(&s, "subscribed sweep");
