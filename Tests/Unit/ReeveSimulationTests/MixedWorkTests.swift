@@ -70,6 +70,17 @@ import Testing
     #expect(cluster.count("solve") == 2)
   }
 
+  @Test func `a gang preempts enough to leave the room of idle GPUs`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 8, gpus: 4) * 2, policy: Self.preempting)
+    cluster.start("long", nodes: 2, seconds: 9_999, hasLimit: false, priority: 5)
+    cluster.start("low", count: 14, seconds: 9_999, hasLimit: false)
+    cluster.run(for: .seconds(600))
+    cluster.start("train", cpus: 8, gpuMillis: 1_000, priority: 5)
+    cluster.start("gang", cpus: 2, nodes: 2, seconds: 99, priority: 5)
+    cluster.run(for: .seconds(5))
+    #expect(cluster.count("gang") == 2)
+  }
+
   @Test func `the victims of a gang are in one rack`() throws {
     let cluster = try cluster(NodeBlueprint(cpus: 4) * 6, policy: Self.preempting)
     for index in 0..<6 { cluster.start("low\(index)", cpus: 4, seconds: 999) }

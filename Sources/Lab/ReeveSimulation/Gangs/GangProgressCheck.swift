@@ -8,38 +8,38 @@ struct GangProgressCheck: Sendable {
   /// The time for grace periods, checkpoints and messages.
   private static let tolerance = TimeSpan.seconds(7)
 
-  /// The first known start of the gang that has the plan.
-  private var promise: (index: Int, start: Instant, hasPreempted: Bool)?
+  /// The first known start of each gang with a plan, by its index.
+  private var promises: [Int: (start: Instant, hasPreempted: Bool)] = [:]
   /// The first inspection at which each member ran although its gang had to stop.
   private var overdueSince: [AttemptID: Instant] = [:]
 
-  var hasPromise: Bool { promise != nil }
+  var hasPromise: Bool { !promises.isEmpty }
 
-  mutating func noteCommand() { promise = nil }
+  mutating func noteCommand() { promises = [:] }
 
   mutating func notePlan(for task: TaskNumber, start: Instant, hasPreempted: Bool) {
-    if promise == nil || hasPreempted { promise = (task.index - 1, start, hasPreempted) }
+    if promises[task.index - 1] == nil || hasPreempted { promises[task.index - 1] = (start, hasPreempted) }
   }
 
   mutating func noteStart(of index: Int, _ ledger: ReferenceLedger, _ tally: inout CoverageTally) {
-    guard let gang = promise, gang.index < ledger.tasks.count else { return }
-    if index == gang.index { tally[gang.hasPreempted ? .startedAfterPreemption : .startedAsPlanned] += 1 }
-    if !ledger.isAhead(gang.index, of: index) { promise = nil }
+    if let promise = promises.removeValue(forKey: index) {
+      tally[promise.hasPreempted ? .startedAfterPreemption : .startedAsPlanned] += 1
+    }
+    promises = promises.filter { $0.key >= ledger.tasks.count || ledger.isAhead($0.key, of: index) }
   }
 
-  mutating func inspectPlan(_ cluster: SettledCluster) -> String? {
-    guard let gang = promise, gang.index < cluster.ledger.tasks.count else { return nil }
-    guard !cluster.hasLimit, cluster.frameworkShapes.isEmpty, !cluster.awaitsInputs,
-      !cluster.hasUnsettledNode,
-      cluster.ledger.tasks[gang.index].state == .queued,
-      !cluster.nodes.contains(where: { $0.processes.contains { $0.spawn.template.grace == Limits.grace } }),
-      cluster.waitingTasks.allSatisfy({ $0 == gang.index || cluster.ledger.isAhead(gang.index, of: $0) })
-    else {
-      promise = nil
-      return nil
-    }
-    guard gang.start + Self.tolerance < cluster.now else { return nil }
-    return "gang \(gang.index + 1) should have started at \(gang.start.seconds) s"
+  mutating func inspectPlans(_ cluster: SettledCluster) -> String? {
+    promises = promises.filter { $0.key >= cluster.ledger.tasks.count || Self.isFirst($0.key, in: cluster) }
+    let late = promises.filter { $0.value.start + Self.tolerance < cluster.now }.min { $0.key < $1.key }
+    return late.map { "gang \($0.key + 1) should have started at \($0.value.start.seconds) s" }
+  }
+
+  /// Whether a gang still waits, and nothing may rightly delay it.
+  private static func isFirst(_ gang: Int, in cluster: SettledCluster) -> Bool {
+    !cluster.hasLimit && cluster.frameworkShapes.isEmpty && !cluster.awaitsInputs && !cluster.hasUnsettledNode
+      && cluster.ledger.tasks[gang].state == .queued
+      && !cluster.nodes.contains { $0.processes.contains { $0.spawn.template.grace == Limits.grace } }
+      && cluster.waitingTasks.allSatisfy { $0 == gang || cluster.ledger.isAhead(gang, of: $0) }
   }
 
   mutating func inspectStops(_ cluster: SettledCluster) -> String? {
@@ -60,32 +60,36 @@ struct GangProgressCheck: Sendable {
 }
 
 extension World {
-  /// Checks the plan after a turn of the master, and notes its start.
-  mutating func notePlan(after effects: [MasterEffect]) {
-    guard let plan = master.core.plannedGang, let task = plan.task else { return }
-    if let size = invariants.ledger.task(task)?.template.nodes,
-      plan.nodes.count > size || master.core.state.active[task] != nil
-    {
-      reportViolation("the plan has only the nodes of one waiting gang", "gang \(task) has \(plan.nodes)")
+  /// Checks the plans after a turn of the master, and notes their starts.
+  mutating func notePlans(after effects: [MasterEffect]) {
+    for case (let task?, let start, let nodes) in master.core.plannedGangs {
+      if let size = invariants.ledger.task(task)?.template.nodes,
+        nodes.count > size || master.core.state.active[task] != nil
+      {
+        reportViolation("the plan has only the nodes of one waiting gang", "gang \(task) has \(nodes)")
+      }
+      guard faults.settlesAt <= now else { continue }
+      let hasPreempted = preemptedNodes(in: effects).contains(where: nodes.contains)
+      let planned = start.map {
+        Instant(microseconds: $0.microseconds - master.lifecycle.bootOffset.microseconds)
+      }
+      guard let start = hasPreempted ? now : planned else { continue }
+      scheduling.gangs.notePlan(for: task, start: start, hasPreempted: hasPreempted)
     }
-    guard faults.settlesAt <= now else { return }
+  }
+
+  /// The nodes on which the master stops plain tasks. It also stops a gang of which a rack has preempted one member.
+  private func preemptedNodes(in effects: [MasterEffect]) -> [NodeNumber] {
     var victims: [AttemptID] = []
     for case .order(_, let commands) in effects where master.core.state.registry.drains.isEmpty {
       victims += commands.kills.filter { $0.reason == .preempted }.map(\.attempt)
     }
-    // The master also stops a gang of which a rack has preempted one member.
-    let hasPreempted = victims.compactMap(invariants.ledger.task(of:)).contains {
-      invariants.ledger.gangs[$0] == nil
-    }
-    let start = plan.start.map {
-      Instant(microseconds: $0.microseconds - master.lifecycle.bootOffset.microseconds)
-    }
-    guard let start = hasPreempted ? now : start else { return }
-    scheduling.gangs.notePlan(for: task, start: start, hasPreempted: hasPreempted)
+    return victims.compactMap(invariants.ledger.task(of:)).filter { invariants.ledger.gangs[$0] == nil }
+      .compactMap { master.core.state.active[$0]?.node }
   }
 
   mutating func inspectGangs(_ cluster: SettledCluster) {
-    if let late = scheduling.gangs.inspectPlan(cluster) {
+    if let late = scheduling.gangs.inspectPlans(cluster) {
       reportViolation(GangProgressCheck.planInvariant, late)
     }
     if let left = scheduling.gangs.inspectStops(cluster) {

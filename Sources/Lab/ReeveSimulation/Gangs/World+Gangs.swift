@@ -75,7 +75,7 @@ extension World {
   mutating func checkGangsAreGone() {
     let reserved = master.sessions.flatMap { scheduling.reservedNodes[$0.session] ?? [] }
     // A framework that has left keeps its demand for a while.
-    let hasPlan = frameworks.isEmpty && (master.core.plannedGang != nil || !reserved.isEmpty)
+    let hasPlan = frameworks.isEmpty && (!master.core.plannedGangs.isEmpty || !reserved.isEmpty)
     guard hasPlan || !master.core.state.gangs.isEmpty else { return }
     reportViolation(
       "no plan or member remains",

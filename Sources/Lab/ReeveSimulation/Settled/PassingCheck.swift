@@ -33,6 +33,8 @@ struct PassingCheck: Sendable {
     if index == task.index, task.wasPassed || task.turnovers > 0 {
       tally[task.isBesideEndless ? .passedBesideEndless : .passedTaskStarted] += 1
     }
+    // Shares decide between roles. Their tasks neither pass this one, nor excuse those that do.
+    guard ledger.tasks[index].role == ledger.tasks[task.index].role else { return }
     // Among equal ranks, a user who has had less may catch up first.
     if ledger.ordersUsers, let rank = ledger.rank(at: index), rank == ledger.rank(at: task.index),
       service[ledger.tasks[index].user, default: 0] < service[ledger.tasks[task.index].user, default: 0]
@@ -44,10 +46,7 @@ struct PassingCheck: Sendable {
 
   mutating func inspect(_ cluster: SettledCluster) -> String? {
     addService(in: cluster)
-    // Shares and limits decide between roles.
-    guard cluster.ledger.policy.backfills, !cluster.hasLimit, cluster.frameworkShapes.isEmpty,
-      cluster.queueRoles.count <= 1
-    else {
+    guard cluster.ledger.policy.backfills else {
       watched = nil
       return nil
     }
@@ -55,7 +54,6 @@ struct PassingCheck: Sendable {
     let waiting = cluster.waitingTasks
     for index in waiting
     where !cluster.ledger.tasks[index].mayWait
-      && cluster.ledger.users[cluster.ledger.tasks[index].user] == nil
       && watched.map({
         cluster.ledger.isAhead(index, of: $0.index) && !cluster.ledger.isAhead($0.index, of: index)
       }) ?? true && canStartInTheEnd(index, in: cluster)
@@ -93,13 +91,15 @@ struct PassingCheck: Sendable {
     for (user, use) in uses { service[user, default: 0] += use.dominantShare(of: total) }
   }
 
+  /// Whether a task is within its limits, and has its nodes once all processes but the endless ones have ended.
   private func canStartInTheEnd(_ index: Int, in cluster: SettledCluster) -> Bool {
-    let shape = cluster.ledger.tasks[index].shape
-    // While the start of a gang is unknown, each task with a time limit may pass it.
-    return !cluster.ledger.tasks[index].state.isTerminal && !shape.isGang
-      && cluster.suitableNodes(for: shape).contains {
-        $0.fits(shape, beside: $0.processes.filter(\.isEndless))
-      }
+    let task = cluster.ledger.tasks[index]
+    return !task.state.isTerminal
+      && cluster.ledger.users[task.user]?.allows(cluster.ledger.usage(of: task.user) + task.amounts) != false
+      && cluster.queueRoles.allSatisfy { $0.name != task.role || $0.allows(.zero, and: task.amounts) }
+      && cluster.suitableNodes(for: task.shape).filter {
+        $0.fits(task.shape, beside: $0.processes.filter(\.isEndless))
+      }.suffice(for: task.shape)
   }
 
   private func endlessProcesses(blocking index: Int, in cluster: SettledCluster) -> [SimulatedMachine.Process]

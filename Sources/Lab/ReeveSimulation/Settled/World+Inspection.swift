@@ -123,7 +123,7 @@ extension World {
       default: break
       }
     }
-    if options.hasGangs { notePlan(after: effects) }
+    if options.hasGangs { notePlans(after: effects) }
   }
 
   private mutating func noteCommand() {

@@ -122,7 +122,7 @@ package struct VictimSelection: Sendable {
 struct PreemptionSite: Sendable {
   /// Identifies the node for the caller.
   let node: Int
-  let room: NodeCapacity
+  var room: NodeCapacity
   let candidates: [VictimSelection.Preemptible]
   /// A lower bound of the cost if any attempt must end.
   fileprivate let leastCost: VictimSelection.PreemptionCost

@@ -73,7 +73,7 @@ import Testing
     submit("small", cores: 1, for: 99)
     #expect(states("long", "short", "small") == [.queued, .running, .running])
     #expect(starts("g", within: 20) == true)
-    #expect(cluster.master.plannedGang == nil)
+    #expect(cluster.master.plannedGangs.isEmpty)
   }
 
   @Test mutating func `a long task gets the spare node even after a short one has started`() {
@@ -208,18 +208,18 @@ import Testing
     submit("a")
     submit("g", nodes: 4)
     submit("equal", nodes: 4, user: "other")
-    #expect(cluster.master.plannedGang?.task == task("g"))
+    #expect(cluster.master.plannedGangs.first?.task == task("g"))
     submit("urgent", nodes: 4, cores: 3, priority: 1)
-    #expect(cluster.master.plannedGang?.task == task("urgent"))
+    #expect(cluster.master.plannedGangs.first?.task == task("urgent"))
     submit("long", for: 99)
     cluster.order(.cancel, "g", "equal", "urgent")
-    #expect(cluster.master.plannedGang == nil && states("long") == [.running])
+    #expect(cluster.master.plannedGangs.isEmpty && states("long") == [.running])
   }
 
   @Test mutating func `a gang reserves nothing while too few nodes are in service`() {
     cluster.order(.drain(["n0-0"], within: nil))
     submit("g", nodes: 4)
-    #expect(cluster.master.plannedGang == nil && cluster.explain(task("g"))?.code == .drained)
+    #expect(cluster.master.plannedGangs.isEmpty && cluster.explain(task("g"))?.code == .drained)
   }
 
   @Test mutating func `a gang preempts nothing unless all members then fit`() {

@@ -13,9 +13,9 @@ struct AllocatorView {
     allocator.holds.byOwner.values.sorted { $0.number < $1.number }.compactMap { $0.plan }
   }
 
-  /// The gang with the oldest plan. Its task is `nil` if it belongs to a framework, its start if that is unknown.
-  var plannedGang: (task: TaskNumber?, start: Instant?, nodes: [NodeNumber])? {
-    plans.first.map { plan in
+  /// The gangs of `plans`. The task is `nil` if it belongs to a framework, the start if it is unknown.
+  var plannedGangs: [(task: TaskNumber?, start: Instant?, nodes: [NodeNumber])] {
+    plans.map { plan in
       let nodes = allocator.holds.nodes(of: plan.request.key).map { cluster.nodes.rooms[$0].number }
       return (plan.request.run?.front.first, plan.start, nodes)
     }

@@ -12,8 +12,8 @@ extension MasterCore {
     )
   }
 
-  package var plannedGang: (task: TaskNumber?, start: Instant?, nodes: [NodeNumber])? {
-    allocation.plannedGang
+  package var plannedGangs: [(task: TaskNumber?, start: Instant?, nodes: [NodeNumber])] {
+    allocation.plannedGangs
   }
 
   /// Allocates the free resources of all racks, in fair order, until no request fits.

@@ -210,14 +210,19 @@ extension Allocator {
     return groups
   }
 
+  /// The room that a request must leave to a node's idle GPUs. `nil`: none.
+  func gpuRoom(on node: Int, keptFrom request: AllocationRequest) -> Resources? {
+    guard let duty = request.gpuDuty, let room = holds.gpuRooms[node], duty.priority <= room.priority else {
+      return nil
+    }
+    return room.resources
+  }
+
   /// Number of tasks of a request that leave the room of a node's idle GPUs.
   func countBesideGPURoom(of request: AllocationRequest, on node: Int, _ cluster: inout Cluster) -> Int {
-    guard let duty = request.gpuDuty, let room = holds.gpuRooms[node], duty.priority <= room.priority else {
-      return .max
-    }
+    guard let kept = gpuRoom(on: node, keptFrom: request) else { return .max }
     let needs = cluster.shapes.needs(of: request.shape)
-    return needs.isExclusive
-      ? 0 : needs.resources.count(in: (cluster.nodes.rooms[node].free - room.resources).orZero)
+    return needs.isExclusive ? 0 : needs.resources.count(in: (cluster.nodes.rooms[node].free - kept).orZero)
   }
 
   /// Whether a task fits on a node beside its busy GPUs and its room, if the tasks of a request use them.

@@ -101,6 +101,7 @@ extension Allocator {
     let fitting = cluster.nodes.fittingNodes(for: request.shape, in: cluster.shapes, by: .pack).map(\.index)
     // A gang that doesn't fit passes no other request, so it must cause no reservations.
     guard !cluster.nodes.domains(of: fitting, for: shape).isEmpty else { throw .noRoom }
+    guard !isBehindRackWait(request) else { throw .awaitingRack }
     var search = try searchNodes(for: request, by: preference, &cluster, queue, frameworks)
     let usable = search.rankedNodes.filter {
       cluster.nodes.takesMembers($0, in: cluster.state.registry) && room(on: $0, in: &search, &cluster) > 0
@@ -124,6 +125,17 @@ extension Allocator {
       return (search, nodes)
     }
     throw Set(fitting).subtracting(usable).min().map { obstacle(to: request, on: $0, &cluster) } ?? .noRoom
+  }
+
+  /// Whether an equal gang of the same queue waits for fewer racks. Equal tasks keep their order across lanes.
+  private func isBehindRackWait(_ request: AllocationRequest) -> Bool {
+    for case (let key, .awaitingRack) in round.reasons
+    where key.shape == request.shape && key.owner == request.key.owner {
+      if round.blocked.contains(where: { $0.key == key && $0.run?.limit == request.run?.limit }) {
+        return true
+      }
+    }
+    return false
   }
 
   /// Whether a gang that could start waits for the fewer racks of its plan.

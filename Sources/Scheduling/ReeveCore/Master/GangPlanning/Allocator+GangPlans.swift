@@ -285,7 +285,7 @@ extension Allocator {
     let revision = cluster.revision(of: node)
     if holds.windows[node]?.revision != revision {
       let needs = cluster.shapes.needs(of: plan.request.shape)
-      let window = memberTimeline(of: node, at: now, &cluster).backfillWindow(
+      let window = memberTimeline(of: node, &cluster).backfillWindow(
         for: needs,
         notBefore: plan.start
       )

@@ -118,7 +118,9 @@ extension Allocator {
           && failedPreemptions.mayBeAsked(cluster.nodes.rows[node].rack, for: request.shape)
       }
       let sites = nodes.map {
-        preemptionSite($0, allowing: isPreemptible, after: pending, at: round.now, &cluster, queue)
+        var site = preemptionSite($0, allowing: isPreemptible, after: pending, at: round.now, &cluster, queue)
+        site.room.free -= gpuRoom(on: $0, keptFrom: request) ?? .zero
+        return site
       }
       let count = cluster.shapes[request.shape].nodes
       guard let selection = GangVictimSelection(among: sites, for: needs, count: count, within: limits) else {

@@ -49,26 +49,30 @@ extension Allocator {
     at now: Instant,
     _ cluster: inout Cluster
   ) -> MemberForecast {
-    let revision = cluster.revision(of: node)
-    if let cached = gang.forecasts[node], cached.revision == revision { return cached.forecast }
-    let (timeline, needs) = (
-      memberTimeline(of: node, at: now, &cluster), cluster.shapes.needs(of: request.shape)
-    )
+    let (revision, kept) = (cluster.revision(of: node), gpuRoom(on: node, keptFrom: request) ?? .zero)
+    if let cached = gang.forecasts[node], cached.revision == revision, cached.kept == kept {
+      return cached.forecast
+    }
+    let timeline = memberTimeline(of: node, besides: kept, &cluster)
+    let needs = cluster.shapes.needs(of: request.shape)
     var forecast = timeline.forecast(forMember: needs, on: node, waitingSince: gang.since)
     let user = cluster.state.jobs.user(of: request.job)
     forecast.isOwn =
       forecast.ready != now && timeline.hasSlot(for: needs) { cluster.state.jobs.user(of: $0) == user }
-    gang.forecasts[node] = (forecast, revision)
+    gang.forecasts[node] = (forecast, revision, kept)
     return forecast
   }
 
-  /// The timeline of a node, in which the attempts that are being stopped end now.
-  mutating func memberTimeline(of node: Int, at now: Instant, _ cluster: inout Cluster) -> ReleaseTimeline {
-    var occupants = cluster.occupants(of: node, at: now)
+  /// The timeline of a node without some kept resources. The attempts that are being stopped end now.
+  mutating func memberTimeline(of node: Int, besides kept: Resources = .zero, _ cluster: inout Cluster)
+    -> ReleaseTimeline
+  {
+    var (room, occupants) = (cluster.nodes.rooms[node], cluster.occupants(of: node, at: round.now))
+    room.free -= kept
     for index in occupants.indices where isStopping(occupants[index].name.task, &cluster) {
-      (occupants[index].latestEnd, occupants[index].endlessFrom) = (now, nil)
+      (occupants[index].latestEnd, occupants[index].endlessFrom) = (round.now, nil)
     }
-    return ReleaseTimeline(of: cluster.nodes.rooms[node], with: occupants, at: now)
+    return ReleaseTimeline(of: room, with: occupants, at: round.now)
   }
 
   /// Whether the attempt of a task has been told to stop, or is a gang whose members are ending.

@@ -37,8 +37,8 @@ struct WaitingGang: Sendable {
   let since: Instant
   /// The end of its wait for fewer racks. `nil`: it hasn't fitted anywhere yet.
   var rackDeadline: Instant?
-  /// By index in `OfferedNodes`, each with the revision of its node.
-  var forecasts: [Int: (forecast: MemberForecast, revision: UInt64)] = [:]
+  /// By index in `OfferedNodes`, each with the revision of its node and the room of its idle GPUs.
+  var forecasts: [Int: (forecast: MemberForecast, revision: UInt64, kept: Resources)] = [:]
   var forecastsExpire = Instant(microseconds: .min)
   /// A node with an endless attempt, if such attempts leave too few nodes for a plan.
   var obstacle: MemberForecast?

@@ -216,18 +216,15 @@ extension Allocator {
   ) -> Int {
     var owners: [LimitOwner] = cluster.state.limitedUser(of: request.job).map { [.user($0)] } ?? []
     if queue.ready.shares.roles[request.role].role.limit != .unlimited { owners.append(.role(request.role)) }
+    guard !owners.isEmpty else { return countMax }
+    let amounts = chargedAmounts(of: request, &cluster)
     var count = countMax
     for owner in owners {
       guard let (quota, used) = limit(of: owner, cluster, queue, frameworks) else { return 0 }
       let others = round.formerLimitHolds[owner]?.owner == request.key ? nil : planned[owner]
-      count = min(
-        count,
-        quota.count(of: chargedAmounts(of: request, &cluster), usage: used, besides: others ?? .zero)
-      )
+      count = min(count, quota.count(of: amounts, usage: used, besides: others ?? .zero))
     }
-    for owner in owners {
-      planned[owner, default: .zero] += chargedAmounts(of: request, &cluster) * count
-    }
+    for owner in owners { planned[owner, default: .zero] += amounts * count }
     return count
   }
 

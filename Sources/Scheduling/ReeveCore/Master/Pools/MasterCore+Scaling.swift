@@ -7,10 +7,9 @@ extension MasterCore {
     if membership.observer.takeExpiry(at: now.boot) { releaseExpiredFiles(at: now.wall, into: &effects) }
     var observation = ScalerObservation()
     observation.nodes = membership.observer.observe(cluster, at: now.wall)
-    if let planned = plannedGang.map({ Set($0.nodes) }) {
-      for i in observation.nodes.indices where planned.contains(observation.nodes[i].status.number) {
-        observation.nodes[i].wasUsed = true
-      }
+    let planned = Set(plannedGangs.flatMap { $0.nodes })
+    for i in observation.nodes.indices where planned.contains(observation.nodes[i].status.number) {
+      observation.nodes[i].wasUsed = true
     }
     noteNeededFiles(on: &observation.nodes, at: now, into: &effects)
     if !leadership.isDiskLow {
