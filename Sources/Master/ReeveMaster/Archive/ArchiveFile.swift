@@ -54,8 +54,8 @@ final class ArchiveFile: Sendable {
       next_task INTEGER PRIMARY KEY, first_task INTEGER, job INTEGER REFERENCES jobs ON DELETE CASCADE, frame BLOB,
       frame_with_files BLOB);
     CREATE INDEX results_job ON results(job, first_task);
-    CREATE TABLE status(is_complete INTEGER, outdated INTEGER);
-    INSERT INTO status VALUES(0, 0);
+    CREATE TABLE status(is_complete INTEGER, outdated INTEGER, reached INTEGER);
+    INSERT INTO status VALUES(0, 0, 0);
     """
 
   /// - Parameter directory: The master's directory. Nothing is opened yet.

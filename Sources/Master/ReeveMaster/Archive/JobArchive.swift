@@ -50,11 +50,15 @@ final class JobArchive: Sendable {
 
   func markComplete() throws(Refusal) { try write { try $0.run(Self.completion) } }
 
-  /// Records that this master skips entries of the journal.
-  func markOutdated() throws(Refusal) {
-    try write {
-      try $0.run("UPDATE status SET is_complete = 0, outdated = (SELECT coalesce(max(number), 0) FROM jobs)")
-    }
+  /// Records that the archive and the history have all entries up to a position. A failure only causes a needless copy.
+  func markReached(_ position: UInt64) {
+    try? write { try $0.run("UPDATE status SET reached = ?", [Value(position)]) }
+  }
+
+  /// Records that this master skips the entries up to a position.
+  func markSkipped(through position: UInt64) throws(Refusal) {
+    let change = "is_complete = 0, outdated = (SELECT coalesce(max(number), 0) FROM jobs)"
+    try write { try $0.run("UPDATE status SET \(change) WHERE reached < ?", [Value(position)]) }
   }
 
   /// The forgotten jobs whose rows still exist, because the disk is full. Readers skip them.

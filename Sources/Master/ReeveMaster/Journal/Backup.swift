@@ -66,8 +66,11 @@ package struct Backup: Codable, Sendable {
     if usesEtcd, store == nil {
       warn("this machine's copy of the journal may be behind etcd; add --store to read etcd")
     }
-    if let store, let leader = try await store.masters().leader?.address, !leader.isEmpty {
-      try await HistoryCopy.fetch(from: leader, of: store, token: token) { try file.add($0, $1) }
+    if let store, let leader = try await store.masters().leader, !leader.address.isEmpty {
+      if leader.faults.contains(.archive) {
+        warn("old jobs may be missing, because the leader's archive is incomplete")
+      }
+      try await HistoryCopy.fetch(from: leader.address, of: store, token: token) { try file.add($0, $1) }
     } else {
       let positions =
         store == nil

@@ -183,6 +183,7 @@ struct Compaction: Sendable {
     if archive.hasUnwritten { try archive.flush() }
     let newSnapshot = try restored.write(to: snapshots)
     try terms.reached(position)
+    archive.markReached(position)
     try history.removeSegments(keeping: restored.state.jobs.taskRanges, before: restored.state.jobs.nextTask)
     // The base of this snapshot becomes the older of the two. It was just read, so it is intact.
     if base < position {

@@ -125,6 +125,8 @@ package struct StoreReset: Sendable {
     let backupPath = try makeBackupDirectory("\(cluster)/kept-\(UUID().uuidString)")
     for lease in leases {
       let target = "\(backupPath)/\(URL(filePath: lease.directory).lastPathComponent)"
+      let reached = (try? StoreCheck.run(in: lease.directory, of: StoreLayout(data)))?.position ?? 0
+      try JobArchive(in: lease.directory).markReached(min(reached, remaining.position))
       try moveDurably(lease.directory, to: target)
       // etcd has no copy of these.
       for name in ["archive", "history"] where FileManager.default.fileExists(atPath: "\(target)/\(name)") {

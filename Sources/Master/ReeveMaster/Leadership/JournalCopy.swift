@@ -45,11 +45,9 @@ struct JournalCopy {
   static func replace(_ lease: FileLease, with journal: EtcdLog, of cluster: ClusterID) async throws {
     var parts: [[UInt8]] = []
     let position = try await journal.readSnapshot(content: snapshotContentVersion) { parts.append($0) }
-    // The archive and the history have all entries up to this master's own snapshots.
-    let ownSnapshots = try? FileSnapshots(of: cluster, in: lease.directory).list { _ in }.complete
-    if let position, ownSnapshots?.contains(where: { $0.position >= position }) != true {
+    if let position {
       let archive = try JobArchive(in: lease.directory)
-      try orReopen { try archive.markOutdated() }
+      try orReopen { try archive.markSkipped(through: position) }
     }
     for name in ["snapshots", "journal"] {
       let (path, removedPath) = ("\(lease.directory)/\(name)", "\(lease.directory)/\(name).gone")
