@@ -25,6 +25,23 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A standby doesn't keep up with the journal. Run `reeve masters`, and check its link to etcd."
+      - alert: ReeveMasterImpaired
+        expr: max by (master, part) (reeve_master_impaired) == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.part }} of the master {{ $labels.master }} is impaired. Read its log."
+      - alert: ReeveBackupMissing
+        expr: max(max_over_time(reeve_backup_timestamp_seconds[1d])) == 0
+        for: 30m
+        labels: {severity: info}
+        annotations:
+          summary: "The cluster has no backup. Run `reeve store save` each day."
+      - alert: ReeveBackupOld
+        expr: time() - (max(max_over_time(reeve_backup_timestamp_seconds[1d])) != 0) > 26 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "The last backup is more than 26 hours old. Check the timer that runs `reeve store save`."
       - alert: ReeveStoreFull
         expr: max(reeve_store_full) == 1
         for: 1m

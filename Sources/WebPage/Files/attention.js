@@ -107,12 +107,15 @@ function stuckFinding({ job, explanation }) {
 function masterFindings({ storeFull, term, leaderStartTime, nodeCount }, masters) {
   const finding = (title, cause, more) => ({ key: title, title, cause, href: '/cluster', isMinor: true, ...more });
   const behind = ({ address, lag }) => finding(`Standby ${address} is behind`, `It lacks ${count(lag, 'write')}.`);
+  const impaired = ({ address, leader, faults }) =>
+    finding(`Master ${address} is impaired`, `Check its ${faults.join(' and ')}.`, { isMinor: !leader });
   const change = [named(masters[0]?.address), ' leads since ', time(leaderStartTime), '. The former leader has stopped.'];
   return [
     storeFull && finding("The masters' disk is nearly full", 'Jobs are rejected, and no tasks start.', { isMinor: false }),
     !masters.length && finding("The masters' store doesn't answer", 'Check etcd or the data directory.', { isMinor: false }),
     term > 1 && isRecent(leaderStartTime) && finding(`New leader in term ${term}`, change),
     masters.length === 1 && nodeCount > 1 && finding('No standby', 'If the leader dies, no tasks start until it returns.'),
+    ...masters.filter(({ faults }) => faults?.length).map(impaired),
     ...masters.filter(({ lag }) => lag > lagMax).map(behind),
   ].filter(Boolean);
 }

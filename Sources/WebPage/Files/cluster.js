@@ -87,11 +87,12 @@ function ownerCard({ name, tasks, cpus, framework }, kind, colour) {
   );
 }
 
-function masterCard({ address, leader, lag }, { term, leaderStartTime }) {
+function masterCard({ address, leader, lag, faults }, { term, leaderStartTime }) {
   return h(
     `li.card${leader ? '.leader' : ''}`,
     h('div', h('b', leader ? 'Leader' : 'Standby'), ' ', h('small', named(address))),
     h('div', leader ? [`term ${term} · since `, time(leaderStartTime)] : `lag ${count(lag, 'write')}`),
+    h('div', faults?.length ? h('b', `impaired: ${faults.join(', ')}`) : 'healthy'),
   );
 }
 

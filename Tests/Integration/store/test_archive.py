@@ -44,13 +44,13 @@ class Archiving(Servers):
         self.agent = self.start("agent", *self.agent.args)
         self.await_move()
 
-    def await_snapshots(self):
+    def await_snapshots(self, leader="a"):
         """Waits until the journal has lost all entries so far."""
-        count = self.log("a").count("snapshot written")
+        count = self.log(leader).count("snapshot written")
 
         def is_trimmed():
             self.try_reeve("secret", "set", "FILLER", input=os.urandom(4000).hex())
-            return self.log("a").count("snapshot written") >= count + 3
+            return self.log(leader).count("snapshot written") >= count + 3
 
         wait_for("the snapshots", is_trimmed)
 
@@ -137,23 +137,26 @@ def test_each_fault_of_the_file_is_named_and_a_backup_repairs_it():
     cluster.archive.write_bytes(os.urandom(10_000))
     assert "is damaged" in cluster.rejection("store", "check")
     cluster.start_master()
-    assert "archive damaged" in cluster.log("a") and "archive incomplete" in cluster.log("a")
-    assert not cluster.has_result("old")
-    cluster.fail("late")
+    assert "archive damaged" in cluster.log("a") and "impaired: archive" in cluster.do("masters")
+    for command in [["show", "old"], ["cancel", "old"], ["submit", "--id=old", "--", "true"]]:
+        assert "can't tell whether" in cluster.rejection(command[0], "--connect-timeout=0s", *command[1:])
+    late = cluster.do("submit", "-q", "--", "false").strip()
+    assert cluster.patiently("wait", late).returncode == 1
     cluster.await_move()
     cluster.stop()
     assert "missing or incomplete" in cluster.rejection("store", "check")
 
     shutil.copy(cluster.directory / "backup", cluster.directory / "a/import.backup")
     cluster.start_master()
-    assert cluster.has_result("old") and cluster.has_result("late")
+    assert cluster.has_result("old") and cluster.has_result(late)
     cluster.stop()
     assert "the archive" not in cluster.try_reeve("store", "check").stderr
     cluster.reeve("store", "restore", "backup", "--yes")
     cluster.sql("UPDATE records SET frame = randomblob(99) WHERE job = 2")
     cluster.start_master()
-    assert cluster.has_result("old") and not cluster.has_result("late")
-    assert "damaged in the archive" in cluster.patiently("show", "other").stderr
+    assert cluster.has_result("old") and "impaired: archive" in cluster.do("masters")
+    cluster.reeve("store", "accept-loss", "--yes")
+    assert "not found" in cluster.rejection("show", "other") and not cluster.has_result(late)
     cluster.close()
 
 

@@ -6,6 +6,7 @@ import Testing
 @Suite("Master core: archived jobs") struct ArchivingTests {
   var master = Self.story(keeping: FinishedJobs(jobs: 0, tasks: 0, bytes: 0))
   var rows: [JobNumber: ArchiveRow] = [:]
+  var isComplete = true
 
   private static func story(keeping limit: FinishedJobs) -> MasterStory {
     var settings = MasterCore.Settings.prompt
@@ -40,7 +41,7 @@ import Testing
       let matches = rows.values.filter { row in
         keys.contains(.number(row.job.number)) || row.names.contains { keys.contains(.name($0)) }
       }
-      return .lookedUp(number, .success(matches.map { $0.job }))
+      return .lookedUp(number, .success(matches.map { $0.job }), isComplete: isComplete)
     }
     return nil
   }
@@ -85,6 +86,26 @@ import Testing
     #expect(ids == ["waiting"])
     #expect(master.core.state.jobs.nextTask == TaskNumber(16))
     #expect(master.replayed == master.core.state)
+  }
+
+  @Test mutating func `an incomplete archive rejects only the IDs that it lacks`() {
+    for id in ["lost", "kept"] { finish(id) }
+    (rows, isComplete) = (rows.filter { $0.value.progress.id == "kept" }, false)
+    submit("lost")
+    submit("", after: "lost")
+    order(.cancel, "lost")
+    #expect(ids.isEmpty && refusal.contains("can't tell whether"))
+    submit("", after: "kept")
+    #expect(ids.count == 2)
+  }
+
+  @Test mutating func `on a full disk, a job is forgotten without coming back`() {
+    finish("a")
+    master.turn(.diskChanged(isLow: true))
+    order(.forget, "a")
+    #expect(refusal.isEmpty && master.replayed == master.core.state)
+    order(.forget, "a")
+    #expect(refusal.contains("not found"))
   }
 
   @Test mutating func `jobs that end one by one move in batches`() {
