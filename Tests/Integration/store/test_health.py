@@ -10,9 +10,9 @@ import time
 
 import pytest
 
+from archiving import FAILING_NODE, Archiving, started
 from servers import start_etcd
 from support import PATIENCE_SECONDS, free_address, output_of, wait_for
-from test_archive import FAILING_NODE, Archiving, started
 
 pytestmark = [pytest.mark.etcd, pytest.mark.needs("etcd", "etcdctl"), pytest.mark.long]
 

@@ -48,7 +48,8 @@ final class JobArchive: Sendable {
 
   static let completion = "UPDATE main.status SET is_complete = 1, outdated = 0"
 
-  func markComplete() throws(Refusal) { try write { try $0.run(Self.completion) } }
+  /// Records that this master reads the journal from its first entry.
+  func markComplete() throws(Refusal) { try write { try $0.run(Self.completion + ", reached = 0") } }
 
   /// Records that the archive and the history have all entries up to a position. A failure only causes a needless copy.
   func markReached(_ position: UInt64) {
