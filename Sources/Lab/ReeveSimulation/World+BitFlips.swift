@@ -18,8 +18,10 @@ struct BitFlips: Sendable {
 extension World {
   /// Sometimes damages an entry while no master runs. The last one is cut at the start, any other by a repair.
   mutating func mayFlipBit() {
+    // Replicas get their lost entries from etcd again.
+    guard options.hasBitFlips, replicas == nil else { return }
     let readable = master.disk.recover(newestIsDamaged: bitFlips.random.chance(0.2))
-    guard options.hasBitFlips, !faults.isHealed, !readable.after.isEmpty, bitFlips.random.chance(0.5) else {
+    guard !faults.isHealed, !readable.after.isEmpty, bitFlips.random.chance(0.5) else {
       return
     }
     let damaged =

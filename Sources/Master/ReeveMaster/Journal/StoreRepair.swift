@@ -16,6 +16,7 @@ package struct StoreRepair: Sendable {
     package var commands: [CommandRecord] = []
     /// Changes of logins, secrets and the identities of nodes.
     package var accessChanges = 0
+    package var hasTokenReplacement = false
     /// The known number of damaged or missing entries. More may have followed the last intact one.
     package var unreadableEntries = 0
   }
@@ -97,6 +98,8 @@ package struct StoreRepair: Sendable {
       loss.jobs.append((job.spec.id, job.spec.user, job.spec.count))
     case .ended(let ends): loss.results += ends.count
     case .commanded(let command): loss.commands.append(command)
+    case .accessChanged(.recorded(let record)) where record.id == TokenHistory.recordID:
+      loss.hasTokenReplacement = true
     case .accessChanged: loss.accessChanges += 1
     default: break
     }

@@ -19,6 +19,9 @@ struct JournalCopy {
   private var historyDue = ContinuousClock.now
   /// The term of the last copy. A second copy from an incomplete leader would add nothing.
   private var copiedTerm: Term?
+  /// It is examined when another master leads, so that the scan delays no election.
+  private lazy var hasDamagedResults =
+    (try? HistoryScan(directory: directory).damagedTasks())?.isEmpty == false
   private let log: Logger
 
   init(_ lease: FileLease, _ options: MasterOptions, _ log: Logger, of journal: EtcdLog) async throws {
@@ -82,8 +85,8 @@ struct JournalCopy {
   /// Copies the results and the archive that this master lacks.
   /// - Returns: Whether it has tried.
   mutating func completeHistory(from record: MasterRecord?, of store: EtcdStore, token: Token) async -> Bool {
-    guard faults == .archive, !files.archive.file.isDamaged, historyDue <= .now, let record,
-      !record.address.isEmpty,
+    guard !files.archive.file.isDamaged, historyDue <= .now, let record,
+      !record.address.isEmpty, faults == .archive || faults.isEmpty && hasDamagedResults,
       !record.faults.contains(.archive) || copiedTerm != restored.state.term
     else { return false }
     let leader = record.address
@@ -91,7 +94,7 @@ struct JournalCopy {
       let copy = try HistoryCopy(into: files)
       try await HistoryCopy.fetch(from: leader, of: store, token: token) { try copy.add($0, $1) }
       try await onThread { Result { try copy.finish(isLatest: true) } }.get()
-      copiedTerm = restored.state.term
+      (copiedTerm, hasDamagedResults) = (restored.state.term, false)
       log.info("archive copied from leader", metadata: ["leader": "\(leader)"])
     } catch {
       log.warning("archive not copied, retrying", metadata: ["leader": "\(leader)", "reason": "\(error)"])

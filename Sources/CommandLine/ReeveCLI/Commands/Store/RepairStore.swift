@@ -64,6 +64,9 @@ extension StoreRepair.Loss {
     var lines = jobs.map { "job \($0.id) of \($0.user.quoted) with \(Amounts.count($0.tasks, "task"))" }
     lines += commands.map { "command `\($0.command)` of \($0.user.quoted)" }
     for (count, noun, rest) in counts where count > 0 { lines.append(Amounts.count(count, noun) + rest) }
+    if hasTokenReplacement {
+      lines.append("a replacement of the token; repeat `reeve token replace`, and set all secrets again")
+    }
     return lines
   }
 
@@ -78,6 +81,7 @@ extension StoreRepair.Loss {
     }
     return [
       Field("jobs", .list(jobs)), Field("commands", .list(commands)), Field("results", .integer(results)),
+      Field("tokenReplacement", .flag(hasTokenReplacement)),
       Field("accessChanges", .integer(accessChanges)),
       Field("unreadablePositions", .integer(unreadableEntries)),
     ]
