@@ -17,7 +17,7 @@ extension ClusterTests.ParallelTests {
       "inheritedFrom",
       "cpusUsed", "memoryUsed", "processes", "cpusHistory", "memoryHistory",
       "progress", "progressMessage", "checkpointed", "checkpointBytes", "resumedFrom", "checkpointProblem",
-      "container", "perNode", "members",
+      "container", "perNode", "members", "resourceIds",
     ]
     private let job: Set = [
       "id", "name", "user", "labels", "state", "submitted", "ended", "tasks", "pending", "running",

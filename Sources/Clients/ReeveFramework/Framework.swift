@@ -31,6 +31,8 @@ public final class Framework: Sendable {
   /// Changes of tasks. Requesting the next batch acknowledges the last one. Supports one reader at a time.
   public let updates: UpdateSequence
   /// Tasks that the cluster is going to stop. Move their work, and `kill` them. Supports one reader at a time.
+  ///
+  /// An element with `rescinded` takes an earlier one back.
   public let inverseOffers: InverseOfferSequence
 
   /// The job with the framework's tasks. It has the framework's ID, unless an earlier framework had that.
@@ -174,9 +176,15 @@ public final class Framework: Sendable {
   /// Declines offers. They return after a delay that grows from 0.1 to 5 seconds. New demand ends the delay.
   ///
   /// A declined node isn't offered again while others have room.
-  /// - Throws: `conflict` if an offer is no longer valid, or `invalid` without an offer.
-  public func decline(_ offers: [Offer]) async throws {
-    try await send { $0.decline.offerIds = offers.map(\.offerID) }
+  /// - Parameters:
+  ///   - offers: Those that have ended are ignored.
+  ///   - duration: For this time, a pinned demand gets only other nodes, and any other demand gets no offers.
+  /// - Throws: `invalid` without an offer, or for a negative duration.
+  public func decline(_ offers: [Offer], for duration: Duration = .zero) async throws {
+    try await send {
+      $0.decline.offerIds = offers.map(\.offerID)
+      $0.decline.duration = Google_Protobuf_Duration(rounding: duration)
+    }
   }
 
   /// Cancels tasks by their IDs. You get an update for each one, also if it has ended or doesn't exist.
@@ -324,6 +332,7 @@ public final class Framework: Sendable {
     var subscribe = Reeve_Api_V1_Subscribe()
     (subscribe.frameworkID, subscribe.displayName, subscribe.role) = (options.id, options.name, options.role)
     subscribe.failoverTimeout = Google_Protobuf_Duration(rounding: options.failover)
+    subscribe.answerTime = Google_Protobuf_Duration(rounding: options.answerTime)
     (subscribe.batches, subscribe.jobID) = (true, jobID ?? "")
     return .with { $0.subscribe = subscribe }
   }

@@ -31,6 +31,8 @@ public struct FrameworkOptions: Sendable {
   public var role = ""
   /// How long its tasks continue without a session, up to 3,650 days. Zero: they are cancelled at once.
   public var failover = Duration.seconds(60)
+  /// How long you keep an offer while others wait, up to the operator's limit. Zero: one second at first.
+  public var answerTime = Duration.zero
   /// The variables for finding the cluster, such as `REEVE_CLUSTER`. `nil`: those of this process.
   public var environment: [String: String]?
 
@@ -68,8 +70,8 @@ extension Demand {
   ///   - gpus: The GPUs of one slice: a whole number, or a fraction of one.
   ///   - count: The number of slices.
   ///   - constraints: Conditions that the node must meet. The tasks in these slices inherit them.
-  ///   - prefer: Conditions for the nodes that you get first. The slices are then pinned.
-  ///   - pinned: Whether each offer names its node. Otherwise the rack scheduler chooses it later.
+  ///   - prefer: Conditions for the nodes that you get first. Offers then name their node.
+  ///   - pinned: Whether each offer names its node, and its tasks stay there. Otherwise Reeve chooses the node.
   public init(
     key: UInt32 = 0,
     resources: Resources,
@@ -101,6 +103,9 @@ extension TaskSpec {
 }
 
 extension TaskUpdate {
+  /// The ports of a running task.
+  public var ports: [Int] { resourceIds["port", default: ""].split(separator: ",").compactMap { Int($0) } }
+
   /// Whether the task has completed, has failed or was cancelled.
   public var hasEnded: Bool { state == .completed || state == .failed || state == .cancelled }
 }

@@ -10,9 +10,9 @@
 // MARK: Decoding
 
 // Limits the memory for decoding, because an empty offer takes two bytes on the wire and a hundred times that in memory.
-// An update takes about 170 bytes. On the wire it has at least 12, except for the 10,000 that can report unknown tasks.
+// An update takes about 195 bytes. On the wire it has at least 12, except for the 10,000 that can report unknown tasks.
 // `is_flat` needs one of these bytes.
-#define MEMORY_A_BYTE 17
+#define MEMORY_A_BYTE 19
 #define MEMORY_AT_LEAST (2 << 20)
 // An offer with more CPUs, GPUs or seconds is invalid. The bound prevents an overflow in thousandths and microseconds.
 #define AMOUNT_MAX INT32_MAX
@@ -159,6 +159,10 @@ static void tell_updates(
   for (size_t i = 0; i < count; i++) {
     const Reeve__Api__V1__TaskUpdate *update = told->updates[i];
     reasons[i] = enum_word(&reeve__api__v1__failure_reason__descriptor, (int)update->reason);
+    struct reeve_attribute *ids = gpr_zalloc((update->n_resource_ids + 1) * sizeof *ids);
+    for (size_t j = 0; j < update->n_resource_ids; j++) {
+      ids[j] = (struct reeve_attribute){update->resource_ids[j]->key, update->resource_ids[j]->value};
+    }
     updates[i] = (struct reeve_update){
         .task = update->task_id,
         .state = (enum reeve_phase)update->state,
@@ -167,9 +171,12 @@ static void tell_updates(
         .signal = update->optional_signal_case ? update->signal : 0,
         .node = update->node,
         .attempt = update->attempt_id,
+        .message = update->message,
+        .resource_ids = ids,
     };
   }
   if (callbacks->updates(r, updates, count, context) == 0) acknowledge(acknowledgements, told);
+  for (size_t i = 0; i < count; i++) gpr_free((void *)updates[i].resource_ids);
   gpr_free(updates);
   gpr_free(reasons);
 }
@@ -227,6 +234,7 @@ static void tell_inverse_offers(
         .task_count = offer->n_task_ids,
         .reason = reason.text,
         .left_micros = is_duration(offer->time_left) ? micros(offer->time_left) : INT64_MAX,
+        .rescinded = offer->rescinded,
     };
     callbacks->inverse_offer(r, &converted, context);
   }

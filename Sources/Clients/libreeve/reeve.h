@@ -88,7 +88,7 @@ struct reeve_subscription {
 
 enum reeve_slice_kind {
   REEVE_POOLED = 0,  ///< the rack picks the node
-  REEVE_PINNED = 1,  ///< the rack has reserved the slice on one node
+  REEVE_PINNED = 1,  ///< the rack has reserved the slice on one node. If you demand this, the tasks stay there
 };
 
 /// An attribute of a node. A list of them ends with an element without a name.
@@ -120,6 +120,7 @@ struct reeve_inverse_offer {
   size_t task_count;
   const char *reason;   ///< `drain`, `interruption` or `reclaim`, or `unknown` from a newer cluster
   int64_t left_micros;  ///< the time to the deadline, counted from when the master sent it. INT64_MAX: no deadline
+  bool rescinded;       ///< this takes an earlier announcement back, for example because the drain was cancelled
 };
 
 /// The nodes that have a file or are fetching it.
@@ -151,6 +152,9 @@ struct reeve_update {
   int32_t signal;       ///< the signal that killed the task. 0: none
   const char *node;     ///< the node on which the task runs or ran. Empty: none
   const char *attempt;  ///< identifies one start of the task, such as "1.17". Empty: none
+  const char *message;  ///< for people: why the task has failed, was cancelled or is pending again. It may be empty
+  /// The IDs of the custom resources that a running task has got, such as "20000,20001" for `port`. It is never NULL.
+  const struct reeve_attribute *resource_ids;
 };
 
 /// The reply to one request. A rejected request changes nothing. Replies may arrive in a different order than the requests.
@@ -209,6 +213,7 @@ struct reeve_options {
   const char *token_file;
   const struct reeve_callbacks *callbacks;  ///< the library copies the struct
   void *context;                            ///< passed to each callback
+  int64_t answer_micros;  ///< how long you keep an offer while others wait, up to the operator's limit. 0: one second
 };
 
 /// Opens a session. The library connects in the background. If the login comes from a socket, the call waits up to 15 s
@@ -255,7 +260,7 @@ struct reeve_demand {
   enum reeve_slice_kind kind;
   const struct reeve_constraint *constraints;  ///< a node must meet all of them. Accepted tasks inherit them
   size_t constraint_count;
-  /// Files that the tasks will read, then NULL. The nodes with most of their bytes are offered first, as pinned slices.
+  /// Files that the tasks will read, then NULL. The nodes with most of their bytes are offered first, with their names.
   const char *const *inputs;
   const char *image, *driver;  ///< those of the tasks, so that you get only nodes that can run them. NULL: none
   bool allow_pending;          ///< wait for a new node if a slice fits on none. By default, the master rejects the demand
@@ -319,6 +324,9 @@ REEVE_API int reeve_accept(
 /// the delay. A declined node isn't offered again while others have room.
 /// Offers that are no longer open are ignored. There is no reply.
 REEVE_API int reeve_decline(reeve *, const uint64_t *offers, size_t count);
+
+/// Like `reeve_decline`. For `micros`, a pinned demand then gets only other nodes, and any other demand gets no offers.
+REEVE_API int reeve_decline_for(reeve *, const uint64_t *offers, size_t count, int64_t micros);
 
 /// Kills tasks by ID. Updates report when they have ended. An ID that the framework doesn't have also gets an update.
 REEVE_API int reeve_kill(reeve *, const char *const *tasks, size_t count, uint64_t *serial);

@@ -169,10 +169,12 @@ int reeve_demand(reeve *r, const struct reeve_demand *demands, size_t count, uin
 
 // MARK: Offers
 
-static int send_decline(reeve *r, uint64_t *offers, size_t count, uint64_t serial) {
+static int send_decline(reeve *r, uint64_t *offers, size_t count, int64_t micros, uint64_t serial) {
   Reeve__Api__V1__DeclineOffers decline = REEVE__API__V1__DECLINE_OFFERS__INIT;
   decline.offer_ids = offers;
   decline.n_offer_ids = count;
+  Google__Protobuf__Duration duration = make_duration(micros);
+  if (micros != 0) decline.duration = &duration;
   Reeve__Api__V1__OpenSessionRequest up = REEVE__API__V1__OPEN_SESSION_REQUEST__INIT;
   up.serial = serial;
   up.request_case = REQUEST(DECLINE);
@@ -183,7 +185,7 @@ static int send_decline(reeve *r, uint64_t *offers, size_t count, uint64_t seria
 }
 
 /// Shows the master that the program has answered an offer too late. Any decline ends the pause for a silent framework.
-static void decline_nothing(reeve *r) { send_decline(r, &(uint64_t){0}, 1, IGNORED_SERIAL); }
+static void decline_nothing(reeve *r) { send_decline(r, &(uint64_t){0}, 1, 0, IGNORED_SERIAL); }
 
 static bool has(const uint64_t *offers, size_t count, uint64_t offer) {
   for (size_t i = 0; i < count; i++) {
@@ -253,7 +255,10 @@ int reeve_accept(
   return status;
 }
 
-int reeve_decline(reeve *r, const uint64_t *offers, size_t count) {
+int reeve_decline(reeve *r, const uint64_t *offers, size_t count) { return reeve_decline_for(r, offers, count, 0); }
+
+int reeve_decline_for(reeve *r, const uint64_t *offers, size_t count, int64_t micros) {
+  if (micros < 0) return fail(r, REEVE_INVALID, "micros: %" PRId64 " is negative; use 0 or more", micros);
   int status = check_open(r);
   if (status != 0) return status;
   uint64_t *open = gpr_malloc((count + 1) * sizeof *open);
@@ -264,7 +269,7 @@ int reeve_decline(reeve *r, const uint64_t *offers, size_t count) {
     open[open_count++] = offers[i];
   }
   if (open_count > 0) {
-    status = send_decline(r, open, open_count, 0);
+    status = send_decline(r, open, open_count, micros, 0);
   } else if (count > 0) {
     decline_nothing(r);
   }

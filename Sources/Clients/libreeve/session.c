@@ -61,6 +61,8 @@ static struct message *pack_subscribe(const struct reeve_options *options) {
   subscribe.display_name = text(options->name);
   subscribe.role = text(options->role);
   subscribe.failover_timeout = &failover;
+  Google__Protobuf__Duration answer_time = make_duration(options->answer_micros);
+  if (options->answer_micros != 0) subscribe.answer_time = &answer_time;
   Reeve__Api__V1__OpenSessionRequest up = REEVE__API__V1__OPEN_SESSION_REQUEST__INIT;
   up.request_case = REQUEST(SUBSCRIBE);
   up.subscribe = &subscribe;

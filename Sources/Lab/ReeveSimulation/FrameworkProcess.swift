@@ -19,6 +19,8 @@ struct FrameworkProcess: Sendable {
   var isDone = false
   /// The number of accepts, from which their names are made.
   var accepts = 0
+  /// The nodes of the offer in which each task was sent.
+  var acceptedNodes: [String: [String]] = [:]
   /// The unanswered requests on this stream, by serial number.
   var unansweredRequests: [UInt64: RequestPurpose] = [:]
   var lastSerial: UInt64 = 0
@@ -75,7 +77,8 @@ extension Workload {
       let info = FrameworkInfo(
         id: JobID("fw\(i)"),
         role: random.pick(["", "other"]),
-        failover: random.chance(0.8) ? .seconds(1_000) : random.span(.zero, .seconds(20))
+        failover: random.chance(0.8) ? .seconds(1_000) : random.span(.zero, .seconds(20)),
+        answerTime: .seconds(1)
       )
       var template = template(isTooLarge: false, isEndless: false)
       template.priority = 0

@@ -36,8 +36,15 @@ package struct HoardedCluster {
   ///   - workers: the number of frameworks with tasks, each in its own role.
   ///   - taskTimes: the run times of their tasks.
   ///   - hoardedDemands: the number of demands of the framework that never answers.
+  ///   - answerTime: the time to answer that all frameworks declare.
   ///   - seed: the seed for these run times.
-  package init(workers: Int, taskTimes: RunTimes, hoardedDemands: UInt32 = 1, seed: UInt64 = 1) {
+  package init(
+    workers: Int,
+    taskTimes: RunTimes,
+    hoardedDemands: UInt32 = 1,
+    answerTime: TimeSpan = .zero,
+    seed: UInt64 = 1
+  ) {
     self.taskTimes = taskTimes
     random = SeededRandom(seed)
     turn(.leading(Term(1)))
@@ -51,7 +58,7 @@ package struct HoardedCluster {
       let session = SessionNumber(Self.hoarder.rawValue + UInt64(index))
       let id = JobID(session == Self.hoarder ? "hoarder" : "worker-\(index)")
       ids[session] = id
-      turn(.frameworkSubscribed(session, FrameworkInfo(id: id, role: id.text)))
+      turn(.frameworkSubscribed(session, FrameworkInfo(id: id, role: id.text, answerTime: answerTime)))
       let demands = (1...(session == Self.hoarder ? hoardedDemands : 1)).map {
         ShapeDemand(key: $0, resources: Self.slot, count: 1_000_000)
       }

@@ -164,6 +164,7 @@ extension World {
       let behaviour = Behaviour(milliseconds: name.hasSuffix("0") ? 2_000 : 1, status: 0)
       spec.append(name: name, template: 0, arguments: behaviour.arguments, after: [])
       frameworks[frameworkIndex].tasks[name] = .sent
+      frameworks[frameworkIndex].acceptedNodes[name] = offer.nodes + [offer.node ?? ""]
     }
     sendRequest(
       .accept([offer.id], spec, hasRoom: true, defaults: [[.gpus, .otherUnits]]),
@@ -201,7 +202,7 @@ extension World {
       lostMaster(frameworkIndex)
     case (.tearDown, _): frameworks[frameworkIndex].isDone = true
     case (.other, .failure(let refusal)):
-      // A declined offer may have been rescinded, and the nodes or the role's limit may not suit the shape.
+      // The nodes or the role's limit may not suit the shape.
       if [.exceedsLargestNode, .noMatchingNode, .tooLarge].contains(refusal.code) {
         frameworks[frameworkIndex].isDone = true
       }
@@ -221,6 +222,7 @@ extension World {
         frameworks[frameworkIndex].tasks[update.task] = .toDo
         continue
       }
+      if frameworks[frameworkIndex].isPinned { followPinned(update, frameworkIndex) }
       if state == .running { message(update.task, frameworkIndex) }
       // Random drains hardly ever meet a task of a framework.
       if state == .running, update.task == "t0", now < faults.healsAt, random.chance(0.3) {
@@ -255,6 +257,17 @@ extension World {
     sendRequest(.acknowledge(updates.map(\.id).filter { $0 != 0 }), frameworkIndex)
     if updates.contains(where: { $0.state == nil }) { declareDemand(frameworkIndex) }
     finish(frameworkIndex)
+  }
+
+  private mutating func followPinned(_ update: TaskUpdate, _ frameworkIndex: Int) {
+    if update.state == .running,
+      frameworks[frameworkIndex].acceptedNodes[update.task]?.contains(update.node) == false,
+      !update.node.isEmpty
+    {
+      reportViolation("a pinned task stays on its nodes", "\(update.task) runs on \(update.node)")
+    }
+    // Its node may never return.
+    if update.state == .queued { sendRequest(.kill([update.task]), frameworkIndex) }
   }
 
   private mutating func finish(_ frameworkIndex: Int) {

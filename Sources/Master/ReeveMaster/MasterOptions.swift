@@ -26,6 +26,8 @@ package struct MasterOptions: Sendable {
   package var rackSize: Int
   /// A node is lost after this silence.
   package var nodeTimeout: TimeSpan
+  /// The longest time for which a framework may keep an offer that others need.
+  package var answerTimeMax: TimeSpan
   /// A task fails when it has lost its node this many times.
   package var nodeLosses: UInt8
   /// Agents keep files for this time after the end of their job.
@@ -55,6 +57,7 @@ package struct MasterOptions: Sendable {
     snapshotBytes: Int = defaultSnapshotBytes,
     rackSize: Int = Limits.defaultRackSize,
     nodeTimeout: TimeSpan = Limits.defaultNodeTimeout,
+    answerTimeMax: TimeSpan = Limits.defaultAnswerTimeMax,
     nodeLosses: UInt8 = Limits.defaultNodeLosses,
     keepFinished: TimeSpan = Limits.defaultFileRetention,
     keepHistory: TimeSpan = defaultKeepHistory,
@@ -71,6 +74,7 @@ package struct MasterOptions: Sendable {
     self.snapshotBytes = snapshotBytes
     self.rackSize = rackSize
     self.nodeTimeout = nodeTimeout
+    self.answerTimeMax = answerTimeMax
     self.nodeLosses = nodeLosses
     self.keepFinished = keepFinished
     (self.keepHistory, self.archiveAfter) = (keepHistory, archiveAfter)

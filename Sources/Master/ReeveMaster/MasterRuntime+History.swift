@@ -33,6 +33,28 @@ extension MasterRuntime {
     return views[0]
   }
 
+  /// Adds the message of a failure, and a result that the framework has acknowledged before.
+  func complete(_ update: TaskUpdate) -> TaskUpdate {
+    guard let number = update.resultNumber, let state = update.state else { return update }
+    var view = TaskView(number: number, name: update.task, job: JobID(""), state: state)
+    (view.reason, view.status, view.attempt, view.node) = (
+      update.reason, update.status, update.attempt, update.node
+    )
+    if state != .succeeded {
+      view.details = TaskView.Details(command: [], environment: [], after: [], end: nil)
+    }
+    // After a retry by a user, the history can have a later result.
+    if case let stored = complete(view), stored.reason.outcome == state { view = stored }
+    var update = update
+    (update.reason, update.status, update.attempt, update.node) = (
+      view.reason, view.status, view.attempt, view.node
+    )
+    // The first node of a gang needn't be the cause, so the message names none.
+    view.node = ""
+    if state != .succeeded { update.message = view.sentenceOfEnd }
+    return update
+  }
+
   private func complete(_ views: inout [TaskView]) {
     do {
       try history.fill(&views)

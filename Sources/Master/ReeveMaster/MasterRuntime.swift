@@ -318,7 +318,11 @@ final class MasterRuntime: Sendable {
       frameworks[session]?.post(.offers(offers))
     case .rescinded(let session, let offers, let reason):
       frameworks[session]?.post(.rescinded(offers, reason))
-    case .updated(let session, let updates): frameworks[session]?.post(.updates(updates))
+    case .updated(let session, let updates):
+      // Each update can have some KiB, and clients limit the size of a message.
+      for start in stride(from: 0, to: updates.count, by: 256) {
+        frameworks[session]?.post(.updates(Array(updates[start...].prefix(256))))
+      }
     case .inverseOffered(let session, let offers): frameworks[session]?.post(.inverseOffers(offers))
     case .replied(let request, let result): reply(request, result)
     case .refuseFramework(let session, let refusal):

@@ -177,6 +177,7 @@ extension MasterOptions {
     var settings = MasterCore.Settings()
     settings.rackSize = rackSize
     settings.nodeTimeout = nodeTimeout
+    settings.answerTimeMax = answerTimeMax
     settings.lossesMax = nodeLosses
     settings.keepFinished = keepFinished
     if let archiveAfter { settings.finishedMax.jobs = archiveAfter }

@@ -15,6 +15,8 @@ package enum SnapshotPart: Hashable, Sendable {
   case setbacks([NumberedTask<RetryState>])
   /// Tasks that wait for a lost node, in the order of their numbers.
   case awaited([NumberedTask<NodeNumber>])
+  /// The starts of the current attempts that have units with IDs.
+  case unitGrants([TaskStart])
   /// Tasks whose result their framework hasn't acknowledged, in the order of their numbers.
   case unacknowledged([NumberedTask<UnacknowledgedEnd>])
   /// Outputs that other tasks may refer to, in the order of their tasks' numbers.

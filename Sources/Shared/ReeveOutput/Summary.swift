@@ -62,6 +62,7 @@ package struct Summary: Sendable {
     if details.hasContainer { addContainer(of: details) }
     addNodes(of: task)
     addRequest(of: task)
+    add("assigned", details.resourceIds.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: " "))
     if job.taskCounts.total == 1 { addLocality(of: job) }
     // The live usage of a task on several nodes is that of the first.
     add("used", Self.use(task.usage, live: task.nodeCount > 1 ? .init() : details.liveUsage))

@@ -141,14 +141,15 @@ function frameworkRow(framework) {
 
 function offerCard(frameworks, offers) {
   if (!frameworks.length) return null;
-  const counts = ({ frameworkId, offerCounts: { accepted, declined, expired, rescinded } }) => {
+  const counts = ({ frameworkId, answerTime, offerCounts: { accepted, declined, expired, rescinded } }) => {
     const open = offers.filter((offer) => offer.frameworkId === frameworkId).length;
-    return [named(frameworkId), ...[open, accepted, declined, expired, rescinded].map((number) => count(number))];
+    const cells = [open, accepted, declined, expired, rescinded].map((number) => count(number));
+    return [named(frameworkId), ...cells, sortsBy(answerTime, span(answerTime))];
   };
   const row = (offer) => [named(offer.frameworkId), named(offer.rack), slicesText(offer), sortsBy(offer.ttl, span(offer.ttl))];
   return card(
     'Offers',
-    table(['Framework', '#Open', '#Accepted', '#Declined', '#Expired', '#Rescinded'], frameworks.map(counts)),
+    table(['Framework', '#Open', '#Accepted', '#Declined', '#Expired', '#Rescinded', '#Answer time'], frameworks.map(counts)),
     // It is folded, because the page would otherwise jump with each offer.
     h(
       'details',

@@ -159,6 +159,7 @@ function drawDetails(holder, task) {
         'Prefers',
         details.prefer.map(({ attribute, negated, values }) => `${attribute}${negated ? '!=' : '='}${values}`).join(' and '),
       ),
+      ...Object.entries(details.resourceIds).map(([name, ids]) => fact(`Assigned ${name}`, ids.replaceAll(',', ', '))),
       details.perNode > 0 && fact('Ranks', `${count(details.perNode)} per node`),
       task.startTime && usage && fact(
         'Used',

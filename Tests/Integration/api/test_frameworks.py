@@ -106,7 +106,7 @@ class FrameworkTests(unittest.TestCase):
         (shown,) = api.ListOffers()["offers"]
         self.assertEqual((shown["offer_id"], shown["framework_id"]), (offer["offer_id"], "choosy"))
         self.assertEqual(listed("choosy")["wait_reason"], "FRAMEWORK_WAIT_REASON_OFFERED")
-        self.assertEqual(session.ask(decline={"offer_ids": [offer["offer_id"]]}), {})
+        self.assertEqual(session.ask(decline={"offer_ids": [1, offer["offer_id"]]}), {"count": "1"})
         (offer,) = session.next("offers")["offers"]
         session.send(set_demand={})
         rescinded = {"offer_ids": [offer["offer_id"]], "reason": "RESCIND_REASON_NOT_DEMANDED"}
@@ -153,6 +153,7 @@ class FrameworkTests(unittest.TestCase):
             (accept(begin_time=time.strftime("%FT%TZ", time.gmtime(time.time() + 86_400))), "invalid", "accept.tasks"),
             ({"batch": {"requests": [{"tear_down": {}}]}}, "invalid", "batch"),
             ({"decline": {}}, "invalid", "decline.offer_ids"),
+            ({"decline": {"offer_ids": offer_ids, "duration": "-1s"}}, "invalid", "decline.duration"),
             ({"kill": {}}, "invalid", "kill.task_ids"),
             ({"reconcile": {"task_ids": ["a"] * 10_001}}, "too-large", "reconcile.task_ids"),
             ({"send_message": {"task_id": "none"}}, "not-found", "send_message.task_id"),
@@ -199,6 +200,7 @@ class FrameworkTests(unittest.TestCase):
             ({"framework_id": "a", "role": "a b"}, "role"),
             ({"framework_id": "a", "display_name": "a\nb"}, "display_name"),
             ({"framework_id": "a", "failover_timeout": "-1s"}, "failover_timeout"),
+            ({"framework_id": "a", "answer_time": "6s"}, "answer_time"),
         ]:
             self.assertEqual(Session(api, **fields).end(), ("INVALID_ARGUMENT", "invalid", f"subscribe.{field}"))
         self.assertIsNone(listed("a"))

@@ -15,6 +15,16 @@ import Testing
     #expect(cluster.hoarded >= 10)
   }
 
+  @Test func `one other framework keeps 90 % against the longest time to answer`() {
+    var cluster = HoardedCluster(
+      workers: 1,
+      taskTimes: .always(.seconds(2)),
+      answerTime: Limits.defaultAnswerTimeMax
+    )
+    cluster.run(for: .seconds(115))
+    #expect(cluster.utilization(after: .zero) >= 0.9)
+  }
+
   @Test func `one other framework keeps 90 % against 256 demands`() {
     var cluster = HoardedCluster(workers: 1, taskTimes: .always(.milliseconds(500)), hoardedDemands: 256)
     cluster.run(for: .seconds(21))

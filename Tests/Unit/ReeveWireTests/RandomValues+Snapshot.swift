@@ -3,7 +3,7 @@ import ReeveModel
 extension RandomValues {
   static let snapshotPartKinds = [
     "head", "jobs", "active", "setbacks", "awaited", "unacknowledged", "outputs", "cancellations", "pools",
-    "receipts",
+    "receipts", "unitGrants",
     "writes", "gang",
   ]
 
@@ -29,6 +29,7 @@ extension RandomValues {
           )
         }
       )
+    case "unitGrants": .unitGrants(list { $0.start() })
     case "awaited": .awaited(list { NumberedTask(task: $0.task(), value: $0.node()) })
     default:
       .unacknowledged(
@@ -126,7 +127,8 @@ extension RandomValues {
         name: word(),
         role: word(),
         user: word(),
-        failover: TimeSpan(microseconds: Int64(bits(40)))
+        failover: TimeSpan(microseconds: Int64(bits(40))),
+        answerTime: span()
       ),
       submitted: wall()
     )

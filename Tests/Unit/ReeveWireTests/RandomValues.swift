@@ -219,7 +219,14 @@ extension RandomValues {
 extension RandomValues {
   mutating func taskAttempt() -> TaskAttempt { TaskAttempt(attempt: attempt(), task: task()) }
   mutating func start() -> TaskStart {
-    TaskStart(attempt: attempt(), task: task(), node: node(), started: wall(), placement: placement())
+    TaskStart(
+      attempt: attempt(),
+      task: task(),
+      node: node(),
+      started: wall(),
+      placement: placement(),
+      units: list(0...2) { $0.units() }
+    )
   }
   mutating func kill() -> KillCommand { KillCommand(attempt: attempt(), reason: reason()) }
   mutating func usage() -> TaskEnd.Usage {

@@ -1305,6 +1305,16 @@ public nonisolated struct Reeve_Api_V1_Framework: @unchecked Sendable {
   /// Clears the value of `offerCounts`. Subsequent reads from it will return its default value.
   public mutating func clearOfferCounts() {_uniqueStorage()._offerCounts = nil}
 
+  /// How long it keeps an offer while others wait. See `Subscribe.answer_time`. 0: it is the built-in queue.
+  public var answerTime: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_storage._answerTime ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._answerTime = newValue}
+  }
+  /// Returns true if `answerTime` has been explicitly set.
+  public var hasAnswerTime: Bool {_storage._answerTime != nil}
+  /// Clears the value of `answerTime`. Subsequent reads from it will return its default value.
+  public mutating func clearAnswerTime() {_uniqueStorage()._answerTime = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -2554,7 +2564,7 @@ nonisolated extension Reeve_Api_V1_UserLimits: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Framework"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{3}display_name\0\u{1}role\0\u{1}user\0\u{1}connected\0\u{3}failover_timeout\0\u{3}remaining_failover\0\u{1}used\0\u{1}offered\0\u{1}share\0\u{3}task_counts\0\u{1}demands\0\u{3}wait_reason\0\u{3}wait_message\0\u{3}used_custom_resources\0\u{3}create_time\0\u{3}job_id\0\u{1}history\0\u{3}offer_counts\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{3}display_name\0\u{1}role\0\u{1}user\0\u{1}connected\0\u{3}failover_timeout\0\u{3}remaining_failover\0\u{1}used\0\u{1}offered\0\u{1}share\0\u{3}task_counts\0\u{1}demands\0\u{3}wait_reason\0\u{3}wait_message\0\u{3}used_custom_resources\0\u{3}create_time\0\u{3}job_id\0\u{1}history\0\u{3}offer_counts\0\u{3}answer_time\0")
 
   fileprivate class _StorageClass {
     var _frameworkID: String = String()
@@ -2576,6 +2586,7 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
     var _jobID: String = String()
     var _history: Reeve_Api_V1_ShareHistory? = nil
     var _offerCounts: Reeve_Api_V1_OfferCounts? = nil
+    var _answerTime: SwiftProtobuf.Google_Protobuf_Duration? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2605,6 +2616,7 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
       _jobID = source._jobID
       _history = source._history
       _offerCounts = source._offerCounts
+      _answerTime = source._answerTime
     }
   }
 
@@ -2642,6 +2654,7 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
         case 17: try { try decoder.decodeSingularStringField(value: &_storage._jobID) }()
         case 18: try { try decoder.decodeSingularMessageField(value: &_storage._history) }()
         case 19: try { try decoder.decodeSingularMessageField(value: &_storage._offerCounts) }()
+        case 20: try { try decoder.decodeSingularMessageField(value: &_storage._answerTime) }()
         default: break
         }
       }
@@ -2711,6 +2724,9 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
       try { if let v = _storage._offerCounts {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 19)
       } }()
+      try { if let v = _storage._answerTime {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2739,6 +2755,7 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
         if _storage._jobID != rhs_storage._jobID {return false}
         if _storage._history != rhs_storage._history {return false}
         if _storage._offerCounts != rhs_storage._offerCounts {return false}
+        if _storage._answerTime != rhs_storage._answerTime {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -86,6 +86,10 @@ extension Reeve_Api_V1_FrameworkService {
         /// >   another job or user. Don't subscribe again.
         /// > - INVALID_ARGUMENT: the first request wasn't a valid `subscribe`, or a request had a field or an enum value that
         /// >   this version doesn't know.
+        /// > 
+        /// > Offers, inverse offers, demands and the numbers of updates end with their session. To survive the end of a
+        /// > session, set `failover_timeout`. Then repeat each request that had no reply, especially each `accept`.
+        /// > You can connect to any master, because a standby forwards your connection to the leader.
         ///
         /// - Parameters:
         ///   - request: A streaming request producing `Reeve_Api_V1_OpenSessionRequest` messages.
@@ -152,6 +156,10 @@ extension Reeve_Api_V1_FrameworkService {
         /// >   another job or user. Don't subscribe again.
         /// > - INVALID_ARGUMENT: the first request wasn't a valid `subscribe`, or a request had a field or an enum value that
         /// >   this version doesn't know.
+        /// > 
+        /// > Offers, inverse offers, demands and the numbers of updates end with their session. To survive the end of a
+        /// > session, set `failover_timeout`. Then repeat each request that had no reply, especially each `accept`.
+        /// > You can connect to any master, because a standby forwards your connection to the leader.
         ///
         /// - Parameters:
         ///   - request: A streaming request producing `Reeve_Api_V1_OpenSessionRequest` messages.
@@ -208,6 +216,10 @@ extension Reeve_Api_V1_FrameworkService.ClientProtocol {
     /// >   another job or user. Don't subscribe again.
     /// > - INVALID_ARGUMENT: the first request wasn't a valid `subscribe`, or a request had a field or an enum value that
     /// >   this version doesn't know.
+    /// > 
+    /// > Offers, inverse offers, demands and the numbers of updates end with their session. To survive the end of a
+    /// > session, set `failover_timeout`. Then repeat each request that had no reply, especially each `accept`.
+    /// > You can connect to any master, because a standby forwards your connection to the leader.
     ///
     /// - Parameters:
     ///   - request: A streaming request producing `Reeve_Api_V1_OpenSessionRequest` messages.
@@ -258,6 +270,10 @@ extension Reeve_Api_V1_FrameworkService.ClientProtocol {
     /// >   another job or user. Don't subscribe again.
     /// > - INVALID_ARGUMENT: the first request wasn't a valid `subscribe`, or a request had a field or an enum value that
     /// >   this version doesn't know.
+    /// > 
+    /// > Offers, inverse offers, demands and the numbers of updates end with their session. To survive the end of a
+    /// > session, set `failover_timeout`. Then repeat each request that had no reply, especially each `accept`.
+    /// > You can connect to any master, because a standby forwards your connection to the leader.
     ///
     /// - Parameters:
     ///   - metadata: Additional metadata to send, defaults to empty.

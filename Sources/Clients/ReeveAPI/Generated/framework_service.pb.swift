@@ -35,20 +35,26 @@ public nonisolated enum Reeve_Api_V1_RescindReason: SwiftProtobuf.Enum, Swift.Ca
   /// You didn't answer within the offer's `ttl`.
   case expired // = 1
 
-  /// Another framework waits for the resources.
+  /// Jobs or other frameworks wait for resources, and you have exceeded your `answer_time`.
   case wantedByOthers // = 2
 
   /// The rack scheduler has disconnected.
   case rackLost // = 3
 
-  /// The node of a pinned offer is lost.
+  /// A node of the offer is lost, or was removed.
   case nodeLost // = 4
 
-  /// An operator lowered the limit of your role.
+  /// An operator lowered the limit of your role or user.
   case beyondLimit // = 5
 
   /// Your new demand doesn't contain these slices.
   case notDemanded // = 6
+
+  /// A node of the offer is drained.
+  case nodeDrained // = 7
+
+  /// A node of the offer can't take the slices now. For example, it is unhealthy, or has other attributes.
+  case nodeUnavailable // = 8
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -64,6 +70,8 @@ public nonisolated enum Reeve_Api_V1_RescindReason: SwiftProtobuf.Enum, Swift.Ca
     case 4: self = .nodeLost
     case 5: self = .beyondLimit
     case 6: self = .notDemanded
+    case 7: self = .nodeDrained
+    case 8: self = .nodeUnavailable
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -77,6 +85,8 @@ public nonisolated enum Reeve_Api_V1_RescindReason: SwiftProtobuf.Enum, Swift.Ca
     case .nodeLost: return 4
     case .beyondLimit: return 5
     case .notDemanded: return 6
+    case .nodeDrained: return 7
+    case .nodeUnavailable: return 8
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -90,6 +100,8 @@ public nonisolated enum Reeve_Api_V1_RescindReason: SwiftProtobuf.Enum, Swift.Ca
     .nodeLost,
     .beyondLimit,
     .notDemanded,
+    .nodeDrained,
+    .nodeUnavailable,
   ]
 
 }
@@ -489,11 +501,24 @@ public nonisolated struct Reeve_Api_V1_Subscribe: Sendable {
   /// the call ends with ABORTED instead of starting a new one. Default: none.
   public var jobID: String = String()
 
+  /// How long an offer stays yours while others wait for its resources: from one second to the master's
+  /// `--max-answer-time` (default: 5 seconds). More is an error. With `job_id`, you get that limit instead.
+  /// Default, or 0: one second. It doubles up to the limit if your `accept` arrives during a pause (see `Offer.ttl`).
+  public var answerTime: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_answerTime ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_answerTime = newValue}
+  }
+  /// Returns true if `answerTime` has been explicitly set.
+  public var hasAnswerTime: Bool {self._answerTime != nil}
+  /// Clears the value of `answerTime`. Subsequent reads from it will return its default value.
+  public mutating func clearAnswerTime() {self._answerTime = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _failoverTimeout: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _answerTime: SwiftProtobuf.Google_Protobuf_Duration? = nil
 }
 
 /// Confirms a subscription.
@@ -506,6 +531,7 @@ public nonisolated struct Reeve_Api_V1_Subscribed: Sendable {
   public var frameworkID: String = String()
 
   /// Whether the framework had subscribed before. If so, updates that you haven't acknowledged come again.
+  /// A new leader also sends an update for each task that hasn't ended.
   public var resumed: Bool = false
 
   /// The job with the framework's tasks. It equals `framework_id`, unless an earlier framework had that ID.
@@ -585,6 +611,8 @@ public nonisolated struct Reeve_Api_V1_Demand: @unchecked Sendable {
   public mutating func clearPreferenceTimeout() {_uniqueStorage()._preferenceTimeout = nil}
 
   /// If true, each offer names its node. If false, the rack scheduler chooses the node later, which is faster.
+  /// Pinned tasks run only on the nodes of the offers in their `accept`, also after a retry, a drain or a lost node.
+  /// They stay pending until such a node can take them. To move one, `kill` it and accept another offer.
   public var pinned: Bool {
     get {_storage._pinned}
     set {_uniqueStorage()._pinned = newValue}
@@ -598,14 +626,15 @@ public nonisolated struct Reeve_Api_V1_Demand: @unchecked Sendable {
 
   /// The other custom resources of one slice, such as {"port": 2}. At most 16 kinds, each 1 to 1,000,000.
   /// Nodes have ports only if their agent has `--resource port=[20000-20099]`. The agent chooses the numbers, and the
-  /// task finds them in a variable such as REEVE_PORT.
+  /// task finds them in a variable such as REEVE_PORT. You get them in `TaskUpdate.resource_ids`.
   public var customResources: Dictionary<String,Int64> {
     get {_storage._customResources}
     set {_uniqueStorage()._customResources = newValue}
   }
 
   /// Files that the tasks will read, as in `TaskSpec.inputs` but without placeholders. At most 64.
-  /// The nodes with most of their bytes are offered first, and the slices are pinned. Tasks still list their own inputs.
+  /// The nodes with most of their bytes are offered first, and offers name their node.
+  /// Without `pinned`, a task can still restart elsewhere. Tasks list their own inputs.
   public var inputs: [String] {
     get {_storage._inputs}
     set {_uniqueStorage()._inputs = newValue}
@@ -644,7 +673,7 @@ public nonisolated struct Reeve_Api_V1_Demand: @unchecked Sendable {
   }
 
   /// Conditions for the nodes that you prefer, with at most 64 values. These nodes are offered first, and then their
-  /// racks. Nodes that are unknown or down are skipped. The slices are pinned, and you can't also set `inputs`.
+  /// racks. Nodes that are unknown or down are skipped. Offers name their node, and you can't also set `inputs`.
   /// If an accept has only offers of this demand, its tasks without their own `prefer` inherit this one.
   public var prefer: [Reeve_Api_V1_Constraint] {
     get {_storage._prefer}
@@ -700,12 +729,13 @@ public nonisolated struct Reeve_Api_V1_Offer: Sendable {
   /// The name of the rack.
   public var rack: String = String()
 
-  /// The name of the node, if the slices are pinned. Empty: the rack scheduler chooses it.
+  /// The name of the node. Offers for a `pinned` demand always have it. Empty: the rack scheduler chooses it.
   public var node: String = String()
 
-  /// The time until the offer expires, usually 30 seconds. If another framework waits for the resources,
-  /// the offer is rescinded after one second. If you have answered no other offer meanwhile, you lose all of them.
-  /// You then get none for 20 seconds. A late `accept` or `decline` ends this pause, but not twice in a row.
+  /// The time until the offer expires, usually 30 seconds. If others wait for resources, the offer is rescinded
+  /// after your `answer_time`. If you have answered no other offer meanwhile, you lose all of them.
+  /// You then get none for 20 times your `answer_time`. A late `accept`, a late `decline` or a new session ends this
+  /// pause, but not twice in a row.
   public var ttl: SwiftProtobuf.Google_Protobuf_Duration {
     get {_ttl ?? SwiftProtobuf.Google_Protobuf_Duration()}
     set {_ttl = newValue}
@@ -743,12 +773,18 @@ public nonisolated struct Reeve_Api_V1_Offer: Sendable {
 ///
 /// When the reply has no error, the tasks are in the durable journal. If an offer is no longer open, the error
 /// code is `conflict`: keep the tasks for the next offer.
+/// After any error, the other offers stay open.
+///
+/// If the session or your program ends before the reply, the tasks may have been launched. Store the request with a
+/// `request_id` before you send it, and repeat it unchanged in the next session, with the old `offer_ids`.
+/// Success means that the tasks were launched, once. `conflict` means that they weren't.
 public nonisolated struct Reeve_Api_V1_AcceptOffers: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// Required. The IDs of open offers. They must have the same rack and the same constraints.
+  /// Either all or none of their demands are `pinned`.
   public var offerIds: [UInt64] = []
 
   /// Required. The tasks, which must fit into the slices together. Give each a `task_id` that is new in
@@ -761,7 +797,8 @@ public nonisolated struct Reeve_Api_V1_AcceptOffers: Sendable {
   public var tasks: [Reeve_Api_V1_TaskSpec] = []
 
   /// A text that is unique in the framework: 1 to 64 letters, digits, "-", "_" and ".". If you repeat the request with
-  /// it after a lost session, its tasks aren't launched twice. Default: a random text.
+  /// it after a lost session, its tasks aren't launched twice. Other tasks under the ID of a successful accept
+  /// are a `conflict` in this field. Default: a random text.
   public var requestID: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -778,12 +815,25 @@ public nonisolated struct Reeve_Api_V1_DeclineOffers: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Required. The IDs of open offers.
+  /// Required. The IDs of 1 to 16,384 offers. Those that are no longer open are ignored.
   public var offerIds: [UInt64] = []
+
+  /// How long you refuse such offers, up to 3,650 days. A `pinned` demand for single nodes then gets only other nodes.
+  /// Any other demand gets no offers. A higher `count`, a new `key` or a new session ends the refusal. Default: 0.
+  public var duration: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_duration ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_duration = newValue}
+  }
+  /// Returns true if `duration` has been explicitly set.
+  public var hasDuration: Bool {self._duration != nil}
+  /// Clears the value of `duration`. Subsequent reads from it will return its default value.
+  public mutating func clearDuration() {self._duration = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+
+  fileprivate var _duration: SwiftProtobuf.Google_Protobuf_Duration? = nil
 }
 
 /// Withdraws offers. Your demand stays, so new offers can follow.
@@ -808,7 +858,8 @@ public nonisolated struct Reeve_Api_V1_OffersRescinded: Sendable {
 /// Move their work elsewhere, and end them yourself or with `kill`. Otherwise they get SIGTERM after the deadline,
 /// become pending, and start again without an offer. Tasks with a `checkpoint` can be stopped at once.
 /// Each new session gets the announcements that still apply.
-/// A task can be announced again, for example with another deadline. You aren't told if the reason goes away.
+/// A task can be announced again, for example with another deadline.
+/// If the reason goes away before the deadline, you get the announcement again, with `rescinded`.
 public nonisolated struct Reeve_Api_V1_InverseOffers: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -847,6 +898,10 @@ public nonisolated struct Reeve_Api_V1_InverseOffer: Sendable {
   public var hasTimeLeft: Bool {self._timeLeft != nil}
   /// Clears the value of `timeLeft`. Subsequent reads from it will return its default value.
   public mutating func clearTimeLeft() {self._timeLeft = nil}
+
+  /// If true, this takes an announcement of this session back, for example because the drain was cancelled.
+  /// The tasks can stay, unless they were being stopped already. `time_left` is absent.
+  public var rescinded: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -923,6 +978,7 @@ public nonisolated struct Reeve_Api_V1_TaskUpdate: Sendable {
   public var taskID: String = String()
 
   /// The state. A task whose node is lost becomes pending again, and is placed without a new offer.
+  /// `Demand.pinned` restricts its nodes. To let it fail instead, set its `on_node_loss`.
   /// Not set: you named this task in `kill` or `reconcile`, but the framework has no such task.
   public var state: Reeve_Api_V1_TaskState = .unspecified
 
@@ -955,6 +1011,14 @@ public nonisolated struct Reeve_Api_V1_TaskUpdate: Sendable {
   /// The ID of the current or last attempt. It changes when the task starts again. Empty: none.
   public var attemptID: String = String()
 
+  /// The ports, GPUs and other named units of a running task, as in `TaskDetails.resource_ids`:
+  /// {"port": "20000,20001"}. Each attempt can get other ones. Empty: the task doesn't run, or has none.
+  public var resourceIds: Dictionary<String,String> = [:]
+
+  /// For people: why the task has failed, was cancelled or is pending again, in at most 1,024 characters.
+  /// Otherwise empty.
+  public var message: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -964,6 +1028,9 @@ public nonisolated struct Reeve_Api_V1_TaskUpdate: Sendable {
 }
 
 /// Confirms updates. The master keeps the result of a task, and sends it to each new session, until you do.
+///
+/// Acknowledge every update, not only results. While 4,096 are unacknowledged, you get no further ones.
+/// No result is lost by that. Unacknowledged updates come again only in the next session.
 public nonisolated struct Reeve_Api_V1_AcknowledgeUpdates: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -992,6 +1059,9 @@ public nonisolated struct Reeve_Api_V1_KillTasks: Sendable {
 }
 
 /// Requests an update for tasks. Use it after your framework has restarted.
+///
+/// The updates can come after the reply. If you name an ended task, you get its whole result again, also after you
+/// have acknowledged it.
 public nonisolated struct Reeve_Api_V1_ReconcileTasks: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1074,7 +1144,7 @@ public nonisolated struct Reeve_Api_V1_SessionReply: Sendable {
   public mutating func clearError() {self._error = nil}
 
   /// The number of tasks that `accept` launched, `kill` or `tear_down` cancelled, or `reconcile` found.
-  /// For `set_demand`, the number of demands.
+  /// For `set_demand`, the number of demands. For `decline`, the number of offers that were still open.
   public var count: Int64 = 0
 
   /// For `locate`, one entry per input, in the same order.
@@ -1096,7 +1166,7 @@ public nonisolated struct Reeve_Api_V1_SessionReply: Sendable {
 fileprivate nonisolated let _protobuf_package = "reeve.api.v1"
 
 nonisolated extension Reeve_Api_V1_RescindReason: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0RESCIND_REASON_UNSPECIFIED\0\u{1}RESCIND_REASON_EXPIRED\0\u{1}RESCIND_REASON_WANTED_BY_OTHERS\0\u{1}RESCIND_REASON_RACK_LOST\0\u{1}RESCIND_REASON_NODE_LOST\0\u{1}RESCIND_REASON_BEYOND_LIMIT\0\u{1}RESCIND_REASON_NOT_DEMANDED\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0RESCIND_REASON_UNSPECIFIED\0\u{1}RESCIND_REASON_EXPIRED\0\u{1}RESCIND_REASON_WANTED_BY_OTHERS\0\u{1}RESCIND_REASON_RACK_LOST\0\u{1}RESCIND_REASON_NODE_LOST\0\u{1}RESCIND_REASON_BEYOND_LIMIT\0\u{1}RESCIND_REASON_NOT_DEMANDED\0\u{1}RESCIND_REASON_NODE_DRAINED\0\u{1}RESCIND_REASON_NODE_UNAVAILABLE\0")
 }
 
 nonisolated extension Reeve_Api_V1_InverseOfferReason: SwiftProtobuf._ProtoNameProviding {
@@ -1593,7 +1663,7 @@ nonisolated extension Reeve_Api_V1_ResponseBatch: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Reeve_Api_V1_Subscribe: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Subscribe"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{3}display_name\0\u{1}role\0\u{3}failover_timeout\0\u{1}batches\0\u{3}job_id\0\u{2}\u{4}pings\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{3}display_name\0\u{1}role\0\u{3}failover_timeout\0\u{1}batches\0\u{3}job_id\0\u{3}answer_time\0\u{2}\u{3}pings\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1607,6 +1677,7 @@ nonisolated extension Reeve_Api_V1_Subscribe: SwiftProtobuf.Message, SwiftProtob
       case 4: try { try decoder.decodeSingularMessageField(value: &self._failoverTimeout) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.batches) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._answerTime) }()
       case 10: try { try decoder.decodeSingularBoolField(value: &self.pings) }()
       default: break
       }
@@ -1636,6 +1707,9 @@ nonisolated extension Reeve_Api_V1_Subscribe: SwiftProtobuf.Message, SwiftProtob
     if !self.jobID.isEmpty {
       try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 6)
     }
+    try { if let v = self._answerTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
     if self.pings != false {
       try visitor.visitSingularBoolField(value: self.pings, fieldNumber: 10)
     }
@@ -1650,6 +1724,7 @@ nonisolated extension Reeve_Api_V1_Subscribe: SwiftProtobuf.Message, SwiftProtob
     if lhs.batches != rhs.batches {return false}
     if lhs.pings != rhs.pings {return false}
     if lhs.jobID != rhs.jobID {return false}
+    if lhs._answerTime != rhs._answerTime {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2061,7 +2136,7 @@ nonisolated extension Reeve_Api_V1_AcceptOffers: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_Api_V1_DeclineOffers: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".DeclineOffers"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}offer_ids\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}offer_ids\0\u{1}duration\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2070,20 +2145,29 @@ nonisolated extension Reeve_Api_V1_DeclineOffers: SwiftProtobuf.Message, SwiftPr
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedUInt64Field(value: &self.offerIds) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._duration) }()
       default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.offerIds.isEmpty {
       try visitor.visitPackedUInt64Field(value: self.offerIds, fieldNumber: 1)
     }
+    try { if let v = self._duration {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_DeclineOffers, rhs: Reeve_Api_V1_DeclineOffers) -> Bool {
     if lhs.offerIds != rhs.offerIds {return false}
+    if lhs._duration != rhs._duration {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2156,7 +2240,7 @@ nonisolated extension Reeve_Api_V1_InverseOffers: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Reeve_Api_V1_InverseOffer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".InverseOffer"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{3}task_ids\0\u{1}reason\0\u{3}time_left\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{3}task_ids\0\u{1}reason\0\u{3}time_left\0\u{1}rescinded\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2168,6 +2252,7 @@ nonisolated extension Reeve_Api_V1_InverseOffer: SwiftProtobuf.Message, SwiftPro
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.taskIds) }()
       case 3: try { try decoder.decodeSingularEnumField(value: &self.reason) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._timeLeft) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.rescinded) }()
       default: break
       }
     }
@@ -2190,6 +2275,9 @@ nonisolated extension Reeve_Api_V1_InverseOffer: SwiftProtobuf.Message, SwiftPro
     try { if let v = self._timeLeft {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
+    if self.rescinded != false {
+      try visitor.visitSingularBoolField(value: self.rescinded, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2198,6 +2286,7 @@ nonisolated extension Reeve_Api_V1_InverseOffer: SwiftProtobuf.Message, SwiftPro
     if lhs.taskIds != rhs.taskIds {return false}
     if lhs.reason != rhs.reason {return false}
     if lhs._timeLeft != rhs._timeLeft {return false}
+    if lhs.rescinded != rhs.rescinded {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2310,7 +2399,7 @@ nonisolated extension Reeve_Api_V1_TaskUpdates: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Reeve_Api_V1_TaskUpdate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskUpdate"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}update_id\0\u{3}task_id\0\u{1}state\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}node\0\u{3}attempt_id\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}update_id\0\u{3}task_id\0\u{1}state\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}node\0\u{3}attempt_id\0\u{3}resource_ids\0\u{1}message\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2326,6 +2415,8 @@ nonisolated extension Reeve_Api_V1_TaskUpdate: SwiftProtobuf.Message, SwiftProto
       case 6: try { try decoder.decodeSingularInt32Field(value: &self._signal) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.node) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self.attemptID) }()
+      case 9: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.resourceIds) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.message) }()
       default: break
       }
     }
@@ -2360,6 +2451,12 @@ nonisolated extension Reeve_Api_V1_TaskUpdate: SwiftProtobuf.Message, SwiftProto
     if !self.attemptID.isEmpty {
       try visitor.visitSingularStringField(value: self.attemptID, fieldNumber: 8)
     }
+    if !self.resourceIds.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.resourceIds, fieldNumber: 9)
+    }
+    if !self.message.isEmpty {
+      try visitor.visitSingularStringField(value: self.message, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2372,6 +2469,8 @@ nonisolated extension Reeve_Api_V1_TaskUpdate: SwiftProtobuf.Message, SwiftProto
     if lhs._signal != rhs._signal {return false}
     if lhs.node != rhs.node {return false}
     if lhs.attemptID != rhs.attemptID {return false}
+    if lhs.resourceIds != rhs.resourceIds {return false}
+    if lhs.message != rhs.message {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -781,6 +781,13 @@ public nonisolated struct Reeve_Api_V1_TaskDetails: @unchecked Sendable {
     set {_uniqueStorage()._customResources = newValue}
   }
 
+  /// The IDs of the custom resources that the running task has got, separated by commas: {"port": "20000,20001"}.
+  /// For a task on several nodes, those on the first one. Empty: the task doesn't run, or is redacted.
+  public var resourceIds: Dictionary<String,String> {
+    get {_storage._resourceIds}
+    set {_uniqueStorage()._resourceIds = newValue}
+  }
+
   /// The conditions that the node must meet.
   public var constraints: [Reeve_Api_V1_Constraint] {
     get {_storage._constraints}
@@ -1714,7 +1721,7 @@ nonisolated extension Reeve_Api_V1_CheckpointStatus: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskDetails"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}redacted\0\u{1}command\0\u{1}env\0\u{3}array_value\0\u{1}results\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}dependencies\0\u{1}attempts\0\u{1}progress\0\u{3}progress_message\0\u{3}cancelling_user\0\u{3}time_limit\0\u{3}begin_time\0\u{3}max_memory_bytes\0\u{3}custom_resources\0\u{1}constraints\0\u{1}inputs\0\u{1}outputs\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}live_usage\0\u{1}checkpoint\0\u{3}power_cut_message\0\u{1}prefer\0\u{2}\"image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{3}settings_only\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{3}append_output\0\u{3}priority_source\0\u{3}inherited_priority\0\u{3}commit_time\0\u{3}queue_time\0\u{3}failure_hint\0\u{4}\u{e}rerun_message\0\u{2}\u{14}secrets\0\u{4}\u{a}same_rack\0\u{3}per_node\0\u{1}members\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}redacted\0\u{1}command\0\u{1}env\0\u{3}array_value\0\u{1}results\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}dependencies\0\u{1}attempts\0\u{1}progress\0\u{3}progress_message\0\u{3}cancelling_user\0\u{3}time_limit\0\u{3}begin_time\0\u{3}max_memory_bytes\0\u{3}custom_resources\0\u{1}constraints\0\u{1}inputs\0\u{1}outputs\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}live_usage\0\u{1}checkpoint\0\u{3}power_cut_message\0\u{1}prefer\0\u{2}\"image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{3}settings_only\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{3}append_output\0\u{3}priority_source\0\u{3}inherited_priority\0\u{3}commit_time\0\u{3}queue_time\0\u{3}failure_hint\0\u{4}\u{e}rerun_message\0\u{2}\u{14}secrets\0\u{4}\u{a}same_rack\0\u{3}per_node\0\u{1}members\0\u{4}\u{d}resource_ids\0")
 
   fileprivate class _StorageClass {
     var _redacted: Bool = false
@@ -1735,6 +1742,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
     var _beginTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _maxMemoryBytes: Int64 = 0
     var _customResources: Dictionary<String,Int64> = [:]
+    var _resourceIds: Dictionary<String,String> = [:]
     var _constraints: [Reeve_Api_V1_Constraint] = []
     var _prefer: [Reeve_Api_V1_Constraint] = []
     var _inputs: [String] = []
@@ -1793,6 +1801,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
       _beginTime = source._beginTime
       _maxMemoryBytes = source._maxMemoryBytes
       _customResources = source._customResources
+      _resourceIds = source._resourceIds
       _constraints = source._constraints
       _prefer = source._prefer
       _inputs = source._inputs
@@ -1889,6 +1898,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
         case 120: try { try decoder.decodeSingularBoolField(value: &_storage._sameRack) }()
         case 121: try { try decoder.decodeSingularInt32Field(value: &_storage._perNode) }()
         case 122: try { try decoder.decodeRepeatedMessageField(value: &_storage._members) }()
+        case 135: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._resourceIds) }()
         default: break
         }
       }
@@ -2045,6 +2055,9 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
       if !_storage._members.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._members, fieldNumber: 122)
       }
+      if !_storage._resourceIds.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._resourceIds, fieldNumber: 135)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2072,6 +2085,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
         if _storage._beginTime != rhs_storage._beginTime {return false}
         if _storage._maxMemoryBytes != rhs_storage._maxMemoryBytes {return false}
         if _storage._customResources != rhs_storage._customResources {return false}
+        if _storage._resourceIds != rhs_storage._resourceIds {return false}
         if _storage._constraints != rhs_storage._constraints {return false}
         if _storage._prefer != rhs_storage._prefer {return false}
         if _storage._inputs != rhs_storage._inputs {return false}

@@ -40,6 +40,7 @@ struct MasterRole: Command {
   @OptionGroup var store: StoreOption
   @OptionGroup var snapshots: SnapshotOptions
   @OptionGroup var losses: NodeLossOptions
+  @OptionGroup var offers: OfferOptions
   @OptionGroup var retention: RetentionOptions
   @OptionGroup var storage: StorageOption
   @OptionGroup var web: WebOptions
@@ -73,6 +74,7 @@ struct MasterRole: Command {
         snapshotBytes: snapshots.every,
         rackSize: rackSize,
         nodeTimeout: losses.nodeTimeout,
+        answerTimeMax: offers.maxAnswerTime,
         nodeLosses: losses.nodeLosses,
         keepFinished: retention.time,
         keepHistory: retention.historyTime,

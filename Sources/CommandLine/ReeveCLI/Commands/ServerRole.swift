@@ -33,6 +33,7 @@ struct ServerRole: Command {
   @OptionGroup var store: StoreOption
   @OptionGroup var snapshots: SnapshotOptions
   @OptionGroup var losses: NodeLossOptions
+  @OptionGroup var offers: OfferOptions
   @OptionGroup var retention: RetentionOptions
   @OptionGroup var storage: StorageOption
   @OptionGroup var web: WebOptions
@@ -86,6 +87,7 @@ struct ServerRole: Command {
 
   private func masterArguments(_ data: String) -> [String] {
     ["master", "--data", data, "--snapshot-every", "\(snapshots.every)B"] + losses.arguments
+      + offers.arguments
       + retention.arguments + storage.arguments + web.arguments + local.arguments + common(address)
   }
 

@@ -98,6 +98,7 @@ struct Up: Command {
   @OptionGroup var store: StoreOption
   @OptionGroup var snapshots: SnapshotOptions
   @OptionGroup var losses: NodeLossOptions
+  @OptionGroup var offers: OfferOptions
   @OptionGroup var retention: RetentionOptions
   @OptionGroup var storage: StorageOption
   @OptionGroup var web: WebOptions
@@ -180,7 +181,8 @@ struct Up: Command {
       masters: masters,
       addresses: addresses,
       snapshotBytes: snapshots.every,
-      masterOptions: losses.arguments + retention.arguments + storage.arguments + web.arguments
+      masterOptions: losses.arguments + offers.arguments + retention.arguments + storage.arguments
+        + web.arguments
         + local.arguments,
       locality: locality.arguments,
       log: log.arguments,

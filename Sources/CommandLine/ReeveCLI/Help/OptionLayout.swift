@@ -46,7 +46,7 @@ struct OptionLayout {
       ("Containers", "driver fetch-timeout keep-images image-cache"),
       ("Network and access", "master token-file advertise local-access http http-name http-cert http-key"),
       ("Monitoring", "log-format metrics health-check health-interval health-timeout min-free-disk"),
-      ("Failures", "store node-timeout node-losses interruptions shutdown-grace ends-at"),
+      ("Failures", "store node-timeout node-losses max-answer-time interruptions shutdown-grace ends-at"),
       ("Advanced", "rack-size snapshot-every locality locality-wait supervisor"),
       ("Advanced: virtual nodes", "virtual run-time fail mtbf repair seed"),
     ],

@@ -363,7 +363,8 @@ extension AgentCore {
     endLinking(attempt)
     guard let task = attempts.start(attempt, wall, at: now) else { return }
     scheduleCheckpoints(of: attempt, at: now)
-    let start = TaskStart(attempt: attempt, task: task, node: identity.node ?? NodeNumber(0), started: wall)
+    var start = TaskStart(attempt: attempt, task: task, node: identity.node ?? NodeNumber(0), started: wall)
+    start.units = attempts.units.withIDs(of: attempt)
     outbox.start(start, at: now)
   }
 

@@ -243,6 +243,7 @@ package struct AttemptTable: Sendable {
           antiAffinity: row.antiAffinity
         )
       )
+      reportedAttempt.start.units = units.withIDs(of: attempt)
       reportedAttempt.sharedGPU = units.sharedGPU(of: attempt)
       return reportedAttempt
     }

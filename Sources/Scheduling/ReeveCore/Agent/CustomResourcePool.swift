@@ -14,6 +14,11 @@ package struct CustomResourcePool: Sendable {
 
   package subscript(attempt: AttemptID) -> [CustomResourceAmount] { grants[attempt] ?? [] }
 
+  /// The resources of an attempt that have IDs.
+  func withIDs(of attempt: AttemptID) -> [CustomResourceAmount] {
+    grants[attempt]?.filter { !$0.ids.isEmpty } ?? []
+  }
+
   /// Whether all of these amounts are free.
   package func hasFree(_ requestedUnits: [CustomResourceAmount]) -> Bool {
     requestedUnits.allSatisfy { stocks[$0.name]?.hasFree($0) ?? false }

@@ -46,10 +46,8 @@ package struct MasterCore: Core {
     package var lateTurn = TimeSpan.seconds(1)
     /// An unanswered offer expires after this time.
     package var offerExpiry = TimeSpan.seconds(30)
-    /// An unanswered offer expires after this time if another framework needs the resources.
-    package var contestedOfferTimeout = TimeSpan.seconds(1)
-    /// A framework that has answered nothing in that time gets no offers for this one. Others keep 20 of 21 parts.
-    package var silencePause = TimeSpan.seconds(20)
+    /// The longest time for which a framework may keep an offer that others need.
+    package var answerTimeMax = Limits.defaultAnswerTimeMax
     /// The pause of a demand after a declined or expired offer. It doubles with each further one, up to
     /// `declinePauseMax`.
     package var declinePause = TimeSpan.milliseconds(100)

@@ -95,6 +95,7 @@ extension RackCore {
     var start = start
     start.placement = attempts.placementReason(of: index, started: start.started, at: now)
     master.started(start)
+    attempts.recordUnits(of: start)
     attempts.run(index, on: node, since: start.started, holding: attempts[index].resources)
   }
 
@@ -211,6 +212,7 @@ extension RackCore {
       var start = reportedAttempt.start
       start.placement = attempts.placementReason(of: index, started: start.started, at: now)
       master.started(start)
+      attempts.recordUnits(of: start)
     }
     releasePayload(index)
     attempts.run(index, on: node, since: reportedAttempt.start.started, holding: reportedAttempt.resources)

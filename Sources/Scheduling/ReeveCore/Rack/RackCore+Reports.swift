@@ -34,7 +34,8 @@ extension RackCore {
         task: row.name.task,
         node: nodes[row.node].number,
         started: row.started,
-        placement: row.placement
+        placement: row.placement,
+        units: attempts.units[row.name.attempt] ?? []
       )
     }
     report.ends = attempts.unacknowledged

@@ -9,6 +9,8 @@ package struct FrameworkInfo: Hashable, Sendable {
   package var user: String
   /// How long its tasks continue after its stream has ended. Zero: they are stopped at once.
   package var failover: TimeSpan
+  /// How long it keeps an offer that others need. Zero: the master chooses.
+  package var answerTime: TimeSpan
 
   /// The ID under which the built-in queue is listed.
   package static let batchID = JobID(Role.batchName)
@@ -18,13 +20,15 @@ package struct FrameworkInfo: Hashable, Sendable {
     name: String = "",
     role: String = "",
     user: String = "",
-    failover: TimeSpan = .zero
+    failover: TimeSpan = .zero,
+    answerTime: TimeSpan = .zero
   ) {
     self.id = id
     self.name = name.isEmpty ? id.text : name
     self.role = role
     self.user = user
     self.failover = failover
+    self.answerTime = answerTime
   }
 }
 
@@ -52,7 +56,7 @@ package enum FrameworkRequest: Hashable, Sendable {
   /// Submits tasks for slices of offers. `hasRoom`: whether the journal has space for them.
   /// `defaults` has one element per template, or none.
   case accept([OfferID], JobSpec, hasRoom: Bool, defaults: [SliceDefaults] = [])
-  case decline([OfferID])
+  case decline([OfferID], duration: TimeSpan = .zero)
   /// Stops tasks by their IDs.
   case kill([String])
   /// Acknowledges updates by their numbers.
@@ -124,6 +128,8 @@ package struct ShapeDemand: Hashable, Sendable {
   package var wait: TimeSpan
   /// Whether the framework needs to know the node in advance.
   package var isPinned: Bool
+  /// Whether its tasks may run only on accepted nodes. A demand that only prefers nodes doesn't bind them.
+  package var bindsTasks: Bool
   /// Whether the demand may wait for a node that doesn't exist yet.
   package var mayWaitForNodes = false
   /// The number of nodes of one slice. Resources and constraints apply to each.
@@ -147,6 +153,7 @@ package struct ShapeDemand: Hashable, Sendable {
     self.constraints = constraints.normalised
     self.count = count
     self.racks = racks
+    bindsTasks = isPinned
     self.wait = wait
     self.units = units
     self.inputs = inputs
@@ -209,6 +216,8 @@ package struct FrameworkInverseOffer: Hashable, Sendable {
   package var cause: Cause
   /// `nil`: no deadline.
   package var timeLeft: TimeSpan?
+  /// Whether this takes an earlier announcement back.
+  package var isRescinded = false
 
   package init(node: String, tasks: [String], cause: Cause, timeLeft: TimeSpan?) {
     (self.node, self.tasks, self.cause, self.timeLeft) = (node, tasks, cause, timeLeft)
@@ -222,6 +231,8 @@ package enum RescindReason: String, Hashable, Sendable {
   case wantedByOthers = "wanted-by-others"
   case rackLost = "rack-lost"
   case nodeLost = "node-lost"
+  case nodeDrained = "node-drained"
+  case nodeUnavailable = "node-unavailable"
   /// The limit of the role was lowered.
   case beyondLimit = "beyond-limit"
   /// The framework changed its demand.
@@ -235,29 +246,20 @@ package struct TaskUpdate: Hashable, Sendable {
   package var task: String
   /// `nil`: the framework has no such task.
   package var state: TaskState?
-  package var reason: FailureReason
+  package var reason = FailureReason.none
   /// The exit code, or the negated signal number.
-  package var status: Int32
+  package var status: Int32 = 0
   /// The node of the current or last attempt. Empty: none.
-  package var node: String
-  package var attempt: AttemptID
+  package var node = ""
+  package var attempt = AttemptID.none
+  /// The custom resources with IDs that the running attempt has got.
+  package var units: [CustomResourceAmount] = []
+  package var message = ""
+  /// The task whose result the runtime must add from the history. `nil`: the update is complete.
+  package var resultNumber: TaskNumber?
 
-  package init(
-    id: UInt64,
-    task: String,
-    state: TaskState?,
-    reason: FailureReason = .none,
-    status: Int32 = 0,
-    node: String = "",
-    attempt: AttemptID = .none
-  ) {
-    self.id = id
-    self.task = task
-    self.state = state
-    self.reason = reason
-    self.status = status
-    self.node = node
-    self.attempt = attempt
+  package init(id: UInt64, task: String, state: TaskState?) {
+    (self.id, self.task, self.state) = (id, task, state)
   }
 }
 

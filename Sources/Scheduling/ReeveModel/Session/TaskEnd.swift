@@ -168,19 +168,23 @@ package struct TaskStart: Hashable, Sendable {
   package var started: WallTime
   /// Why the rack chose this node. Set by the rack.
   package var placement: PlacementReason
+  /// The custom resources with IDs, such as ports, that the agent has chosen.
+  package var units: [CustomResourceAmount]
 
   package init(
     attempt: AttemptID,
     task: TaskNumber,
     node: NodeNumber,
     started: WallTime,
-    placement: PlacementReason = .unknown
+    placement: PlacementReason = .unknown,
+    units: [CustomResourceAmount] = []
   ) {
     self.attempt = attempt
     self.task = task
     self.node = node
     self.started = started
     self.placement = placement
+    self.units = units
   }
 }
 

@@ -47,6 +47,10 @@ package enum Limits {
   /// Amount of one custom resource, and number of its IDs.
   package static let units: Int64 = 1_000_000
   package static let unitIDs = 1_024
+  /// The times for which a framework can keep an offer that others need. They end before the offer expires.
+  package static let answerTime = TimeSpan.seconds(1)...TimeSpan.seconds(20)
+  /// A silent framework that gets the whole cluster still leaves others 90 % of that minute.
+  package static let defaultAnswerTimeMax = TimeSpan.seconds(5)
   /// A million cores, in thousandths of a core.
   package static let cpuMillis: Int64 = 1_000_000_000
   /// The least memory that a process needs. Smaller values usually lack a unit.

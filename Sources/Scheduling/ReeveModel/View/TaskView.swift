@@ -147,6 +147,8 @@ package struct TaskView: Hashable, Sendable {
     package var ranksPerNode: Int?
     /// The members of the current or last attempt, by rank. Empty: the task isn't a gang, or is pending.
     package var members: [MemberView] = []
+    /// The custom resources with IDs that the running attempt has got.
+    package var units: [CustomResourceAmount] = []
 
     package init(
       command: [String],

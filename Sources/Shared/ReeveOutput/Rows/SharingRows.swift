@@ -18,6 +18,7 @@ package struct FrameworkRow: Row {
       Field("role", .text(framework.role)),
       Field("user", .word(framework.user)),
       Field("state", .text(state)),
+      Field("answerTime", .thousandths(framework.answerTime.span.milliseconds)),
       Field("failover", .thousandths(framework.failoverTimeout.span.milliseconds)),
       Field(
         "leaves",

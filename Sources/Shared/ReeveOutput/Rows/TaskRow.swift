@@ -62,6 +62,7 @@ package struct TaskRow: Row {
     guard task.hasDetails, !details.settingsOnly else { return fields }
     let launchFields = [
       Field("container", Self.container(of: details)),
+      Field("resourceIds", .variables(details.resourceIds)),
       Field("perNode", details.perNode > 0 ? .integer(details.perNode) : .null),
       Field("members", .list(details.members.enumerated().map { .object(AttemptFields.of($1, rank: $0)) })),
     ]

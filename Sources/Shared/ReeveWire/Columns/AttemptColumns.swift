@@ -54,6 +54,10 @@ extension Reeve_V1_StartColumns {
     tasks = starts.map { $0.task.rawValue }
     nodes = starts.map { $0.node.rawValue }
     startedMicros = starts.map { $0.started.microseconds }
+    for row in starts.indices where !starts[row].units.isEmpty {
+      units += starts[row].units.map { Reeve_V1_Units($0) }
+      unitRows += starts[row].units.map { _ in UInt32(row) }
+    }
     let placementColumns = Reeve_V1_PlacementColumns(starts, \.placement)
     if !placementColumns.isNothing { placements = placementColumns }
   }
@@ -74,6 +78,11 @@ extension Array where Element == TaskStart {
         node: NodeNumber(nodes[i]),
         started: WallTime(microseconds: started[i])
       )
+    }
+    try check("unit_rows", length: wire.unitRows.count, is: wire.units.count)
+    for (row, unit) in zip(wire.unitRows, wire.units) {
+      guard row < count else { throw WireError("unit_rows", "found \(row), but there are \(count) rows") }
+      self[Int(row)].units.append(try CustomResourceAmount(ofTask: unit))
     }
     guard wire.hasPlacements else { return }
     try wire.placements.read("placements", count: count) { self[$0].placement = $1 }

@@ -11,6 +11,7 @@ extension Reeve_V1_SubscribedFramework {
     role = framework.info.role
     user = framework.info.user
     failoverMicros = framework.info.failover.microseconds
+    answerMicros = framework.info.answerTime.microseconds
     wallMicros = framework.submitted.microseconds
   }
 }
@@ -26,7 +27,8 @@ extension SubscribedFramework {
         name: wire.name,
         role: wire.role,
         user: wire.user,
-        failover: try TimeSpan("failover_micros", wire: wire.failoverMicros)
+        failover: try TimeSpan("failover_micros", wire: wire.failoverMicros),
+        answerTime: try TimeSpan("answer_micros", wire: wire.answerMicros)
       ),
       submitted: try WallTime("wall_micros", wire: wire.wallMicros)
     )

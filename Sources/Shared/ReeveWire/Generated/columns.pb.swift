@@ -286,6 +286,12 @@ package nonisolated struct Reeve_V1_StartColumns: Sendable {
   /// Clears the value of `placements`. Subsequent reads from it will return its default value.
   package mutating func clearPlacements() {self._placements = nil}
 
+  /// those with IDs that the attempts have got
+  package var units: [Reeve_V1_Units] = []
+
+  /// the row of each of `units`
+  package var unitRows: [UInt32] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1422,7 +1428,7 @@ nonisolated extension Reeve_V1_ImageUse: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_StartColumns: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StartColumns"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempts\0\u{1}tasks\0\u{1}nodes\0\u{3}started_micros\0\u{2}$placements\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempts\0\u{1}tasks\0\u{1}nodes\0\u{3}started_micros\0\u{1}units\0\u{3}unit_rows\0\u{2}\"placements\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1434,6 +1440,8 @@ nonisolated extension Reeve_V1_StartColumns: SwiftProtobuf.Message, SwiftProtobu
       case 2: try { try decoder.decodeRepeatedUInt64Field(value: &self.tasks) }()
       case 3: try { try decoder.decodeRepeatedUInt32Field(value: &self.nodes) }()
       case 4: try { try decoder.decodeRepeatedInt64Field(value: &self.startedMicros) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.units) }()
+      case 6: try { try decoder.decodeRepeatedUInt32Field(value: &self.unitRows) }()
       case 40: try { try decoder.decodeSingularMessageField(value: &self._placements) }()
       default: break
       }
@@ -1457,6 +1465,12 @@ nonisolated extension Reeve_V1_StartColumns: SwiftProtobuf.Message, SwiftProtobu
     if !self.startedMicros.isEmpty {
       try visitor.visitPackedInt64Field(value: self.startedMicros, fieldNumber: 4)
     }
+    if !self.units.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.units, fieldNumber: 5)
+    }
+    if !self.unitRows.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.unitRows, fieldNumber: 6)
+    }
     try { if let v = self._placements {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
     } }()
@@ -1469,6 +1483,8 @@ nonisolated extension Reeve_V1_StartColumns: SwiftProtobuf.Message, SwiftProtobu
     if lhs.nodes != rhs.nodes {return false}
     if lhs.startedMicros != rhs.startedMicros {return false}
     if lhs._placements != rhs._placements {return false}
+    if lhs.units != rhs.units {return false}
+    if lhs.unitRows != rhs.unitRows {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

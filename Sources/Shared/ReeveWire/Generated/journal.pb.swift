@@ -1200,6 +1200,9 @@ package nonisolated struct Reeve_V1_SubscribedFramework: Sendable {
 
   package var failoverMicros: Int64 = 0
 
+  /// 0: not declared
+  package var answerMicros: Int64 = 0
+
   /// of its first subscription, with which its job begins
   package var wallMicros: Int64 = 0
 
@@ -3696,7 +3699,7 @@ nonisolated extension Reeve_V1_JobClosed: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_SubscribedFramework: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubscribedFramework"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}framework\0\u{1}job\0\u{1}id\0\u{1}name\0\u{1}role\0\u{1}user\0\u{3}failover_micros\0\u{3}wall_micros\0\u{3}job_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}framework\0\u{1}job\0\u{1}id\0\u{1}name\0\u{1}role\0\u{1}user\0\u{3}failover_micros\0\u{3}wall_micros\0\u{3}job_id\0\u{3}answer_micros\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3713,6 +3716,7 @@ nonisolated extension Reeve_V1_SubscribedFramework: SwiftProtobuf.Message, Swift
       case 7: try { try decoder.decodeSingularInt64Field(value: &self.failoverMicros) }()
       case 8: try { try decoder.decodeSingularInt64Field(value: &self.wallMicros) }()
       case 9: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
+      case 10: try { try decoder.decodeSingularInt64Field(value: &self.answerMicros) }()
       default: break
       }
     }
@@ -3746,6 +3750,9 @@ nonisolated extension Reeve_V1_SubscribedFramework: SwiftProtobuf.Message, Swift
     if !self.jobID.isEmpty {
       try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 9)
     }
+    if self.answerMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.answerMicros, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3757,6 +3764,7 @@ nonisolated extension Reeve_V1_SubscribedFramework: SwiftProtobuf.Message, Swift
     if lhs.role != rhs.role {return false}
     if lhs.user != rhs.user {return false}
     if lhs.failoverMicros != rhs.failoverMicros {return false}
+    if lhs.answerMicros != rhs.answerMicros {return false}
     if lhs.wallMicros != rhs.wallMicros {return false}
     if lhs.jobID != rhs.jobID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}

@@ -131,6 +131,14 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     set {part = .receipts(newValue)}
   }
 
+  package var unitGrants: Reeve_V1_StartColumns {
+    get {
+      if case .unitGrants(let v)? = part {return v}
+      return Reeve_V1_StartColumns()
+    }
+    set {part = .unitGrants(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Part: Equatable, Sendable {
@@ -147,6 +155,7 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     case writes(Reeve_V1_SnapshotWrites)
     case gang(Reeve_V1_SnapshotGang)
     case receipts(Reeve_V1_SnapshotReceipts)
+    case unitGrants(Reeve_V1_StartColumns)
 
   }
 
@@ -411,38 +420,40 @@ package nonisolated struct Reeve_V1_RunTimes: Sendable {
   package init() {}
 }
 
-package nonisolated struct Reeve_V1_SnapshotFramework: Sendable {
+package nonisolated struct Reeve_V1_SnapshotFramework: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   package var framework: Reeve_V1_SubscribedFramework {
-    get {_framework ?? Reeve_V1_SubscribedFramework()}
-    set {_framework = newValue}
+    get {_storage._framework ?? Reeve_V1_SubscribedFramework()}
+    set {_uniqueStorage()._framework = newValue}
   }
   /// Returns true if `framework` has been explicitly set.
-  package var hasFramework: Bool {self._framework != nil}
+  package var hasFramework: Bool {_storage._framework != nil}
   /// Clears the value of `framework`. Subsequent reads from it will return its default value.
-  package mutating func clearFramework() {self._framework = nil}
+  package mutating func clearFramework() {_uniqueStorage()._framework = nil}
 
-  package var removed: Bool = false
+  package var removed: Bool {
+    get {_storage._removed}
+    set {_uniqueStorage()._removed = newValue}
+  }
 
   /// only with `removed`
   package var end: Reeve_V1_FrameworkEnd {
-    get {_end ?? Reeve_V1_FrameworkEnd()}
-    set {_end = newValue}
+    get {_storage._end ?? Reeve_V1_FrameworkEnd()}
+    set {_uniqueStorage()._end = newValue}
   }
   /// Returns true if `end` has been explicitly set.
-  package var hasEnd: Bool {self._end != nil}
+  package var hasEnd: Bool {_storage._end != nil}
   /// Clears the value of `end`. Subsequent reads from it will return its default value.
-  package mutating func clearEnd() {self._end = nil}
+  package mutating func clearEnd() {_uniqueStorage()._end = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _framework: Reeve_V1_SubscribedFramework? = nil
-  fileprivate var _end: Reeve_V1_FrameworkEnd? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// Ends that frameworks have not acknowledged. One entry a task in every column.
@@ -1053,7 +1064,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotPart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0\u{1}gang\0\u{1}receipts\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0\u{1}gang\0\u{1}receipts\0\u{4}\u{3}unit_grants\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1217,6 +1228,19 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
           self.part = .receipts(v)
         }
       }()
+      case 15: try {
+        var v: Reeve_V1_StartColumns?
+        var hadOneofValue = false
+        if let current = self.part {
+          hadOneofValue = true
+          if case .unitGrants(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.part = .unitGrants(v)
+        }
+      }()
       default: break
       }
     }
@@ -1275,6 +1299,10 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
     case .receipts?: try {
       guard case .receipts(let v)? = self.part else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+    }()
+    case .unitGrants?: try {
+      guard case .unitGrants(let v)? = self.part else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
     }()
     case nil: break
     }
@@ -1698,41 +1726,81 @@ nonisolated extension Reeve_V1_SnapshotFramework: SwiftProtobuf.Message, SwiftPr
   package static let protoMessageName: String = _protobuf_package + ".SnapshotFramework"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}framework\0\u{1}removed\0\u{1}end\0")
 
+  fileprivate class _StorageClass {
+    var _framework: Reeve_V1_SubscribedFramework? = nil
+    var _removed: Bool = false
+    var _end: Reeve_V1_FrameworkEnd? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _framework = source._framework
+      _removed = source._removed
+      _end = source._end
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._framework) }()
-      case 2: try { try decoder.decodeSingularBoolField(value: &self.removed) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._end) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._framework) }()
+        case 2: try { try decoder.decodeSingularBoolField(value: &_storage._removed) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._end) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._framework {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if self.removed != false {
-      try visitor.visitSingularBoolField(value: self.removed, fieldNumber: 2)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._framework {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if _storage._removed != false {
+        try visitor.visitSingularBoolField(value: _storage._removed, fieldNumber: 2)
+      }
+      try { if let v = _storage._end {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
     }
-    try { if let v = self._end {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_SnapshotFramework, rhs: Reeve_V1_SnapshotFramework) -> Bool {
-    if lhs._framework != rhs._framework {return false}
-    if lhs.removed != rhs.removed {return false}
-    if lhs._end != rhs._end {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._framework != rhs_storage._framework {return false}
+        if _storage._removed != rhs_storage._removed {return false}
+        if _storage._end != rhs_storage._end {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

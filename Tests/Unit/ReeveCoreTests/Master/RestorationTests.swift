@@ -183,7 +183,7 @@ import Testing
 extension SnapshotPart {
   fileprivate var isUncounted: Bool {
     switch self {
-    case .setbacks, .awaited, .unacknowledged, .outputs: true
+    case .setbacks, .unitGrants, .awaited, .unacknowledged, .outputs: true
     default: false
     }
   }

@@ -50,6 +50,7 @@ class Framework:
         id: A process that subscribes with the same ID takes over the tasks (default: random).
             If that framework has ended, a new one starts.
         failover: The time for which tasks continue without a connection: seconds, or a text such as "1m".
+        answer_time: How long you keep an offer while others wait (default: one second, and more after late accepts).
         cluster: A `Cluster`, or the name of one (default: the one that the command line uses).
         connect_timeout: The seconds to wait for the first connection.
 
@@ -64,6 +65,7 @@ class Framework:
         name: str = "",
         role: str = "",
         failover: float | str = 0,
+        answer_time: float | str = 0,
         cluster: Cluster | str | None = None,
         connect_timeout: float = 30,
     ) -> None:
@@ -79,6 +81,7 @@ class Framework:
         self._subscribe = pb.Subscribe(
             framework_id=self.id, display_name=name, role=role, failover_timeout=duration(failover, "failover")
         )
+        self._subscribe.answer_time.CopyFrom(duration(answer_time, "answer_time"))
         self._stream = Stream()
         self._subscribed = asyncio.Event()
         self._leaving = False
@@ -139,18 +142,19 @@ class Framework:
             if valid := [offer for offer in offers if offer.expires > now]:
                 yield valid
             else:
-                # The master rejects this answer, but it ends the pause for frameworks that don't answer.
+                # The offer has ended, but this answer ends the pause for frameworks that don't answer.
                 decline = pb.DeclineOffers(offer_ids=[offers[-1].id])
                 self._stream.send(pb.OpenSessionRequest(serial=next(self._serials), decline=decline))
 
     async def inverse_offers(self) -> AsyncIterator[InverseOffer]:
         """Yields announcements that tasks are going to be stopped. A task can be announced more than once.
 
-        Move their work elsewhere and `kill` them. Otherwise they are stopped at the deadline, and restart on other nodes.
+        Move their work elsewhere and `kill` them. Otherwise they are stopped at the deadline, and become pending.
+        If the reason goes away, you get the announcement again, with `rescinded`.
         """
         while await self._inverse_offers.wait():
-            tasks, offer = self._inverse_offers.first()
-            self._inverse_offers.remove(tasks)
+            key, offer = self._inverse_offers.first()
+            self._inverse_offers.remove(key)
             yield offer
 
     async def accept(self, offers: Iterable[Offer], tasks: Sequence[TaskSpec], *, request_id: str | None = None) -> int:
@@ -176,9 +180,12 @@ class Framework:
         reply = await self._request(pb.OpenSessionRequest(accept=message), serial)
         return reply.count
 
-    async def decline(self, offers: Iterable[Offer]) -> None:
-        """Returns offers. Each decline delays the next offers of these shapes more, until you change the demand."""
-        await self._request(pb.OpenSessionRequest(decline=pb.DeclineOffers(offer_ids=[offer.id for offer in offers])))
+    async def decline(self, offers: Iterable[Offer], duration: float | str = 0) -> None:
+        """Returns offers, and ignores ended ones. Each decline delays the next offers more, until you raise the demand.
+
+        For `duration`, a pinned demand gets only other nodes, and any other demand gets no offers.
+        """
+        await self._request(pb.OpenSessionRequest(decline=wire.decline(offers, duration)))
 
     async def kill(self, tasks: Iterable[str]) -> int:
         """Kills tasks, and returns how many it affected. For each of the others you get an update."""
@@ -285,7 +292,9 @@ class Framework:
                         self._offers.put(id, replace(unread, expires=0))
             case "inverse_offers":
                 for inverse in map(wire.inverse_offer, message.inverse_offers.offers):
-                    self._inverse_offers.put(inverse.tasks, inverse)
+                    key = (inverse.node, *inverse.tasks)
+                    self._inverse_offers.remove(key)  # The newest announcement must come last.
+                    self._inverse_offers.put(key, inverse)
             case "updates":
                 for update in map(wire.update, message.updates.updates):
                     self._take_in(update)

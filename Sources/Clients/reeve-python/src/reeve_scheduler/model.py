@@ -54,7 +54,7 @@ class Demand:
     """A request for `count` slices of one shape.
 
     Offers carry the `key` of their demand. If you name `racks`, other racks are offered only after `wait`
-    (seconds, or a text such as "5s"). A `pinned` slice is on one node. Otherwise the rack chooses the node.
+    (seconds, or a text such as "5s"). A `pinned` slice names its node, and its tasks never restart on another one.
     """
 
     shape: Resources
@@ -121,6 +121,8 @@ class InverseOffer:
     reason: InverseOfferReason
     deadline: float | None
     """The time of SIGTERM, on the clock of `time.monotonic`. `None`: a drain that waits until the tasks end."""
+    rescinded: bool = False
+    """Whether this takes an earlier announcement back, for example because the drain was cancelled."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -150,9 +152,18 @@ class Update:
     node: str
     """The node of the latest attempt. Empty: none."""
     attempt: str
-    """The ID of the latest attempt, such as "1.17". Empty: the task waits for its next attempt, or had none."""
+    """The ID of the latest attempt, such as "1.17". Empty: none."""
     id: int
     """The number that acknowledges this update. 0: it needs no acknowledgement."""
+    message: str = ""
+    """For people: why the task has failed, was cancelled or is pending again."""
+    resource_ids: Mapping[str, tuple[str, ...]] = field(default_factory=dict, hash=False)
+    """The IDs of the custom resources that a running task has got, such as `{"gpu": ("0", "3")}`."""
+
+    @property
+    def ports(self) -> tuple[int, ...]:
+        """The ports of a running task."""
+        return tuple(int(id) for id in self.resource_ids.get("port", ()) if id.isdigit())
 
     @property
     def ended(self) -> bool:

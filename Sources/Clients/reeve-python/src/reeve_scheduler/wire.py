@@ -57,11 +57,16 @@ def offer(message: pb.Offer) -> Offer:
     )
 
 
+def decline(offers: Iterable[Offer], span: float | str) -> pb.DeclineOffers:
+    """Encodes a decline. Raises `ReeveError` for an invalid duration."""
+    return pb.DeclineOffers(offer_ids=[offer.id for offer in offers], duration=duration(span, "duration"))
+
+
 def inverse_offer(message: pb.InverseOffer) -> InverseOffer:
     """Decodes an inverse offer. Its remaining time starts now."""
     reason = decode_word(pb.InverseOfferReason, InverseOfferReason, message.reason)
     deadline = time.monotonic() + message.time_left.ToNanoseconds() / 1e9 if message.HasField("time_left") else None
-    return InverseOffer(message.node, tuple(message.task_ids), reason, deadline)
+    return InverseOffer(message.node, tuple(message.task_ids), reason, deadline, message.rescinded)
 
 
 def location(message: pb.FileLocation) -> FileLocation:
@@ -80,4 +85,6 @@ def update(message: pb.TaskUpdate) -> Update:
         node=message.node,
         attempt=message.attempt_id,
         id=message.update_id,
+        message=message.message,
+        resource_ids={name: tuple(ids.split(",")) for name, ids in message.resource_ids.items()},
     )

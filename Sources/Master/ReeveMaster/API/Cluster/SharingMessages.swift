@@ -119,6 +119,7 @@ extension Reeve_Api_V1_Framework {
     if view.job.submitted != .none {
       (jobID, createTime) = (view.job.id.text, Google_Protobuf_Timestamp(view.job.submitted))
     }
+    answerTime = Google_Protobuf_Duration(view.info.answerTime)
     failoverTimeout = Google_Protobuf_Duration(view.info.failover)
     if !connected { remainingFailover = Google_Protobuf_Duration(view.leaves) }
     (used, offered) = (Reeve_Api_V1_Resources(view.used.standard), Reeve_Api_V1_Resources(view.offered))

@@ -152,7 +152,8 @@ final class PublicFrameworkSession: Sendable {
     case .rescinded(let offers, let reason):
       response.rescinded.offerIds = offers.map(\.rawValue)
       response.rescinded.reason = Reeve_Api_V1_RescindReason(reason)
-    case .updates(let updates): response.updates.updates = updates.map { Reeve_Api_V1_TaskUpdate($0) }
+    case .updates(let updates):
+      response.updates.updates = updates.map { Reeve_Api_V1_TaskUpdate(runtime.complete($0)) }
     case .inverseOffers(let offers):
       response.inverseOffers.offers = offers.map { Reeve_Api_V1_InverseOffer($0) }
     case .reply(let number, let result):
@@ -171,7 +172,8 @@ final class PublicFrameworkSession: Sendable {
     case .refused(let refusal):
       throw RPCError(
         refusal.inSession("subscribe"),
-        as: refusal.code == .unavailable ? .unavailable : .aborted
+        as: refusal.code == .unavailable
+          ? .unavailable : refusal.code == .invalid ? .invalidArgument : .aborted
       )
     }
     return response

@@ -12,7 +12,8 @@ extension FrameworkInfo {
       id: JobID(message.frameworkID),
       name: message.displayName,
       role: message.role,
-      failover: try TimeSpan(timeout: message.failoverTimeout, field: "failover_timeout")
+      failover: try TimeSpan(timeout: message.failoverTimeout, field: "failover_timeout"),
+      answerTime: try TimeSpan(timeout: message.answerTime, field: "answer_time")
     )
     try validate()
   }
@@ -34,7 +35,11 @@ extension FrameworkRequest {
       let defaults = spec.splitTemplates(by: accept.tasks.map { SliceDefaults(unsetIn: $0) })
       self = .accept(accept.offerIds.map { OfferID($0) }, spec, hasRoom: true, defaults: defaults)
     case .setDemand(let message): self = .demand(try Self.checked(message.demands))
-    case .decline(let message): self = .decline(message.offerIds.map { OfferID($0) })
+    case .decline(let message):
+      guard !message.offerIds.isEmpty else { throw .missing("offer_ids", hint: "name at least one offer") }
+      try checkCount(message.offerIds.count, atMost: Self.declinedOffersMax, of: "offer_ids")
+      let duration = try TimeSpan(timeout: message.duration, field: "duration")
+      self = .decline(message.offerIds.map { OfferID($0) }, duration: duration)
     case .acknowledge(let message): self = .acknowledge(message.updateIds)
     case .kill(let message):
       guard !message.taskIds.isEmpty else { throw .missing("task_ids", hint: "name the tasks to stop") }
@@ -80,6 +85,8 @@ extension FrameworkRequest {
 
   /// The demands of one framework. Each round of the allocator visits all of them.
   private static let demandsMax = 256
+  /// The offers of one decline. No framework has more open ones.
+  private static let declinedOffersMax = 16_384
   /// The files of one request. Each is a query to all racks.
   private static let locatedFilesMax = 1_000
 
@@ -158,6 +165,7 @@ extension ShapeDemand {
       wait: try TimeSpan(timeout: demand.preferenceTimeout, field: "preference_timeout"),
       isPinned: demand.pinned || !demand.prefer.isEmpty
     )
+    bindsTasks = demand.pinned
     guard resources.cpuMillis > 0 else {
       throw Refusal(
         .invalid,
@@ -264,6 +272,8 @@ extension Reeve_Api_V1_Offer {
 }
 
 extension [CustomResourceAmount] {
+  var idsByName: [String: String] { reduce(into: [:]) { $0[$1.name] = $1.ids.joined(separator: ",") } }
+
   /// The two fields that messages about slices have for their custom resources.
   var gpusAndOthers: (Double, [String: Int64]) {
     var counts = reduce(into: [String: Int64]()) { $0[$1.name] = $1.count }
@@ -275,7 +285,7 @@ extension [CustomResourceAmount] {
 extension Reeve_Api_V1_InverseOffer {
   init(_ offer: FrameworkInverseOffer) {
     self.init()
-    (node, taskIds) = (offer.node, offer.tasks)
+    (node, taskIds, rescinded) = (offer.node, offer.tasks, offer.isRescinded)
     if let span = offer.timeLeft { timeLeft = Google_Protobuf_Duration(span) }
     switch offer.cause {
     case .drain: reason = .drain
@@ -304,6 +314,8 @@ extension Reeve_Api_V1_RescindReason {
     case .wantedByOthers: self = .wantedByOthers
     case .rackLost: self = .rackLost
     case .nodeLost: self = .nodeLost
+    case .nodeDrained: self = .nodeDrained
+    case .nodeUnavailable: self = .nodeUnavailable
     case .beyondLimit: self = .beyondLimit
     case .notDemanded: self = .notDemanded
     }
@@ -316,6 +328,8 @@ extension Reeve_Api_V1_TaskUpdate {
     (updateID, taskID, node) = (update.id, update.task, update.node)
     state = update.state.map { Reeve_Api_V1_TaskState($0) } ?? .unspecified
     reason = Reeve_Api_V1_FailureReason(update.reason)
+    resourceIds = update.units.idsByName
+    if !update.message.isEmpty { message = String(update.message.unicodeScalars.prefix(1_024)) }
     if update.attempt != .none { attemptID = update.attempt.description }
     guard update.state?.isTerminal == true else { return }
     if update.status < 0 {

@@ -105,6 +105,7 @@ extension Reeve_Api_V1_TaskDetails {
     command = details.command
     env = details.environment.byName
     secrets = details.secrets
+    resourceIds = details.units.idsByName
     if let value = details.value { arrayValue = value }
     if let end = details.end {
       results = end.outputs.values.byName

@@ -51,6 +51,8 @@ struct NodeScope: Sendable {
   var racks: [RackNumber] = []
   /// The only nodes that it may use. `nil`: all.
   var nodes: Set<Int>?
+  /// The nodes that its framework has declined for some time.
+  var refusedNodes: Set<Int> = []
   /// The racks that a gang prefers.
   var nearRacks: Set<RackNumber> = []
   /// The nodes that a gang prefers, and until when it waits for them.

@@ -22,6 +22,7 @@ extension Allocator {
     var count = min(countMax, demand.open, Self.offeredSlicesMax - frameworks[framework].offeredCount)
     if demand.declared.isPinned { count = min(count, pinnedSlicesLeft(for: framework)) }
     guard count > 0 else { throw .paused }
+    for end in demand.refusedNodes.values where end > round.now { scheduleRound(at: end) }
     guard locateInputs(of: demand, by: framework, at: round.now, &cluster, &frameworks, &data) else {
       throw .locatingInputs
     }
@@ -119,8 +120,20 @@ extension Allocator {
     frameworks[name.framework].offer(count, of: demand.key, name.shape, amounts)
   }
 
-  /// Limits a demand to its preferred racks and nodes while these are worth waiting for.
+  /// The nodes that a request may use now.
   func scope(of name: RequestKey, _ cluster: inout Cluster, _ frameworks: FrameworkSessions) -> NodeScope {
+    var scope = preferredScope(of: name, &cluster, frameworks)
+    for (node, end) in frameworks[name.framework].demand(named: name)?.refusedNodes ?? [:]
+    where end > round.now {
+      scope.refusedNodes.insert(node)
+    }
+    return scope
+  }
+
+  /// Limits a demand to its preferred racks and nodes while these are worth waiting for.
+  private func preferredScope(of name: RequestKey, _ cluster: inout Cluster, _ frameworks: FrameworkSessions)
+    -> NodeScope
+  {
     guard let demand = frameworks[name.framework].demand(named: name),
       demand.waitEnd(in: &cluster) > round.now, !cluster.shapes.isGang(demand.shape)
     else { return NodeScope() }

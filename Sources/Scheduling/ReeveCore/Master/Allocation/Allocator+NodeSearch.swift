@@ -34,7 +34,9 @@ extension Allocator {
     let rule = cluster.rule(for: request.shape)
     var candidates = cluster.nodes.fittingNodes(for: request.shape, in: cluster.shapes, by: rule)
     guard !candidates.isEmpty else { throw .noRoom }
-    if request.scope.isRestricted || cluster.shapes[request.shape].placement.rackAntiAffinity != nil {
+    if request.scope.isRestricted || !request.scope.refusedNodes.isEmpty
+      || cluster.shapes[request.shape].placement.rackAntiAffinity != nil
+    {
       candidates.removeAll { !cluster.isAllowed($0.index, for: request) }
     }
     guard let firstNode = candidates.first?.index else { throw .noRoom }

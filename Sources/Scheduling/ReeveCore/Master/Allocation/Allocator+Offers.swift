@@ -75,6 +75,35 @@ extension Allocator {
     dropReservations(&cluster, &frameworks) { $0.framework == framework && $0.key != nil }
   }
 
+  /// Takes declined offers back, and refuses their node or their whole demand for `duration`.
+  /// - Returns: the number of offers that were still open.
+  mutating func decline(
+    _ ids: [OfferID],
+    by framework: FrameworkNumber,
+    for duration: TimeSpan,
+    at now: Instant,
+    _ cluster: inout Cluster,
+    _ frameworks: inout FrameworkSessions
+  ) -> Int {
+    let openIDs = Set(ids.filter { offers[$0]?.framework == framework }).sorted()
+    for row in openIDs.compactMap({ offers[$0] }) {
+      let node = cluster.nodeIndex(of: row)
+      frameworks[framework].changeDemand(row.key, row.shape) { demand in
+        if duration > .zero, let node, demand.declared.bindsTasks, row.members.isEmpty {
+          demand.refusedNodes[node] = now + duration
+        } else if duration > .zero {
+          demand.refusedUntil = now + duration
+        }
+        guard let node else { return demand.preference.rackDeclines[row.rack, default: 0] += 1 }
+        demand.preference.nodeDeclines[node, default: 0] += 1
+      }
+    }
+    pauseDemands(openIDs, at: now, &cluster, &frameworks)
+    for id in openIDs { takeBack(id, &cluster, &frameworks) }
+    frameworks[framework].offerCounts.declined += openIDs.count
+    return openIDs.count
+  }
+
   /// Pauses the demands of declined or expired offers. The pause doubles each time.
   ///
   /// It stays short while a framework declines each node for the first time, so that it can search for one.
@@ -93,8 +122,7 @@ extension Allocator {
       let node = cluster.nodeIndex(of: row)
       frameworks[row.framework].changeDemand(row.key, row.shape) { demand in
         let repeats = node.flatMap { demand.preference.nodeDeclines[$0] }.map { $0 - 1 } ?? .max
-        demand.pausedUntil =
-          now + TimeSpan(microseconds: min(pauseMax, first << min(demand.declines, repeats, 16)))
+        demand.pause(until: now + .microseconds(min(pauseMax, first << min(demand.declines, repeats, 16))))
         demand.declines += 1
       }
     }

@@ -41,9 +41,11 @@ extension Allocator {
     var starving: Set<RequestKey> = []
     for request in round.blocked.prefix(queue.ready.shares.hasGuarantees ? Allocator.shallowDepth : 0) {
       // Others shouldn't lose their work for offers that are never answered.
-      guard request.key.demandKey == nil || frameworks[request.key.framework].silenceCount == 0 else {
+      guard request.key.demandKey == nil || frameworks[request.key.framework].timer.silenceCount == 0 else {
         continue
       }
+      // The rack could free a node that the framework refuses.
+      guard request.scope.refusedNodes.isEmpty else { continue }
       let countBelowGuarantee = countWithinGuarantee(of: request, &cluster, queue)
       let count = min(countBelowGuarantee, waitingCount(of: request, &cluster, queue, frameworks))
       guard count > 0, let starvingSince = starvation[request.key] else { continue }

@@ -73,7 +73,8 @@ extension Allocator {
     _ granted: [GrantedReservation],
     by rack: RackNumber,
     at now: Instant,
-    _ cluster: inout Cluster
+    _ cluster: inout Cluster,
+    _ frameworks: inout FrameworkSessions
   ) -> [(FrameworkNumber, FrameworkOffer)] {
     var slices: OrderedDictionary<PinnedSlices, [ReservationID]> = [:]
     for room in granted {
@@ -81,6 +82,16 @@ extension Allocator {
       else { continue }
       reservations.change(room.id) { $0.node = room.node }
       guard let key = row.key else { continue }
+      // The rack chooses another node if the predicted one has filled up.
+      if let node = cluster.nodes.index(of: room.node, in: rack),
+        let end = frameworks[row.framework].demand(named: row.name)?.refusedNodes[node], now < end
+      {
+        drop(room.id, &cluster, &frameworks)
+        frameworks[row.framework].changeDemand(key, row.shape) {
+          $0.pause(until: now + settings.declinePause)
+        }
+        continue
+      }
       reservations.change(room.id) { $0.isOffered = true }
       let slice = PinnedSlices(framework: row.framework, key: key, shape: row.shape, node: room.node)
       slices[slice, default: []].append(room.id)

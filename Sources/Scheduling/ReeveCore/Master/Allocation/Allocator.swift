@@ -52,20 +52,20 @@ extension Allocator {
 // Look-ups of offers.
 extension Allocator {
   /// Offers that weren't answered within `offerExpiry`.
-  func expiredOffers(at now: Instant) -> [OfferID] { offers.created(by: now - settings.offerExpiry) }
+  func expiredOffers(at now: Instant) -> [OfferID] { offers.overdue(at: now) { _ in settings.offerExpiry } }
 
-  /// Offers older than `contestedOfferTimeout`, if another framework waits for resources.
-  func hoardedOffers(at now: Instant) -> [OfferID] {
-    guard !contenders.isEmpty else { return [] }
-    return offers.created(by: now - settings.contestedOfferTimeout).filter { id in
-      guard let row = offers[id] else { return false }
-      return contenders.contains { $0 != row.framework }
-    }
+  /// Offers that weren't answered in time while others wait for resources.
+  func hoardedOffers(at now: Instant, _ frameworks: FrameworkSessions) -> [OfferID] {
+    offers.overdue(at: now) { offerAgeMax(of: $0, frameworks) }
   }
 
-  /// The time at which the oldest offer expires.
-  var offersDeadline: Instant? {
-    offers.oldest.map { $0 + (contenders.isEmpty ? settings.offerExpiry : settings.contestedOfferTimeout) }
+  /// The time at which the next offer ends.
+  func offersDeadline(_ frameworks: FrameworkSessions) -> Instant? {
+    offers.deadline { offerAgeMax(of: $0, frameworks) }
+  }
+
+  private func offerAgeMax(of framework: FrameworkNumber, _ frameworks: FrameworkSessions) -> TimeSpan {
+    contenders.contains { $0 != framework } ? frameworks[framework].timer.answerTime : settings.offerExpiry
   }
 
   func offer(_ id: OfferID) -> OfferTable.OutstandingOffer? { offers[id] }

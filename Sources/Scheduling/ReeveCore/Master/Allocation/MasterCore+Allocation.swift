@@ -73,14 +73,13 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     for id in unheld {
-      rescind(
+      rescindFromNodes(
         allocator.recordRefusal(of: id, by: rack, at: now, &cluster, &frameworks),
-        for: .nodeLost,
         into: &effects
       )
     }
     guard !granted.isEmpty else { return }
-    for (framework, offer) in allocator.recordGrants(granted, by: rack, at: now, &cluster) {
+    for (framework, offer) in allocator.recordGrants(granted, by: rack, at: now, &cluster, &frameworks) {
       send([offer], to: framework, into: &effects)
     }
   }

@@ -25,8 +25,8 @@ struct OfferTable: Sendable {
   }
 
   private(set) var rows: [OfferID: OutstandingOffer] = [:]
-  /// All offers since the oldest open one, in the order of their creation. Some may be answered.
-  private var creationOrder = Deque<OfferID>()
+  /// The offers of each framework since its oldest open one, in the order of their creation. Some may be answered.
+  private var creationOrder: [FrameworkNumber: Deque<OfferID>] = [:]
   private var nextNumber: UInt64 = 1
   private var lastChargeNumber: UInt64 = 0
 
@@ -42,29 +42,38 @@ struct OfferTable: Sendable {
     let id = OfferID(term: term, number: nextNumber)
     nextNumber += 1
     rows[id] = row
-    creationOrder.append(id)
+    creationOrder[row.framework, default: []].append(id)
     return id
   }
 
   /// Removes an offer that is answered or void.
   mutating func remove(_ id: OfferID) -> OutstandingOffer? {
-    let row = rows.removeValue(forKey: id)
-    while let first = creationOrder.first, rows[first] == nil { creationOrder.removeFirst() }
+    guard let row = rows.removeValue(forKey: id), var order = creationOrder.removeValue(forKey: row.framework)
+    else { return nil }
+    while let first = order.first, rows[first] == nil { order.removeFirst() }
+    if !order.isEmpty { creationOrder[row.framework] = order }
     return row
   }
 
-  /// The creation time of the oldest open offer.
-  var oldest: Instant? { creationOrder.first.flatMap { rows[$0]?.createdAt } }
+  /// When the first offer reaches the age that its framework is allowed.
+  func deadline(ageMax: (FrameworkNumber) -> TimeSpan) -> Instant? {
+    creationOrder.values.compactMap { $0.first.flatMap { rows[$0] } }.map {
+      $0.createdAt + ageMax($0.framework)
+    }.min()
+  }
 
-  /// Open offers created at `cutoff` or before, the oldest first.
-  func created(by cutoff: Instant) -> [OfferID] {
-    creationOrder.lazy.prefix { id in rows[id].map { $0.createdAt <= cutoff } ?? true }.filter {
-      rows[$0] != nil
+  /// Open offers that have reached the age that their framework is allowed, the oldest first.
+  func overdue(at now: Instant, ageMax: (FrameworkNumber) -> TimeSpan) -> [OfferID] {
+    var ids: [OfferID] = []
+    for (framework, order) in creationOrder {
+      let cutoff = now - ageMax(framework)
+      ids += order.prefix { rows[$0]?.createdAt ?? cutoff <= cutoff }.filter { rows[$0] != nil }
     }
+    return ids.sorted()
   }
 
   /// Open offers that meet a condition, the oldest first.
   func all(where isWanted: (OutstandingOffer) -> Bool) -> [OfferID] {
-    creationOrder.filter { id in rows[id].map(isWanted) ?? false }
+    rows.compactMap { isWanted($0.value) ? $0.key : nil }.sorted()
   }
 }

@@ -17,14 +17,9 @@ struct FrameworkSession: Sendable {
   /// The number of slices in them.
   private(set) var offeredCount = 0
   var offerCounts = FrameworkView.OfferCounts()
-  /// When it last accepted or declined an open offer.
-  private(set) var answeredAt = Instant(microseconds: .min)
-  /// The end of the pause of all demands, after it has left offers unanswered that others needed.
-  private var silencedUntil: Instant?
-  /// The number of such pauses since `answeredAt`.
-  private(set) var silenceCount = 0
+  var timer = AnswerTimer()
   /// The inverse offers of this session.
-  var announced: [AttemptID: EvictionTable.Eviction] = [:]
+  var announced: [TaskAttempt: EvictionTable.Eviction] = [:]
   /// Tasks that racks have returned. They are assigned again without an offer.
   var returned = ReturnedTasks()
   /// Tasks with an update to send, in the order of their changes.
@@ -49,6 +44,9 @@ struct FrameworkSession: Sendable {
     var declines = 0
     /// The end of the pause after such an offer.
     var pausedUntil: Instant?
+    /// The end of a decline with a duration, for the whole demand and by index in `OfferedNodes`.
+    var refusedUntil: Instant?
+    var refusedNodes: [Int: Instant] = [:]
     var preference = NodePreference()
     /// The first query for the demand's inputs, and the time of the last one.
     var inputSearch: (query: UInt64, askedAt: Instant)?
@@ -62,6 +60,11 @@ struct FrameworkSession: Sendable {
     func waitEnd(in cluster: inout Cluster) -> Instant {
       let usesDefault = declared.wait == .zero && !declared.preferences.isEmpty
       return declaredAt + (usesDefault ? cluster.localityWait ?? .zero : declared.wait)
+    }
+
+    /// Starts or ends a pause. It never ends before a refusal.
+    mutating func pause(until end: Instant?) {
+      pausedUntil = end.map { max($0, refusedUntil ?? $0) } ?? refusedUntil
     }
 
     func isOn(at now: Instant) -> Bool { open > 0 && (pausedUntil.map { $0 <= now } ?? true) }
@@ -82,6 +85,7 @@ struct FrameworkSession: Sendable {
       (demand.preference, demand.inputSearch) = (oldDemand.preference, oldDemand.inputSearch)
       if frameworkDemand.count <= oldDemand.declared.count {
         (demand.declines, demand.pausedUntil) = (oldDemand.declines, oldDemand.pausedUntil)
+        (demand.refusedUntil, demand.refusedNodes) = (oldDemand.refusedUntil, oldDemand.refusedNodes)
       }
       return demand
     }
@@ -139,20 +143,12 @@ struct FrameworkSession: Sendable {
     session != nil && !isSilenced(at: now) && demands.contains { $0.isOn(at: now) }
   }
 
-  func isSilenced(at now: Instant) -> Bool { silencedUntil.map { now < $0 } ?? false }
-
-  mutating func silence(until end: Instant) { (silencedUntil, silenceCount) = (end, silenceCount + 1) }
-
-  /// Ends the pause. A late answer ends only the first one, so that a slow framework can't hold resources forever.
-  mutating func recordAnswer(isInTime: Bool, at now: Instant) {
-    if isInTime { (answeredAt, silenceCount) = (now, 0) }
-    if silenceCount <= 1 { silencedUntil = nil }
-  }
+  func isSilenced(at now: Instant) -> Bool { timer.silencedUntil.map { now < $0 } ?? false }
 
   /// The earliest end of a demand's pause.
   func nextTurn(after now: Instant) -> Instant? {
     guard session != nil else { return nil }
-    if isSilenced(at: now) { return silencedUntil }
+    if isSilenced(at: now) { return timer.silencedUntil }
     return demands.lazy.filter { $0.open > 0 }.compactMap(\.pausedUntil).filter { $0 > now }.min()
   }
 
@@ -276,6 +272,20 @@ struct FrameworkSessions: Sendable {
       usage += state.frameworks[number].used + self[number].offered
     }
     return usage
+  }
+
+  /// The constraint that keeps the tasks of pinned demands on the accepted nodes, in all their attempts.
+  func nodeBinding(of rows: [OfferTable.OutstandingOffer], _ cluster: inout Cluster) throws(Refusal)
+    -> [AttributeConstraint]
+  {
+    let isBound = rows.map { self[$0.framework].demand(named: $0.name)?.declared.bindsTasks == true }
+    if let other = isBound.firstIndex(of: !isBound[0]) {
+      let hint = "accept the offers of pinned demands separately"
+      throw Refusal(.invalid, field: "offers[\(other)]", "only some of the offers are pinned", hint: hint)
+    }
+    guard isBound[0] else { return [] }
+    let nodes = rows.flatMap { cluster.nodeNumbers(of: $0) }
+    return [AttributeConstraint("node", in: nodes.map { cluster.state.registry[$0].name })]
   }
 
   /// Keeps one entry for each framework of the table. New ones count as disconnected from the given time.

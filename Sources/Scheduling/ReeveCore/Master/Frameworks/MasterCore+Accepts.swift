@@ -32,7 +32,7 @@ extension MasterCore {
     let rows = try rows(ids, of: framework)
     try applyNodes(of: rows, to: &spec)
     let rack = try rack(of: rows)
-    let constraints = try constraints(of: rows)
+    let constraints = try constraints(of: rows) + frameworks.nodeBinding(of: rows, &cluster)
     try apply(defaults, of: rows, to: &spec)
     try Self.checkReady(spec)
     // The answer to an accept has no warnings.
@@ -101,7 +101,8 @@ extension MasterCore {
       let node = cluster.nodeIndex(of: row)
       frameworks[framework].changeDemand(row.key, row.shape) { demand in
         demand.declared.count -= min(demand.declared.count, count)
-        (demand.declines, demand.pausedUntil) = (0, nil)
+        demand.declines = 0
+        demand.pause(until: nil)
         demand.preference.rackDeclines[row.rack] = nil
         if let node { demand.preference.nodeDeclines[node] = nil }
       }
@@ -178,7 +179,7 @@ extension MasterCore {
   }
 
   /// The open offers of a framework with these IDs.
-  func rows(_ ids: [OfferID], of framework: FrameworkNumber) throws(Refusal) -> [OfferTable
+  private func rows(_ ids: [OfferID], of framework: FrameworkNumber) throws(Refusal) -> [OfferTable
     .OutstandingOffer]
   {
     guard !ids.isEmpty else {

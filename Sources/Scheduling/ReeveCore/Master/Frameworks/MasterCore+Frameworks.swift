@@ -29,6 +29,8 @@ extension MasterCore {
           isFramework: true
         )
       }
+      // A lowered limit must not end a framework that only reconnects.
+      if job == nil { try AnswerTimer.check(info.answerTime, limit: settings.answerTimeMax) }
       try admit(info, replacing: existingNumber)
       let number: FrameworkNumber
       if let existingNumber {
@@ -39,6 +41,7 @@ extension MasterCore {
       }
       frameworks.match(cluster.state.frameworks, disconnectedSince: now.boot)
       allocator.takeOffersBack(from: number, &cluster, &frameworks)
+      frameworks[number].timer.declare(info.answerTime, limit: settings.answerTimeMax)
       if let olderSession = frameworks.open(session, number) {
         effects.append(.refuseFramework(olderSession, Self.superseded(info.id)))
       }
@@ -169,7 +172,7 @@ extension MasterCore {
       try demand(shapes, by: framework, at: now.boot, into: &effects)
       reply.count = shapes.count
     case .accept(let offers, let spec, let journalHasSpace, let defaults):
-      recordAnswer(to: offers, by: framework, at: now.boot)
+      recordAnswer(to: offers, isAccept: true, by: framework, at: now.boot)
       reply.count = spec.count
       reply.usedSlices = try accept(
         offers,
@@ -180,9 +183,16 @@ extension MasterCore {
         at: now,
         into: &effects
       )
-    case .decline(let offers):
-      recordAnswer(to: offers, by: framework, at: now.boot)
-      try decline(offers, by: framework, at: now.boot)
+    case .decline(let offers, let duration):
+      recordAnswer(to: offers, isAccept: false, by: framework, at: now.boot)
+      reply.count = allocator.decline(
+        offers,
+        by: framework,
+        for: duration,
+        at: now.boot,
+        &cluster,
+        &frameworks
+      )
     case .kill(let tasks): reply.count = try kill(tasks, of: framework, at: now, into: &effects)
     case .acknowledge(let updates): acknowledge(updates, by: framework, into: &effects)
     case .reconcile(let tasks): reply.count = try reconcile(tasks, of: framework, into: &effects)
@@ -201,9 +211,16 @@ extension MasterCore {
     return reply
   }
 
-  private mutating func recordAnswer(to offers: [OfferID], by framework: FrameworkNumber, at now: Instant) {
-    let isInTime = offers.first.flatMap { allocator.offer($0)?.framework } == framework
-    frameworks[framework].recordAnswer(isInTime: isInTime, at: now)
+  private mutating func recordAnswer(
+    to ids: [OfferID],
+    isAccept: Bool,
+    by framework: FrameworkNumber,
+    at now: Instant
+  ) {
+    guard ids.contains(where: { allocator.offer($0)?.framework == framework }) else {
+      return frameworks[framework].timer.recordLateAnswer(isAccept: isAccept)
+    }
+    frameworks[framework].timer.recordAnswer(at: now)
   }
 
   private static func tornDown(_ id: JobID) -> Refusal {
@@ -276,7 +293,7 @@ extension MasterCore {
     return [
       liveFrameworks.compactMap { leaves($0) }.min(),
       liveFrameworks.compactMap { frameworks[$0].nextTurn(after: leadership.decidedAt) }.min(),
-      allocator.offersDeadline, data.searches.nextDeadline,
+      allocator.offersDeadline(frameworks), data.searches.nextDeadline,
     ].compactMap { $0 }.filter { $0 > leadership.decidedAt }.min()
   }
 }

@@ -5,27 +5,38 @@ import ReeveModel
 extension MasterCore {
   private typealias EvictedAttempt = (name: TaskAttempt, eviction: EvictionTable.Eviction)
 
-  /// Sends the evictions that sessions don't know yet.
+  /// Sends the evictions that sessions don't know yet, and rescinds those that no longer apply.
   mutating func sendInverseOffers(at now: Now, into effects: inout [MasterEffect]) {
     guard frameworks.evictions.hasChanged, frameworks.hasOthers else { return }
     frameworks.evictions.hasChanged = false
     let evicted = evictedAttempts()
     for framework in cluster.state.frameworks.live {
       guard let session = frameworks[framework].session else { continue }
-      let attempts = evicted[framework, default: []].sorted {
-        ($0.name.task, $0.name.attempt) < ($1.name.task, $1.name.attempt)
+      let known = frameworks[framework].announced
+      let current = Dictionary(
+        uniqueKeysWithValues: evicted[framework, default: []].map { ($0.name, $0.eviction) }
+      )
+      frameworks[framework].announced = current
+      let spared = known.filter { name, _ in
+        current[name] == nil && cluster.state.active[name.task]?.killReason == FailureReason.none
+          && (cluster.state.current(name.task, name.attempt) != nil
+            || cluster.state.member(name.task, name.attempt) != nil)
       }
-      let unannounced = attempts.filter { frameworks[framework].announced[$0.name.attempt] != $0.eviction }
-      frameworks[framework].announced = Dictionary(
-        uniqueKeysWithValues: attempts.map { ($0.name.attempt, $0.eviction) }
-      )
-      let groups: OrderedDictionary<_, [EvictedAttempt]> = OrderedDictionary(
-        grouping: unannounced,
-        by: \.eviction
-      )
-      let offers = groups.map { inverseOffer(for: $0.key, of: $0.value.map(\.name.task), at: now) }
+      // After the deadline, the kill commands are on their way.
+      var offers = inverseOffers(for: spared, at: now).filter { $0.timeLeft != .zero }
+      for i in offers.indices { (offers[i].isRescinded, offers[i].timeLeft) = (true, nil) }
+      offers += inverseOffers(for: current.filter { known[$0.key] != $0.value }, at: now)
       if !offers.isEmpty { effects.append(.inverseOffered(session, offers)) }
     }
+  }
+
+  private func inverseOffers(for evictions: [TaskAttempt: EvictionTable.Eviction], at now: Now)
+    -> [FrameworkInverseOffer]
+  {
+    var groups: OrderedDictionary<EvictionTable.Eviction, [TaskNumber]> = [:]
+    let sorted = evictions.sorted { ($0.key.task, $0.key.attempt) < ($1.key.task, $1.key.attempt) }
+    for (name, eviction) in sorted { groups[eviction, default: []].append(name.task) }
+    return groups.map { inverseOffer(for: $0.key, of: $0.value, at: now) }
   }
 
   private func inverseOffer(for eviction: EvictionTable.Eviction, of tasks: [TaskNumber], at now: Now)
@@ -67,7 +78,7 @@ extension MasterCore {
   func inverseOfferViolations() -> [String] {
     guard leadership.isLeading else { return [] }
     return evictedAttempts().flatMap { framework, attempts in
-      attempts.filter { frameworks[framework].announced[$0.name.attempt] != $0.eviction }
+      attempts.filter { frameworks[framework].announced[$0.name] != $0.eviction }
         .map { "attempt \($0.name.attempt) has no inverse offer for \($0.eviction)" }
     }.sorted()
   }

@@ -120,16 +120,16 @@ extension MasterCore {
     rescind(ids, for: .expired, into: &effects)
   }
 
-  /// Rescinds offers older than `contestedOfferTimeout` if another framework waits for resources.
+  /// Rescinds offers that weren't answered in time while others wait for resources.
   /// - Returns: whether any resources became free.
   mutating func rescindHoarded(at now: Instant, into effects: inout [MasterEffect]) -> Bool {
-    var ids = allocator.hoardedOffers(at: now)
+    var ids = allocator.hoardedOffers(at: now, frameworks)
     for id in ids {
-      guard let row = allocator.offer(id), frameworks[row.framework].answeredAt < row.createdAt,
+      guard let row = allocator.offer(id), frameworks[row.framework].timer.answeredAt < row.createdAt,
         !frameworks[row.framework].isSilenced(at: now)
       else { continue }
       // The whole framework pauses. Otherwise its demands could take turns at holding the resources.
-      frameworks[row.framework].silence(until: now + settings.silencePause)
+      frameworks[row.framework].timer.silence(at: now)
       ids += allocator.offerIDs { $0.framework == row.framework }
       allocator.dropReservations(&cluster, &frameworks) { $0.framework == row.framework && $0.key != nil }
     }
@@ -138,20 +138,10 @@ extension MasterCore {
     return !ids.isEmpty
   }
 
-  mutating func decline(
-    _ ids: [OfferID],
-    by framework: FrameworkNumber,
-    at now: Instant
-  ) throws(Refusal) {
-    for row in try rows(ids, of: framework) {
-      let node = cluster.nodeIndex(of: row)
-      frameworks[framework].changeDemand(row.key, row.shape) { demand in
-        guard let node else { return demand.preference.rackDeclines[row.rack, default: 0] += 1 }
-        demand.preference.nodeDeclines[node, default: 0] += 1
-      }
+  /// Rescinds offers that one of their nodes can't keep.
+  mutating func rescindFromNodes(_ ids: [OfferID], into effects: inout [MasterEffect]) {
+    for id in ids {
+      if let row = allocator.offer(id) { rescind([id], for: cluster.rescindReason(of: row), into: &effects) }
     }
-    allocator.pauseDemands(ids, at: now, &cluster, &frameworks)
-    for id in ids { allocator.takeBack(id, &cluster, &frameworks) }
-    frameworks[framework].offerCounts.declined += ids.count
   }
 }

@@ -5,9 +5,12 @@ extension MasterCore {
   /// The maximum number of tasks or updates that a framework may name in one message.
   package static let namesMax = 10_000
 
-  /// Sends all results again that frameworks haven't acknowledged. Called when leading begins.
+  /// Sends all updates again that frameworks may have missed. Called when leading begins.
   mutating func noteUnacknowledged() {
     for task in cluster.state.frameworks.unacknowledged.keys.sorted() { markChanged(task) }
+    for number in cluster.state.frameworks.live where number != .batch {
+      for task in cluster.state.unfinishedTasks(of: number) { frameworks[number].recordChangedTask(task) }
+    }
   }
 
   mutating func notifyFrameworks(into effects: inout [MasterEffect]) {
@@ -16,28 +19,8 @@ extension MasterCore {
       guard let session = frameworks[number].session else { continue }
       let changedTasks = frameworks[number].takeChanged(in: cluster.state.term)
       guard !changedTasks.isEmpty else { continue }
-      effects.append(.updated(session, changedTasks.map { update($0.task, $0.id) }))
+      effects.append(.updated(session, changedTasks.map { cluster.state.update(of: $0.task, id: $0.id) }))
     }
-  }
-
-  private func update(_ task: TaskNumber, _ id: UInt64) -> TaskUpdate {
-    let job = cluster.state.jobs.job(of: task)
-    let taskIndex = cluster.state.jobs[job].taskIndex(task)
-    var update = TaskUpdate(
-      id: id,
-      task: cluster.state.jobs[job].name(at: taskIndex),
-      state: cluster.state.jobs[job].states[taskIndex]
-    )
-    var node = NodeNumber(0)
-    if let end = cluster.state.frameworks.unacknowledged[task] {
-      (update.reason, update.status, update.attempt, node) = (end.reason, end.status, end.attempt, end.node)
-    } else if let active = cluster.state.active[task] {
-      (update.attempt, node) = (active.attempt, active.node)
-    } else if let retryState = cluster.state.retryStates[task] {
-      (update.reason, update.status) = (retryState.reason, retryState.status)
-    }
-    if cluster.state.registry.has(node) { update.node = cluster.state.registry[node].name }
-    return update
   }
 
   mutating func acknowledge(
@@ -60,18 +43,10 @@ extension MasterCore {
   ) throws(Refusal) -> Int {
     let tasks: [TaskNumber]
     if names.isEmpty {
-      let unfinishedRanges = runs(ofFramework: framework).flatMap { run in
-        let job = cluster.state.jobs.job(of: run.first)
-        return cluster.state.jobs[job].runs(in: cluster.state.jobs[job].taskIndices(run)) { state, _ in
-          !state.isTerminal
-        }
-      }
       let endedTasks = cluster.state.frameworks.unacknowledged.keys.filter {
         cluster.state.jobs[cluster.state.jobs.job(of: $0)].framework == framework
       }
-      tasks =
-        unfinishedRanges.flatMap { run in (run.first.rawValue..<run.end.rawValue).map { TaskNumber($0) } }
-        + endedTasks.sorted()
+      tasks = cluster.state.unfinishedTasks(of: framework) + endedTasks.sorted()
     } else {
       tasks = try self.tasks(names, of: framework, into: &effects)
     }

@@ -53,6 +53,7 @@ extension Cluster {
   /// Whether a request may use a node and its rack.
   func isAllowed(_ node: Int, for shape: ShapeNumber, within scope: NodeScope) -> Bool {
     let rack = nodes.rows[node].rack
+    guard !scope.refusedNodes.contains(node) else { return false }
     return (scope.racks.isEmpty || scope.racks.contains(rack)) && scope.nodes?.contains(node) ?? true
       && antiAffinityLimit(shape, on: rack) > 0
   }
@@ -178,6 +179,18 @@ extension Cluster {
   /// The index in `OfferedNodes` of a pinned offer's node.
   func nodeIndex(of offer: OfferTable.OutstandingOffer) -> Int? {
     offer.node.flatMap { nodes.index(of: $0, in: offer.rack) }
+  }
+
+  /// The nodes that an offer names.
+  func nodeNumbers(of offer: OfferTable.OutstandingOffer) -> [NodeNumber] {
+    offer.members.isEmpty ? offer.node.map { [$0] } ?? [] : offer.members.map { nodes.rooms[$0].number }
+  }
+
+  /// Why the nodes of an offer can't keep it.
+  func rescindReason(of offer: OfferTable.OutstandingOffer) -> RescindReason {
+    let numbers = nodeNumbers(of: offer)
+    if numbers.contains(where: { !state.registry.has($0) || state.registry[$0].isLost }) { return .nodeLost }
+    return numbers.contains { state.registry.drains[$0] != nil } ? .nodeDrained : .nodeUnavailable
   }
 
   /// Adds consecutive attempts to their predicted nodes, after their assignment was committed.

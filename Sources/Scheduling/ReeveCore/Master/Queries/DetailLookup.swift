@@ -19,6 +19,7 @@ struct DetailLookup {
     guard var details = view.details else { return }
     let (spec, layout) = (state.jobs[number].spec, state.jobs[number].layout)
     details.value = spec.arrayValue(at: taskIndex, layout)
+    details.units = state.unitGrants[view.number]?.units ?? []
     let placeholders = Placeholders(
       job: spec.id,
       task: view.name,

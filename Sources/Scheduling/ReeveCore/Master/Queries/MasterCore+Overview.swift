@@ -86,6 +86,7 @@ extension MasterCore {
         sentence: sentence
       )
       view.history = usage.history(ofFramework: row.info.qualifiedID, at: now)
+      if number != .batch { view.info.answerTime = frameworks[number].timer.answerTime }
       view.offerCounts = frameworks[number].offerCounts
       return view
     }

@@ -52,6 +52,7 @@ extension ClusterState {
       let attempt = active.values[activeIndex]
       jobs.move(jobs[attempt.job].taskIndex(start.task), of: attempt.job, to: .running)
       if !awaited.isEmpty { awaited[start.task] = nil }
+      if !start.units.isEmpty { unitGrants[start.task] = start }
       registry[attempt.rack].noteStart()
       moveResources(of: start.task, from: attempt.rack, to: registry[start.node].rack)
       if attempt.template != template {
@@ -61,6 +62,13 @@ extension ClusterState {
       count += 1
     }
     countStarts(count, of: template)
+  }
+
+  mutating func beginMembers(_ starts: [TaskStart]) {
+    for start in starts {
+      gangs[start.task]?.recordStart(start)
+      if !start.units.isEmpty, active[start.task]?.attempt == start.attempt { unitGrants[start.task] = start }
+    }
   }
 
   private mutating func countStarts(_ count: Int, of template: TemplateNumber) {
@@ -256,6 +264,7 @@ extension ClusterState {
     }
     if !awaited.isEmpty { awaited[task] = nil }
     if !gangs.isEmpty { gangs[task] = nil }
+    if !unitGrants.isEmpty { unitGrants[task] = nil }
     let holding = holdings[attempt.template.index]
     registry[attempt.rack].release(holding, hasStarted: attempt.hasStarted)
     frameworks.release(holding.resources, jobs[attempt.job].framework)

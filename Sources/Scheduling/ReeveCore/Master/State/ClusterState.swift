@@ -20,6 +20,8 @@ package struct ClusterState: Equatable, Sendable {
   package private(set) var retryStates: [TaskNumber: RetryState] = [:]
   /// Tasks that wait for a lost node to return with their attempt. Node 0: any lost node of the rack.
   package internal(set) var awaited: [TaskNumber: NodeNumber] = [:]
+  /// The starts of the current attempts that have units with IDs. For a gang, that of its first member.
+  var unitGrants: [TaskNumber: TaskStart] = [:]
   /// The files of tasks, and the values that other tasks refer to or may refer to later.
   package private(set) var outputs: [TaskNumber: TaskOutputs] = [:]
   package internal(set) var templates = SparseArray<TaskTemplate>()
@@ -93,7 +95,7 @@ package struct ClusterState: Equatable, Sendable {
     case .jobSubmitted(let job): add(job, queued: &queued)
     case .assigned(let rack, let first, let tasks): assign(tasks, to: rack, from: first)
     case .gangAssigned(let task, let first, let nodes): assignGang(task, to: nodes, from: first)
-    case .membersStarted(let starts): for start in starts { gangs[start.task]?.recordStart(start) }
+    case .membersStarted(let starts): beginMembers(starts)
     case .membersEnded(let ends): for end in ends { gangs[end.task]?.recordEnd(end) }
     case .returned(let attempts): for a in attempts { putBack(a.task, lost: false, queued: &queued) }
     case .lost(let attempts, let wall): for a in attempts { lose(a.task, at: wall, queued: &queued) }

@@ -22,6 +22,7 @@ package struct Restoration: Sendable {
   private var active: [TaskNumber: ActiveTask] = [:]
   private var gangs: [TaskNumber: GangRecord] = [:]
   private var retryStates: [TaskNumber: RetryState] = [:]
+  private var unitGrants: [TaskNumber: TaskStart] = [:]
   private var awaited: [TaskNumber: NodeNumber] = [:]
   private var outputs: [TaskNumber: TaskOutputs] = [:]
   private var frameworks = FrameworkTable()
@@ -43,6 +44,7 @@ package struct Restoration: Sendable {
     case .active(let rows): for row in rows { try restore(row) }
     case .gang(let task, let gang): try restore(gang, of: task)
     case .setbacks(let rows): for row in rows { try restore(row) }
+    case .unitGrants(let starts): for start in starts { try restore(start) }
     case .awaited(let rows): for row in rows { try restore(row) }
     case .unacknowledged(let rows): for row in rows { try restore(row) }
     case .outputs(let rows): for row in rows { try restore(row) }
@@ -88,11 +90,18 @@ package struct Restoration: Sendable {
     state.cancellations = cancellations
     state.receipts = receipts
     state.gangs = gangs
+    state.unitGrants = unitGrants
     state.pools = pools
     state.writes = writes
     state.restoreLimits(head.limits)
     try check(state)
     return (state, head.wall)
+  }
+
+  private mutating func restore(_ start: TaskStart) throws(SnapshotFlaw) {
+    guard active[start.task]?.attempt == start.attempt,
+      unitGrants.updateValue(start, forKey: start.task) == nil
+    else { throw SnapshotFlaw("the units of task \(start.task) don't fit its attempt") }
   }
 
   private mutating func restore(_ snapshot: PoolSnapshot) throws(SnapshotFlaw) {

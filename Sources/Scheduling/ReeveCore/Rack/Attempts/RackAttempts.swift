@@ -74,6 +74,8 @@ package struct RackAttempts: Sendable {
   private var vacant: [Int] = []
   private var indexOf: [AttemptID: Int] = [:]
   private var ends = UnacknowledgedEnds()
+  /// The units with IDs of started attempts. The next registration repeats them.
+  private(set) var units: [AttemptID: [CustomResourceAmount]] = [:]
   package private(set) var strays: [Stray] = []
   /// Grows when the master changes a priority, because offers depend on it.
   package private(set) var prioritiesVersion: UInt64 = 0
@@ -174,10 +176,15 @@ package struct RackAttempts: Sendable {
     usageByPriority.add(rows[index])
   }
 
+  mutating func recordUnits(of start: TaskStart) {
+    if !start.units.isEmpty { units[start.attempt] = start.units }
+  }
+
   /// Adds a running attempt that the rack didn't know.
   package mutating func adopt(_ reportedAttempt: NodeRegistration.HeldAttempt, on node: Int) {
     let name = TaskAttempt(attempt: reportedAttempt.start.attempt, task: reportedAttempt.start.task)
     let index = insert(Attempt(name: name))
+    recordUnits(of: reportedAttempt.start)
     run(index, on: node, since: reportedAttempt.start.started, holding: reportedAttempt.resources)
   }
 
@@ -196,6 +203,7 @@ package struct RackAttempts: Sendable {
 
   package mutating func remove(_ index: Int) {
     indexOf[rows[index].name.attempt] = nil
+    if !units.isEmpty { units[rows[index].name.attempt] = nil }
     if rows[index].phase == .ended { ends.drop(index) }
     usageByPriority.remove(rows[index])
     rows[index].phase = .vacant

@@ -76,8 +76,8 @@ import Testing
     #expect(master.reply == .success(1))
     master.accept([offer], 1, of: "f", named: "b", on: one)
     #expect(master.refusal?.field == "offers[0]")
-    master.say(.decline([]), on: one)
-    #expect(master.refusal?.code == .invalid)
+    master.say(.decline([offer]), on: one)
+    #expect(master.reply == .success(0))
   }
 
   @Test mutating func `a repeated accept gets the first answer`() {

@@ -16,7 +16,9 @@ INVERSE_OFFER_REASON_RECLAIM: InverseOfferReason
 INVERSE_OFFER_REASON_UNSPECIFIED: InverseOfferReason
 RESCIND_REASON_BEYOND_LIMIT: RescindReason
 RESCIND_REASON_EXPIRED: RescindReason
+RESCIND_REASON_NODE_DRAINED: RescindReason
 RESCIND_REASON_NODE_LOST: RescindReason
+RESCIND_REASON_NODE_UNAVAILABLE: RescindReason
 RESCIND_REASON_NOT_DEMANDED: RescindReason
 RESCIND_REASON_RACK_LOST: RescindReason
 RESCIND_REASON_UNSPECIFIED: RescindReason
@@ -39,10 +41,12 @@ class AcknowledgeUpdates(_message.Message):
     def __init__(self, update_ids: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class DeclineOffers(_message.Message):
-    __slots__ = ["offer_ids"]
+    __slots__ = ["duration", "offer_ids"]
+    DURATION_FIELD_NUMBER: _ClassVar[int]
     OFFER_IDS_FIELD_NUMBER: _ClassVar[int]
+    duration: _duration_pb2.Duration
     offer_ids: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, offer_ids: _Optional[_Iterable[int]] = ...) -> None: ...
+    def __init__(self, offer_ids: _Optional[_Iterable[int]] = ..., duration: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ...) -> None: ...
 
 class Demand(_message.Message):
     __slots__ = ["allow_pending", "constraints", "count", "custom_resources", "driver", "gpus", "image", "inputs", "key", "nodes", "pinned", "prefer", "preference_timeout", "preferred_racks", "resources", "same_rack"]
@@ -104,16 +108,18 @@ class Heartbeat(_message.Message):
     def __init__(self) -> None: ...
 
 class InverseOffer(_message.Message):
-    __slots__ = ["node", "reason", "task_ids", "time_left"]
+    __slots__ = ["node", "reason", "rescinded", "task_ids", "time_left"]
     NODE_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
+    RESCINDED_FIELD_NUMBER: _ClassVar[int]
     TASK_IDS_FIELD_NUMBER: _ClassVar[int]
     TIME_LEFT_FIELD_NUMBER: _ClassVar[int]
     node: str
     reason: InverseOfferReason
+    rescinded: bool
     task_ids: _containers.RepeatedScalarFieldContainer[str]
     time_left: _duration_pb2.Duration
-    def __init__(self, node: _Optional[str] = ..., task_ids: _Optional[_Iterable[str]] = ..., reason: _Optional[_Union[InverseOfferReason, str]] = ..., time_left: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ...) -> None: ...
+    def __init__(self, node: _Optional[str] = ..., task_ids: _Optional[_Iterable[str]] = ..., reason: _Optional[_Union[InverseOfferReason, str]] = ..., time_left: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., rescinded: bool = ...) -> None: ...
 
 class InverseOffers(_message.Message):
     __slots__ = ["offers"]
@@ -288,7 +294,8 @@ class SetDemand(_message.Message):
     def __init__(self, demands: _Optional[_Iterable[_Union[Demand, _Mapping]]] = ...) -> None: ...
 
 class Subscribe(_message.Message):
-    __slots__ = ["batches", "display_name", "failover_timeout", "framework_id", "job_id", "pings", "role"]
+    __slots__ = ["answer_time", "batches", "display_name", "failover_timeout", "framework_id", "job_id", "pings", "role"]
+    ANSWER_TIME_FIELD_NUMBER: _ClassVar[int]
     BATCHES_FIELD_NUMBER: _ClassVar[int]
     DISPLAY_NAME_FIELD_NUMBER: _ClassVar[int]
     FAILOVER_TIMEOUT_FIELD_NUMBER: _ClassVar[int]
@@ -296,6 +303,7 @@ class Subscribe(_message.Message):
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
     PINGS_FIELD_NUMBER: _ClassVar[int]
     ROLE_FIELD_NUMBER: _ClassVar[int]
+    answer_time: _duration_pb2.Duration
     batches: bool
     display_name: str
     failover_timeout: _duration_pb2.Duration
@@ -303,7 +311,7 @@ class Subscribe(_message.Message):
     job_id: str
     pings: bool
     role: str
-    def __init__(self, framework_id: _Optional[str] = ..., display_name: _Optional[str] = ..., role: _Optional[str] = ..., failover_timeout: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., batches: bool = ..., pings: bool = ..., job_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, framework_id: _Optional[str] = ..., display_name: _Optional[str] = ..., role: _Optional[str] = ..., failover_timeout: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., batches: bool = ..., pings: bool = ..., job_id: _Optional[str] = ..., answer_time: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ...) -> None: ...
 
 class Subscribed(_message.Message):
     __slots__ = ["framework_id", "job_id", "resumed"]
@@ -316,24 +324,35 @@ class Subscribed(_message.Message):
     def __init__(self, framework_id: _Optional[str] = ..., resumed: bool = ..., job_id: _Optional[str] = ...) -> None: ...
 
 class TaskUpdate(_message.Message):
-    __slots__ = ["attempt_id", "exit_code", "node", "reason", "signal", "state", "task_id", "update_id"]
+    __slots__ = ["attempt_id", "exit_code", "message", "node", "reason", "resource_ids", "signal", "state", "task_id", "update_id"]
+    class ResourceIdsEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
     ATTEMPT_ID_FIELD_NUMBER: _ClassVar[int]
     EXIT_CODE_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
+    RESOURCE_IDS_FIELD_NUMBER: _ClassVar[int]
     SIGNAL_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     TASK_ID_FIELD_NUMBER: _ClassVar[int]
     UPDATE_ID_FIELD_NUMBER: _ClassVar[int]
     attempt_id: str
     exit_code: int
+    message: str
     node: str
     reason: _common_pb2.FailureReason
+    resource_ids: _containers.ScalarMap[str, str]
     signal: int
     state: _task_pb2.TaskState
     task_id: str
     update_id: int
-    def __init__(self, update_id: _Optional[int] = ..., task_id: _Optional[str] = ..., state: _Optional[_Union[_task_pb2.TaskState, str]] = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., node: _Optional[str] = ..., attempt_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, update_id: _Optional[int] = ..., task_id: _Optional[str] = ..., state: _Optional[_Union[_task_pb2.TaskState, str]] = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., node: _Optional[str] = ..., attempt_id: _Optional[str] = ..., resource_ids: _Optional[_Mapping[str, str]] = ..., message: _Optional[str] = ...) -> None: ...
 
 class TaskUpdates(_message.Message):
     __slots__ = ["updates"]

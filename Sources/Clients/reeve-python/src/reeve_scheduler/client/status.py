@@ -3,7 +3,7 @@
 import enum
 import warnings
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from functools import cache
 from typing import Any, TypeVar
@@ -167,6 +167,8 @@ class TaskDetails:
     """The image of the task's container. Empty: none."""
     nodes: tuple[str, ...] = ()
     """The nodes of the latest attempt, by node rank. Empty: the task has one node, or is queued."""
+    resource_ids: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    """The IDs of the custom resources that the running task has got, such as its ports."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -337,6 +339,7 @@ def _decode_details(details: task_pb2.TaskDetails) -> TaskDetails:
         rerun_message=details.rerun_message,
         image=details.image,
         nodes=tuple(member.attempt.node for member in details.members),
+        resource_ids={name: tuple(ids.split(",")) for name, ids in details.resource_ids.items()},
     )
 
 

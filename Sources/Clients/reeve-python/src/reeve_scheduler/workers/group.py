@@ -265,7 +265,6 @@ class WorkerGroup:
                 self._remove(id, f"wasn't launched: {error.message}")
 
     async def _decline(self, offer: Offer) -> None:
-        # The offer may have been rescinded.
         with suppress(ReeveError):
             await self.framework.decline([offer])
 
@@ -273,7 +272,7 @@ class WorkerGroup:
         async for offer in self.framework.inverse_offers():
             for id in self.workers.keys() & offer.tasks:
                 self.workers[id].deadline = offer.deadline
-            self.retire(offer.tasks)
+            self.retire(() if offer.rescinded else offer.tasks)
 
     async def _retire(self, worker: Worker) -> None:
         try:
@@ -299,7 +298,8 @@ class WorkerGroup:
     def _apply(self, update: Update, worker: Worker) -> None:
         if not worker._attempt:
             worker.node = update.node
-        if update.ended or update.state is None or worker._attempt not in ("", update.attempt):
+        running_attempt = update.attempt if update.state is TaskState.RUNNING else ""
+        if update.ended or update.state is None or worker._attempt not in ("", running_attempt):
             cause = describe_end(update, self.shape.memory, self.python)
             if (
                 update.state in (TaskState.COMPLETED, TaskState.FAILED)
