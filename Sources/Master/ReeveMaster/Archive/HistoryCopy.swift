@@ -126,6 +126,32 @@ final class TemporaryArchive: Sendable {
   }
 }
 
+extension ArchiveFile {
+  private static let spareParents = ["/var/tmp", "/tmp"]
+  private var sparePrefix: String { "reeve-archive-\(JobArchive.checksum(Array(folder.utf8)))-" }
+
+  /// Makes a private folder on another disk, if the archive's has no space for a copy.
+  fileprivate func makeSpareFolder() -> String? {
+    let parent = ([folder] + Self.spareParents).first { MasterFaults.hasSpace(in: $0, for: bytes) }
+    guard let parent, parent != folder else { return nil }
+    let path = "\(parent)/\(sparePrefix)\(UUID().uuidString)"
+    return mkdir(path, 0o700) == 0 ? path : nil
+  }
+
+  /// Removes the spare folders that a killed process has left.
+  func removeSpareFolders() {
+    let prefix = sparePrefix
+    var status = stat()
+    for parent in Self.spareParents {
+      for name in (try? FileManager.default.contentsOfDirectory(atPath: parent)) ?? []
+      where name.hasPrefix(prefix) {
+        guard lstat("\(parent)/\(name)", &status) == 0, status.st_uid == geteuid() else { continue }
+        try? FileManager.default.removeItem(atPath: "\(parent)/\(name)")
+      }
+    }
+  }
+}
+
 /// Sends a copy to another master, or to `reeve store save`.
 struct HistoryService: Reeve_V1_History.SimpleServiceProtocol {
   let runtime: MasterRuntime
@@ -146,7 +172,8 @@ struct HistoryService: Reeve_V1_History.SimpleServiceProtocol {
     try runtime.archive.read(JobArchive.verify)
     let file = runtime.archive.file
     // A leader with a full disk can only hand over after a standby has this copy.
-    let folder = [file.folder, "/var/tmp", "/tmp"].first { MasterFaults.hasSpace(in: $0, for: file.bytes) }
+    let folder = file.makeSpareFolder()
+    defer { if let folder { try? FileManager.default.removeItem(atPath: folder) } }
     try HistoryCopy.send(runtime.history, file, through: folder ?? file.folder) { kind, payload in
       var piece = Reeve_V1_HistoryPiece()
       (piece.kind, piece.payload) = (UInt32(kind.rawValue), Data(payload))

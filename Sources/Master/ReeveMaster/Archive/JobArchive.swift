@@ -343,6 +343,8 @@ final class JobArchive: Sendable {
       if try database.integer("SELECT is_complete FROM other.status") == 1 {
         try database.run(Self.completion)
         if isLatest { try database.run("DELETE FROM main.jobs") }
+      } else if isLatest, try database.integer("SELECT is_complete FROM main.status") == 1 {
+        return
       } else {
         try database.run("DELETE FROM other.jobs WHERE number <= (SELECT outdated FROM other.status)")
       }

@@ -37,6 +37,7 @@ struct JournalCopy {
       restored.apply(entries, at: position, wall, bytes: bytes, prepare: files.repairArchive)
     }
     files.finishArchiveRepair()
+    files.archive.file.removeSpareFolders()
     files.importBackup(of: StoreLayout(options.data), log: log)
     do { try files.copyFromFormerMaster(in: StoreLayout(options.data)) } catch {
       log.warning("archive of former master not copied", metadata: ["reason": "\(error)"])
