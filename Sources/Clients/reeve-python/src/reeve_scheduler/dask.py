@@ -10,8 +10,9 @@ from typing import Any, NoReturn, Unpack
 
 import cloudpickle
 import dask
+import distributed
 from dask.utils import parse_bytes, parse_timedelta
-from distributed import Scheduler, SchedulerPlugin, Security, SpecCluster, Status
+from distributed import SchedulerPlugin, Security, SpecCluster, Status
 from distributed.comm import Comm
 from distributed.deploy import ProcessInterface
 from distributed.exceptions import WorkerStartTimeoutError
@@ -80,7 +81,7 @@ class ReeveCluster(SpecCluster):  # type: ignore[misc]
         worker |= {"resources": {"GPU": shape.gpus}} if shape.gpus else {}
         scheduler = {"host": self._group.host, "port": 0, "security": security}
         super().__init__(
-            scheduler={"cls": _Scheduler, "options": {**scheduler, **(scheduler_options or {})}},
+            scheduler={"cls": Scheduler, "options": {**scheduler, **(scheduler_options or {})}},
             worker={"options": {**worker, **(worker_options or {})}},
             security=security,
             asynchronous=asynchronous,
@@ -237,29 +238,9 @@ class ReeveWorker(ProcessInterface):  # type: ignore[misc]
         self._event_finished.set()
 
 
-class _Membership(SchedulerPlugin):  # type: ignore[misc]
-    """Tells the group and the cluster which workers the scheduler has."""
+class Scheduler(distributed.Scheduler):  # type: ignore[misc]
+    """The scheduler of a `ReeveCluster`. Dask shows the name of this class in IDs and errors."""
 
-    def __init__(self, group: WorkerGroup, workers: dict[str, ReeveWorker]) -> None:
-        self._group, self._workers = group, workers
-        self._ids: dict[str, str] = {}
-
-    def add_worker(self, scheduler: Scheduler, worker: str) -> None:
-        if self._group.mark_ready(id := scheduler.workers[worker].name):
-            self._ids[worker] = id
-            self._workers[id] = ReeveWorker(self._group, self._group.workers[id], worker)
-
-    def remove_worker(self, scheduler: Scheduler, worker: str, **_: object) -> None:
-        if id := self._ids.pop(worker, ""):
-            self._workers.pop(id)._mark_closed()
-            asyncio.get_running_loop().call_later(_EXIT_SECONDS_MAX, self._group.kill, [id])
-
-    async def close(self) -> None:
-        while self._ids:
-            self._workers.pop(self._ids.popitem()[1])._mark_closed()
-
-
-class _Scheduler(Scheduler):  # type: ignore[misc]
     def __init__(self, **options: Any) -> None:
         if options.get("dashboard_address") or options.get("dashboard"):
             super().__init__(**options)
@@ -281,6 +262,28 @@ class _Scheduler(Scheduler):  # type: ignore[misc]
             f'the plugin "{name}" needs a nanny, but the workers of ReeveCluster have none\n'
             "hint: use a WorkerPlugin, or the settings `env`, `upload` or `image`"
         )
+
+
+class _Membership(SchedulerPlugin):  # type: ignore[misc]
+    """Tells the group and the cluster which workers the scheduler has."""
+
+    def __init__(self, group: WorkerGroup, workers: dict[str, ReeveWorker]) -> None:
+        self._group, self._workers = group, workers
+        self._ids: dict[str, str] = {}
+
+    def add_worker(self, scheduler: Scheduler, worker: str) -> None:
+        if self._group.mark_ready(id := scheduler.workers[worker].name):
+            self._ids[worker] = id
+            self._workers[id] = ReeveWorker(self._group, self._group.workers[id], worker)
+
+    def remove_worker(self, scheduler: Scheduler, worker: str, **_: object) -> None:
+        if id := self._ids.pop(worker, ""):
+            self._workers.pop(id)._mark_closed()
+            asyncio.get_running_loop().call_later(_EXIT_SECONDS_MAX, self._group.kill, [id])
+
+    async def close(self) -> None:
+        while self._ids:
+            self._workers.pop(self._ids.popitem()[1])._mark_closed()
 
 
 def _new_security() -> Security:
