@@ -33,7 +33,7 @@
 struct attempt {
   bool was_sent, was_heard;
   bool is_final;  // a repeat would lose requests, or deliver responses twice
-  bool can_send, has_sent_last;
+  bool can_send;
 };
 
 static int64_t now_micros(void) { return (int64_t)gpr_timespec_to_micros(gpr_now(GPR_CLOCK_MONOTONIC)); }
@@ -101,16 +101,16 @@ static grpc_slice pack(const ProtobufCMessage *message) {
 /// Sends the next request if there is one, or closes the stream after the last one.
 static int send_next(struct call *call, struct stream *stream, struct attempt *attempt) {
   const ProtobufCMessage *request = NULL;
-  int status = call->next == NULL || attempt->has_sent_last ? REEVE_ENDED : call->next(call, &request);
+  int status = call->next == NULL ? REEVE_ENDED : call->next(call, &request);
   if (status != 0 && status != REEVE_ENDED) return status;
-  attempt->has_sent_last = status == REEVE_ENDED;
-  attempt->can_send = request == NULL && !attempt->has_sent_last;
+  if (status == REEVE_ENDED) call->next = NULL;
+  attempt->can_send = request == NULL && status == 0;
   if (request != NULL) {
     grpc_slice bytes = pack(request);
     stream_send(stream, GRPC_SLICE_START_PTR(bytes), GRPC_SLICE_LENGTH(bytes));
     grpc_slice_unref(bytes);
     attempt->is_final = true;
-  } else if (attempt->has_sent_last) {
+  } else if (status == REEVE_ENDED) {
     stream_half_close(stream);
   }
   return 0;

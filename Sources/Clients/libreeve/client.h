@@ -32,7 +32,7 @@ struct call {
   bool is_complete;
   void *context;
   enum repeat repeat;
-  /// Supplies further requests, as for `reeve_stream`. NULL: there are none.
+  /// Supplies further requests, as for `reeve_stream`. NULL: there are no more.
   int (*next)(struct call *, const ProtobufCMessage **);
 };
 

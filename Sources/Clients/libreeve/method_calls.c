@@ -71,7 +71,8 @@ int reeve_call(
   if (response == NULL) return client_fail(client, REEVE_INVALID, "response: it is NULL; pass the address of a pointer");
   *response = NULL;
   int status = reeve_stream(client, service, method, request, NULL, keep_response, response);
-  if (status == 0 && *response != NULL) return 0;
+  // The connection can break between a response and its status.
+  if (*response != NULL && (status == 0 || (status == REEVE_UNAVAILABLE && *client->code == 0))) return 0;
   protobuf_c_message_free_unpacked(*response, NULL);
   *response = NULL;
   if (status != 0 && status != REEVE_STOPPED) return status;
