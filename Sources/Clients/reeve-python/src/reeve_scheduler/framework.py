@@ -82,6 +82,8 @@ class Framework:
             framework_id=self.id, display_name=name, role=role, failover_timeout=duration(failover, "failover")
         )
         self._subscribe.answer_time.CopyFrom(duration(answer_time, "answer_time"))
+        # Heartbeats need the global lock, but gRPC answers pings without it.
+        self._subscribe.pings = True
         self._stream = Stream()
         self._subscribed = asyncio.Event()
         self._leaving = False
