@@ -33,7 +33,8 @@ package struct Reeve: ParsableCommand {
       CommandGroup(
         name: "Manage the cluster",
         subcommands: [
-          Nodes.self, Pools.self, Racks.self, Masters.self, Policy.self, Users.self, Roles.self,
+          Nodes.self, ListDataSets.self, Pools.self, Racks.self, Masters.self, Policy.self, Users.self,
+          Roles.self,
           Frameworks.self,
           Offers.self, Tokens.self, Store.self,
         ]

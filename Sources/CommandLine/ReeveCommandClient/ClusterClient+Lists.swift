@@ -39,6 +39,16 @@ extension ClusterClient {
     }
   }
 
+  @concurrent package func dataSets() async throws -> [Reeve_Api_V1_DataSet] {
+    try await allPages { token, services in
+      let page = try await services.nodes.listDataSets(
+        .with { $0.pageToken = token },
+        options: services.options
+      )
+      return (page.dataSets, page.nextPageToken)
+    }
+  }
+
   @concurrent package func images() async throws -> [Reeve_Api_V1_Image] {
     try await allPages { token, services in
       let page = try await services.nodes.listImages(

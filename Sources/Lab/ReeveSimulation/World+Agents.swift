@@ -343,7 +343,7 @@ extension World {
     case .kill(let attempt, let reason, let grace): kill(attempt, reason, grace, on: agentIndex)
     case .forget(let attempts): forget(attempts, on: agentIndex)
     case .fetch(let item, let address): fetch(item, from: address, to: agentIndex)
-    case .findObjects: preconditionFailure("simulated jobs have no inputs in S3")
+    case .findObjects, .findShared: preconditionFailure("simulated nodes have neither S3 nor shares")
     case .searchStorage(let names): searchStorage(for: names, by: agentIndex)
     case .dropData(let names): for name in names { agents[agentIndex].machine.data[name] = nil }
     case .disconnect(let session, let cause):

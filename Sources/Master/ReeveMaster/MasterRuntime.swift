@@ -35,6 +35,7 @@ final class MasterRuntime: Sendable {
   let subscribers = LockedDictionary<SessionNumber, PendingSubscription>()
   private let frameworkRequests = LockedDictionary<RequestNumber, PendingRequest>()
   let nodes = NodeTunnels()
+  let shareCalls = ShareCalls()
   /// `nil`: the cluster has no object storage.
   let storage: ClusterStorage?
   let history: FileHistory

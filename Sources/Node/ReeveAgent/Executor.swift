@@ -25,6 +25,7 @@ protocol Executor: Sendable {
   func fetch(_ item: DataItem, from address: String)
   /// Asks S3 for the objects that the inputs of a launch name, and informs the core afterwards.
   func findObjects(_ names: [DataName], for attempt: AttemptID)
+  func findShared(_ names: [DataName], for spawn: AgentEffect.Spawn)
   /// Searches the object storage for files, and informs the core of those that it has.
   func searchStorage(for names: [DataName])
   /// Deletes files from the node's store.

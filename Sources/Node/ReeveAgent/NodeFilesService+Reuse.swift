@@ -16,7 +16,6 @@ extension NodeFilesService {
     context: ServerContext
   ) async throws {
     let names = try request.names.map { try DataName(parsing: $0) }
-    // The file system of a shared directory may not answer.
     let files = await onThread { store.intactFiles(of: JobID(request.job), and: names) }
     for start in stride(from: 0, to: files.count, by: Self.listedMax) {
       let batch = files[start...].prefix(Self.listedMax)

@@ -11,6 +11,7 @@ import Synchronization
 struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
   let sandboxes: Sandboxes
   let fetcher: DataFetcher
+  let shares: [String: NodeShare]
   let live: RunningTasks
   let cleaner: FileCleaner
   let post: @Sendable (AgentEvent) -> Void
@@ -24,13 +25,13 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
 
   init(
     sandboxes: Sandboxes,
-    fetcher: DataFetcher,
+    data: TaskData,
     live: RunningTasks,
     cleaner: FileCleaner,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) {
     self.sandboxes = sandboxes
-    self.fetcher = fetcher
+    (fetcher, shares) = (data.fetcher, data.shared.shares)
     self.live = live
     self.cleaner = cleaner
     self.post = post
@@ -180,6 +181,11 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
         message: "invalid file name \(request.name.quoted) or checksum"
       )
     }
+    let share = name.isSharedVersion && store.item(name) == nil ? shares[name.set] : nil
+    // A share that hangs must not take the places of other readers.
+    do { try await share?.access { _ in } } catch {
+      throw RPCError(code: .failedPrecondition, message: "\(error)")
+    }
     try readers.count.withLock { count in
       guard count < Self.readersMax else {
         throw RPCError(code: .resourceExhausted, message: "the node is already serving \(count) transfers")
@@ -193,25 +199,27 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     }
     // The file system of a shared directory may not answer. `readersMax` limits the blocked threads.
     try await withTaskExecutorPreference(FileThreads.shared) {
-      try await send(name, checksum, to: response, from: &offset)
+      try await send(name, checksum, in: share?.directory, to: response, from: &offset)
     }
   }
 
   @concurrent private func send(
     _ name: DataName,
     _ checksum: DataChecksum,
+    in share: SharedDirectory?,
     to response: RPCWriter<Reeve_V1_DataChunk>,
     from offset: inout Int64
   ) async throws {
     do throws(DataError) {
       var chunk = Reeve_V1_DataChunk()
-      let reader = try store.read(name, checksum)
+      let reader =
+        if let share { try share.read(name.path, checksum) } else { try store.read(name, checksum) }
       chunk.executable = reader.isExecutable
       try await reader.send(as: "\(name)", in: chunk, to: response, from: &offset)
     } catch {
       // The file is missing or has changed. The rack scheduler must know that, because it named this node to
       // the reader.
-      let lostNames = error.kind == .system ? [] : store.dropChanged([name])
+      let lostNames = error.kind == .system || share != nil ? [] : store.dropChanged([name])
       if !lostNames.isEmpty { post(.dataLost(lostNames)) }
       throw RPCError(error)
     }

@@ -11,8 +11,8 @@ extension ProcessExecutor {
   /// Fetches secrets, checks that inputs in shared directories are unchanged, and then starts the attempt.
   /// - Returns: `false` if it has neither, and only a few inputs. Nothing was done then.
   func prepareInBackground(_ spawn: AgentEffect.Spawn, on node: NodeNumber) -> Bool {
-    let names = options.shares.isEmpty ? [] : spawn.inputs.filter { data.store.sharedPath(of: $0) != nil }
-    guard !names.isEmpty || spawn.needsSecrets || spawn.hasManyInputs else { return false }
+    let stamps = spawn.shareSearch.found?.local ?? [:]
+    guard !stamps.isEmpty || spawn.needsSecrets || spawn.hasManyInputs else { return false }
     restoring.withLock { $0[spawn.attempt] = FailureReason.none }
     preparations.withLock { tasks in
       tasks[spawn.attempt] = Task(executorPreference: FileThreads.shared) { [self] in
@@ -21,11 +21,11 @@ extension ProcessExecutor {
           let secrets = try await options.membership.secrets(of: spawn)
           var contact: GangContact?
           if let member = spawn.member { contact = try await GangContact(of: member, key: secrets.gangKey) }
-          if let path = names.first.flatMap(data.store.sharedPath) {
-            let lostNames = try await PathThreads.shared.run(on: path, of: "") { [data] in
-              data.store.dropChanged(names)
-            }
-            if !lostNames.isEmpty { post([.dataLost(lostNames)]) }
+          if let name = try await data.shared.firstChanged(among: stamps, within: PathThreads.usualDeadline) {
+            var spawn = spawn
+            guard spawn.shareSearch.restart() else { throw DataError(.damaged, "\(name) keeps changing") }
+            restoring.withLock { $0[spawn.attempt] = nil }
+            return post([.inputsLost(spawn)])
           }
           if let request = try prepare(spawn, on: node, secrets: secrets.variables, contact: contact) {
             if let member = spawn.member, member.rank > 0 { watchStart(of: spawn.attempt) }

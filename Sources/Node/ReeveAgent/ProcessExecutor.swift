@@ -240,6 +240,12 @@ final class ProcessExecutor: Executor {
 
   func fetch(_ item: DataItem, from address: String) { data.fetch(item, from: address) }
 
+  func findShared(_ names: [DataName], for spawn: AgentEffect.Spawn) {
+    Task(name: "find shared") {
+      post([.sharedFound(spawn.attempt, await data.shared.find(names, for: spawn))])
+    }
+  }
+
   func findObjects(_ names: [DataName], for attempt: AttemptID) { data.objects.find(names, for: attempt) }
   func searchStorage(for names: [DataName]) { data.fetcher.search(names) }
 

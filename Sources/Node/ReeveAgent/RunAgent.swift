@@ -76,7 +76,7 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
     sandboxWatch.start()
     await drivers.monitor.awaitFirstResults()
     await withDiscardingTaskGroup { group in
-      monitorNode(opened.shared, watch, sandboxWatch, post, in: &group)
+      monitorNode(opened, watch, sandboxWatch, post, in: &group)
       group.addTask { await cleaner.runUntilCancelled() }
       group.addTask { await sandboxes.saver?.runUntilCancelled(from: sandboxes, store) }
       group.addTask { await live.runUntilCancelled(in: socketDirectories, log: log) }
@@ -96,7 +96,6 @@ private struct OpenedNode {
   let attributes: [TaskTemplate.Variable]
   let fence: FencingRecord
   let sandboxes: Sandboxes
-  let shared: SharedData
   let data: TaskData
   let live: RunningTasks
   let drivers: NodeDrivers
@@ -118,7 +117,6 @@ private struct OpenedNode {
     gpuFilter = options.gpuFilter(with: supervisorState.controls)
     attributes = try options.attributes(with: supervisorState.controls, gpuFilter, log: log)
     let store = try DataStore(directory: options.data)
-    shared = try SharedData(options.shares, store: store)
     fence = try FencingRecord(directory: options.data)
     let saver = try FileSaver(options, fence: fence, log: log)
     sandboxes = try Sandboxes(
@@ -173,6 +171,7 @@ extension TaskData {
   ) throws {
     try self.init(
       store,
+      shared: try SharedData(options),
       directory: options.data,
       of: Set(recovered.tags.keys).union(supervisorState.ended.map { AttemptID($0.attempt) }),
       s3: options.s3,
@@ -186,13 +185,15 @@ extension TaskData {
 
 /// Monitors the node's data, health and sandboxes until the agent ends.
 private func monitorNode(
-  _ sharedData: SharedData,
+  _ node: OpenedNode,
   _ health: HealthMonitor,
   _ sandboxes: DiskUsageMonitor,
   _ post: @escaping @Sendable (AgentEvent) -> Void,
   in group: inout DiscardingTaskGroup
 ) {
-  group.addTask(executorPreference: FileThreads.shared) { await sharedData.watch(post) }
+  for share in node.data.shared.shares.values {
+    share.start(isIdle: { [live = node.live] in live.running.isEmpty }, post: post)
+  }
   group.addTask { await health.runUntilCancelled() }
   group.addTask { await sandboxes.runUntilCancelled() }
 }
@@ -207,7 +208,7 @@ extension AgentOptions {
   ) -> Listener {
     let files = NodeFilesService(
       sandboxes: node.sandboxes,
-      fetcher: node.data.fetcher,
+      data: node.data,
       live: node.live,
       cleaner: cleaner,
       post: post
@@ -215,7 +216,7 @@ extension AgentOptions {
     return makeListener(
       at: reach.address,
       as: membership.certificate,
-      services: [files, node.exec]
+      services: [files, node.exec, NodeSharesService(shares: node.data.shared.shares)]
         + (node.live.copies.map { [CheckpointService(copies: $0)] } ?? []),
       check: PeerCheck(agentVariables: log),
       acceptor: node.acceptor
@@ -236,6 +237,7 @@ extension AgentOptions {
       drivers: node.drivers.settings,
       objectInputs: objectInputs
     )
+    settings.searchesShares = true
     settings.workEnd = interruptions.plannedEnd.map {
       now.boot + .microseconds($0.drain.microseconds - now.machineWall.microseconds)
     }

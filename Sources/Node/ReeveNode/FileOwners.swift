@@ -16,7 +16,7 @@ package final class FileOwners: Sendable {
 
     /// The job for the output of a task, and otherwise the single file.
     package static func data(_ item: DataItem) -> Key {
-      item.origin == .none ? .file(named: DataStore.fileName(of: item.name)) : .job(JobID(item.name.set))
+      !item.name.isWritten ? .file(named: DataStore.fileName(of: item.name)) : .job(JobID(item.name.set))
     }
   }
 

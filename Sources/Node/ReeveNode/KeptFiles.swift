@@ -108,11 +108,11 @@ package struct KeptFileListing: Sendable {
       }
     }
     let unusedUploads = Set(store.uploads(unusedFor: Self.uploadStay))
-    for row in store.rows where !row.isShared(in: store.directory) {
+    for row in store.rows {
       let (item, modified) = (row.held.item, WallTime(microseconds: row.stamp.modifiedNanos / 1_000))
       let isOld = item.name.isUpload ? unusedUploads.contains(item.name) : modified <= oldUntil
       add(
-        item.origin == .none ? .input(item.name) : .job(JobID(item.name.set)),
+        !item.name.isWritten ? .input(item.name) : .job(JobID(item.name.set)),
         .data(item),
         isOld ? modified : nil
       ) {

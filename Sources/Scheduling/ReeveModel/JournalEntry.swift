@@ -56,6 +56,8 @@ package enum JournalEntry: Hashable, Sendable {
   case filesDeleted(JobNumber)
   /// Adds or replaces records of a task's files, apart from its result.
   case filesRecorded(TaskNumber, [WrittenFile])
+  /// A job reads shared files for the first time.
+  indirect case sharesPinned(SharePins)
   /// Finished jobs leave the state. The leader's archive already has them.
   case jobsArchived([JobNumber])
   /// An archived job returns, because a request changes it or depends on it.

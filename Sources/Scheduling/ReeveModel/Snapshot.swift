@@ -25,6 +25,8 @@ package enum SnapshotPart: Hashable, Sendable {
   case cancellations([CommandRecord])
   /// The receipts of one user, oldest first.
   case receipts([CommandReceipt])
+  /// In the order in which each job has read its files.
+  case sharePins(SharePins)
   /// Pools with their machines. A cluster that never had a pool or a limit lacks this part.
   case pools(PoolSnapshot)
   /// Nodes with unsynced or lost files of tasks, in the order of their numbers.

@@ -21,6 +21,7 @@ package struct Summary: Sendable {
     add("tasks", job.taskCounts.total == 0 ? "none" : Progress.states(of: [job]).joined(separator: ", "))
     add("failures", failures.text)
     add("repeats", job.repeatsText)
+    for warning in job.dataWarnings { add("data", warning) }
     if job.hasProgress {
       add("progress", "\(job.progress.text), \(job.progress.running) running, \(job.progress.failed) failed")
     }

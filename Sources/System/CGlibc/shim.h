@@ -1,3 +1,4 @@
+#include <linux/openat2.h>
 #include <linux/stat.h>
 #include <malloc.h>
 #include <spawn.h>
@@ -33,6 +34,12 @@ static inline bool get_cached_status(int directory, const char *name, bool follo
       found.stx_nlink, found.stx_mode, (found.stx_attributes & MOUNT_ROOT) != 0,
   };
   return true;
+}
+
+// Like openat, but fails with EXDEV if the path leaves the directory. Linux has this call since version 5.6.
+static inline int open_beneath(int directory, const char *path, int flags) {
+  struct open_how how = {.flags = (unsigned)flags, .resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS};
+  return (int)syscall(SYS_openat2, directory, path, &how, sizeof how);
 }
 
 // Frees a range of a file, which keeps its size. The numbers are FALLOC_FL_PUNCH_HOLE and FALLOC_FL_KEEP_SIZE.

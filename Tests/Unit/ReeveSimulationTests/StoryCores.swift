@@ -129,6 +129,7 @@ extension AgentCore: Narrated {
     case .forget(let attempts): "forget\(list("", attempts))"
     case .fetch(let item, let address): "fetch \(item.name) from \(address)"
     case .driver(let effect): "\(effect)"
+    case .findShared(let spawn, let names): "find \(names) for \(spawn.attempt)"
     case .findObjects(let attempt, let names): "find \(names) for \(attempt)"
     case .handOver: "hand over"
     case .sync: "sync"

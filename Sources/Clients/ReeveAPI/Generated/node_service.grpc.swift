@@ -59,6 +59,32 @@ public enum Reeve_Api_V1_NodeService: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "ListDataSets" metadata.
+        public enum ListDataSets: Sendable {
+            /// Request type for "ListDataSets".
+            public typealias Input = Reeve_Api_V1_ListDataSetsRequest
+            /// Response type for "ListDataSets".
+            public typealias Output = Reeve_Api_V1_ListDataSetsResponse
+            /// Descriptor for "ListDataSets".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.NodeService"),
+                method: "ListDataSets",
+                type: .unary
+            )
+        }
+        /// Namespace for "LocateData" metadata.
+        public enum LocateData: Sendable {
+            /// Request type for "LocateData".
+            public typealias Input = Reeve_Api_V1_LocateDataRequest
+            /// Response type for "LocateData".
+            public typealias Output = Reeve_Api_V1_LocateDataResponse
+            /// Descriptor for "LocateData".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.NodeService"),
+                method: "LocateData",
+                type: .unary
+            )
+        }
         /// Namespace for "DrainNodes" metadata.
         public enum DrainNodes: Sendable {
             /// Request type for "DrainNodes".
@@ -155,6 +181,8 @@ public enum Reeve_Api_V1_NodeService: Sendable {
             GetNode.descriptor,
             ListNodes.descriptor,
             ListImages.descriptor,
+            ListDataSets.descriptor,
+            LocateData.descriptor,
             DrainNodes.descriptor,
             ResumeNodes.descriptor,
             MoveNodes.descriptor,
@@ -258,6 +286,52 @@ extension Reeve_Api_V1_NodeService {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ListImagesResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListImagesResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ListDataSets" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists the directories that agents share with `--share`, ordered by name.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ListDataSetsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ListDataSetsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ListDataSetsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func listDataSets<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ListDataSetsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ListDataSetsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ListDataSetsResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListDataSetsResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "LocateData" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the nodes that have a path of a shared directory. Fails with NOT_FOUND if no node has it.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_LocateDataRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_LocateDataRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_LocateDataResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func locateData<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_LocateDataRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_LocateDataRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_LocateDataResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_LocateDataResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "DrainNodes" method.
@@ -557,6 +631,74 @@ extension Reeve_Api_V1_NodeService {
             try await self.client.unary(
                 request: request,
                 descriptor: Reeve_Api_V1_NodeService.Method.ListImages.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ListDataSets" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists the directories that agents share with `--share`, ordered by name.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ListDataSetsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ListDataSetsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ListDataSetsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func listDataSets<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ListDataSetsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ListDataSetsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ListDataSetsResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListDataSetsResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_NodeService.Method.ListDataSets.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "LocateData" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the nodes that have a path of a shared directory. Fails with NOT_FOUND if no node has it.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_LocateDataRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_LocateDataRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_LocateDataResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func locateData<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_LocateDataRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_LocateDataRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_LocateDataResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_LocateDataResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_NodeService.Method.LocateData.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -910,6 +1052,64 @@ extension Reeve_Api_V1_NodeService.ClientProtocol {
         )
     }
 
+    /// Call the "ListDataSets" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists the directories that agents share with `--share`, ordered by name.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_ListDataSetsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func listDataSets<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_ListDataSetsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListDataSetsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.listDataSets(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ListDataSetsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ListDataSetsResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "LocateData" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the nodes that have a path of a shared directory. Fails with NOT_FOUND if no node has it.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_LocateDataRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func locateData<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_LocateDataRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_LocateDataResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.locateData(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_LocateDataRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_LocateDataResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "DrainNodes" method.
     ///
     /// > Source IDL Documentation:
@@ -1226,6 +1426,72 @@ extension Reeve_Api_V1_NodeService.ClientProtocol {
             metadata: metadata
         )
         return try await self.listImages(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListDataSets" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists the directories that agents share with `--share`, ordered by name.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func listDataSets<Result>(
+        _ message: Reeve_Api_V1_ListDataSetsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListDataSetsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_ListDataSetsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.listDataSets(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "LocateData" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the nodes that have a path of a shared directory. Fails with NOT_FOUND if no node has it.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func locateData<Result>(
+        _ message: Reeve_Api_V1_LocateDataRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_LocateDataResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_LocateDataRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.locateData(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -158,6 +158,63 @@ public nonisolated enum Reeve_Api_V1_RackState: SwiftProtobuf.Enum, Swift.CaseIt
 
 }
 
+/// The state of shared files on a node.
+public nonisolated enum Reeve_Api_V1_DataState: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+
+  /// Not set. Files never have this state.
+  case unspecified // = 0
+
+  /// All files have a checksum.
+  case ready // = 1
+
+  /// Some checksums are missing. Tasks can already read the files.
+  case hashing // = 2
+
+  /// The first scan hasn't ended. Tasks can already read the files, but don't prefer the node yet.
+  case scanning // = 3
+
+  /// The node or its file system doesn't answer.
+  case unavailable // = 4
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .unspecified
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .ready
+    case 2: self = .hashing
+    case 3: self = .scanning
+    case 4: self = .unavailable
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .ready: return 1
+    case .hashing: return 2
+    case .scanning: return 3
+    case .unavailable: return 4
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [Reeve_Api_V1_DataState] = [
+    .unspecified,
+    .ready,
+    .hashing,
+    .scanning,
+    .unavailable,
+  ]
+
+}
+
 /// A machine with an agent, which runs tasks.
 public nonisolated struct Reeve_Api_V1_Node: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -804,6 +861,135 @@ public nonisolated struct Reeve_Api_V1_MoveRackResponse: Sendable {
   public init() {}
 }
 
+/// A directory that nodes share under one name. The numbers come from the last scans of the nodes that answer.
+public nonisolated struct Reeve_Api_V1_DataSet: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The name that inputs use, such as "models" in "models:v1".
+  public var name: String = String()
+
+  /// The state with the highest number among its nodes.
+  public var state: Reeve_Api_V1_DataState = .unspecified
+
+  /// The number of nodes that share the directory.
+  public var nodeCount: Int32 = 0
+
+  /// The size of one copy of each file, in bytes. Links add nothing.
+  public var sizeBytes: Int64 = 0
+
+  /// The number of distinct paths of files, including links.
+  public var fileCount: Int64 = 0
+
+  /// The average number of nodes that have a file.
+  public var copies: Double = 0
+
+  /// The number of paths whose copies differ. Copies without a checksum are compared by their size.
+  public var conflictCount: Int64 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The part of a shared directory that one node has.
+public nonisolated struct Reeve_Api_V1_DataCopy: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The name of the node.
+  public var node: String = String()
+
+  /// The name of the node's rack.
+  public var rack: String = String()
+
+  /// Whether the files are known and have checksums.
+  public var state: Reeve_Api_V1_DataState = .unspecified
+
+  /// The size of the files, in bytes.
+  public var sizeBytes: Int64 = 0
+
+  /// The number of files.
+  public var fileCount: Int64 = 0
+
+  /// The number of files that differ from the version on most nodes. Only set if the request has a path.
+  public var conflictCount: Int64 = 0
+
+  /// Why the node is unavailable, or its first differing or unusable file. Empty: no problem.
+  public var problem: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The request of `ListDataSets`.
+public nonisolated struct Reeve_Api_V1_ListDataSetsRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The most data sets to return. Larger values than 10,000 mean 10,000. Default: 1,000.
+  public var pageSize: Int32 = 0
+
+  /// The `next_page_token` of the previous page. It is valid for 24 hours. Empty: the first page.
+  public var pageToken: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// One page of shared directories.
+public nonisolated struct Reeve_Api_V1_ListDataSetsResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The data sets, ordered by name.
+  public var dataSets: [Reeve_Api_V1_DataSet] = []
+
+  /// The `page_token` for the next page. Empty: this is the last page.
+  public var nextPageToken: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The request of `LocateData`.
+public nonisolated struct Reeve_Api_V1_LocateDataRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. The name of a shared directory.
+  public var dataSet: String = String()
+
+  /// A file, a directory or a pattern with at most 10,000 files. Empty: the whole data set, by the last scans.
+  public var path: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The result of `LocateData`.
+public nonisolated struct Reeve_Api_V1_LocateDataResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The nodes that have some of the files or don't answer, ordered by name.
+  public var copies: [Reeve_Api_V1_DataCopy] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "reeve.api.v1"
@@ -814,6 +1000,10 @@ nonisolated extension Reeve_Api_V1_NodeState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Reeve_Api_V1_RackState: SwiftProtobuf._ProtoNameProviding {
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0RACK_STATE_UNSPECIFIED\0\u{1}RACK_STATE_CONNECTED\0\u{1}RACK_STATE_RECOVERING\0\u{1}RACK_STATE_AWAY\0")
+}
+
+nonisolated extension Reeve_Api_V1_DataState: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0DATA_STATE_UNSPECIFIED\0\u{1}DATA_STATE_READY\0\u{1}DATA_STATE_HASHING\0\u{1}DATA_STATE_SCANNING\0\u{1}DATA_STATE_UNAVAILABLE\0")
 }
 
 nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -1947,6 +2137,261 @@ nonisolated extension Reeve_Api_V1_MoveRackResponse: SwiftProtobuf.Message, Swif
 
   public static func ==(lhs: Reeve_Api_V1_MoveRackResponse, rhs: Reeve_Api_V1_MoveRackResponse) -> Bool {
     if lhs.moved != rhs.moved {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_DataSet: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".DataSet"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}state\0\u{3}node_count\0\u{3}size_bytes\0\u{3}file_count\0\u{1}copies\0\u{3}conflict_count\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularEnumField(value: &self.state) }()
+      case 3: try { try decoder.decodeSingularInt32Field(value: &self.nodeCount) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.sizeBytes) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.fileCount) }()
+      case 6: try { try decoder.decodeSingularDoubleField(value: &self.copies) }()
+      case 7: try { try decoder.decodeSingularInt64Field(value: &self.conflictCount) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if self.state != .unspecified {
+      try visitor.visitSingularEnumField(value: self.state, fieldNumber: 2)
+    }
+    if self.nodeCount != 0 {
+      try visitor.visitSingularInt32Field(value: self.nodeCount, fieldNumber: 3)
+    }
+    if self.sizeBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.sizeBytes, fieldNumber: 4)
+    }
+    if self.fileCount != 0 {
+      try visitor.visitSingularInt64Field(value: self.fileCount, fieldNumber: 5)
+    }
+    if self.copies.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.copies, fieldNumber: 6)
+    }
+    if self.conflictCount != 0 {
+      try visitor.visitSingularInt64Field(value: self.conflictCount, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_DataSet, rhs: Reeve_Api_V1_DataSet) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.state != rhs.state {return false}
+    if lhs.nodeCount != rhs.nodeCount {return false}
+    if lhs.sizeBytes != rhs.sizeBytes {return false}
+    if lhs.fileCount != rhs.fileCount {return false}
+    if lhs.copies != rhs.copies {return false}
+    if lhs.conflictCount != rhs.conflictCount {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_DataCopy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".DataCopy"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}rack\0\u{1}state\0\u{3}size_bytes\0\u{3}file_count\0\u{3}conflict_count\0\u{1}problem\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.node) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.rack) }()
+      case 3: try { try decoder.decodeSingularEnumField(value: &self.state) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.sizeBytes) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.fileCount) }()
+      case 6: try { try decoder.decodeSingularInt64Field(value: &self.conflictCount) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.problem) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.node.isEmpty {
+      try visitor.visitSingularStringField(value: self.node, fieldNumber: 1)
+    }
+    if !self.rack.isEmpty {
+      try visitor.visitSingularStringField(value: self.rack, fieldNumber: 2)
+    }
+    if self.state != .unspecified {
+      try visitor.visitSingularEnumField(value: self.state, fieldNumber: 3)
+    }
+    if self.sizeBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.sizeBytes, fieldNumber: 4)
+    }
+    if self.fileCount != 0 {
+      try visitor.visitSingularInt64Field(value: self.fileCount, fieldNumber: 5)
+    }
+    if self.conflictCount != 0 {
+      try visitor.visitSingularInt64Field(value: self.conflictCount, fieldNumber: 6)
+    }
+    if !self.problem.isEmpty {
+      try visitor.visitSingularStringField(value: self.problem, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_DataCopy, rhs: Reeve_Api_V1_DataCopy) -> Bool {
+    if lhs.node != rhs.node {return false}
+    if lhs.rack != rhs.rack {return false}
+    if lhs.state != rhs.state {return false}
+    if lhs.sizeBytes != rhs.sizeBytes {return false}
+    if lhs.fileCount != rhs.fileCount {return false}
+    if lhs.conflictCount != rhs.conflictCount {return false}
+    if lhs.problem != rhs.problem {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ListDataSetsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ListDataSetsRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}page_size\0\u{3}page_token\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt32Field(value: &self.pageSize) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.pageToken) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.pageSize != 0 {
+      try visitor.visitSingularInt32Field(value: self.pageSize, fieldNumber: 1)
+    }
+    if !self.pageToken.isEmpty {
+      try visitor.visitSingularStringField(value: self.pageToken, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ListDataSetsRequest, rhs: Reeve_Api_V1_ListDataSetsRequest) -> Bool {
+    if lhs.pageSize != rhs.pageSize {return false}
+    if lhs.pageToken != rhs.pageToken {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ListDataSetsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ListDataSetsResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}data_sets\0\u{3}next_page_token\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.dataSets) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.nextPageToken) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.dataSets.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.dataSets, fieldNumber: 1)
+    }
+    if !self.nextPageToken.isEmpty {
+      try visitor.visitSingularStringField(value: self.nextPageToken, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ListDataSetsResponse, rhs: Reeve_Api_V1_ListDataSetsResponse) -> Bool {
+    if lhs.dataSets != rhs.dataSets {return false}
+    if lhs.nextPageToken != rhs.nextPageToken {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_LocateDataRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".LocateDataRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}data_set\0\u{1}path\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.dataSet) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.path) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.dataSet.isEmpty {
+      try visitor.visitSingularStringField(value: self.dataSet, fieldNumber: 1)
+    }
+    if !self.path.isEmpty {
+      try visitor.visitSingularStringField(value: self.path, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_LocateDataRequest, rhs: Reeve_Api_V1_LocateDataRequest) -> Bool {
+    if lhs.dataSet != rhs.dataSet {return false}
+    if lhs.path != rhs.path {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_LocateDataResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".LocateDataResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}copies\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.copies) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.copies.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.copies, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_LocateDataResponse, rhs: Reeve_Api_V1_LocateDataResponse) -> Bool {
+    if lhs.copies != rhs.copies {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -106,6 +106,9 @@ struct JobWait: Sendable {
     }
     onEnd(endedJobs)
     if !quiet {
+      for job in endedJobs {
+        for text in job.dataWarnings { StandardError.notice("job \(job.jobID): \(text)") }
+      }
       for job in endedJobs where !job.repeatsText.isEmpty {
         StandardError.notice("job \(job.jobID) needed repeats: \(job.repeatsText)")
       }

@@ -41,7 +41,8 @@ struct Attempts: Checker {
       return attempts.flatMap { mustBeCurrent($0.name.attempt, of: $0.name.task, "awaited", ledger) }
     case .endOrdered, .held, .released, .prioritySet, .roundBegan, .resized, .repeatsCounted, .policySet,
       .rackGranted, .nodePlaced,
-      .nodeMarked, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted, .filesRecorded, .jobsArchived,
+      .nodeMarked, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted, .filesRecorded, .sharesPinned,
+      .jobsArchived,
       .jobUnarchived,
       .jobsForgotten, .nodeKept, .nodeForgotten,
       .frameworkSubscribed,

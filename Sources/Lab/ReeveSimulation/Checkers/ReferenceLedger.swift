@@ -182,6 +182,7 @@ struct ReferenceLedger: Sendable {
       guard frameworkJobs.insert(framework.jobID).inserted else { return }
       add(framework.openJob(before: TaskNumber(UInt64(tasks.count)), TemplateNumber(0)))
     case .nodeMarked, .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted, .filesRecorded,
+      .sharesPinned,
       .jobsArchived,
       .jobUnarchived, .jobsForgotten, .nodeKept,
       .nodeForgotten,

@@ -162,6 +162,7 @@ extension InvariantChecks {
       if !ledger.tasksAtLimit.isEmpty { tally[.passedLimitedUser] += 1 }
       tally[.inherited] += tasks.count { urgencies[$0.index - 1] > ledger.tasks[$0.index - 1].priority }
     case .termBegan, .started, .nodePlaced, .nodeMarked, .nodeResumed, .filesDeleted, .filesRecorded,
+      .sharesPinned,
       .nodeKept,
       .nodeForgotten,
       .frameworkSubscribed,

@@ -29,7 +29,7 @@ struct FileSurvey: Sendable {
   /// - Throws: a refusal if a node or the storage doesn't answer. Otherwise a short outage would repeat tasks.
   init(of job: JobSpec, inputs: [DataName], in runtime: MasterRuntime) async throws(Refusal) {
     self.runtime = runtime
-    let (fileID, files) = (job.fileID, inputs.filter { !$0.isObject })
+    let (fileID, files) = (job.fileID, inputs.filter { !$0.isObject && !$0.mayBeShared })
     var versions: [DataItem] = []
     do {
       let nodes = await runtime.livingNodes().keys.sorted()
@@ -37,14 +37,16 @@ struct FileSurvey: Sendable {
         try await Self.list(fileID, and: files, on: $0, runtime)
       }
       for (node, list) in zip(nodes, lists) {
-        // A copy of a shared file may be outdated.
-        for held in list where !held.isCopy || held.item.origin != .none {
+        for held in list {
           let item = held.item
           versions.append(item)
           if item.name.set == fileID.text, !held.isCopy || outputs[item.name] == nil {
             outputs[item.name] = (item, node)
           }
         }
+      }
+      for (name, digest) in try await runtime.digests(ofShared: inputs.filter(\.mayBeShared)) {
+        digests[name] = digest
       }
       if let storage = runtime.storage?.files {
         stored = try await storage.listData(of: fileID)

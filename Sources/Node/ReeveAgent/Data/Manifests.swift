@@ -11,12 +11,14 @@ struct Manifest: Equatable, Sendable {
   var outputs: [String]
   /// See `TaskEnd.Detail.inputDigest`.
   var inputDigest: UInt64 = 0
+  /// The stamps of the inputs in the node's shares.
+  var shared: [DataName: UInt64] = [:]
 }
 
 /// The manifests of attempts, as text files.
 ///
-/// The first line is the set, and the second one `=DIGEST`. Each further line is an input (`<STAMP NAME`) or
-/// an output (`>PATH`). Names contain no line breaks.
+/// The first line is the set, and the second one `=DIGEST`. Each further line is an input (`<STAMP NAME`),
+/// a shared file (`~STAMP NAME`) or an output (`>PATH`). Names contain no line breaks.
 struct Manifests: Sendable {
   private let files: AttemptFiles
 
@@ -26,7 +28,8 @@ struct Manifests: Sendable {
     let lines =
       [manifest.set, "=\(manifest.inputDigest)"] + manifest.inputs.map { "<\($0)" }
       + manifest.outputs.map { ">\($0)" }
-    try files.write(Data((lines.joined(separator: "\n") + "\n").utf8), of: attempt)
+    let shared = manifest.shared.map { "~\($0.value) \($0.key)" }
+    try files.write(Data(((lines + shared).joined(separator: "\n") + "\n").utf8), of: attempt)
   }
 
   /// - Returns: `nil` if there is none.
@@ -38,6 +41,10 @@ struct Manifests: Sendable {
     for line in lines.dropFirst() {
       if line.hasPrefix("<"), let link = SandboxLink(String(line.dropFirst())) {
         manifest.inputs.append(link)
+      } else if line.hasPrefix("~"), let space = line.firstIndex(of: " "),
+        let name = try? DataName(parsing: String(line[space...].dropFirst()))
+      {
+        manifest.shared[name] = UInt64(line[..<space].dropFirst())
       } else if line.hasPrefix("=") {
         manifest.inputDigest = UInt64(line.dropFirst()) ?? 0
       } else if line.hasPrefix(">") {

@@ -13,6 +13,7 @@ import ReeveRuntime
 /// restarted agent finds it.
 final class TaskData: Sendable {
   let store: DataStore
+  let shared: SharedData
   /// The attempts that were told to stop, and the time at which the reading of their outputs ends.
   private let stoppingAttempts = LockedDictionary<
     AttemptID, (reason: FailureReason, at: ContinuousClock.Instant)
@@ -26,6 +27,7 @@ final class TaskData: Sendable {
 
   /// - Parameters:
   ///   - store: The data on this node.
+  ///   - shared: The node's shares.
   ///   - directory: The node's directory.
   ///   - attempts: The attempts that the supervisor knows.
   ///   - s3: The client for inputs in S3.
@@ -36,6 +38,7 @@ final class TaskData: Sendable {
   /// - Throws: An error of the file system.
   init(
     _ store: DataStore,
+    shared: SharedData,
     directory: String,
     of attempts: Set<AttemptID>,
     s3: S3Client,
@@ -44,7 +47,7 @@ final class TaskData: Sendable {
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) throws {
-    self.store = store
+    (self.store, self.shared) = (store, shared)
     manifests = Manifests(try AttemptFiles(directory: "\(directory)/store/tasks", keeping: attempts))
     outputs = PendingOutputs(
       try AttemptFiles(directory: "\(directory)/store/outputs", keeping: attempts),
@@ -69,18 +72,33 @@ final class TaskData: Sendable {
   /// - Throws: An error if a file can't be written.
   func prepare(_ spawn: AgentEffect.Spawn, in sandbox: String) throws -> Bool {
     guard Self.concerns(spawn.template) else { return true }
-    switch Result(catching: { () throws(DataError) in try store.link(spawn.inputs, into: sandbox) }) {
+    let found = spawn.shareSearch.found ?? SharedInputs()
+    var paths: [DataName: String] = [:]
+    for name in found.local.keys {
+      paths[name] = shared.shares[name.set].map { "\($0.directory.path)/\(name.path)" }
+    }
+    switch Result(catching: { () throws(DataError) in
+      try store.link(spawn.inputs, shared: paths, into: sandbox)
+    }) {
     case .success(let inputs):
       let outputs = try spawn.outputPatterns()
-      let digest = store.digest(of: spawn.inputs.filter { $0.isForeign(to: spawn.fileID) })
+      let digest = store.digest(
+        of: spawn.inputs.filter { $0.isForeign(to: spawn.fileID) && !$0.isSharedVersion }
+      )
       try manifests.write(
-        Manifest(set: spawn.fileID.text, inputs: inputs, outputs: outputs, inputDigest: digest),
+        Manifest(
+          set: spawn.fileID.text,
+          inputs: inputs,
+          outputs: outputs,
+          inputDigest: digest &+ found.digest,
+          shared: found.local
+        ),
         of: spawn.attempt
       )
       return true
     case .failure(let error):
       guard error.kind != .system else { throw error }
-      post(.dataLost(store.dropChanged(spawn.inputs.filter { store.sharedPath(of: $0) == nil })))
+      post(.dataLost(store.dropChanged(spawn.inputs)))
       post(.inputsLost(spawn))
       return false
     }
@@ -110,6 +128,7 @@ final class TaskData: Sendable {
         "The input \(first.name.path.quoted) was changed while the task ran. Tasks share their inputs, so "
         + "copy a file before you write to it."
     }
+    if publishing, let problem = problem(withShared: manifest.shared) { return problem }
     guard publishing, !manifest.outputs.isEmpty else { return nil }
     do throws(DataError) {
       let storedData = try store.publish(
@@ -125,6 +144,19 @@ final class TaskData: Sendable {
     } catch {
       return "The command succeeded, but its output couldn't be published: \(error)."
     }
+  }
+
+  /// A task reads the originals of shared files. If one has changed, the task may have read two versions.
+  private func problem(withShared stamps: [DataName: UInt64]) -> String? {
+    guard !stamps.isEmpty else { return nil }
+    do {
+      let name = try FileThreads.wait { [shared] in
+        try await shared.firstChanged(among: stamps, within: .seconds(60))
+      }
+      return name.map {
+        "The input \($0) was changed or removed while the task ran, so its result doesn't count."
+      }
+    } catch { return "The command succeeded, but its inputs can't be checked for changes: \(error)." }
   }
 
   /// Ends the reading of an attempt's outputs after its grace period, or at once if it is cancelled.

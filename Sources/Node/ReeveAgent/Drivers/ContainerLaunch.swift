@@ -149,9 +149,11 @@ struct ContainerLaunch {
   /// The task's own mounts, and those that it needs to work like other tasks. Parents come first.
   private func mounts(in directory: String, for account: Account?) -> [ContainerMount] {
     // Inputs from shared directories are symbolic links.
-    var added = shares.filter { share in spawn.inputs.contains { $0.set == share.set } }
-      .filter { !$0.directory.pathParts.starts(with: directory.pathParts) || directory.pathParts.isEmpty }
-      .map { ContainerMount(source: $0.directory, isReadOnly: true) }
+    var added = shares.filter { share in
+      spawn.shareSearch.found?.local.keys.contains { $0.set == share.set } == true
+    }
+    .filter { !$0.directory.pathParts.starts(with: directory.pathParts) || directory.pathParts.isEmpty }
+    .map { ContainerMount(source: $0.directory, isReadOnly: true) }
     added.append(ContainerMount(source: drivers.caller.files.sockets, isReadOnly: true))
     if let program = TaskEnvironment.programs.map({ "\($0)/reeve" }),
       account?.firstClosed(onTheWayTo: program) == nil,

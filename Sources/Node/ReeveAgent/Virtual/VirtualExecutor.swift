@@ -46,6 +46,7 @@ final class VirtualExecutor: Sendable {
     func notify(_ messages: [TaskMessage]) {}
     func forget(_ attempts: [AttemptID]) {}
     func fetch(_ item: DataItem, from address: String) {}
+    func findShared(_ names: [DataName], for spawn: AgentEffect.Spawn) {}
     func findObjects(_ names: [DataName], for attempt: AttemptID) {}
     func searchStorage(for names: [DataName]) {}
     func drop(_ data: [DataName]) {}

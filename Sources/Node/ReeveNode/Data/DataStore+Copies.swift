@@ -6,14 +6,14 @@ import Synchronization
 extension DataStore {
   /// The files that tasks have written here and users have sent here.
   package var originals: [DataItem] {
-    rows.filter { !$0.held.isCopy && !$0.isShared(in: directory) }.map(\.held.item)
+    rows.filter { !$0.held.isCopy }.map(\.held.item)
   }
 
-  /// Opens the current version of a file, unless it lies in a shared directory.
+  /// Opens the current version of a file.
   /// - Returns: `nil` if the store doesn't have it any more.
   /// - Throws: if it can't be opened now.
   package func openData(_ name: DataName) throws(DataError) -> OpenData? {
-    guard let row = row(name), !row.isShared(in: directory), matchingRow(row.held.item) != nil else {
+    guard let row = row(name), matchingRow(row.held.item) != nil else {
       return nil
     }
     return OpenData(item: row.held.item, reader: try read(name, row.held.item.checksum))

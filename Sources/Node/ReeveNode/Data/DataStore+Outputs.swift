@@ -68,13 +68,6 @@ extension DataStore {
     }
     let file = try files.openOwn(path)
     defer { close(file) }
-    if let storedRow = row(name.unbound), storedRow.isShared(in: directory) {
-      throw DataError(
-        .missing,
-        "\(path.quoted) would become \(name.unbound), which this node shares from \(storedRow.path.quoted); give "
-          + "the job another ID"
-      )
-    }
     // Makes the file read-only, because published content must not change. Programs stay executable.
     var fileStatus = stat()
     let isExecutable = fstat(file, &fileStatus) == 0 && fileStatus.st_mode & S_IXUSR != 0

@@ -9,7 +9,7 @@ extension DataStore {
 
   /// The files that tasks of a job have published, and the named ones. Files that were changed are left out.
   package func intactFiles(of job: JobID, and names: [DataName]) -> [HeldData] {
-    let published = rows.filter { $0.held.item.name.set == job.text && $0.held.item.origin != .none }
+    let published = rows.filter { $0.held.item.name.set == job.text && $0.held.item.name.isWritten }
     return (published + names.compactMap { row($0) }).filter { FileStamp(path: $0.path) == $0.stamp }.map(
       \.held
     )

@@ -28,15 +28,21 @@ extension SandboxLink: LosslessStringConvertible {
 extension DataStore {
   /// Links files of the store into a sandbox under their paths. The files are read-only.
   ///
-  /// Files of shared directories become symbolic links, all others hard links. Check the former with
-  /// `dropChanged` first, because their file system may not answer.
+  /// `shared` has the paths of files in shared directories. They become symbolic links, all others hard links.
   /// - Throws: `.missing` or `.damaged` with the name of the first unusable file, or `.system`. All links are
   ///   removed again.
-  package func link(_ names: [DataName], into sandbox: String) throws(DataError) -> [SandboxLink] {
+  package func link(_ names: [DataName], shared: [DataName: String] = [:], into sandbox: String)
+    throws(DataError) -> [SandboxLink]
+  {
     let files = SandboxFiles(root: sandbox)
     var links: [SandboxLink] = []
     do throws(DataError) {
-      for name in names { links.append(try link(name, in: files)) }
+      for name in names {
+        guard let row = row(name) else { throw DataError(.missing, "\(name) not found in the node's store") }
+        guard FileStamp(path: row.path) == row.stamp else { throw changed(name) }
+        links.append(try link(name, in: files) { linkat(AT_FDCWD, row.path, $0, $1, 0) })
+      }
+      for (name, path) in shared { links.append(try link(name, in: files) { symlinkat(path, $0, $1) }) }
     } catch {
       unlink(links, from: sandbox)
       throw error
@@ -44,20 +50,13 @@ extension DataStore {
     return links
   }
 
-  /// The path of a file that lies in a shared directory. `nil`: the store has it elsewhere, or not at all.
-  package func sharedPath(of name: DataName) -> String? {
-    row(name).flatMap { $0.isShared(in: directory) ? $0.path : nil }
-  }
-
-  private func link(_ name: DataName, in files: SandboxFiles) throws(DataError) -> SandboxLink {
-    guard let row = row(name) else { throw DataError(.missing, "\(name) not found in the node's store") }
-    guard row.isShared(in: directory) || FileStamp(path: row.path) == row.stamp else { throw changed(name) }
+  private func link(_ name: DataName, in files: SandboxFiles, with create: (Int32, String) -> Int32)
+    throws(DataError) -> SandboxLink
+  {
     let (parent, last) = files.openParent(of: name.path, createsMissing: true)
     defer { if parent >= 0 { close(parent) } }
     var fileStatus = stat()
-    guard parent >= 0,
-      row.isShared(in: directory)
-        ? symlinkat(row.path, parent, last) == 0 : linkat(AT_FDCWD, row.path, parent, last, 0) == 0,
+    guard parent >= 0, create(parent, last) == 0,
       fstatat(parent, last, &fileStatus, AT_SYMLINK_NOFOLLOW) == 0
     else {
       throw DataError(

@@ -10,16 +10,14 @@ package struct WrittenSet: Sendable {
 extension DataStore {
   /// All data that tasks have written, by job.
   package var writtenSets: [WrittenSet] {
-    let names = rows.filter { $0.held.item.origin != .none }.map(\.held.item.name)
+    let names = rows.filter { $0.held.item.name.isWritten }.map(\.held.item.name)
     return Dictionary(grouping: names, by: \.set).map { WrittenSet(job: JobID($0.key), names: $0.value) }
       .sorted { $0.job < $1.job }
   }
 
-  /// The inodes of all files, except those in shared directories.
-  package var inodes: Set<UInt64> { Set(rows.filter { !$0.isShared(in: directory) }.map(\.stamp.inode)) }
+  /// The inodes of all files.
+  package var inodes: Set<UInt64> { Set(rows.map(\.stamp.inode)) }
 
-  /// A file that takes space in the store. `nil`: it is missing, or lies in a shared directory.
-  package func item(_ name: DataName) -> DataItem? {
-    row(name).flatMap { $0.isShared(in: directory) ? nil : $0.held.item }
-  }
+  /// A file that takes space in the store. `nil`: it is missing.
+  package func item(_ name: DataName) -> DataItem? { row(name)?.held.item }
 }

@@ -2,7 +2,7 @@ import Glibc
 package import ReeveModel
 import Synchronization
 
-/// The data files of a node: task outputs, copies from other nodes, and shared directories.
+/// The data files of a node: task outputs, uploads and copies from other nodes.
 ///
 /// Can be used from several threads. Stored files never change. New content of a name is a new file that
 /// replaces the old one by renaming. If a file is modified anyway, its stamp shows that, and the file is
@@ -128,27 +128,15 @@ package final class DataStore: Sendable {
     return item
   }
 
-  /// Adds and removes files of a shared directory. The store's own files take precedence.
-  func share(_ rows: [Row], insteadOf removedNames: [DataName]) {
-    state.withLock { state in
-      for name in removedNames where state.rows[name]?.isShared(in: directory) == true {
-        state.rows[name] = nil
-      }
-      for row in rows where state.rows[row.held.item.name]?.isShared(in: directory) ?? true {
-        state.rows[row.held.item.name] = row
-      }
-    }
-  }
-
-  /// Deletes files from the store. Files in shared directories are only forgotten.
+  /// Deletes files from the store.
   package func drop(_ names: [DataName]) {
     for name in names {
       let row = state.withLock { state -> Row? in
         guard let row = state.rows.removeValue(forKey: name) else { return nil }
-        if !row.isShared(in: directory) { state.index.remove(name) }
+        state.index.remove(name)
         return row
       }
-      if let row, !row.isShared(in: directory) { Glibc.unlink(row.path) }
+      if let row { Glibc.unlink(row.path) }
     }
   }
 
@@ -157,15 +145,12 @@ package final class DataStore: Sendable {
   package func dropChanged(_ names: [DataName]) -> [DataName] {
     names.filter { name in
       guard let row = row(name) else { return true }
-      // The lock isn't held, because the file system of a shared directory may not answer.
       guard FileStamp(path: row.path) != row.stamp else { return false }
       return state.withLock { state in
         guard state.rows[name]?.stamp == row.stamp else { return state.rows[name] == nil }
         state.rows[name] = nil
-        if !row.isShared(in: directory) {
-          state.index.remove(name)
-          Glibc.unlink(row.path)
-        }
+        state.index.remove(name)
+        Glibc.unlink(row.path)
         return true
       }
     }
@@ -203,9 +188,4 @@ package final class DataStore: Sendable {
   func changed(_ name: DataName) -> DataError {
     DataError(.damaged, "\(name.unbound) was changed or removed by another process")
   }
-}
-
-extension DataStore.Row {
-  /// Returns whether the file lies in a shared directory.
-  func isShared(in directory: String) -> Bool { !path.hasPrefix("\(directory)/objects/") }
 }

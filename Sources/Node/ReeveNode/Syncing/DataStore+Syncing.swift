@@ -5,7 +5,7 @@ extension DataStore {
   ///
   /// Copies that can be fetched again need no sync, because the store verifies all files after a reboot.
   package func sync(_ names: [DataName]) throws(DataError) {
-    let files = names.compactMap { row($0) }.filter { !$0.isShared(in: directory) }.map(\.path)
+    let files = names.compactMap { row($0) }.map(\.path)
     do throws(FileError) {
       try GroupSync.shared.sync(files + ["\(directory)/objects", "\(directory)/index"])
     } catch { throw DataError(.system, "\(error)") }

@@ -15,8 +15,7 @@ package enum AgentEvent: Sendable {
   /// The whole process tree of an attempt is gone. The reason is that of the first kill command, or follows
   /// from the exit.
   case ended(TaskEnd)
-  /// New files are in the node's store. A task wrote them, or they appeared in a shared directory. This event
-  /// comes before the end of the task.
+  /// New files are in the node's store. This event comes before the end of the task that wrote them.
   case stored([HeldData])
   /// A file has been fetched and verified.
   case fetched(DataItem)
@@ -24,6 +23,9 @@ package enum AgentEvent: Sendable {
   case fetchFailed(DataItem, from: String, String, isBusy: Bool = false)
   /// S3 has answered `findObjects`, or has failed to.
   indirect case objectsFound(AttemptID, ObjectSearchResult)
+  indirect case sharedFound(AttemptID, ShareSearchResult)
+  /// The files in the share with this name have changed.
+  case shareScanned(String, ShareIndex)
   /// The object storage has these files.
   case foundInStorage([DataItem])
   /// The object storage couldn't be searched for these files.
@@ -88,6 +90,8 @@ package enum AgentEffect: Equatable, Sendable {
   case fetch(DataItem, from: String)
   /// Asks S3 for the current objects that the inputs of a launch name.
   case findObjects(AttemptID, [DataName])
+  /// Asks the master for the files that these inputs select in shares.
+  indirect case findShared(Spawn, [DataName])
   /// Searches the object storage for files that no node has offered.
   case searchStorage([DataName])
   /// Deletes files from the store.
@@ -119,6 +123,12 @@ package enum AgentEffect: Equatable, Sendable {
     var lateOrigins: [DataName: AttemptID] = [:]
     /// The sizes of the inputs in S3, by their names with versions. `nil`: S3 hasn't been asked.
     package var objects: [DataName: Int64]?
+    /// At most one element. The array keeps launches without shared inputs small.
+    private var shareSearches: [ShareSearch] = []
+    package var shareSearch: ShareSearch {
+      get { shareSearches.first ?? ShareSearch() }
+      set { shareSearches = [newValue] }
+    }
     /// The value of `DataCache.useClock` when the launch first looked for its inputs.
     var inputsSoughtAt: UInt64?
     /// The source of the inputs, for the result of the attempt. `nil`: there are none.

@@ -16,6 +16,8 @@ package struct AgentSettings: Hashable, Sendable {
   package var needsInputs: Bool
   /// Whether inputs that no node has are searched in the object storage.
   package var searchesStorage: Bool
+  /// Whether the master is asked for inputs that may be in shared directories.
+  package var searchesShares = false
   /// The maximum size of fetched files in the store, in bytes.
   package var cacheBytes: Int64
   /// The maximum number of files that are fetched at the same time.

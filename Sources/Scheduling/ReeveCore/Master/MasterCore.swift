@@ -73,6 +73,8 @@ package struct MasterCore: Core {
     package var finishedMax = FinishedJobs(jobs: 10_000, tasks: 1_000_000, bytes: 128 << 20)
     /// Unused shapes stay up to this size, because later jobs often need them again.
     package var idleShapeBytesMax = 1 << 20
+    /// Whether agents register their shares, so that unknown ones can be rejected.
+    package var knowsShares = false
     package init() {}
   }
 
@@ -134,6 +136,7 @@ package struct MasterCore: Core {
       enqueueReadyTasks(at: now)
       if leadership.isLeading { allocator.weighAccounts(&cluster, &queue, frameworks) }
       effects.append(.answered(request, answer(query, at: now)))
+    case .shareRequested(let number, let request): resolve(request, for: number, at: now.boot, into: &effects)
     case .copiesWanted(let request, let selection): effects.append(.copied(request, copies(selection)))
     case .viewsWanted(let request, let tasks):
       effects.append(.answered(request, .tasks(views(of: tasks), next: 0)))

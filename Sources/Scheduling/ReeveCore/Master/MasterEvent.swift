@@ -25,6 +25,7 @@ package enum MasterEvent: Sendable {
   /// A request to remove a lost node.
   case forgetRequested(RequestNumber, node: String, by: String = "")
   case accessRequested(RequestNumber, AccessRequest, by: String = "")
+  indirect case shareRequested(RequestNumber, ShareRequest)
   case asked(RequestNumber, Query)
   /// A request for copies of jobs, so that another thread can search them.
   case copiesWanted(RequestNumber, JobCopy.Selection)

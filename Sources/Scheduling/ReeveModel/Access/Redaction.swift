@@ -83,7 +83,7 @@ extension Answer {
       for i in view.pools.indices { view.pools[i].pool.redact() }
       return .pools(view)
     case .jobs, .waitingJobs, .nodes, .racks, .policy, .frameworks, .offers, .roles, .users, .overview,
-      .fileNeeds, .usage,
+      .fileNeeds, .usage, .share,
       .refused:
       return self
     }

@@ -52,6 +52,8 @@ package struct DataChecksum: Hashable, Comparable, Sendable, CustomStringConvert
     }
   }
 
+  package var firstWord: UInt64 { words[0] }
+
   package var bytes: [UInt8] {
     (0..<Self.byteCount).map { UInt8(truncatingIfNeeded: words[$0 / 8] >> UInt64(56 - 8 * ($0 % 8))) }
   }

@@ -52,7 +52,9 @@ package struct DataName: Hashable, Comparable, Sendable, CustomStringConvertible
       return
     }
     let set = colon == utf8.startIndex ? job.text : String(text[..<colon])
-    let path = text[utf8.index(after: colon)...]
+    var path = text[utf8.index(after: colon)...]
+    // A directory of a share can end with a slash.
+    if colon != utf8.startIndex, path.utf8.count > 1, path.last == "/" { path.removeLast() }
     // An upload can be followed by the digest of its files.
     try self.init(
       set: set,

@@ -10,15 +10,17 @@ extension TaskTemplate {
     var paths: [String: String] = [:]
     for text in inputs {
       let name = try DataName(parsing: text, of: Self.anyJob, field: field)
-      if text.utf8.contains(UInt8(ascii: "*")), PathPattern.ownPath(of: text) == nil {
+      if text.utf8.contains(UInt8(ascii: "*")), PathPattern.ownPath(of: text) == nil, !name.mayBeShared {
         throw Refusal(
           .invalid,
           field: field,
-          "the input \(text.quoted) is a pattern, but patterns only select outputs of the same job",
+          "the input \(text.quoted) is a pattern, but patterns only select outputs of the same job and shared files",
           hint: name.isObject ? "name each object, or a prefix that ends with /" : "name each file"
         )
       }
-      if !name.isPrefix, let other = paths.updateValue(text, forKey: name.path) {
+      // Equal patterns can select different files in different shares.
+      let path = PathPattern.hasWildcard(name.path) ? name.description : name.path
+      if !name.isPrefix, let other = paths.updateValue(text, forKey: path) {
         throw Refusal(
           .duplicate,
           field: field,

@@ -30,6 +30,8 @@ package struct JobProgress: Hashable, Sendable {
   /// Ended tasks whose files may have been lost in a power cut.
   package var hitByPowerCut = 0
   package var repeats = RepeatCounts()
+  /// See `SharePins.warnings`.
+  package var dataWarnings: [String] = []
   /// Ended attempts with inputs.
   package var locality = LocalityCounts()
   /// The sum of all ended attempts.

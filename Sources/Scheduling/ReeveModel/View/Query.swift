@@ -110,6 +110,7 @@ package enum Answer: Hashable, Sendable {
   case users([UserView])
   case overview(ClusterOverview)
   case fileNeeds(FileNeeds)
+  case share(ShareAnswer)
   case pools(PoolsView)
   case usage(UsageLedger)
   case refused(Refusal)

@@ -37,6 +37,7 @@ package struct JobRow: Row {
       Field("lostOutputRepeats", .integer(job.lostOutputRepeats)),
       Field("changedInputRepeats", .integer(job.changedInputRepeats)),
       Field("role", .word(job.role)),
+      Field("dataWarnings", .list(job.dataWarnings.map { .text($0) })),
     ]
   }
 

@@ -56,6 +56,7 @@ extension Reeve_V1_Fact {
     case .nodeReturned(let tasks): nodeReturned.tasks = tasks.map { $0.rawValue }
     case .nodeDrained(let node, let drain):
       (nodeDrained.node, nodeDrained.drain) = (node.rawValue, Reeve_V1_Drain(drain))
+    case .sharesPinned(let pins): sharesPinned = Reeve_V1_SharePins(pins)
     case .filesRecorded(let task, let files): filesRecorded = Reeve_V1_FilesRecorded(files, of: task)
     case .filesDeleted(let job): filesDeleted = job.rawValue
     case .jobsArchived(let jobs): jobsArchived.jobs = jobs.map { $0.rawValue }
@@ -129,6 +130,7 @@ extension JournalEntry {
     case .nodeDrained(let drained):
       let drain = try part("node_drained.drain") { () throws(WireError) in try Drain(wire: drained.drain) }
       self = .nodeDrained(NodeNumber(drained.node), drain)
+    case .sharesPinned(let pins): self = .sharesPinned(try SharePins(wire: pins))
     case .filesRecorded(let row): self = try JournalEntry(files: row)
     case .filesDeleted(let job): self = .filesDeleted(JobNumber(job))
     case .jobsArchived(let list): self = .jobsArchived(list.jobs.map { JobNumber($0) })

@@ -10,7 +10,7 @@ extension JournalEntry {
   package func checkRecord() throws(WireError) {
     switch self {
     case .assigned, .returned, .lost, .nodeAwaited, .nodeReturned, .started, .resumed, .ended, .retried,
-      .calledOff, .filesRecorded, .jobsArchived, .jobUnarchived, .jobsForgotten,
+      .calledOff, .filesRecorded, .sharesPinned, .jobsArchived, .jobUnarchived, .jobsForgotten,
       .endOrdered, .gangAssigned, .membersStarted, .membersEnded,
       .held, .released, .prioritySet, .roundBegan, .endsAcknowledged, .jobSubmitted, .commanded:
       break

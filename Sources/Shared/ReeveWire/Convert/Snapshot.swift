@@ -28,6 +28,7 @@ extension Reeve_V1_SnapshotPart {
     case .awaited(let rows): awaited = Reeve_V1_SnapshotAwaited(rows)
     case .unacknowledged(let rows): unacknowledged = Reeve_V1_SnapshotUnacknowledged(rows)
     case .outputs(let rows): outputs = Reeve_V1_SnapshotOutputs(rows)
+    case .sharePins(let pins): sharePins = Reeve_V1_SharePins(pins)
     case .cancellations(let records): cancellations.records = records.map { Reeve_V1_CommandRecord($0) }
     case .receipts(let rows): receipts.receipts = rows.map { Reeve_V1_CommandReceipt($0) }
     case .pools(let snapshot): pools = Reeve_V1_PoolSnapshot(snapshot)
@@ -67,6 +68,7 @@ extension SnapshotPart {
       self = .outputs(
         try part("outputs") { () throws(WireError) in try [NumberedTask<TaskOutputs>](wire: rows) }
       )
+    case .sharePins(let pins): self = .sharePins(try SharePins(wire: pins))
     case .cancellations(let rows):
       self = .cancellations(try parts("cancellations.records", rows.records, CommandRecord.init(wire:)))
     case .receipts(let rows):

@@ -54,8 +54,12 @@ extension JournalEntry: WireSized {
   package var wireBytes: Int {
     switch self {
     case .jobSubmitted(let job): job.spec.wireBytesMax
-    case .jobUnarchived(let job): job.outputs.reduce(job.wireBytesMax) { $0 + $1.value.wireBytesMax }
+    case .jobUnarchived(let job):
+      job.outputs.reduce(job.sharePins.reduce(job.wireBytesMax) { $0 + $1.storedBytes }) {
+        $0 + $1.value.wireBytesMax
+      }
     case .ended(let ends), .retried(let ends), .membersEnded(let ends): ends.wireBytes
+    case .sharesPinned(let pins): pins.storedBytes
     case .filesRecorded(_, let files): WrittenFile.wireBytesMax(of: files.lazy.map { $0.path })
     default: 0
     }

@@ -98,6 +98,19 @@ package enum Reeve_V1_Directory: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "ResolveShared" metadata.
+        package enum ResolveShared: Sendable {
+            /// Request type for "ResolveShared".
+            package typealias Input = Reeve_V1_ResolveSharedRequest
+            /// Response type for "ResolveShared".
+            package typealias Output = Reeve_V1_ResolveSharedReply
+            /// Descriptor for "ResolveShared".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Directory"),
+                method: "ResolveShared",
+                type: .unary
+            )
+        }
         /// Namespace for "FindFileNeeds" metadata.
         package enum FindFileNeeds: Sendable {
             /// Request type for "FindFileNeeds".
@@ -145,6 +158,7 @@ package enum Reeve_V1_Directory: Sendable {
             ReadSecrets.descriptor,
             AdmitResize.descriptor,
             RecordFiles.descriptor,
+            ResolveShared.descriptor,
             FindFileNeeds.descriptor,
             FindStored.descriptor,
             ReadStored.descriptor
@@ -285,6 +299,24 @@ extension Reeve_V1_Directory {
             request: GRPCCore.StreamingServerRequest<Reeve_V1_RecordFilesRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_RecordFilesReply>
+
+        /// Handle the "ResolveShared" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the files that an input selects in a share, in the versions of the attempt's job.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_ResolveSharedRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_ResolveSharedReply` messages.
+        func resolveShared(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_ResolveSharedRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ResolveSharedReply>
 
         /// Handle the "FindFileNeeds" method.
         ///
@@ -461,6 +493,24 @@ extension Reeve_V1_Directory {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Reeve_V1_RecordFilesReply>
 
+        /// Handle the "ResolveShared" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the files that an input selects in a share, in the versions of the attempt's job.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_ResolveSharedRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Reeve_V1_ResolveSharedReply` message.
+        func resolveShared(
+            request: GRPCCore.ServerRequest<Reeve_V1_ResolveSharedRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_ResolveSharedReply>
+
         /// Handle the "FindFileNeeds" method.
         ///
         /// > Source IDL Documentation:
@@ -634,6 +684,24 @@ extension Reeve_V1_Directory {
             context: GRPCCore.ServerContext
         ) async throws -> Reeve_V1_RecordFilesReply
 
+        /// Handle the "ResolveShared" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the files that an input selects in a share, in the versions of the attempt's job.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_ResolveSharedRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Reeve_V1_ResolveSharedReply` to respond with.
+        func resolveShared(
+            request: Reeve_V1_ResolveSharedRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Reeve_V1_ResolveSharedReply
+
         /// Handle the "FindFileNeeds" method.
         ///
         /// > Source IDL Documentation:
@@ -762,6 +830,17 @@ extension Reeve_V1_Directory.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Reeve_V1_Directory.Method.ResolveShared.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_ResolveSharedRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_ResolveSharedReply>(),
+            handler: { request, context in
+                try await self.resolveShared(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Reeve_V1_Directory.Method.FindFileNeeds.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_FindFileNeedsRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_FileNeeds>(),
@@ -860,6 +939,17 @@ extension Reeve_V1_Directory.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_RecordFilesReply> {
         let response = try await self.recordFiles(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func resolveShared(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_ResolveSharedRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ResolveSharedReply> {
+        let response = try await self.resolveShared(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -974,6 +1064,19 @@ extension Reeve_V1_Directory.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Reeve_V1_RecordFilesReply> {
         return GRPCCore.ServerResponse<Reeve_V1_RecordFilesReply>(
             message: try await self.recordFiles(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func resolveShared(
+        request: GRPCCore.ServerRequest<Reeve_V1_ResolveSharedRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_ResolveSharedReply> {
+        return GRPCCore.ServerResponse<Reeve_V1_ResolveSharedReply>(
+            message: try await self.resolveShared(
                 request: request.message,
                 context: context
             ),
@@ -1174,6 +1277,29 @@ extension Reeve_V1_Directory {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_RecordFilesReply>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RecordFilesReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ResolveShared" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the files that an input selects in a share, in the versions of the attempt's job.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_ResolveSharedRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_ResolveSharedRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_ResolveSharedReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func resolveShared<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_ResolveSharedRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_ResolveSharedRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_ResolveSharedReply>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ResolveSharedReply>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "FindFileNeeds" method.
@@ -1470,6 +1596,40 @@ extension Reeve_V1_Directory {
             )
         }
 
+        /// Call the "ResolveShared" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the files that an input selects in a share, in the versions of the attempt's job.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_ResolveSharedRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_ResolveSharedRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_ResolveSharedReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func resolveShared<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_ResolveSharedRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_ResolveSharedRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_ResolveSharedReply>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ResolveSharedReply>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_V1_Directory.Method.ResolveShared.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "FindFileNeeds" method.
         ///
         /// > Source IDL Documentation:
@@ -1744,6 +1904,35 @@ extension Reeve_V1_Directory.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_RecordFilesRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_RecordFilesReply>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ResolveShared" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the files that an input selects in a share, in the versions of the attempt's job.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_ResolveSharedRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func resolveShared<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_ResolveSharedRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ResolveSharedReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.resolveShared(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_ResolveSharedRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_ResolveSharedReply>(),
             options: options,
             onResponse: handleResponse
         )
@@ -2030,6 +2219,39 @@ extension Reeve_V1_Directory.ClientProtocol {
             metadata: metadata
         )
         return try await self.recordFiles(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ResolveShared" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the files that an input selects in a share, in the versions of the attempt's job.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func resolveShared<Result>(
+        _ message: Reeve_V1_ResolveSharedRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ResolveSharedReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_ResolveSharedRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.resolveShared(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -593,6 +593,9 @@ package nonisolated struct Reeve_V1_NodeData: Sendable {
   /// Clears the value of `images`. Subsequent reads from it will return its default value.
   package mutating func clearImages() {self._images = nil}
 
+  /// changed ones; the first reports of a session have all
+  package var sharePages: [Reeve_V1_SharePage] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2262,7 +2265,7 @@ nonisolated extension Reeve_V1_NodeHealth: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_NodeData: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeData"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stored\0\u{1}dropped\0\u{1}wanted\0\u{1}figures\0\u{1}images\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stored\0\u{1}dropped\0\u{1}wanted\0\u{1}figures\0\u{1}images\0\u{3}share_pages\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2275,6 +2278,7 @@ nonisolated extension Reeve_V1_NodeData: SwiftProtobuf.Message, SwiftProtobuf._M
       case 3: try { try decoder.decodeSingularMessageField(value: &self._wanted) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._figures) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._images) }()
+      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.sharePages) }()
       default: break
       }
     }
@@ -2300,6 +2304,9 @@ nonisolated extension Reeve_V1_NodeData: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._images {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
     } }()
+    if !self.sharePages.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.sharePages, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2309,6 +2316,7 @@ nonisolated extension Reeve_V1_NodeData: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._wanted != rhs._wanted {return false}
     if lhs._figures != rhs._figures {return false}
     if lhs._images != rhs._images {return false}
+    if lhs.sharePages != rhs.sharePages {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

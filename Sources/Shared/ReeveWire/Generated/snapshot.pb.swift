@@ -139,6 +139,14 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     set {part = .unitGrants(newValue)}
   }
 
+  package var sharePins: Reeve_V1_SharePins {
+    get {
+      if case .sharePins(let v)? = part {return v}
+      return Reeve_V1_SharePins()
+    }
+    set {part = .sharePins(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Part: Equatable, Sendable {
@@ -156,6 +164,7 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     case gang(Reeve_V1_SnapshotGang)
     case receipts(Reeve_V1_SnapshotReceipts)
     case unitGrants(Reeve_V1_StartColumns)
+    case sharePins(Reeve_V1_SharePins)
 
   }
 
@@ -957,6 +966,11 @@ package nonisolated struct Reeve_V1_ArchivedJob: @unchecked Sendable {
     set {_uniqueStorage()._writes = newValue}
   }
 
+  package var sharePins: [Reeve_V1_SharePins] {
+    get {_storage._sharePins}
+    set {_uniqueStorage()._sharePins = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1064,7 +1078,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotPart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0\u{1}gang\0\u{1}receipts\0\u{4}\u{3}unit_grants\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0\u{1}gang\0\u{1}receipts\0\u{4}\u{3}unit_grants\0\u{4}\u{2}share_pins\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1241,6 +1255,19 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
           self.part = .unitGrants(v)
         }
       }()
+      case 17: try {
+        var v: Reeve_V1_SharePins?
+        var hadOneofValue = false
+        if let current = self.part {
+          hadOneofValue = true
+          if case .sharePins(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.part = .sharePins(v)
+        }
+      }()
       default: break
       }
     }
@@ -1303,6 +1330,10 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
     case .unitGrants?: try {
       guard case .unitGrants(let v)? = self.part else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+    }()
+    case .sharePins?: try {
+      guard case .sharePins(let v)? = self.part else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
     }()
     case nil: break
     }
@@ -2657,7 +2688,7 @@ nonisolated extension Reeve_V1_EpochTasks: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ArchivedJob"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}parts\0\u{1}framework\0\u{1}relatives\0\u{3}resized_templates\0\u{1}outputs\0\u{1}repeats\0\u{1}cancellations\0\u{1}writes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}parts\0\u{1}framework\0\u{1}relatives\0\u{3}resized_templates\0\u{1}outputs\0\u{1}repeats\0\u{1}cancellations\0\u{1}writes\0\u{4}\u{9}share_pins\0")
 
   fileprivate class _StorageClass {
     var _parts: Reeve_V1_SnapshotJobs? = nil
@@ -2668,6 +2699,7 @@ nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf
     var _repeats: Reeve_V1_RepeatColumns? = nil
     var _cancellations: [Reeve_V1_CommandRecord] = []
     var _writes: [Reeve_V1_SnapshotNodeWrites] = []
+    var _sharePins: [Reeve_V1_SharePins] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2686,6 +2718,7 @@ nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf
       _repeats = source._repeats
       _cancellations = source._cancellations
       _writes = source._writes
+      _sharePins = source._sharePins
     }
   }
 
@@ -2712,6 +2745,7 @@ nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf
         case 6: try { try decoder.decodeSingularMessageField(value: &_storage._repeats) }()
         case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._cancellations) }()
         case 8: try { try decoder.decodeRepeatedMessageField(value: &_storage._writes) }()
+        case 17: try { try decoder.decodeRepeatedMessageField(value: &_storage._sharePins) }()
         default: break
         }
       }
@@ -2748,6 +2782,9 @@ nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf
       if !_storage._writes.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._writes, fieldNumber: 8)
       }
+      if !_storage._sharePins.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._sharePins, fieldNumber: 17)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2765,6 +2802,7 @@ nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._repeats != rhs_storage._repeats {return false}
         if _storage._cancellations != rhs_storage._cancellations {return false}
         if _storage._writes != rhs_storage._writes {return false}
+        if _storage._sharePins != rhs_storage._sharePins {return false}
         return true
       }
       if !storagesAreEqual {return false}

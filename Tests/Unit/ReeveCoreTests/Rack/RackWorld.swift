@@ -256,7 +256,8 @@ struct RackWorld {
       for i in processes[agent].indices where processes[agent][i].attempt == attempt {
         processes[agent][i].kill = reason
       }
-    case .forget, .obey, .notify, .warn, .save, .resize, .answer, .fetch, .findObjects, .searchStorage,
+    case .forget, .obey, .notify, .warn, .save, .resize, .answer, .fetch, .findObjects, .findShared,
+      .searchStorage,
       .dropData, .driver, .handOver, .sync:
       break
     case .disconnect(let session, _):

@@ -11,6 +11,8 @@ enum NodeMethods {
     .unary(Method.GetNode.descriptor, .view) { try await getNode($0, $1) },
     .unary(Method.ListNodes.descriptor, .view) { try await listNodes($0, $1) },
     .unary(Method.ListImages.descriptor, .view) { try await listImages($0, $1) },
+    .unary(Method.ListDataSets.descriptor, .view) { try await $1.listDataSets($0) },
+    .unary(Method.LocateData.descriptor, .view) { try await $1.locateData($0) },
     .unary(Method.DrainNodes.descriptor, .manageCluster) { try await drainNodes($0, $1) },
     .unary(Method.ResumeNodes.descriptor, .manageCluster) { try await resumeNodes($0, $1) },
     .unary(Method.MoveNodes.descriptor, .manageCluster) { try await moveNodes($0, $1) },

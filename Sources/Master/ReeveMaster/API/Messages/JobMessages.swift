@@ -21,6 +21,7 @@ extension Reeve_Api_V1_Job {
     if job.keptUntil != .none { filesExpireTime = Google_Protobuf_Timestamp(job.keptUntil) }
     cancellingUsers = job.cancelledBy
     (stopped, powerCutTaskCount) = (job.isStopped, Int32(clamping: job.hitByPowerCut))
+    dataWarnings = job.dataWarnings
     lostOutputRepeats = Int32(clamping: job.repeats.lost)
     changedInputRepeats = Int32(clamping: job.repeats.outdated)
     reason = Reeve_Api_V1_FailureReason(job.reason)

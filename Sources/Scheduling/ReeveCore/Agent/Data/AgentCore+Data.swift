@@ -39,6 +39,8 @@ extension AgentCore {
       }
       spawn.inputs = spawn.inputs.filter { !$0.isObject } + objects.keys.sorted()
     }
+    guard expandSharedInputs(of: &spawn) else { return }
+    inputCount = max(inputCount, spawn.inputs.count + spawn.sharedFileCount)
     if spawn.inputsSoughtAt == nil { spawn.inputsSoughtAt = files.cache.useClock }
     let missingInputs = files.cache.pin(spawn.inputs)
     if missingInputs.isEmpty {
@@ -59,7 +61,11 @@ extension AgentCore {
   /// Starts a launch. A few inputs need no more pins, because they are linked before any file is deleted.
   private mutating func spawnPrepared(_ spawn: AgentEffect.Spawn) {
     var spawn = spawn
-    var counts = files.cache.countStart(with: spawn.inputs, soughtAt: spawn.inputsSoughtAt ?? 0)
+    var counts = files.cache.countStart(
+      with: spawn.inputs,
+      sharedBytes: spawn.shareSearch.found?.localBytes,
+      soughtAt: spawn.inputsSoughtAt ?? 0
+    )
     // A launch is prepared again if an input was lost. Its earlier transfers still count.
     counts.remoteBytes += spawn.locality?.remoteBytes ?? 0
     spawn.locality = counts
@@ -104,6 +110,12 @@ extension AgentCore {
   mutating func fetchInputs(at now: Now) {
     for abandoned in files.staging.expireTimers(at: now.boot, givingUpAfter: settings.dataWait) {
       unpin(abandoned.spawn)
+      // The nodes with a shared file may have changed since the master named them.
+      var spawn = abandoned.spawn
+      if abandoned.reason == .dataUnavailable, spawn.shareSearch.restart() {
+        prepare(spawn, at: now)
+        continue
+      }
       abandon(abandoned.spawn, abandoned.reason, abandoned.message, missing: abandoned.missingInputs, at: now)
       startWaiting(at: now)
     }
@@ -120,7 +132,7 @@ extension AgentCore {
   /// Searches the object storage for the wanted files that no node seems to have.
   func searchStorage(for missingNames: [DataName], at now: Instant, into effects: inout [AgentEffect]) {
     guard settings.searchesStorage else { return }
-    let names = missingNames.filter { files.staging.isUnanswered($0, at: now) }
+    let names = missingNames.filter { !$0.isSharedVersion && files.staging.isUnanswered($0, at: now) }
     if !names.isEmpty { effects.append(.searchStorage(names)) }
   }
 
@@ -151,7 +163,7 @@ extension AgentCore {
   mutating func unprepare(_ attempt: AttemptID) -> TaskNumber? {
     let waiting =
       files.staging.remove(attempt) ?? files.pacer.remove(attempt) ?? files.imageStaging.remove(attempt)
-    guard let spawn = waiting ?? files.spawnsAwaitingObjects.removeValue(forKey: attempt) else { return nil }
+    guard let spawn = waiting ?? files.searchingSpawns.removeValue(forKey: attempt) else { return nil }
     unpin(spawn)
     _ = attempts.end(attempt)
     return spawn.task
@@ -161,7 +173,7 @@ extension AgentCore {
   /// here when the launches return.
   mutating func unprepareAll() -> [TaskAttempt] {
     let waiting = files.staging.attempts + files.pacer.attempts + files.imageStaging.attempts
-    return (waiting + files.spawnsAwaitingObjects.keys.sorted()).compactMap { attempt in
+    return (waiting + files.searchingSpawns.keys.sorted()).compactMap { attempt in
       unprepare(attempt).map { TaskAttempt(attempt: attempt, task: $0) }
     }
   }

@@ -7,12 +7,12 @@ extension AgentCore {
     if let problem = names.lazy.compactMap(settings.objectInputs.problem).first {
       return abandon(spawn, .dataUnavailable, problem, at: now)
     }
-    files.spawnsAwaitingObjects[spawn.attempt] = spawn
+    files.searchingSpawns[spawn.attempt] = spawn
     turn.fetches.append(.findObjects(spawn.attempt, names))
   }
 
   mutating func finishObjectSearch(_ result: ObjectSearchResult, for attempt: AttemptID, at now: Now) {
-    guard var spawn = files.spawnsAwaitingObjects.removeValue(forKey: attempt) else { return }
+    guard var spawn = files.searchingSpawns.removeValue(forKey: attempt) else { return }
     switch result {
     case .found(let sizes):
       spawn.objects = sizes

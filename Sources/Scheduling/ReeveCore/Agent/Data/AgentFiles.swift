@@ -1,3 +1,4 @@
+import OrderedCollections
 import ReeveModel
 
 /// The files and images of a node, and the launches that wait for them.
@@ -5,8 +6,9 @@ struct AgentFiles: Sendable {
   var cache: DataCache
   var staging = InputStaging()
   var pacer = InputPacer()
-  /// Launches that wait for the answer of S3 about their inputs.
-  var spawnsAwaitingObjects: [AttemptID: AgentEffect.Spawn] = [:]
+  /// Launches that wait for the answer of S3 or the master about their inputs.
+  var searchingSpawns: [AttemptID: AgentEffect.Spawn] = [:]
+  var shares = ShareReports()
   var images: ImageCache
   var imageStaging = ImageStaging()
   var cleanUps = CleanUpTable()
@@ -19,9 +21,18 @@ struct AgentFiles: Sendable {
 
   init(_ cache: DataCache, _ images: ImageCache) { (self.cache, self.images) = (cache, images) }
 
+  private var figures: DataFigures {
+    var figures = cache.figures
+    for index in shares.indexes.values {
+      (figures.files, figures.bytes) = (figures.files + index.files, figures.bytes.saturatingAdd(index.bytes))
+    }
+    return figures
+  }
+
   /// Marks all files as unreported, because a new session begins.
   mutating func beginSession() {
     cache.beginSession()
+    shares.beginSession()
     images.beginSession()
     imageStaging.beginSession()
     cleanUps.beginSession()
@@ -30,10 +41,12 @@ struct AgentFiles: Sendable {
 
   /// The time at which the next report is due. Changed figures alone wait for `figuresInterval`.
   func reportDue(figuresInterval: TimeSpan) -> Instant? {
-    if cache.hasChanges || staging.hasQuestions || images.isUnreported || imageStaging.isUnreported {
+    if cache.hasChanges || shares.hasChanges || staging.hasQuestions || images.isUnreported
+      || imageStaging.isUnreported
+    {
       return Instant(microseconds: .min)
     }
-    let figures = cache.figures == reportedFigures ? nil : figuresReportedAt + figuresInterval
+    let figures = self.figures == reportedFigures ? nil : figuresReportedAt + figuresInterval
     return [figures, cleanUps.reportDue].compactMap(\.self).min()
   }
 
@@ -48,9 +61,10 @@ struct AgentFiles: Sendable {
     cache.takeChanges(into: &data)
     data.images = images.takeReport()
     data.missingInputs = staging.takeQuestions()
-    if cache.figures != reportedFigures {
-      (reportedFigures, figuresReportedAt) = (cache.figures, now)
-      data.figures = cache.figures
+    data.sharePages = shares.takePages()
+    if figures != reportedFigures {
+      (reportedFigures, figuresReportedAt) = (figures, now)
+      data.figures = figures
     }
     return data
   }

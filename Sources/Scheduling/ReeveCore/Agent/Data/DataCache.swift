@@ -4,7 +4,7 @@ package import ReeveModel
 /// The files of a node's store, with the changes that its rack scheduler doesn't know yet.
 ///
 /// Fetched files are a cache. If it is full, the least recently used file that no launch needs is deleted
-/// first. Files that tasks wrote here and files in shared directories stay.
+/// first. Files that tasks wrote here stay.
 package struct DataCache: Sendable {
   private var rows: [DataName: Row] = [:]
   private let cacheBytes: Int64
@@ -113,9 +113,12 @@ package struct DataCache: Sendable {
   ///
   /// A file counts as fetched for the launches that waited for it, and for the first one that starts with it.
   /// Only that first one counts the transfer, so the bytes aren't lost if a waiting launch leaves the node.
-  mutating func countStart(with inputs: [DataName], soughtAt: UInt64) -> LocalityCounts {
+  mutating func countStart(with inputs: [DataName], sharedBytes: Int64?, soughtAt: UInt64) -> LocalityCounts {
     var counts = LocalityCounts()
     var bytes: [InputSource: Int64] = [:]
+    // The limit keeps huge sparse files from overflowing the sums.
+    bytes[.node] = sharedBytes.map { min($0, Limits.bytes) }
+    figures.localBytes = min(figures.localBytes + (bytes[.node] ?? 0), .max / 4)
     for name in inputs {
       guard let row = rows[name] else { continue }
       let source = row.isCounted && row.addedAt <= soughtAt ? .node : row.source

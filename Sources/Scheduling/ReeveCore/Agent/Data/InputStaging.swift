@@ -45,6 +45,8 @@ package struct InputStaging: Sendable {
     let user: String
     var attempts: [AttemptID] = []
     var location: DataLocation?
+    /// The nodes that share the file. They take turns with the rack scheduler, which knows only fetched copies.
+    var sharers: DataLocation?
     /// The index of the address that is used now or next.
     var nextAddressIndex = 0
     var isUnderWay = false
@@ -92,6 +94,10 @@ package struct InputStaging: Sendable {
       setTimer(of: name, to: now)
     }
     fetches[name]?.attempts.append(spawn.attempt)
+    if let location = spawn.shareSearch.found?.remote[name] {
+      fetches[name]?.sharers = location
+      located(location)
+    }
     // Objects always come from S3.
     guard let size = spawn.objects?[name] else { return }
     located(DataLocation(DataItem(name: name, size: size, checksum: .zero), at: [name.url], isRemote: true))
@@ -223,7 +229,8 @@ package struct InputStaging: Sendable {
     guard var fetch = fetches[name], fetch.isUnderWay else { return }
     fetch.isUnderWay = false
     underWayCount -= 1
-    if !isBusy { fetch.failures += 1 }
+    // The master soon gets the chance to name other nodes for a shared file.
+    if !isBusy { fetch.failures += fetch.sharers == nil ? 1 : Self.failuresMax / 2 }
     fetch.nextAddressIndex += 1
     fetch.problem = "\(address): \(problem)"
     // The client of S3 has already retried.
@@ -269,6 +276,11 @@ package struct InputStaging: Sendable {
         abandonedLaunches += giveUp(name, fetch)
         continue
       }
+      if let sharers = fetch.sharers, fetch.firstAskedAt != nil {
+        fetches[name]?.firstAskedAt = nil
+        located(sharers)
+        continue
+      }
       // A user repeats about 1,000 requests per second, because each one reaches all racks.
       let spread = min(1_000 * Int64(users[fetch.user]?.count ?? 0), wait.microseconds / 3)
       let next = min(now + max(fetch.pause, .microseconds(spread)), fetch.missingSince + wait)
@@ -305,7 +317,8 @@ package struct InputStaging: Sendable {
   ///
   /// The list takes the room of the output in a result. The next attempt reports the rest.
   private func missingOutputs(for attempt: AttemptID, first: DataName) -> [DataName] {
-    guard let waiting = waitingSpawns[attempt], first.set == waiting.spawn.fileID.text else { return [] }
+    guard let waiting = waitingSpawns[attempt], first.set == waiting.spawn.fileID.text, !first.isSharedVersion
+    else { return [] }
     var bytes = 0
     return waiting.missing.filter { $0.set == first.set && fetches[$0]?.isWanted == true }.sorted()
       .filter { name in
@@ -318,7 +331,7 @@ package struct InputStaging: Sendable {
   private static let missingUploadMessage =
     "The files from --upload or --stdin aren't on any node that is up. Submit the job again to send them."
   private static let missingInputAdvice =
-    "Check that a job of yours or a shared directory has this file, and that it wasn't deleted and hasn't expired. "
+    "Check that a job of yours has this file, and that it wasn't deleted and hasn't expired. "
     + "A node with a full disk also removes the files of its largest user."
 
   package var nextDeadline: Instant? { timers.min.map { max($0.time, timersResumeAt) } }

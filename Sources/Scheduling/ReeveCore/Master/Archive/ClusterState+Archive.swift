@@ -36,6 +36,7 @@ extension ClusterState {
     }
     job.outputs = Self.rows(of: tasks, in: outputs)
     job.repeats = Self.rows(of: tasks, in: repeats)
+    job.sharePins = pinnedVersions[head]?.parts(of: head) ?? []
     job.cancellations = cancellations.records(of: parts, in: jobs)
     job.writes = writes.marked.runs(in: .whole(head), jobs).map {
       SnapshotWrites(node: $0.node, unsynced: [], lost: nil, marked: [jobs[$0.job].run($0.taskIndices)])
@@ -65,6 +66,7 @@ extension ClusterState {
     // The last writers of a path are the cheapest to remove.
     for row in Self.rows(of: tasks, in: outputs).reversed() { setOutputs(nil, of: row.task) }
     for row in Self.rows(of: tasks, in: repeats) { repeats[row.task] = nil }
+    for head in heads { pinnedVersions[head] = nil }
     cancellations.set(nil, of: tasks, in: jobs)
     writes.reopen(tasks, in: jobs)
     pools.files.release(heads)
@@ -118,6 +120,7 @@ extension ClusterState {
     holdings.insert(numbers.map { computedHolding(ofTemplate: $0) }, at: numbers)
     for row in archived.outputs { setOutputs(row.value, of: row.task) }
     for row in archived.repeats { repeats[row.task] = row.value }
+    for pins in archived.sharePins { pin(pins) }
     for record in archived.cancellations { cancellations.set(record.user, of: record.cancelled, in: jobs) }
     for row in archived.writes { writes.mark(row.marked, on: row.node, in: jobs) }
     rebuildExternalEdges(after: Set(parts.map { $0.number }))

@@ -1,13 +1,15 @@
 import DequeModule
 import ReeveModel
 
-/// The searches of frameworks for files, while the answers of the racks arrive.
+/// The searches of frameworks and nodes for files, while the answers of the racks arrive.
 struct FileSearches: Sendable {
   enum Purpose: Sendable {
     /// A request with one query per input.
     case request(RequestNumber, inputs: [String])
     /// A demand with one query for all of its inputs.
     case demand(key: UInt32, ShapeNumber)
+    /// An input of a launch, with a second query for its whole share.
+    case share(RequestNumber, DataName, JobNumber)
   }
 
   struct Search: Sendable {

@@ -1,6 +1,6 @@
 import ReeveModel
 
-// Finds the files of frameworks. Only the racks know where they are.
+// Finds the files of frameworks and in shares. Only the racks know where they are.
 extension MasterCore {
   /// The unanswered requests of one framework, and the nodes per file in a reply. Both bound the master's memory.
   private static let locateRequestsMax = 16
@@ -30,6 +30,39 @@ extension MasterCore {
     _ = data.search(groups, for: .request(request, inputs: inputs), of: framework, in: &cluster, at: now)
   }
 
+  /// Finds the nodes that may have a shared input, or chooses among the versions that they have listed.
+  mutating func resolve(
+    _ request: ShareRequest,
+    for number: RequestNumber,
+    at now: Instant,
+    into effects: inout [MasterEffect]
+  ) {
+    do throws(Refusal) {
+      let active = try verifiedAttempt(request.reader.task, request.reader.attempt, on: request.node)
+      var pins = SharePins(job: cluster.state.jobs[active.job].head)
+      guard let survey = request.survey else {
+        let groups = [[request.input], [try DataName(set: request.input.set, path: "*")]]
+        _ = data.search(
+          groups,
+          for: .share(number, request.input, pins.job),
+          of: .batch,
+          in: &cluster,
+          at: now
+        )
+        return
+      }
+      let answer = try cluster.state.chooseVersions(in: survey, for: request.node, adding: &pins)
+      queue.pacer.charge(
+        LaunchCost.fileSteps * survey.files.count,
+        to: cluster.state.jobs.user(of: pins.job),
+        at: now
+      )
+      try admit(bytes: pins.storedBytes, of: cluster.state.jobs[pins.job].spec.user)
+      if pins.storedBytes > 0 { commit(.sharesPinned(pins), into: &effects) }
+      effects.append(.answered(number, .share(answer)))
+    } catch { effects.append(.answered(number, .refused(error))) }
+  }
+
   /// Passes the racks' answers on to requests and demands.
   mutating func finishFileSearches(at now: Instant, into effects: inout [MasterEffect]) {
     guard data.searches.nextDeadline != nil else { return }
@@ -42,6 +75,8 @@ extension MasterCore {
       case .request(let request, _):
         let refusal = Refusal(.unavailable, "a rack scheduler didn't answer in time", hint: "try again")
         effects.append(.replied(request, .failure(refusal)))
+      case .share(let request, let input, let job):
+        effects.append(.answered(request, cluster.sharers(of: input, for: job, search.holders)))
       case .demand(let key, let shape):
         guard cluster.state.frameworks.rows.has(search.framework.index) else { continue }
         let shares = inputShares(of: search.holders[0], suiting: shape)

@@ -13,6 +13,9 @@ extension MasterCore {
     for (user, budget) in recovery.budgets {
       queue.pacer.charge(budget.spent, to: user, at: now.boot)
     }
+    for task in recovery.awaitingShares where cluster.state.state(of: task) == .queued {
+      queue.backoffs.add(task, until: now.boot + OutputRecovery.sharePause)
+    }
     guard !recovery.readers.isEmpty else { return }
     // Other results of this turn may have stopped the job.
     let readers = recovery.readers.filter { cluster.state.state(of: $0.task) == .queued }

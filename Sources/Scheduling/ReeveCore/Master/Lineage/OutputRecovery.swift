@@ -4,10 +4,14 @@ import ReeveModel
 struct OutputRecovery {
   /// The tasks to requeue, with the producers of their missing inputs.
   private(set) var readers: [(task: TaskNumber, producers: [TaskNumber])] = []
+  private(set) var awaitingShares: [TaskNumber] = []
   /// The completed tasks to repeat.
   private(set) var losses: [TaskNumber: RepeatRecord] = [:]
   /// Each user has a budget, so that none can use up that of another.
   private(set) var budgets: [UserNumber: WorkBudget] = [:]
+
+  /// Other tasks get the resources for this time, before a task looks for its share again.
+  static let sharePause = TimeSpan.seconds(10)
 
   /// Plans the recovery of all missing inputs of an attempt. If one can't return, the end becomes a plain failure.
   mutating func review(_ end: inout TaskEnd, in state: ClusterState) {
@@ -17,6 +21,12 @@ struct OutputRecovery {
       attempt.killReason == .none, state.jobs[attempt.job].framework == .batch
     else { return }
     let (job, user) = (attempt.job, state.jobs.user(of: attempt.job))
+    if let name = names.first, name.set != state.jobs[job].spec.fileID.text {
+      // With --allow-pending, a task waits for a node with its share.
+      guard state.jobs[job].spec.mayWaitForNodes else { return }
+      end.detail?.missingInputs = names
+      return awaitingShares.append(end.task)
+    }
     var budget = budgets[user] ?? WorkBudget()
     guard !budget.isExhausted else { return }
     defer { budgets[user] = budget }

@@ -94,6 +94,7 @@ extension MasterCore {
     progress.locality = job.locality
     progress.usage = job.usage
     progress.repeats = cluster.state.repeatCounts(of: number)
+    progress.dataWarnings = cluster.state.pinnedVersions[number]?.warnings ?? []
     progress.isOpen = cluster.state.jobs.open(number)?.isOpen ?? false
     progress.isStopped = cluster.state.jobs.open(number)?.isStopped ?? false
     if job.framework != .batch {

@@ -98,6 +98,7 @@ extension MasterCore {
     if let refusal = leadership.isDiskLow || !journalHasSpace ? Self.diskLow : neverFits(spec) {
       throw refusal
     }
+    if settings.knowsShares, let refusal = cluster.unknownInput(of: spec) { throw refusal }
     try admit(spec)
     var job = try submitted(checkingSecrets(of: spec), at: now.wall)
     // Tasks of frameworks don't get this, because they must keep the shape of their offer.

@@ -105,31 +105,6 @@ extension Job {
   }
 }
 
-extension ClusterState {
-  /// The name for the files of a submission. `nil`: its ID.
-  ///
-  /// The ID serves only while the cluster has one user, an operator, and all of its jobs. Otherwise nodes could have
-  /// files of an earlier job with this ID, or another user could mean a shared directory by it.
-  func fileID(ofNew spec: JobSpec) -> JobID? {
-    if spec.hasFiles { return spec.files.id }
-    guard !spec.id.isNumber else { return nil }
-    if let head = jobs[spec.id, of: spec.user] { return jobs[head].spec.files.id }
-    guard jobs.hasGaps || jobs.ids.hasUsers(besides: spec.user) || limits[spec.user].isOrdinary else {
-      return nil
-    }
-    // The sum grows with each job, and a restore raises it past the lost jobs.
-    return spec.id.fileID(serial: UInt64(jobs.next.rawValue) + jobs.ids.last)
-  }
-
-  /// Adds the name and the term that tell the files of a new job from those of earlier ones.
-  func namingFiles(of job: SubmittedJob) -> SubmittedJob {
-    var job = job
-    if let id = fileID(ofNew: job.spec) { job.spec.files.id = id }
-    job.term = term
-    return job
-  }
-}
-
 extension JobTable {
   /// The latest end of a job and of those that reuse its results. `.none`: one of them hasn't ended.
   func lastUse(of job: JobNumber) -> WallTime {
@@ -148,14 +123,5 @@ extension JobTable {
     guard self[job].spec.files.isDeleted else { return [] }
     let keptJobs = self[job].spec.files.keptIDs.compactMap { self[files: $0] }
     return ([job] + keptJobs).filter { self[$0].spec.files.isDeleted && reusers(of: $0).isEmpty }
-  }
-}
-
-extension ClusterState {
-  /// Replaces the job's ID in `JOB:PATH` by the name of its data set.
-  func withFileID(_ input: String, of user: String) -> String {
-    let set = DataName.set(of: input, in: JobID(""))
-    guard let job = jobs[JobID(set), of: user] else { return input }
-    return jobs[job].spec.fileID.text + input.dropFirst(set.count)
   }
 }

@@ -27,6 +27,8 @@ package struct ClusterState: Equatable, Sendable {
   package internal(set) var templates = SparseArray<TaskTemplate>()
   var resizedTemplates = ResizedTemplates()
   var repeats: [TaskNumber: RepeatRecord] = [:]
+  /// By the first part of each job.
+  var pinnedVersions: [JobNumber: PinnedVersions] = [:]
   private(set) var writers = WriterIndex()
   /// Kind of each template. Tasks of one kind are expected to run for about the same time.
   var kinds = SparseArray<TaskKind>()
@@ -106,9 +108,7 @@ package struct ClusterState: Equatable, Sendable {
     case .ended(let ends): endAttempts(ends) { $0.finish($1, queued: &queued) }
     case .retried(let ends): endAttempts(ends) { $0.retry($1, queued: &queued) }
     case .calledOff(let runs, let reason, let wall):
-      for (job, indexRanges) in jobs.taskIndices(of: runs) {
-        endUnstarted(indexRanges, of: job, UnstartedEnd(reason, at: wall), queued: &queued)
-      }
+      callOff(runs, UnstartedEnd(reason, at: wall), queued: &queued)
     case .endOrdered(let tasks, let reason): for task in tasks { orderEnd(of: task, reason) }
     case .held(let runs): for run in runs { jobs.setHeld(true, run) }
     case .released(let runs):
@@ -137,6 +137,7 @@ package struct ClusterState: Equatable, Sendable {
       releaseWaitingForAll(of: job, queued: &queued)
     case .filesDeleted(let job): jobs[job].spec.files.isDeleted = true
     case .filesRecorded(let task, let files): record(files, of: task)
+    case .sharesPinned(let pins): pin(pins)
     case .jobsArchived(let heads): remove(heads)
     case .jobsForgotten(let heads): forgetJobs(heads)
     case .jobUnarchived(let job): insert(job)
@@ -157,6 +158,12 @@ package struct ClusterState: Equatable, Sendable {
     case .accessChanged(let change): credentials.apply(change)
     case .receiptIssued(let receipt, _): receipts.add(receipt)
     case .commanded(let record): cancellations.set(record.user, of: record.cancelled, in: jobs)
+    }
+  }
+
+  private mutating func callOff(_ runs: [TaskRange], _ end: UnstartedEnd, queued: inout [TaskRange]) {
+    for (job, indexRanges) in jobs.taskIndices(of: runs) {
+      endUnstarted(indexRanges, of: job, end, queued: &queued)
     }
   }
 

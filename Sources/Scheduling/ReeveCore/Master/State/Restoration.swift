@@ -28,6 +28,7 @@ package struct Restoration: Sendable {
   private var frameworks = FrameworkTable()
   private var cancellations = CancellationTable()
   private var receipts = ReceiptTable()
+  private var sharePins: [SharePins] = []
   private var pools = PoolState()
   private var writes = WriteTable()
   private var closedJobs: [(JobNumber, FailureReason, WallTime)] = []
@@ -50,6 +51,11 @@ package struct Restoration: Sendable {
     case .outputs(let rows): for row in rows { try restore(row) }
     case .cancellations(let records): for record in records { try restore(record) }
     case .receipts(let rows): for row in rows { receipts.add(row) }
+    case .sharePins(let pins):
+      guard jobs.has(pins.job) else {
+        throw SnapshotFlaw("it has shared files of the unknown job \(pins.job)")
+      }
+      sharePins.append(pins)
     case .pools(let snapshot): try restore(snapshot)
     case .writes(let rows): for row in rows { try restore(row) }
     }
@@ -91,6 +97,7 @@ package struct Restoration: Sendable {
     state.receipts = receipts
     state.gangs = gangs
     state.unitGrants = unitGrants
+    for pins in sharePins { state.pin(pins) }
     state.pools = pools
     state.writes = writes
     state.restoreLimits(head.limits)

@@ -2,14 +2,15 @@ package import ReeveModel
 
 /// Locations of files, and the lists of inputs that launches read.
 ///
-/// Files and lists have numbers, so that placement compares no strings. If copies of a file differ, as they
-/// can in shared directories, the version on most nodes counts.
+/// Files and lists have numbers, so that placement compares no strings. If copies of a file differ,
+/// the version on most nodes counts.
 package struct DataCatalogue: Sendable {
   private var entries: [Entry] = []
   private var vacantEntries: [Int] = []
   private var entryOf: [DataName: Int] = [:]
   /// Files on each node as indices in `entries`, by node index.
   private var entriesByNode: [Set<Int>] = []
+  var shares = ShareCatalogue()
   private var sets: [InputSet] = []
   private var vacantSets: [Int] = []
   private var setOf: [InputKey: InputsNumber] = [:]
@@ -83,6 +84,7 @@ package struct DataCatalogue: Sendable {
 
   /// Removes all files of a node.
   package mutating func forget(_ node: Int) {
+    shares.forget(node)
     guard node < entriesByNode.count else { return }
     for entry in entriesByNode[node] { removeCopy(of: entry, on: node) }
     entriesByNode[node] = []
@@ -185,10 +187,15 @@ package struct DataCatalogue: Sendable {
   /// Bytes of these inputs that each node has or will soon have, by node index. `nil`: none.
   /// - Complexity: O(nodes + copies).
   package func bytes(of number: InputsNumber, nodes count: Int) -> [Int64]? {
-    guard let preferred = preferredNodes(of: number) else {
-      return number == .none ? nil : bytes(ofEntries: sets[number.rawValue].entries, nodes: count)
+    guard number != .none else { return nil }
+    if let preferred = preferredNodes(of: number) {
+      return preferred.reduce(into: Array(repeating: 0, count: count)) { $0[$1] = 1 }
     }
-    return preferred.reduce(into: Array(repeating: 0, count: count)) { $0[$1] = 1 }
+    var sums = bytes(ofEntries: sets[number.rawValue].entries, nodes: count)
+    for entry in sets[number.rawValue].entries where entries[entry].copies.isEmpty {
+      shares.addBytes(of: entries[entry].name, expectedOn: entries[entry].expected, to: &sums, nodes: count)
+    }
+    return sums
   }
 
   /// The preferred nodes in this rack. They alone count as having the inputs. `nil`: no preferences.
@@ -197,7 +204,9 @@ package struct DataCatalogue: Sendable {
   }
 
   func bytes(of names: [DataName], nodes count: Int) -> [Int64]? {
-    bytes(ofEntries: names.compactMap { entryOf[$0] }, nodes: count)
+    var sums = bytes(ofEntries: names.compactMap { entryOf[$0] }, nodes: count)
+    for name in names { shares.addBytes(of: name, to: &sums, nodes: count) }
+    return sums
   }
 
   private func bytes(ofEntries inputs: [Int], nodes count: Int) -> [Int64]? {

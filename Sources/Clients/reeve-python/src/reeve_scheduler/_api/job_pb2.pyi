@@ -61,7 +61,7 @@ class Dependency(_message.Message):
     def __init__(self, task_id: _Optional[str] = ..., job_id: _Optional[str] = ..., condition: _Optional[_Union[DependencyCondition, str]] = ..., each: bool = ...) -> None: ...
 
 class Job(_message.Message):
-    __slots__ = ["cancelling_users", "changed_input_repeats", "create_time", "end_time", "exit_code", "files_expire_time", "framework_id", "job_id", "labels", "locality", "lost_output_repeats", "name", "open", "option_warnings", "power_cut_task_count", "progress", "reason", "resume_report", "reused_by", "role", "signal", "state", "stopped", "task_counts", "user"]
+    __slots__ = ["cancelling_users", "changed_input_repeats", "create_time", "data_warnings", "end_time", "exit_code", "files_expire_time", "framework_id", "job_id", "labels", "locality", "lost_output_repeats", "name", "open", "option_warnings", "power_cut_task_count", "progress", "reason", "resume_report", "reused_by", "role", "signal", "state", "stopped", "task_counts", "user"]
     class LabelsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -72,6 +72,7 @@ class Job(_message.Message):
     CANCELLING_USERS_FIELD_NUMBER: _ClassVar[int]
     CHANGED_INPUT_REPEATS_FIELD_NUMBER: _ClassVar[int]
     CREATE_TIME_FIELD_NUMBER: _ClassVar[int]
+    DATA_WARNINGS_FIELD_NUMBER: _ClassVar[int]
     END_TIME_FIELD_NUMBER: _ClassVar[int]
     EXIT_CODE_FIELD_NUMBER: _ClassVar[int]
     FILES_EXPIRE_TIME_FIELD_NUMBER: _ClassVar[int]
@@ -97,6 +98,7 @@ class Job(_message.Message):
     cancelling_users: _containers.RepeatedScalarFieldContainer[str]
     changed_input_repeats: int
     create_time: _timestamp_pb2.Timestamp
+    data_warnings: _containers.RepeatedScalarFieldContainer[str]
     end_time: _timestamp_pb2.Timestamp
     exit_code: int
     files_expire_time: _timestamp_pb2.Timestamp
@@ -119,7 +121,7 @@ class Job(_message.Message):
     stopped: bool
     task_counts: TaskCounts
     user: str
-    def __init__(self, job_id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., state: _Optional[_Union[JobState, str]] = ..., task_counts: _Optional[_Union[TaskCounts, _Mapping]] = ..., open: bool = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., files_expire_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., cancelling_users: _Optional[_Iterable[str]] = ..., locality: _Optional[_Union[JobLocality, _Mapping]] = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., stopped: bool = ..., power_cut_task_count: _Optional[int] = ..., progress: _Optional[_Union[JobProgress, _Mapping]] = ..., framework_id: _Optional[str] = ..., lost_output_repeats: _Optional[int] = ..., changed_input_repeats: _Optional[int] = ..., role: _Optional[str] = ..., resume_report: _Optional[_Union[ResumeReport, _Mapping]] = ..., reused_by: _Optional[str] = ..., option_warnings: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, job_id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., state: _Optional[_Union[JobState, str]] = ..., task_counts: _Optional[_Union[TaskCounts, _Mapping]] = ..., open: bool = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., files_expire_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., cancelling_users: _Optional[_Iterable[str]] = ..., locality: _Optional[_Union[JobLocality, _Mapping]] = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., stopped: bool = ..., power_cut_task_count: _Optional[int] = ..., progress: _Optional[_Union[JobProgress, _Mapping]] = ..., framework_id: _Optional[str] = ..., lost_output_repeats: _Optional[int] = ..., changed_input_repeats: _Optional[int] = ..., data_warnings: _Optional[_Iterable[str]] = ..., role: _Optional[str] = ..., resume_report: _Optional[_Union[ResumeReport, _Mapping]] = ..., reused_by: _Optional[str] = ..., option_warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class JobLocality(_message.Message):
     __slots__ = ["node_local_starts", "rack_local_starts", "remote_bytes", "remote_starts"]

@@ -7,6 +7,11 @@ from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
 from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
 
+DATA_STATE_HASHING: DataState
+DATA_STATE_READY: DataState
+DATA_STATE_SCANNING: DataState
+DATA_STATE_UNAVAILABLE: DataState
+DATA_STATE_UNSPECIFIED: DataState
 DESCRIPTOR: _descriptor.FileDescriptor
 NODE_STATE_DRAINED: NodeState
 NODE_STATE_DRAINING: NodeState
@@ -22,6 +27,42 @@ RACK_STATE_AWAY: RackState
 RACK_STATE_CONNECTED: RackState
 RACK_STATE_RECOVERING: RackState
 RACK_STATE_UNSPECIFIED: RackState
+
+class DataCopy(_message.Message):
+    __slots__ = ["conflict_count", "file_count", "node", "problem", "rack", "size_bytes", "state"]
+    CONFLICT_COUNT_FIELD_NUMBER: _ClassVar[int]
+    FILE_COUNT_FIELD_NUMBER: _ClassVar[int]
+    NODE_FIELD_NUMBER: _ClassVar[int]
+    PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    RACK_FIELD_NUMBER: _ClassVar[int]
+    SIZE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    conflict_count: int
+    file_count: int
+    node: str
+    problem: str
+    rack: str
+    size_bytes: int
+    state: DataState
+    def __init__(self, node: _Optional[str] = ..., rack: _Optional[str] = ..., state: _Optional[_Union[DataState, str]] = ..., size_bytes: _Optional[int] = ..., file_count: _Optional[int] = ..., conflict_count: _Optional[int] = ..., problem: _Optional[str] = ...) -> None: ...
+
+class DataSet(_message.Message):
+    __slots__ = ["conflict_count", "copies", "file_count", "name", "node_count", "size_bytes", "state"]
+    CONFLICT_COUNT_FIELD_NUMBER: _ClassVar[int]
+    COPIES_FIELD_NUMBER: _ClassVar[int]
+    FILE_COUNT_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    NODE_COUNT_FIELD_NUMBER: _ClassVar[int]
+    SIZE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    conflict_count: int
+    copies: float
+    file_count: int
+    name: str
+    node_count: int
+    size_bytes: int
+    state: DataState
+    def __init__(self, name: _Optional[str] = ..., state: _Optional[_Union[DataState, str]] = ..., node_count: _Optional[int] = ..., size_bytes: _Optional[int] = ..., file_count: _Optional[int] = ..., copies: _Optional[float] = ..., conflict_count: _Optional[int] = ...) -> None: ...
 
 class DrainNodesRequest(_message.Message):
     __slots__ = ["deadline", "nodes"]
@@ -70,6 +111,22 @@ class Image(_message.Message):
     node: str
     size_bytes: int
     def __init__(self, node: _Optional[str] = ..., name: _Optional[str] = ..., driver: _Optional[str] = ..., digest: _Optional[str] = ..., size_bytes: _Optional[int] = ..., last_use_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+
+class ListDataSetsRequest(_message.Message):
+    __slots__ = ["page_size", "page_token"]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    page_size: int
+    page_token: str
+    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+
+class ListDataSetsResponse(_message.Message):
+    __slots__ = ["data_sets", "next_page_token"]
+    DATA_SETS_FIELD_NUMBER: _ClassVar[int]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    data_sets: _containers.RepeatedCompositeFieldContainer[DataSet]
+    next_page_token: str
+    def __init__(self, data_sets: _Optional[_Iterable[_Union[DataSet, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class ListImagesRequest(_message.Message):
     __slots__ = ["node", "page_size", "page_token"]
@@ -128,6 +185,20 @@ class ListRacksResponse(_message.Message):
     next_page_token: str
     racks: _containers.RepeatedCompositeFieldContainer[Rack]
     def __init__(self, racks: _Optional[_Iterable[_Union[Rack, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
+
+class LocateDataRequest(_message.Message):
+    __slots__ = ["data_set", "path"]
+    DATA_SET_FIELD_NUMBER: _ClassVar[int]
+    PATH_FIELD_NUMBER: _ClassVar[int]
+    data_set: str
+    path: str
+    def __init__(self, data_set: _Optional[str] = ..., path: _Optional[str] = ...) -> None: ...
+
+class LocateDataResponse(_message.Message):
+    __slots__ = ["copies"]
+    COPIES_FIELD_NUMBER: _ClassVar[int]
+    copies: _containers.RepeatedCompositeFieldContainer[DataCopy]
+    def __init__(self, copies: _Optional[_Iterable[_Union[DataCopy, _Mapping]]] = ...) -> None: ...
 
 class MoveNodesRequest(_message.Message):
     __slots__ = ["as_labelled", "nodes", "rack"]
@@ -318,4 +389,7 @@ class NodeState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class RackState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class DataState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

@@ -1,0 +1,50 @@
+import ArgumentParser
+import ReeveAPI
+import ReeveClient
+import ReeveCommandClient
+import ReeveModel
+import ReeveOutput
+import SwiftProtobuf
+
+struct ListDataSets: Command {
+  static let configuration = CommandConfiguration(
+    commandName: "data",
+    abstract: "List shared directories, or the nodes of a path",
+    discussion: """
+      Examples:
+        reeve data            List all shares with their copies and conflicts
+        reeve data models     List the nodes of a share
+        reeve data models:v1  Compare a file, a directory or a pattern on them
+
+      To share a directory, start its node with `reeve agent --share NAME=DIR`.
+      """
+  )
+
+  @Argument(help: ArgumentHelp("A share, or a path in it as SHARE:PATH", valueName: "share"))
+  var input: String?
+
+  @OptionGroup var list: ListOptions
+  @OptionGroup var connection: ConnectionOptions
+
+  @concurrent func perform() async throws -> Int32 {
+    guard let input else {
+      write(try await connection.with { try await $0.dataSets() }.map { DataSetRow($0) })
+      return ExitStatus.done
+    }
+    let set = String(input.prefix { $0 != ":" })
+    let request = Reeve_Api_V1_LocateDataRequest.with {
+      ($0.dataSet, $0.path) = (set, String(input.dropFirst(set.count + 1)))
+    }
+    let response = try await connection.with { client in
+      try await client.call { try await $0.nodes.locateData(request, options: $0.options) }
+    }
+    write(response.copies.map { DataCopyRow($0) })
+    return ExitStatus.done
+  }
+
+  private func write<Item: Row>(_ rows: [Item]) {
+    let output = ListOutput<Item>(list.format)
+    output.page(rows)
+    output.end()
+  }
+}

@@ -1,0 +1,116 @@
+import GRPCCore
+import ReeveAPI
+import ReeveCloud
+import ReeveCore
+import ReeveModel
+import ReeveRuntime
+import ReeveWire
+import Synchronization
+
+/// The master's calls about shares that others can join or reuse.
+final class ShareCalls: Sendable {
+  let surveys = Mutex<[[String]: Task<ShareSurvey, Never>]>([:])
+  /// The last comparison of each share, and the digests of its indexes.
+  let comparisons = LockedDictionary<String, (digests: [UInt64], totals: Reeve_Api_V1_DataSet)>()
+  let comparing = AsyncSemaphore(1)
+
+  /// The number of nodes that are asked at the same time.
+  static let callsMax = 32
+}
+
+extension MasterRuntime {
+  /// The nodes of each share, ordered by name.
+  func sharingNodes() async -> [String: [SharingNode]] {
+    guard case .nodes(let views) = await answer(.nodes) else { return [:] }
+    var nodes: [String: [SharingNode]] = [:]
+    for view in views.sorted(by: { $0.status.name < $1.status.name }) {
+      for set in view.status.shares {
+        nodes[set, default: []].append(SharingNode(view.status, rack: view.rack))
+      }
+    }
+    return nodes
+  }
+
+  /// Calls the agents of some nodes. Each result has the reply, or the reason why there is none.
+  func callShares<Reply: Sendable>(
+    on sharers: [SharingNode],
+    _ body:
+      @escaping @concurrent @Sendable (Reeve_V1_NodeShares.Client<NodeTransport>, CallOptions) async throws ->
+      Reply
+  ) async -> [(reply: Reply?, problem: String)] {
+    let results = try? await sharers.concurrentMap(atMost: ShareCalls.callsMax) {
+      [nodes] node -> (reply: Reply?, problem: String) in
+      guard node.state == .up else { return (nil, "the node is \(node.state.rawValue)") }
+      var options = callOptions
+      options.timeout = .seconds(20)
+      do {
+        return (
+          try await nodes.withChannel(to: node.name, awaitsRestart: false) {
+            try await body(.init(wrapping: $0), options)
+          }, ""
+        )
+      } catch { return (nil, (error as? RPCError)?.message ?? "\(error)") }
+    }
+    return results ?? sharers.map { _ in (nil, "the call was cancelled") }
+  }
+
+  /// Asks nodes for the files of an input. With `hashing`, they begin to compute the missing checksums.
+  @concurrent func survey(_ input: DataName, on sharers: [SharingNode], hashing: Bool) async -> ShareSurvey {
+    var (survey, request) = (ShareSurvey(of: input), Reeve_V1_ListSharedRequest())
+    (request.input, request.hashing) = (input.description, hashing)
+    for start in stride(from: 0, to: sharers.count, by: ShareCalls.callsMax) {
+      let batch = Array(sharers[start...].prefix(ShareCalls.callsMax))
+      let results = await callShares(on: batch) { [request] in try await $0.list(request, options: $1) }
+      for (node, result) in zip(batch, results) {
+        if result.reply == nil { survey.silent.append((node, result.problem)) }
+        if result.reply?.tooMany == true {
+          survey.problem = "it has more than \(Limits.dataNames) files, or takes too long to list"
+        }
+        survey.add(result.reply?.files.map { SharedFile(wire: $0) } ?? [], of: node)
+      }
+    }
+    return survey
+  }
+
+  /// Like `survey`, but the tasks of a job join a call that is under way.
+  func survey(_ input: DataName, on sharers: [SharingNode], hashing: Bool, for job: String) async
+    -> ShareSurvey
+  {
+    let key = [job, input.description, "\(hashing)"] + sharers.map(\.name)
+    let call = shareCalls.surveys.withLock { surveys in
+      let call =
+        surveys[key]
+        ?? Task.detached { [self] in
+          defer { shareCalls.surveys.withLock { $0[key] = nil } }
+          return await survey(input, on: sharers, hashing: hashing)
+        }
+      surveys[key] = call
+      return call
+    }
+    return await call.value
+  }
+
+  /// The digests of those inputs that are in shares, and equal on all nodes.
+  /// - Throws: a refusal if a node doesn't answer, or needs long for a checksum.
+  func digests(ofShared inputs: [DataName]) async throws -> [(DataName, UInt64?)] {
+    let sharers = inputs.isEmpty ? [:] : await sharingNodes()
+    return try await inputs.concurrentMap(atMost: 8) { [self] input in
+      let nodes = (sharers[input.set] ?? []).filter { $0.state != .lost }
+      var (problem, deadline) = ("", ContinuousClock.now + .seconds(10))
+      while .now < deadline {
+        let survey = await survey(input, on: nodes, hashing: true)
+        guard survey.lacksChecksums || !survey.silent.isEmpty else { return (input, survey.digest) }
+        problem =
+          survey.silent.first.map { "\($0.problem) (node \($0.node.name.quoted))" }
+          ?? "its checksums aren't ready"
+        try await Task.sleep(for: .milliseconds(500))
+      }
+      throw Refusal(
+        .unavailable,
+        field: "resume",
+        "the input \(input) can't be compared now: \(problem)",
+        hint: "check it with `reeve data \(input.description.shellWord)`, and try again"
+      )
+    }
+  }
+}

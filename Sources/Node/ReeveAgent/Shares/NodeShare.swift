@@ -1,0 +1,141 @@
+import Foundation
+import ReeveCore
+import ReeveModel
+import ReeveNode
+import ReeveRuntime
+import Synchronization
+
+/// Runs the scans and the reads of a shared directory on threads of their own, because its file system may hang.
+final class NodeShare: Sendable {
+  private struct State {
+    /// The last progress of each running call.
+    var calls: [UInt64: ContinuousClock.Instant] = [:]
+    /// The inputs that are being hashed for tasks, and the errors of those that have failed.
+    var hashing: Set<String> = []
+    var failures: [String: DataError] = [:]
+    var lastHashed: [String: (path: String, stamp: UInt64)] = [:]
+  }
+
+  let directory: SharedDirectory
+  /// The last scan, and a number that is equal on nodes with equal files.
+  let index = LatestValue<(index: ShareIndex, digest: UInt64, lacksChecksums: Bool)>()
+  private let state = Mutex(State())
+  private let numbers = SequenceGenerator()
+
+  /// Files below this size are hashed when a task names them, so that its result can be reused.
+  private static let smallBytes: Int64 = 64 << 20
+  /// More readers would only slow each other down.
+  private static let hashingMax = 4
+  private static let scanInterval = Duration.seconds(10)
+
+  init(_ directory: SharedDirectory) { self.directory = directory }
+
+  /// Runs `body` on a thread. While an earlier call hangs, it fails at once.
+  func access<Value: Sendable>(_ body: @escaping @Sendable (SharedDirectory) throws -> Value) async throws
+    -> Value
+  {
+    let (timeout, number) = (PathThreads.Timeout(path: directory.path), numbers.next())
+    let oldest = state.withLock { $0.calls.values.min() }
+    if let oldest, oldest + PathThreads.usualDeadline < .now { throw timeout }
+    do {
+      return try await PathThreads.shared.run(on: "\(number)", of: directory.path) { [self] in
+        state.withLock { $0.calls[number] = .now }
+        defer { state.withLock { $0.calls[number] = nil } }
+        guard directory.exists else {
+          throw DataError(.missing, "\(directory.path.quoted) isn't a directory")
+        }
+        return try body(directory)
+      }
+    } catch is PathThreads.Timeout { throw timeout }
+  }
+
+  /// Lists the files of an input. With `hashing`, a later call has the checksums that this one lacks.
+  /// - Returns: `nil` if they are too many.
+  func list(_ input: String, hashing: Bool) async throws -> [SharedFile]? {
+    if hashing, let failure = state.withLock({ $0.failures.removeValue(forKey: input) }) { throw failure }
+    return try await access { [self] directory in
+      let start = ContinuousClock.now
+      guard var files = directory.list(input, before: start + .seconds(8)) else { return nil }
+      let isHashing = state.withLock { $0.hashing.contains(input) }
+      for (i, file) in files.enumerated() where file.checksum == nil && file.problem.isEmpty && !isHashing {
+        guard file.size < Self.smallBytes, .now < start + .milliseconds(500) else { continue }
+        files[i] = (try? directory.hash(file.path)) ?? file
+      }
+      let paths = files.filter { $0.checksum == nil && $0.problem.isEmpty }.map(\.path)
+      if hashing, !paths.isEmpty { hash(paths, of: input) }
+      return files
+    }
+  }
+
+  private func hash(_ paths: [String], of input: String) {
+    guard state.withLock({ $0.hashing.count < Self.hashingMax && $0.hashing.insert(input).inserted }) else {
+      return
+    }
+    Thread.detachNewThread { [self] in
+      let number = numbers.next()
+      func noteProgress() { state.withLock { $0.calls[number] = .now } }
+      do throws(DataError) {
+        for path in paths {
+          noteProgress()
+          let stamp = try directory.hash(path, onProgress: noteProgress).stamp
+          // Otherwise tasks would wait forever for a file that changes between any two of their questions.
+          let isRepeated = state.withLock {
+            $0.lastHashed[input].map { $0.path == path && $0.stamp != stamp }
+          }
+          if path == paths.last { state.withLock { $0.lastHashed[input] = (path, stamp) } }
+          if isRepeated == true { throw DataError(.damaged, "\(path.quoted) keeps changing") }
+        }
+      } catch { state.withLock { $0.failures[input] = error } }
+      state.withLock { state in
+        state.calls[number] = nil
+        state.hashing.remove(input)
+        if state.lastHashed.count + state.failures.count > Limits.dataNames {
+          (state.lastHashed, state.failures) = ([:], [:])
+        }
+      }
+    }
+  }
+
+  /// Scans the directory until the agent exits, and computes checksums while the node is idle.
+  func start(isIdle: @escaping @Sendable () -> Bool, post: @escaping @Sendable (AgentEvent) -> Void) {
+    Thread.detachNewThread { [self] in
+      var interval = scan(post)
+      // Large files have their own thread, so that small ones don't wait for them.
+      for sizes in [0..<Self.smallBytes, Self.smallBytes..<Int64.max] {
+        Thread.detachNewThread { [self, interval] in
+          // On Linux, this affects only the thread.
+          _ = nice(19)
+          while true {
+            if index.value?.lacksChecksums == true, isIdle() {
+              directory.hashFiles(sized: sizes) { while !isIdle() { sleep(1) } }
+            }
+            sleep(interval)
+          }
+        }
+      }
+      while true {
+        sleep(interval)
+        interval = scan(post)
+      }
+    }
+  }
+
+  /// - Returns: the seconds until the next scan. Scans take at most a tenth of the time.
+  private func scan(_ post: (AgentEvent) -> Void) -> UInt32 {
+    let (start, earlier) = (ContinuousClock.now, index.value?.index)
+    let new = ShareIndex(directory.scan(after: earlier?.pages ?? []))
+    // Without an index, tasks can still read the files.
+    if new != earlier, new.pages.allSatisfy({ $0.entries.count <= SharePage.entriesMax }) {
+      var (digest, lacksChecksums): (UInt64, Bool) = (0, false)
+      for page in new.pages {
+        for entry in page.entries where entry.kind != .directory {
+          var mixer = SeededRandom(entry.key ^ UInt64(entry.bytes) ^ UInt64(entry.content) << 32)
+          (digest, lacksChecksums) = (digest &+ mixer.next(), lacksChecksums || entry.content == 0)
+        }
+      }
+      index.value = (new, digest, lacksChecksums)
+      post(.shareScanned(directory.set, new))
+    }
+    return UInt32(clamping: max(Self.scanInterval, (.now - start) * 9).components.seconds)
+  }
+}

@@ -1,0 +1,40 @@
+import GRPCCore
+import ReeveCore
+import ReeveModel
+import ReeveRuntime
+import ReeveWire
+
+/// Tells the master about the files in the node's shares.
+struct NodeSharesService: Reeve_V1_NodeShares.SimpleServiceProtocol {
+  let shares: [String: NodeShare]
+
+  @concurrent func list(request: Reeve_V1_ListSharedRequest, context: ServerContext) async throws
+    -> Reeve_V1_ListSharedReply
+  {
+    let input = try DataName(parsing: request.input)
+    var reply = Reeve_V1_ListSharedReply()
+    guard let share = shares[input.set] else { return reply }
+    do {
+      let files = try await share.list(input.path, hashing: request.hashing)
+      (reply.files, reply.tooMany) = ((files ?? []).map { Reeve_V1_SharedFile($0) }, files == nil)
+    } catch { throw RPCError(code: .failedPrecondition, message: "\(error)") }
+    return reply
+  }
+
+  @concurrent func readIndex(request: Reeve_V1_ReadShareIndexRequest, context: ServerContext) async throws
+    -> Reeve_V1_ReadShareIndexReply
+  {
+    var reply = Reeve_V1_ReadShareIndexReply()
+    guard let share = shares[request.set] else { return reply }
+    if request.pageCount == 0 { do { try await share.access { _ in } } catch { reply.problem = "\(error)" } }
+    guard let (index, digest, lacksChecksums) = share.index.value else { return reply }
+    (reply.scanned, reply.hashed, reply.digest) = (true, !lacksChecksums, digest)
+    (reply.files, reply.bytes) = (index.files, index.bytes)
+    reply.pages = index.pages.dropFirst(Int(request.firstPage)).prefix(Int(request.pageCount)).map { page in
+      var files = page
+      files.entries.removeAll { $0.kind == .directory }
+      return Reeve_V1_SharePage(files)
+    }
+    return reply
+  }
+}

@@ -1,0 +1,173 @@
+import GRPCCore
+import ReeveCloud
+import ReeveCore
+import ReeveModel
+import ReeveNode
+import ReeveRuntime
+import ReeveWire
+import Synchronization
+
+/// The shared directories of the machine. It also finds the files that launches read in the shares of any node.
+final class SharedData: Sendable {
+  private typealias Reply = Reeve_V1_ResolveSharedReply
+
+  private struct JobInput: Hashable {
+    let job: JobID
+    let input: DataName
+  }
+
+  let shares: [String: NodeShare]
+  private let membership: AgentMembership
+  /// A job keeps its versions, so its further tasks needn't ask the master.
+  private let replies = Mutex<(byInput: [JobInput: Reply], files: Int)>(([:], 0))
+
+  private static let keptFilesMax = 3 * Limits.dataNames
+  private static let callsMax = 16
+
+  /// - Throws: `Refusal` if a path isn't a directory, or if a name is used twice.
+  init(_ options: AgentOptions) throws(Refusal) {
+    var shares: [String: NodeShare] = [:]
+    for option in options.shares {
+      let share = NodeShare(SharedDirectory(set: option.set, path: option.directory, keptIn: options.data))
+      guard shares.updateValue(share, forKey: option.set) == nil else {
+        throw Refusal(
+          .duplicate,
+          field: "--share",
+          "duplicate share \(option.set.quoted)",
+          hint: "give each directory its own name"
+        )
+      }
+      // A file system that hangs doesn't stop the agent.
+      let exists = try? FileThreads.wait {
+        try await PathThreads.shared.run(on: option.directory, of: option.directory, within: .seconds(2)) {
+          share.directory.exists
+        }
+      }
+      guard option.directory.hasPrefix("/"), exists != false else {
+        throw Refusal(
+          .invalid,
+          field: "--share",
+          "\(option.directory.quoted) isn't a directory",
+          hint: "use an absolute path, such as genomes=/data/genomes"
+        )
+      }
+    }
+    (self.shares, membership) = (shares, options.membership)
+  }
+
+  /// Finds the files of a launch. A result after which the core asks again comes with a delay.
+  @concurrent func find(_ inputs: [DataName], for spawn: AgentEffect.Spawn) async -> ShareSearchResult {
+    let result = (try? await search(inputs, for: spawn)) ?? .pending
+    switch result {
+    case .found, .missing: break
+    case .pending, .unknown, .unavailable: try? await Task.sleep(for: .milliseconds(500))
+    }
+    return result
+  }
+
+  private func search(_ inputs: [DataName], for spawn: AgentEffect.Spawn) async throws -> ShareSearchResult {
+    var found = SharedInputs()
+    for start in stride(from: 0, to: inputs.count, by: Self.inputsPerConnection) {
+      let batch = Array(inputs[start...].prefix(Self.inputsPerConnection))
+      for (input, reply) in try await resolve(batch, for: spawn) {
+        switch reply.state {
+        case .job: continue
+        case .hashing, .UNRECOGNIZED: return .pending
+        case .unknown: return .unknown(input)
+        case .unavailable: return .unavailable(reply.problem)
+        case .missing: return .missing(reply.problem)
+        case .found: break
+        }
+        guard try await add(reply, of: input, to: &found) else {
+          replies.withLock { $0.byInput[JobInput(job: spawn.fileID, input: input)] = nil }
+          return .unavailable("The input \(input) keeps changing, or can't be read.")
+        }
+        guard found.local.count + found.remote.count <= Limits.dataNames else {
+          return .missing(
+            "With \(input), the task has more than \(Limits.dataNames) shared files. Select fewer."
+          )
+        }
+      }
+    }
+    return .found(found)
+  }
+
+  /// This bounds the memory, because each input can have thousands of files.
+  private static let inputsPerConnection = 64
+
+  private func resolve(_ inputs: [DataName], for spawn: AgentEffect.Spawn) async throws -> [(DataName, Reply)]
+  {
+    var (known, unknown): ([(DataName, Reply)], [DataName]) = ([], [])
+    for input in inputs {
+      let reply = replies.withLock { $0.byInput[JobInput(job: spawn.fileID, input: input)] }
+      if let reply, spawn.shareSearch.repeats == 0 {
+        known.append((input, reply))
+      } else {
+        unknown.append(input)
+      }
+    }
+    guard !unknown.isEmpty else { return known }
+    let new = try await membership.masters.withChannel(credentials: membership.credentials) {
+      [self, unknown] channel in
+      try await unknown.concurrentMap(atMost: Self.callsMax) { [self] input -> (DataName, Reply) in
+        var (request, options) = (Reeve_V1_ResolveSharedRequest(), callOptions)
+        (request.node, request.task, request.attempt) = (
+          membership.node, spawn.task.rawValue, spawn.attempt.rawValue
+        )
+        (request.input, request.job, options.timeout) = (input.description, spawn.fileID.text, .seconds(120))
+        return (
+          input,
+          try await Reeve_V1_Directory.Client(wrapping: channel).resolveShared(request, options: options)
+        )
+      }
+    }
+    replies.withLock { replies in
+      for (input, reply) in new where reply.state == .found {
+        if replies.files > Self.keptFilesMax { replies = ([:], 0) }
+        replies.byInput[JobInput(job: spawn.fileID, input: input)] = reply
+        replies.files += reply.files.count
+      }
+    }
+    return known + new
+  }
+
+  /// - Returns: `false` if only this node had a file, and no longer has it.
+  private func add(_ reply: Reply, of input: DataName, to found: inout SharedInputs) async throws -> Bool {
+    let copies = try? await shares[input.set]?.access { share in reply.files.map { share.file(at: $0.path) } }
+    for (i, wire) in reply.files.enumerated() {
+      let (file, name) = (SharedFile(wire: wire), try DataName(set: input.set, path: wire.path))
+      var checksum = file.checksum
+      if let copy = copies?[i], copy.file.version == file.version || copy.file.stamp == file.version {
+        checksum = copy.file.checksum
+        if found.local.updateValue(copy.writeStamp, forKey: name) == nil {
+          found.localBytes = found.localBytes.saturatingAdd(file.size)
+        }
+      } else {
+        let addresses = wire.holders.filter { $0 < reply.addresses.count }.map { reply.addresses[Int($0)] }
+        guard let checksum, !addresses.isEmpty else { return false }
+        let item = DataItem(name: name.sharedVersion(checksum), size: file.size, checksum: checksum)
+        found.remote[item.name] = DataLocation(item, at: addresses, isRemote: wire.remote)
+      }
+      // No file has this checksum, so the result of the task won't be reused.
+      found.digest &+= name.digest(checksum ?? .zero)
+    }
+    found.inputs.insert(input)
+    return true
+  }
+
+  /// The first of the node's own files that was changed, replaced or removed since it had its stamp.
+  func firstChanged(among stamps: [DataName: UInt64], within deadline: Duration) async throws -> DataName? {
+    for (set, names) in Dictionary(grouping: stamps.keys, by: \.set) {
+      guard let directory = shares[set]?.directory else { return names.min() }
+      let changed = try await PathThreads.shared.run(
+        on: "\(directory.path)/",
+        of: directory.path,
+        within: deadline
+      ) {
+        names.filter { directory.file(at: $0.path)?.writeStamp != stamps[$0] }.min()
+      }
+      if let changed { return changed }
+    }
+    return nil
+  }
+}

@@ -1,0 +1,60 @@
+import OrderedCollections
+package import ReeveModel
+
+/// The result of a scan of a shared directory.
+package struct ShareIndex: Equatable, Sendable {
+  package var pages: [SharePage] = []
+  /// Links count as files, but add no bytes.
+  package var files: Int64 = 0
+  package var bytes: Int64 = 0
+
+  package init(_ pages: [SharePage] = []) {
+    self.pages = pages
+    for page in pages {
+      for entry in page.entries where entry.kind != .directory {
+        files += 1
+        if entry.kind == .file { bytes = bytes.saturatingAdd(entry.bytes) }
+      }
+    }
+  }
+}
+
+/// The indexes of a node's shares, with the pages that its rack scheduler doesn't know yet.
+struct ShareReports: Sendable {
+  private struct PageID: Hashable, Sendable {
+    let set: String
+    let number: Int
+  }
+
+  private(set) var indexes = OrderedDictionary<String, ShareIndex>()
+  private var unreported = OrderedSet<PageID>()
+
+  /// A report takes no further page after this many entries, so that results don't wait long behind it.
+  private static let entriesPerReport = 16_384
+
+  var hasChanges: Bool { !unreported.isEmpty }
+
+  /// Unchanged pages share their storage with the earlier ones, so comparing them takes no time.
+  mutating func record(_ index: ShareIndex, of set: String) {
+    for (i, page) in index.pages.enumerated() where indexes[set]?.pages[i] != page {
+      unreported.append(PageID(set: set, number: i))
+    }
+    indexes[set] = index
+  }
+
+  mutating func beginSession() {
+    for (set, index) in exchange(&indexes, with: [:]) { record(index, of: set) }
+  }
+
+  mutating func takePages() -> [SharePage] {
+    var (pages, count): ([SharePage], Int) = ([], 0)
+    while count < Self.entriesPerReport, let id = unreported.last,
+      let page = indexes[id.set]?.pages[id.number]
+    {
+      unreported.removeLast()
+      pages.append(page)
+      count += page.entries.count
+    }
+    return pages
+  }
+}

@@ -1,0 +1,58 @@
+import Foundation
+package import ReeveModel
+
+extension Reeve_V1_SharedFile {
+  package init(_ file: SharedFile) {
+    self.init()
+    (path, size, stamp, problem) = (file.path, file.size, file.stamp, file.problem)
+    checksum = Data(file.checksum?.bytes ?? [])
+  }
+}
+
+extension SharedFile {
+  package init(wire: Reeve_V1_SharedFile) {
+    self.init(path: wire.path)
+    (size, stamp, problem) = (max(0, wire.size), wire.stamp, wire.problem)
+    checksum = DataChecksum(bytes: wire.checksum)
+  }
+}
+
+extension Reeve_V1_SharePage {
+  package init(_ page: SharePage) {
+    self.init()
+    (set, number) = (page.set, UInt32(page.number))
+    (keys, sizes) = (page.entries.map { $0.key }, page.entries.map { $0.bytes })
+    (contents, kinds) = (page.entries.map { $0.content }, page.entries.map { UInt32($0.kind.rawValue) })
+  }
+}
+
+extension SharePage {
+  package init(wire: Reeve_V1_SharePage) throws(WireError) {
+    guard let number = UInt8(exactly: wire.number),
+      [wire.sizes.count, wire.contents.count, wire.kinds.count].allSatisfy({ $0 == wire.keys.count })
+    else { throw WireError("keys", "invalid page \(wire.number)") }
+    self.init(set: wire.set, number: number, entries: [])
+    entries.reserveCapacity(wire.keys.count)
+    for i in wire.keys.indices {
+      guard let kind = Kind(rawValue: UInt8(clamping: wire.kinds[i])), wire.sizes[i] >= 0 else {
+        throw WireError("kinds", "invalid entry \(i)")
+      }
+      entries.append(Entry(key: wire.keys[i], bytes: wire.sizes[i], content: wire.contents[i], kind: kind))
+    }
+  }
+}
+
+extension Reeve_V1_SharePins {
+  init(_ pins: SharePins) {
+    self.init()
+    (job, keys, versions, warnings) = (pins.job.rawValue, pins.keys, pins.versions, pins.warnings)
+  }
+}
+
+extension SharePins {
+  init(wire: Reeve_V1_SharePins) throws(WireError) {
+    guard wire.keys.count == wire.versions.count else { throw WireError("versions", "not one for each key") }
+    self.init(job: JobNumber(wire.job))
+    (keys, versions, warnings) = (wire.keys, wire.versions, wire.warnings)
+  }
+}
