@@ -44,7 +44,9 @@ extension MasterRuntime {
       view.details = TaskView.Details(command: [], environment: [], after: [], end: nil)
     }
     // After a retry by a user, the history can have a later result.
-    if case let stored = complete(view), stored.reason.outcome == state { view = stored }
+    let stored = complete(view)
+    let isSameAttempt = view.attempt == AttemptID.none || view.attempt == stored.attempt
+    if isSameAttempt, stored.reason.outcome == state { view = stored }
     var update = update
     (update.reason, update.status, update.attempt, update.node) = (
       view.reason, view.status, view.attempt, view.node

@@ -819,7 +819,8 @@ public nonisolated struct Reeve_Api_V1_DeclineOffers: Sendable {
   public var offerIds: [UInt64] = []
 
   /// How long you refuse such offers, up to 3,650 days. A `pinned` demand for single nodes then gets only other nodes.
-  /// Any other demand gets no offers. A higher `count`, a new `key` or a new session ends the refusal. Default: 0.
+  /// Any other demand gets no offers, unless you raise its `count`. Nothing is reclaimed for the demand meanwhile.
+  /// A new `key` or a new session ends each refusal. Default: 0.
   public var duration: SwiftProtobuf.Google_Protobuf_Duration {
     get {_duration ?? SwiftProtobuf.Google_Protobuf_Duration()}
     set {_duration = newValue}

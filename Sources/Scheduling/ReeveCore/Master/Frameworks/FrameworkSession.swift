@@ -78,6 +78,7 @@ struct FrameworkSession: Sendable {
       guard let demandIndex = demandIndex(of: frameworkDemand.key, shape) else { return demand }
       let oldDemand = demands[demandIndex]
       demand.offered = oldDemand.offered
+      if frameworkDemand.bindsTasks { demand.refusedNodes = oldDemand.refusedNodes }
       guard frameworkDemand.inputs == oldDemand.declared.inputs,
         frameworkDemand.preferences == oldDemand.declared.preferences
       else { return demand }
@@ -85,7 +86,7 @@ struct FrameworkSession: Sendable {
       (demand.preference, demand.inputSearch) = (oldDemand.preference, oldDemand.inputSearch)
       if frameworkDemand.count <= oldDemand.declared.count {
         (demand.declines, demand.pausedUntil) = (oldDemand.declines, oldDemand.pausedUntil)
-        (demand.refusedUntil, demand.refusedNodes) = (oldDemand.refusedUntil, oldDemand.refusedNodes)
+        demand.refusedUntil = oldDemand.refusedUntil
       }
       return demand
     }
