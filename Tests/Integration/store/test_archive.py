@@ -71,6 +71,7 @@ def test_each_fault_of_the_file_is_named_and_a_backup_repairs_it():
     cluster.stop()
 
     cluster.sql("PRAGMA user_version = 99999")
+    cluster.sql("PRAGMA application_id = 99999")
     assert "has version 99999" in cluster.rejection("master", "--address", free_address())
     cluster.archive.write_bytes(os.urandom(10_000))
     assert "is damaged" in cluster.rejection("store", "check")
@@ -81,12 +82,15 @@ def test_each_fault_of_the_file_is_named_and_a_backup_repairs_it():
     late = cluster.do("submit", "-q", "--", "false").strip()
     assert cluster.patiently("wait", late).returncode == 1
     cluster.await_move()
+    cluster.await_snapshots()
     cluster.stop()
     assert "missing or incomplete" in cluster.rejection("store", "check")
 
     shutil.copy(cluster.directory / "backup", cluster.directory / "a/import.backup")
     cluster.start_master()
     assert cluster.has_result("old") and cluster.has_result(late)
+    assert "impaired" in cluster.do("masters"), "jobs from after the backup may be lost"
+    cluster.reeve("store", "accept-loss", "--yes")
     cluster.stop()
     assert "the archive" not in cluster.try_reeve("store", "check").stderr
     cluster.reeve("store", "restore", "backup", "--yes")

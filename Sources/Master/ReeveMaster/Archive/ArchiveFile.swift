@@ -97,7 +97,7 @@ final class ArchiveFile: Sendable {
   /// Opens a connection that never repairs or creates the file.
   func connect() throws -> SQLiteDatabase {
     let database = try SQLiteDatabase(path)
-    try check(version: database.integer("PRAGMA user_version"))
+    try checkVersion(of: database)
     return database
   }
 
@@ -144,7 +144,7 @@ final class ArchiveFile: Sendable {
     }
     let database = try SQLiteDatabase(path, mayCreate: true)
     let version = try database.integer("PRAGMA user_version")
-    if version != 0 { try check(version: version) }
+    if version != 0 { try checkVersion(of: database) }
     try database.run(
       script: """
         PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA journal_size_limit = 4194304;
@@ -153,7 +153,10 @@ final class ArchiveFile: Sendable {
     )
     if version == 0 {
       try database.transaction {
-        try database.run(script: Self.schema + "PRAGMA user_version = \(Self.version)")
+        try database.run(
+          script: Self.schema
+            + "PRAGMA user_version = \(Self.version); PRAGMA application_id = \(Self.version)"
+        )
       }
     }
     replace(&writer, by: database)
@@ -165,8 +168,12 @@ final class ArchiveFile: Sendable {
     writer = database
   }
 
-  func check(version: Int64) throws {
+  func checkVersion(of database: SQLiteDatabase) throws {
+    let version = try database.integer("PRAGMA user_version")
     guard version != Self.version else { return }
+    guard try database.integer("PRAGMA application_id") != Self.version else {
+      throw SQLiteDatabase.Failure.damage("the two copies of its version differ")
+    }
     throw JournalError(
       version > Self.version ? .newerFormat : .olderFormat,
       "the archive \(path) has version \(version), but this version of Reeve reads \(Self.version)",

@@ -34,9 +34,13 @@ struct HistoryCopy: Sendable {
     if try incoming.handle.offset() > 0 { try archive.merge(incoming.path, isLatest: isLatest) }
   }
 
-  func read(backup path: String) throws {
+  /// `mayLackJobs` keeps the backup from completing the archive.
+  func read(backup path: String, mayLackJobs: Bool = false) throws {
     for kind in [BackupFile.Kind.results, .archive] {
       try BackupFile.read(kind, in: path, content: snapshotContentVersion) { try add(kind, $0) }
+    }
+    if mayLackJobs, try incoming.handle.offset() > 0 {
+      try SQLiteDatabase(incoming.path).run("UPDATE status SET is_complete = 0")
     }
     try finish(isLatest: false)
   }
@@ -207,10 +211,16 @@ extension MasterFiles {
     guard FileManager.default.fileExists(atPath: path) else { return }
     do {
       let summary = try BackupFile.read(.summary, in: path, content: snapshotContentVersion) { _ in }
-      guard try JSONDecoder().decode(Backup.self, from: Data(summary)).cluster == cluster else {
+      let backup = try JSONDecoder().decode(Backup.self, from: Data(summary))
+      guard backup.cluster == cluster else {
         throw JournalError(.otherCluster, "the backup is from another cluster")
       }
-      try HistoryCopy(into: self).read(backup: path)
+      // The journal has only the moves after its snapshot. That of a restore is the backup's own.
+      let isOfRestore = restored.position.isMultiple(of: StoreRestore.positionsPerTerm)
+      try HistoryCopy(into: self).read(
+        backup: path,
+        mayLackJobs: backup.position < restored.position && !isOfRestore
+      )
       try? FileManager.default.removeItem(atPath: path)
       log.notice("backup imported", metadata: ["path": "\(path)"])
     } catch { log.error("backup not imported", metadata: ["path": "\(path)", "reason": "\(error)"]) }

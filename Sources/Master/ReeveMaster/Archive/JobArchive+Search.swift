@@ -51,6 +51,7 @@ extension JobArchive {
         require("number IN (\(used)) AND ended >= ?", cutoff, cutoff)
       }
       if !forgotten.isEmpty { require("NOT instr(?, ' ' || number || ' ')", .text(forgotten)) }
+      require("+number > (SELECT iif(is_complete = 1, 0, outdated) FROM status)")
       if let user = filter.user { require("user = ?", .text(user)) }
       if !states.isEmpty { require("instr(?, state)", .text(states.joined(separator: " "))) }
       if !filter.reasons.isEmpty { require("reasons & ?", Value(filter.reasons.rawValue)) }

@@ -336,7 +336,7 @@ final class JobArchive: Sendable {
   ///   - isLatest: Whether it is the leader's. If that is complete, it replaces all jobs.
   /// - Throws: If the other archive has another version, or this one can't be written.
   func merge(_ path: String, isLatest: Bool) throws {
-    try file.check(version: SQLiteDatabase(path).integer("PRAGMA user_version"))
+    try file.checkVersion(of: SQLiteDatabase(path))
     try file.write { try $0.run("ATTACH ? AS other", [.text(path)]) }
     defer { try? file.write { try $0.run("DETACH other") } }
     try write { database in

@@ -25,7 +25,7 @@ package struct StoreRestore: Sendable {
 
   /// In etcd, the journal continues at its term times this number. The old copies on other machines then lack
   /// entries, so their masters load the restored snapshot.
-  private static let positionsPerTerm: UInt64 = 100_000_000
+  static let positionsPerTerm: UInt64 = 100_000_000
 
   /// Reads the backup, and checks its destination. Nothing is changed.
   /// - Throws: `Refusal` if a master is running or the destination has another cluster, or `JournalError`.
