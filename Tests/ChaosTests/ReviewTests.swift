@@ -107,6 +107,14 @@ private struct Plant: Sendable {
         }
       }
     },
+    Plant(check: .commands, what: "a command has no effect") { $0.tokensAnswered = [("ada", "1")] },
+    Plant(check: .commands, what: "a repeat has an effect") { record in
+      for id: UInt64 in 1...2 {
+        let token = CredentialRecord(id: id, .user(Caller(user: "ada", access: .user)))
+        record.entries.append((.accessChanged(.recorded(token)), 0))
+      }
+      record.tokensAnswered = [("ada", CredentialRecord.text(ofID: 2))]
+    },
     Plant(check: .books, what: "a job ends at no time") { record in
       record.replaceEnds { $0.ended = .none }
     },

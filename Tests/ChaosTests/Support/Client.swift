@@ -36,6 +36,7 @@ final class Client: Sendable {
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await self.cancel(job) }
       group.addTask { try await self.repeatSubmission(of: job) }
+      group.addTask { try await self.repeatCommand(for: job) }
       group.addTask { try await self.readOutput(of: job) }
       try await group.waitForAll()
     }
@@ -66,6 +67,24 @@ final class Client: Sendable {
     guard end.task?.state == .completed, end.missing == nil, text != "out \(name)\n" else { return }
     record.withLock {
       $0.wrongAnswers.append("\(job.spec.id)/\(name) is done, and its output is \"\(text)\"")
+    }
+  }
+
+  /// Creates a token, and later repeats that as if the answer was lost. Each effect would be a further token.
+  private func repeatCommand(for job: Workload.Job) async throws {
+    guard let again = job.again else { return }
+    let (user, operation) = (job.spec.id.text, UInt64.random(in: 0 ... .max))
+    let request = Reeve_Api_V1_CreateTokenRequest.with { $0.user = user }
+    for pause in [0, again] {
+      try await Task.sleep(for: .milliseconds(pause))
+      let id = try await insist("token for \(user)") { client in
+        try await client.call { services in
+          try await RequestIDs.$current.withValue(RequestIDs(operation: operation)) {
+            try await services.cluster.createToken(request, options: services.options).token.tokenID
+          }
+        }
+      }
+      record.withLock { $0.tokensAnswered.append((user, id)) }
     }
   }
 

@@ -8,6 +8,8 @@ struct Record {
   var cancelsSent: Set<JobID> = []
   /// Cancels that were answered, with the number of tasks that they reached.
   var cancelsAnswered: [(job: JobID, ordered: Int)] = []
+  /// The answers to commands that create a token. Each command names another user.
+  var tokensAnswered: [(user: String, id: String)] = []
   /// Answers that can't be right, as sentences.
   var wrongAnswers: [String] = []
   /// The jobs as the last master showed them, after all had ended.

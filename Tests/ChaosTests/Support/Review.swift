@@ -10,6 +10,7 @@ enum Check: String, CaseIterable {
   case ended = "every task has ended, once, and is shown so"
   case answers = "answers are right, and scripts write whole lines"
   case once = "an attempt runs once"
+  case commands = "each acknowledged command took effect once"
   case recorded = "what runs is on record"
   case order = "a task starts after what it waits for has ended well"
   case truth = "an end on record is what became of the script"
@@ -42,6 +43,7 @@ struct Review {
     losses = Losses(record.faults)
     checkJournal()
     checkPromises()
+    checkCommands()
     checkHistory()
     checkTerminations()
     for task in accounts.tasks {
@@ -101,6 +103,17 @@ struct Review {
       if marked < ordered {
         find(.cancels, "of job \(job) \(ordered) tasks were said to be ordered to end, \(marked) are")
       }
+    }
+  }
+
+  private mutating func checkCommands() {
+    var tokens: [String: [String]] = [:]
+    for case .accessChanged(.recorded(let token)) in record.entries.map(\.entry) {
+      guard case .user(let caller) = token.purpose else { continue }
+      tokens[caller.user, default: []].append(CredentialRecord.text(ofID: token.id))
+    }
+    for (user, id) in record.tokensAnswered where tokens[user] != [id] {
+      find(.commands, "\(user) got token \(id), and \(tokens[user] ?? []) are on record")
     }
   }
 

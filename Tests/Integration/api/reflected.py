@@ -51,7 +51,7 @@ def http_rule(method):
     return rule if rule.WhichOneof("pattern") else None
 
 
-def request_http(rule, fields: dict, token: str | None) -> tuple[int, str]:
+def request_http(rule, fields: dict, token: str | None, headers=()) -> tuple[int, str]:
     """Returns the status and the error code."""
     verb = rule.WhichOneof("pattern")
     template = getattr(rule, verb)
@@ -60,7 +60,8 @@ def request_http(rule, fields: dict, token: str | None) -> tuple[int, str]:
     body = json.dumps(rest if rule.body == "*" else rest[rule.body]) if rule.body else None
     connection = HTTPConnection(os.environ["API_URL"].removeprefix("http://"), timeout=PATIENCE_SECONDS)
     try:
-        connection.request(verb.upper(), path, body, {"Authorization": f"Bearer {token}"} if token else {})
+        login = {"Authorization": f"Bearer {token}"} if token else {}
+        connection.request(verb.upper(), path, body, login | dict(headers))
         response = connection.getresponse()
         return response.status, "" if response.status == 200 else json.load(response)["code"]
     finally:
@@ -72,6 +73,7 @@ class Client:
 
     def __init__(self, token: str | None = OPERATOR, address: str | None = None):
         self.token = token
+        self.metadata = []
         self.channel = connect(token, address)
 
     def stream(self, name: str, requests):
@@ -81,7 +83,7 @@ class Client:
             f"/{method.containing_service.full_name}/{name}",
             lambda fields: json_format.ParseDict(fields, request()).SerializeToString(),
             lambda data: json_format.MessageToDict(response.FromString(data), preserving_proto_field_name=True),
-        )(iter(requests), timeout=PATIENCE_SECONDS)
+        )(iter(requests), timeout=PATIENCE_SECONDS, metadata=self.metadata)
 
     def call(self, name: str, /, **fields) -> dict:
         responses = self.stream(name, [fields])
