@@ -63,7 +63,7 @@ extension UserCall {
     if command != .deleteFiles, case .count(let count)? = try await receipt(for: id)?.outcome {
       let (verb, object) = command.audited(selectors)
       permit.record(verb, object: object)
-      if command == .forget { try await runtime.awaitArchive() }
+      if command == .forget { await runtime.awaitArchive() }
       return count
     }
     return try await cluster.execute(command, selectors, as: id)

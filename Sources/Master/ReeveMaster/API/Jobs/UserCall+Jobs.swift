@@ -132,7 +132,7 @@ extension UserCall {
     -> JobProgress
   {
     if command == .forget, try await receipt(for: commandID()) != nil {
-      try await runtime.awaitArchive()
+      await runtime.awaitArchive()
       return JobProgress(id: JobID(id), user: "")
     }
     // Otherwise the ID `nightly.17` could select a task of another job.
