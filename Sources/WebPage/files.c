@@ -26,6 +26,9 @@ static const unsigned char cluster_css[] = {
 static const unsigned char cluster_js[] = {
 #embed "Files/cluster.js"
 };
+static const unsigned char data_js[] = {
+#embed "Files/data.js"
+};
 static const unsigned char dom_js[] = {
 #embed "Files/dom.js"
 };
@@ -179,6 +182,7 @@ static const struct reeve_web_file files[] = {
     FILE("causes.js", causes_js),
     FILE("cluster.css", cluster_css),
     FILE("cluster.js", cluster_js),
+    FILE("data.js", data_js),
     FILE("dom.js", dom_js),
     FILE("efficiency.js", efficiency_js),
     FILE("explain.js", explain_js),

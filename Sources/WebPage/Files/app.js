@@ -4,6 +4,7 @@
 import { caller, identify, maySubmit } from './access.js';
 import { logOut } from './api.js';
 import cluster from './cluster.js';
+import data from './data.js';
 import { draw, h, named } from './dom.js';
 import job from './job.js';
 import jobs from './jobs.js';
@@ -33,6 +34,7 @@ const routes = [
   [/^\/shares$/, shares],
   [/^\/nodes$/, nodes],
   [/^\/nodes\/([^/]+)$/, node],
+  [/^\/data(?:\/([^/]+))?$/, data],
   [/^\/pools$/, pools],
   [/^\/submit$/, submit],
   [/^/, notFound],

@@ -182,6 +182,7 @@ function drawHead(holder, known) {
     job.locality && localityOf(job.locality),
     job.lostOutputRepeats > 0 && `${count(job.lostOutputRepeats, 'task')} ran again because an output was lost`,
     job.changedInputRepeats > 0 && `${count(job.changedInputRepeats, 'task')} ran again because an input had changed`,
+    ...job.dataWarnings.map((warning) => named(warning)),
   ];
   const counts = withSkipped(job.taskCounts);
   const item = (state) => {

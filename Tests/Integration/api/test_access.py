@@ -75,6 +75,8 @@ CALLS = {
     "RemoveNode": (OPERATOR, {"node": "none"}, "not-found"),
     "ForgetNode": (OPERATOR, {"node": "none"}, "not-found"),
     "ListImages": (VIEWER, {}, ""),
+    "ListDataSets": (VIEWER, {}, ""),
+    "LocateData": (VIEWER, {"data_set": "none"}, "not-found"),
     "ListRacks": (VIEWER, {}, ""),
     "MoveRack": (OPERATOR, {"rack": "none", "address": "127.0.0.1:1"}, "not-found"),
     "GetVersion": (VIEWER, {}, ""),

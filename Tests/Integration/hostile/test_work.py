@@ -149,6 +149,6 @@ def test_the_first_job_cannot_take_the_name_of_a_shared_directory():
 def test_no_name_leads_to_the_files_of_the_first_job():
     site = Site().open()
     site.bob.reeve("run", "--id", "first", "--output", "key", "--", "sh", "-c", "echo secret >key")
-    for name, reason in ("first", "data-missing"), ("daemon@first", "belongs to"):
+    for name, reason in ("first", "neither a job of yours"), ("daemon@first", "belongs to"):
         ended = site.eve.try_reeve("run", "--input", f"{name}:key", "--", "cat", "key")
         assert ended.stdout == "" and reason in ended.stderr, ended

@@ -1,4 +1,4 @@
-"""The pages Overview, Cluster, Shares, Nodes and Pools."""
+"""The pages Overview, Cluster, Shares, Nodes, Data and Pools."""
 
 import getpass
 
@@ -143,3 +143,22 @@ def test_a_viewer_sees_the_policy_and_the_nodes_without_actions(browser):
         browser.open(path)
         browser.see(text)
         assert not browser.run("return document.querySelector('main :is(input, select, .primary):enabled')")
+
+
+@pytest.mark.long
+@pytest.mark.own_process
+def test_a_share_leads_to_the_nodes_of_a_path(browser, api_cluster):
+    folder = api_cluster.directory / "models"
+    folder.mkdir()
+    (folder / "weights").write_text("1")
+    (folder / "outside").symlink_to("/etc")
+    api_cluster.start("store", "reeve", "agent", "--name=store", "--data=store", f"--share=models={folder}")
+    browser.open("/data")
+    browser.see("models")
+    browser.check("data")
+    browser.click("td a, th a")
+    browser.see("Find nodes")
+    browser.fill(path="*")
+    browser.click(".filter button")
+    browser.see("outside follows a link that leaves the share")
+    browser.check("copies")

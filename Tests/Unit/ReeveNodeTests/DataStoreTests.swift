@@ -239,37 +239,20 @@ import Testing
     }
   }
 
-  @Test func `a shared directory publishes its files but not the targets of links, and notices deletions`()
-    async throws
-  {
-    try await withStore { node, store, sandbox in
-      let shared = "\(node.directory)/shared"
-      try put("human", "\(shared)/species/1.fa")
-      try put("secret", "\(node.directory)/secret")
-      symlink("\(node.directory)/secret", "\(shared)/link")
-      var directory = try SharedDirectory(set: "genomes", path: shared, field: "--share")
-      let first = directory.scan(into: store)
-      #expect(first.stored.map(\.item.name.description) == ["genomes:species/1.fa"] && first.removed == [])
-      let links = try store.link(first.stored.map(\.item.name), into: sandbox)
-      #expect(text("\(sandbox)/species/1.fa") == "human")
-      #expect(directory.scan(into: store).stored == [])
-      store.unlink(links, from: sandbox)
-      // Jobs can't replace shared files, whatever their names.
-      try put("mine", "\(sandbox)/species/1.fa")
-      #expect {
-        _ = try store.publish(["species/1.fa"], from: sandbox, set: "genomes", origin: AttemptID(1))
-      } throws: {
-        "\($0)".contains("this node shares")
-      }
-      try FileManager.default.removeItem(atPath: "\(sandbox)/species")
-      #expect(text("\(sandbox)/species/1.fa") == nil && text("\(shared)/species/1.fa") == "human")
-      unlink("\(shared)/species/1.fa")
-      #expect(directory.scan(into: store).removed == first.stored.map(\.item.name))
-      #expect(store.held == [])
-      #expect(throws: Refusal.self) { try SharedDirectory(set: "a/b", path: shared, field: "--share") }
-      #expect(throws: Refusal.self) {
-        try SharedDirectory(set: "a", path: "\(shared)/none", field: "--share")
-      }
+  @Test func `a shared directory keeps its checksums, and never serves another version or a file outside`() async throws {
+    try await withStore { node, _, _ in
+      let path = "\(node.directory)/shared"
+      func reopen() -> SharedDirectory { SharedDirectory(set: "genomes", path: path, keptIn: node.directory) }
+      try put("human", "\(path)/species/1.fa")
+      #expect(reopen().file(at: "species/1.fa")?.file.checksum == nil)
+      let checksum = try #require(try reopen().hash("species/1.fa").checksum)
+      #expect(reopen().file(at: "species/1.fa")?.file.checksum == checksum)
+      rename("\(path)/species", "\(node.directory)/outside")
+      symlink("../outside", "\(path)/species")
+      #expect(throws: DataError.self) { _ = try reopen().read("species/1.fa", checksum) }
+      try put("mouse", "\(path)/2.fa")
+      #expect(throws: DataError.self) { _ = try reopen().read("2.fa", checksum) }
+      #expect(throws: DataError.self) { try reopen().hash("2.fa") { truncate("\(path)/2.fa", 1) } }
     }
   }
 }

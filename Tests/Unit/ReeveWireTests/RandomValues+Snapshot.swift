@@ -4,7 +4,7 @@ extension RandomValues {
   static let snapshotPartKinds = [
     "head", "jobs", "active", "setbacks", "awaited", "unacknowledged", "outputs", "cancellations", "pools",
     "receipts", "unitGrants",
-    "writes", "gang",
+    "writes", "gang", "sharePins",
   ]
 
   mutating func snapshotPart(_ kind: String) -> SnapshotPart {
@@ -16,6 +16,7 @@ extension RandomValues {
     case "outputs": .outputs(list { NumberedTask(task: $0.task(), value: $0.outputs()) })
     case "receipts": .receipts(list { $0.receipt() })
     case "cancellations": .cancellations(list { $0.commandRecord() })
+    case "sharePins": .sharePins(sharePins())
     case "gang": .gang(task(), gangRecord())
     case "pools": .pools(poolSnapshot())
     case "writes":
@@ -52,6 +53,7 @@ extension RandomValues {
     (job.framework, job.resizedTemplates, job.repeats) = (
       head.frameworks.first, head.resizedTemplates, head.repeats
     )
+    job.sharePins = list { $0.sharePins() }
     job.relatives = list { JobNumber($0.u32()) }
     job.cancellations = list { $0.commandRecord() }
     if case .outputs(let rows) = snapshotPart("outputs") { job.outputs = rows }

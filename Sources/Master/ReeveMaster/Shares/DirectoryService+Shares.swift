@@ -8,6 +8,9 @@ import ReeveWire
 extension DirectoryService {
   private typealias Reply = Reeve_V1_ResolveSharedReply
 
+  /// Asking this many nodes costs little, and finds the copies that are newer than their indexes.
+  private static let fewNodes = 8
+
   @concurrent func resolveShared(request: Reeve_V1_ResolveSharedRequest, context: ServerContext) async throws
     -> Reeve_V1_ResolveSharedReply
   {
@@ -17,11 +20,11 @@ extension DirectoryService {
     guard case .nodes(let sharers, let isPinned) = try await ask(question) else { return Reply(.job) }
     guard sharers.contains(where: { $0.state != .lost }) else { return Reply(.unknown) }
     let own = sharers.filter { isPinned && $0.name == request.node }
-    let likely = sharers.filter { $0.bytes != 0 }
+    let likely = sharers.filter { $0.bytes != 0 || sharers.count <= Self.fewNodes }
     // The indexes are as old as the last scans, so only all nodes can say that a file is missing.
     for nodes in [own, likely] where !nodes.isEmpty && nodes.count < sharers.count {
       let reply = try await resolve(question, on: nodes, job: request.job, isPinned: isPinned)
-      if reply.state == .found || reply.state == .hashing { return reply }
+      if reply.state == .found || reply.state == .pending { return reply }
     }
     return try await resolve(question, on: sharers, job: request.job, isPinned: isPinned)
   }
@@ -44,14 +47,16 @@ extension DirectoryService {
     let input = question.input
     let survey = await runtime.survey(input, on: nodes, hashing: hashing, for: job)
     func unavailable(_ silent: (node: SharingNode, problem: String)) -> Reply {
-      Reply(
+      // Such a node is soon up or lost.
+      guard silent.node.state != .unknown, silent.node.state != .suspect else { return Reply(.pending) }
+      return Reply(
         .unavailable,
         "The input \(input) can't be read on node \(silent.node.name.quoted): \(silent.problem)."
       )
     }
     func hash() async throws -> Reply {
       hashing
-        ? Reply(.hashing)
+        ? Reply(.pending)
         : try await resolve(question, on: nodes, job: job, isPinned: isPinned, hashing: true)
     }
     guard survey.problem.isEmpty else {

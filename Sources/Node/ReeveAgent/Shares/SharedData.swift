@@ -72,7 +72,7 @@ final class SharedData: Sendable {
       for (input, reply) in try await resolve(batch, for: spawn) {
         switch reply.state {
         case .job: continue
-        case .hashing, .UNRECOGNIZED: return .pending
+        case .pending, .UNRECOGNIZED: return .pending
         case .unknown: return .unknown(input)
         case .unavailable: return .unavailable(reply.problem)
         case .missing: return .missing(reply.problem)

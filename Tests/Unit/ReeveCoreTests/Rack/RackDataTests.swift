@@ -90,7 +90,7 @@ import Testing
     )
   }
 
-  @Test mutating func `if files in shared directories differ, the most frequent one counts`() {
+  @Test mutating func `if the copies of a file differ, the most frequent one counts`() {
     let (one, other) = (DataItem.file("a", sum: 1, by: .none), DataItem.file("a", sum: 2, by: .none))
     store(other, on: 1, at: 1)
     store(one, on: 2, at: 2)

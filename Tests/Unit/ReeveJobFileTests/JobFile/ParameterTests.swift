@@ -35,7 +35,7 @@ import Testing
     ("command: a, env: {A: '%{b.n}'}", "", "unknown placeholder %{b.n}"),
     ("command: a, outputs: ['%{index}']", "", "isn't an array"),
     ("command: a, inputs: ['*.txt']", "", "matches no output"),
-    ("command: a, inputs: ['other:*.txt']", "", "same job"),
+    ("command: a, inputs: ['12:*.txt']", "", "same job"),
   ])
   func `a mistake is named`(task: String, given: String, message: String) {
     let refusal = #expect(throws: Refusal.self) {

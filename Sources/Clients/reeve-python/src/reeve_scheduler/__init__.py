@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from .client.async_client import AsyncClient
     from .client.client import Client
+    from .client.data import DataCopy, DataSet, DataState
     from .client.files import TaskFile
     from .client.spec import After, Checkpoint, JobSettings, Resume, Retry, Settings, Signal, TaskSpec
     from .client.status import (
@@ -41,6 +42,9 @@ _MODULES = {
     "Client": "client.client",
     "Cluster": "cluster",
     "Constraint": "model",
+    "DataCopy": "client.data",
+    "DataSet": "client.data",
+    "DataState": "client.data",
     "Demand": "model",
     "FailureReason": "client.status",
     "FileLocation": "model",
@@ -81,6 +85,9 @@ __all__ = [
     "Client",
     "Cluster",
     "Constraint",
+    "DataCopy",
+    "DataSet",
+    "DataState",
     "Demand",
     "FailureReason",
     "FileLocation",

@@ -31,3 +31,14 @@ extension ClusterState {
     return jobs[job].spec.fileID.text + input.dropFirst(set.count)
   }
 }
+
+extension Job {
+  /// Changes the ID. The files keep their name.
+  mutating func rename(to id: JobID) {
+    let (oldID, fileID) = (spec.id, spec.fileID)
+    for i in spec.externalDependencies.indices where spec.externalDependencies[i].job == oldID {
+      spec.externalDependencies[i].job = id
+    }
+    (spec.id, spec.files.id) = (id, fileID)
+  }
+}

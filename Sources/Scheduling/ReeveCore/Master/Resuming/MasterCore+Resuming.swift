@@ -94,17 +94,6 @@ extension ClusterState {
   }
 }
 
-extension Job {
-  /// Changes the ID. The files keep their name.
-  mutating func rename(to id: JobID) {
-    let (oldID, fileID) = (spec.id, spec.fileID)
-    for i in spec.externalDependencies.indices where spec.externalDependencies[i].job == oldID {
-      spec.externalDependencies[i].job = id
-    }
-    (spec.id, spec.files.id) = (id, fileID)
-  }
-}
-
 extension JobTable {
   /// The latest end of a job and of those that reuse its results. `.none`: one of them hasn't ended.
   func lastUse(of job: JobNumber) -> WallTime {

@@ -4,12 +4,6 @@ import ReeveModel
 extension Cluster {
   private var shareNames: Set<String> { Set(racks.rows.flatMap { $0.nodes.values.flatMap { $0.shares } }) }
 
-  /// Whether a node that hasn't reported to this leader may have more shares.
-  private var awaitsNodes: Bool {
-    var nodes = NodeFeasibility(of: self)
-    return !nodes.haveAllReported
-  }
-
   /// Finds an input that no job, share or pool can provide.
   func unknownInput(of spec: JobSpec) -> Refusal? {
     let fileID = state.fileID(ofNew: spec) ?? spec.id
@@ -29,7 +23,8 @@ extension Cluster {
           let problem = "the input \(input.quoted) selects several files, but isn't in a shared directory"
           return Refusal(.invalid, field: field, problem, hint: "name each file of that job")
         }
-        guard !awaitsNodes else { return nil }
+        var nodes = NodeFeasibility(of: self)
+        guard nodes.haveAllReported else { return nil }
         let names = shares.isEmpty ? "" : " (known shares: \(NodeFeasibility.list(shares.sorted())))"
         return Refusal(
           .invalid,
@@ -57,7 +52,12 @@ extension Cluster {
       }
     }
     if nodes.isEmpty, state.head(ofSet: input.set) != nil { return .share(.job) }
-    guard !awaitsNodes else { return .refused(Refusal(.unavailable, "some nodes haven't reported yet")) }
+    // A node that hasn't reported to this leader may have the share, too.
+    for (i, node) in state.registry.nodes.enumerated() where !node.isForgotten && !node.isLostForGood {
+      let number = NodeNumber(UInt32(i) + 1)
+      guard racks[node.rack].nodes[number]?.state ?? .unknown == .unknown else { continue }
+      nodes.append(SharingNode(NodeStatus(number: number, name: node.name, state: .unknown, total: .zero), rack: ""))
+    }
     return .share(
       .nodes(nodes.sorted { $0.name < $1.name }, isPinned: state.pinnedVersions[job]?.has(input) == true)
     )

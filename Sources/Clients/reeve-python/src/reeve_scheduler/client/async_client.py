@@ -130,3 +130,5 @@ class AsyncClient:
     jobs = _iterable(Client.jobs)
     tasks = _iterable(Client.tasks)
     nodes = _iterable(Client.nodes)
+    data_sets = _iterable(Client.data_sets)
+    data_copies = _iterable(Client.data_copies)

@@ -17,6 +17,7 @@ from ..cluster import Cluster
 from ..errors import ReeveError
 from . import local_files, spec, submission
 from .connection import Connection
+from .data import DataCopy, DataSet, decode_data_copy, decode_data_set
 from .files import Sandbox, TaskFile
 from .logs import LogReader
 from .resizing import Resize, encode_change
@@ -319,6 +320,19 @@ class Client:
         request = nodes_pb.ListNodesRequest(states=encode_words(nodes_pb.NodeState, state, "state"), rack=rack)
         for page in self._pages("NodeService/ListNodes", request, nodes_pb.ListNodesResponse):
             yield from map(decode_node, page.nodes)
+
+    def data_sets(self) -> Iterator[DataSet]:
+        """Yields the directories that nodes share, ordered by name."""
+        request = nodes_pb.ListDataSetsRequest()
+        for page in self._pages("NodeService/ListDataSets", request, nodes_pb.ListDataSetsResponse):
+            yield from map(decode_data_set, page.data_sets)
+
+    def data_copies(self, name: str) -> Iterator[DataCopy]:
+        """Yields the nodes that have a share, or a path such as `models:v1`."""
+        share, _, path = name.partition(":")
+        request = nodes_pb.LocateDataRequest(data_set=share, path=path)
+        response = self._connection.call("NodeService/LocateData", request, nodes_pb.LocateDataResponse)
+        yield from map(decode_data_copy, response.copies)
 
     # Control.
 

@@ -134,6 +134,8 @@ class Job:
     """How often a task ran again, because a task that it had read from gave other results."""
     role: str = ""
     """The role whose share the tasks use."""
+    data_warnings: tuple[str, ...] = ()
+    """Lines that name the nodes whose copies of shared inputs differ."""
 
     @property
     def ended(self) -> bool:
@@ -288,6 +290,7 @@ def decode_job(job: job_pb2.Job) -> Job:
         end_time=_time(job.end_time) if job.HasField("end_time") else None,
         resume_report=_decode_report(job.resume_report) if job.HasField("resume_report") else None,
         lost_output_repeats=job.lost_output_repeats,
+        data_warnings=tuple(job.data_warnings),
         changed_input_repeats=job.changed_input_repeats,
     )
 
