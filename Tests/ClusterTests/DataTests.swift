@@ -86,7 +86,15 @@ extension ClusterTests.ParallelTests {
         )
         #expect(linked.status == 125, "\(linked)")
         #expect(try await cluster.reeve("show", "linked/ln").stdout.contains("links aren't followed"))
-        let missing = try await cluster.reeve("run", "--id", "missing", "--input", "linked:such", "--", "true")
+        let missing = try await cluster.reeve(
+          "run",
+          "--id",
+          "missing",
+          "--input",
+          "linked:such",
+          "--",
+          "true"
+        )
         #expect(missing.status == 125 && missing.stderr.contains(":such"), "\(missing)")
       }
     }
@@ -199,7 +207,10 @@ extension ClusterTests.ParallelTests {
         )
         defer { agent.endNow() }
         let ended = try await cluster.reeve(
-          ["run", "--allow-pending", "--constraint", "node=node-0", "--input", "genomes:1.fa", "--", "cat", "1.fa"]
+          [
+            "run", "--allow-pending", "--constraint", "node=node-0", "--input", "genomes:1.fa", "--", "cat",
+            "1.fa",
+          ]
         )
         #expect(ended.status == 0 && ended.stdout == "ACGT\n", "\(ended)")
         let twice = try await cluster.reeve("agent", "--name", "x", "--share", "a/b=/tmp")

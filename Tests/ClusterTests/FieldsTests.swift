@@ -24,7 +24,8 @@ extension ClusterTests.ParallelTests {
       "completed",
       "failed", "cancelled", "blocked", "queued", "assigned", "open", "reason", "exitCode", "signal",
       "skipped", "keptUntil", "dependencyFailed", "nodeLocalStarts", "rackLocalStarts", "remoteStarts",
-      "remoteBytes", "powerCutTasks", "progress", "lostOutputRepeats", "changedInputRepeats", "role", "dataWarnings",
+      "remoteBytes", "powerCutTasks", "progress", "lostOutputRepeats", "changedInputRepeats", "role",
+      "dataWarnings",
     ]
     private let room: Set = ["cpus", "memory", "disk", "cpusFree", "memoryFree", "diskFree"]
 

@@ -239,7 +239,9 @@ import Testing
     }
   }
 
-  @Test func `a shared directory keeps its checksums, and never serves another version or a file outside`() async throws {
+  @Test func `a shared directory keeps its checksums, and never serves another version or a file outside`()
+    async throws
+  {
     try await withStore { node, _, _ in
       let path = "\(node.directory)/shared"
       func reopen() -> SharedDirectory { SharedDirectory(set: "genomes", path: path, keptIn: node.directory) }

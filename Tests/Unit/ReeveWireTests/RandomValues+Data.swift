@@ -81,7 +81,12 @@ extension RandomValues {
     data.missingInputs = list { $0.dataName() }
     data.sharePages = list { random in
       let entries = random.list {
-        SharePage.Entry(key: $0.bits(64), bytes: Int64($0.u32()), content: $0.u32(), kind: $0.one(of: [.file, .link, .directory]))
+        SharePage.Entry(
+          key: $0.bits(64),
+          bytes: Int64($0.u32()),
+          content: $0.u32(),
+          kind: $0.one(of: [.file, .link, .directory])
+        )
       }
       return SharePage(set: random.name(), number: UInt8(random.bits(8)), entries: entries)
     }

@@ -12,7 +12,7 @@ final class NodeShare: Sendable {
     var calls: [UInt64: ContinuousClock.Instant] = [:]
     /// The inputs that are being hashed for tasks, and the errors of those that have failed.
     var hashing: Set<String> = []
-    var failures: [String: DataError] = [:]
+    var failures: [String: (error: DataError, until: ContinuousClock.Instant)] = [:]
     var lastHashed: [String: (path: String, stamp: UInt64)] = [:]
   }
 
@@ -26,6 +26,8 @@ final class NodeShare: Sendable {
   private static let smallBytes: Int64 = 64 << 20
   /// More readers would only slow each other down.
   private static let hashingMax = 4
+  /// All waiting tasks ask again within this time.
+  private static let failureStay = Duration.seconds(3)
   private static let scanInterval = Duration.seconds(10)
 
   init(_ directory: SharedDirectory) { self.directory = directory }
@@ -52,7 +54,9 @@ final class NodeShare: Sendable {
   /// Lists the files of an input. With `hashing`, a later call has the checksums that this one lacks.
   /// - Returns: `nil` if they are too many.
   func list(_ input: String, hashing: Bool) async throws -> [SharedFile]? {
-    if hashing, let failure = state.withLock({ $0.failures.removeValue(forKey: input) }) { throw failure }
+    if hashing, let failure = state.withLock({ $0.failures[input] }), .now < failure.until {
+      throw failure.error
+    }
     return try await access { [self] directory in
       let start = ContinuousClock.now
       guard var files = directory.list(input, before: start + .seconds(8)) else { return nil }
@@ -63,6 +67,7 @@ final class NodeShare: Sendable {
       }
       let paths = files.filter { $0.checksum == nil && $0.problem.isEmpty }.map(\.path)
       if hashing, !paths.isEmpty { hash(paths, of: input) }
+      if paths.isEmpty { state.withLock { $0.lastHashed[input] = nil } }
       return files
     }
   }
@@ -85,7 +90,7 @@ final class NodeShare: Sendable {
           if path == paths.last { state.withLock { $0.lastHashed[input] = (path, stamp) } }
           if isRepeated == true { throw DataError(.damaged, "\(path.quoted) keeps changing") }
         }
-      } catch { state.withLock { $0.failures[input] = error } }
+      } catch { state.withLock { $0.failures[input] = (error, .now + Self.failureStay) } }
       state.withLock { state in
         state.calls[number] = nil
         state.hashing.remove(input)

@@ -57,7 +57,13 @@ final class SharedData: Sendable {
 
   /// Finds the files of a launch. A result after which the core asks again comes with a delay.
   @concurrent func find(_ inputs: [DataName], for spawn: AgentEffect.Spawn) async -> ShareSearchResult {
-    let result = (try? await search(inputs, for: spawn)) ?? .pending
+    var result = ShareSearchResult.pending
+    do { result = try await search(inputs, for: spawn) } catch {
+      // An outage of the masters fails no task.
+      if let refusal = Refusal(error), ![.unavailable, .rateLimited].contains(refusal.code) {
+        result = .unavailable("The shared inputs can't be found: \(refusal.text).")
+      }
+    }
     switch result {
     case .found, .missing: break
     case .pending, .unknown, .unavailable: try? await Task.sleep(for: .milliseconds(500))

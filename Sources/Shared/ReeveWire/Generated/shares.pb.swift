@@ -195,7 +195,9 @@ package nonisolated struct Reeve_V1_ResolveSharedReply: Sendable {
 
     /// the data set belongs to a job
     case job // = 1
-    case hashing // = 2
+
+    /// nodes compute checksums, or are reconnecting
+    case pending // = 2
 
     /// no node has the share
     case unknown // = 3
@@ -213,7 +215,7 @@ package nonisolated struct Reeve_V1_ResolveSharedReply: Sendable {
       switch rawValue {
       case 0: self = .found
       case 1: self = .job
-      case 2: self = .hashing
+      case 2: self = .pending
       case 3: self = .unknown
       case 4: self = .unavailable
       case 5: self = .missing
@@ -225,7 +227,7 @@ package nonisolated struct Reeve_V1_ResolveSharedReply: Sendable {
       switch self {
       case .found: return 0
       case .job: return 1
-      case .hashing: return 2
+      case .pending: return 2
       case .unknown: return 3
       case .unavailable: return 4
       case .missing: return 5
@@ -237,7 +239,7 @@ package nonisolated struct Reeve_V1_ResolveSharedReply: Sendable {
     package static let allCases: [Reeve_V1_ResolveSharedReply.State] = [
       .found,
       .job,
-      .hashing,
+      .pending,
       .unknown,
       .unavailable,
       .missing,
@@ -652,7 +654,7 @@ nonisolated extension Reeve_V1_ResolveSharedReply: SwiftProtobuf.Message, SwiftP
 }
 
 nonisolated extension Reeve_V1_ResolveSharedReply.State: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FOUND\0\u{1}JOB\0\u{1}HASHING\0\u{1}UNKNOWN\0\u{1}UNAVAILABLE\0\u{1}MISSING\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FOUND\0\u{1}JOB\0\u{1}PENDING\0\u{1}UNKNOWN\0\u{1}UNAVAILABLE\0\u{1}MISSING\0")
 }
 
 nonisolated extension Reeve_V1_SharePins: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {

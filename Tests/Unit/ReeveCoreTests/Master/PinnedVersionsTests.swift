@@ -1,5 +1,6 @@
 import ReeveCore
 import ReeveModel
+import ReeveTestSupport
 import Testing
 
 @Suite("Versions of shared files") struct PinnedVersionsTests {
@@ -15,7 +16,10 @@ import Testing
         file.checksum = DataChecksum(bytes: repeatElement(content, count: DataChecksum.byteCount))
         return file
       }
-      survey.add(files, of: SharingNode(NodeStatus(number: NodeNumber(1), name: "n\(i)", state: .up, total: .zero), rack: "r"))
+      survey.add(
+        files,
+        of: SharingNode(NodeStatus(number: NodeNumber(1), name: "n\(i)", state: .up, total: .zero), rack: "r")
+      )
     }
     var pins = SharePins(job: JobNumber(1))
     let choices = try versions.choose(in: survey, for: "n0", adding: &pins)
@@ -24,11 +28,14 @@ import Testing
     var restored = PinnedVersions()
     for part in versions.parts(of: pins.job) { restored.add(part) }
     #expect(restored == versions)
-    let files = zip(survey.files, choices).compactMap { file, choice in choice.map { file.versions[$0].file } }
+    let files = zip(survey.files, choices).compactMap { file, choice in choice.map { file.versions[$0].file }
+    }
     return files.reduce(into: [:]) { $0[$1.path] = $1.checksum?.bytes[0] }
   }
 
-  @Test mutating func `a job gets the version of most nodes, and keeps it when that becomes the rarest`() throws {
+  @Test mutating func `a job gets the version of most nodes, and keeps it when that becomes the rarest`()
+    throws
+  {
     #expect(try read(["d/a": 1], ["d/a": 2], ["d/a": 2]) == ["d/a": 2])
     #expect(warnings == [#"set:d/a differs on "n0" from the version that the job reads"#])
     #expect(try read(["d/a": 1], ["d/a": 1], ["d/a": 2]) == ["d/a": 2])

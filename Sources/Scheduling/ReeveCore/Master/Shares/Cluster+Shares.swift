@@ -56,7 +56,9 @@ extension Cluster {
     for (i, node) in state.registry.nodes.enumerated() where !node.isForgotten && !node.isLostForGood {
       let number = NodeNumber(UInt32(i) + 1)
       guard racks[node.rack].nodes[number]?.state ?? .unknown == .unknown else { continue }
-      nodes.append(SharingNode(NodeStatus(number: number, name: node.name, state: .unknown, total: .zero), rack: ""))
+      nodes.append(
+        SharingNode(NodeStatus(number: number, name: node.name, state: .unknown, total: .zero), rack: "")
+      )
     }
     return .share(
       .nodes(nodes.sorted { $0.name < $1.name }, isPinned: state.pinnedVersions[job]?.has(input) == true)
