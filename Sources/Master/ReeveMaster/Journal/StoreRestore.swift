@@ -148,7 +148,11 @@ package struct StoreRestore: Sendable {
 extension StoreRestore {
   /// Whether a master's directory is from before the restore that skipped to `term`.
   static func isOutdated(_ directory: String, of cluster: ClusterID, restoredAt term: UInt32) -> Bool {
-    (try? TermFile.read(in: directory, of: cluster.value)).map { $0.highest < term } ?? false
+    do { return try TermFile.read(in: directory, of: cluster.value).map { $0.highest < term } ?? false } catch
+    {
+      let snapshot = try? FileSnapshots(of: cluster, in: directory).list { _ in }.complete.first
+      return snapshot?.position ?? 0 < UInt64(term) * positionsPerTerm
+    }
   }
 
   /// Moves files from before the last restore away, because they have results that are lost.

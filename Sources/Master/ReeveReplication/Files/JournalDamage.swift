@@ -41,7 +41,7 @@ extension JournalError {
       .newerFormat,
       "this version of Reeve can't read the entry at byte \(offset) (position \(position)) of "
         + "\(path): \(reason); nothing was changed",
-      hint: "start the version that wrote it, or a later one; otherwise " + repairAdvice(path)
+      hint: "start the version that wrote it, or a later one; `reeve store repair` would lose the rest"
     )
   }
 

@@ -58,7 +58,8 @@ struct RepairStore: Command {
 extension StoreRepair.Loss {
   fileprivate var lines: [String] {
     let counts = [
-      (results, "result", " of tasks"), (accessChanges, "change", " of logins, secrets or joined nodes"),
+      (results, "result", " of tasks"),
+      (accessChanges, "change", " of logins, secrets or joined nodes; revoked ones are valid again"),
       (unreadableEntries, "unreadable position", " of the journal, possibly with further jobs and commands"),
     ]
     var lines = jobs.map { "job \($0.id) of \($0.user.quoted) with \(Amounts.count($0.tasks, "task"))" }
