@@ -11,7 +11,7 @@ from support import wait_for
 pytestmark = [pytest.mark.api, pytest.mark.usefixtures("api_cluster")]
 UP_OPTIONS = ["--masters", "2", "--nodes", "2"]
 
-READS = ("Get", "BatchGet", "List", "Watch", "Explain", "Stream", "Read")
+READS = ("Get", "BatchGet", "List", "Watch", "Explain", "Stream", "Read", "Locate")
 # The manual says how to repeat these.
 WITHOUT_HEADER = {"RunJobs", "OpenSession", "WriteUpload", "WriteStdin", "CreateLoginLink", "Exec"}
 # These answers show the current state of a resource.
@@ -37,7 +37,8 @@ def commands(api):
     api.CreateJob(job_id="runs", spec={"tasks": [TASK]})
     wait_for("the start", lambda: api.GetTask(job_id="runs", task_id="t")["state"] == "TASK_STATE_RUNNING")
     (idle,) = {node["name"] for node in api.ListNodes()["nodes"]} - {api.GetTask(job_id="runs", task_id="t")["node"]}
-    rack = api.ListRacks()["racks"][0]
+    api.MoveNodes(nodes=[idle], rack="extra")
+    address = wait_for("the new rack", lambda: api.ListRacks()["racks"][0].get("address"))
     job, tasks = {"job_id": "waits"}, {"selectors": [{"job_id": "waits"}]}
     retry = {"include_cancelled": True, "change": MORE}
     pool = {"name": "p", "provider": "/bin/true", "resources": {"cpus": 1, "memory_bytes": MIB}}
@@ -72,8 +73,8 @@ def commands(api):
         "UpdatePoolLimit": {"max_machines": 3},
         "DrainNodes": {"nodes": [idle]},
         "ResumeNodes": {"nodes": [idle]},
-        "MoveNodes": {"nodes": [idle], "rack": rack["name"]},
-        "MoveRack": {"rack": rack["name"], "address": rack["address"]},
+        "MoveNodes": {"nodes": [idle], "rack": "extra"},
+        "MoveRack": {"rack": "extra", "address": address},
         "RemoveNode": {"node": idle},
         "ForgetNode": {"node": idle},
         "PromoteMaster": {},
