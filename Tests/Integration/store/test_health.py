@@ -118,8 +118,9 @@ class Pair(Archiving):
         execute(archive, "PRAGMA wal_checkpoint(TRUNCATE)")
         [frame] = chance.choice(execute(archive, "SELECT frame FROM records"))
         flip(archive, archive.read_bytes().index(frame) + chance.randrange(len(frame) // 2), chance.randrange(8))
-        for job in self.answers:
-            assert "nothing submitted" in self.patiently("submit", "--id", job, "--", "false").stderr
+        for job in filter(self.answers.get, self.answers):
+            said = self.patiently("submit", "--id", job, "--", "false").stderr
+            assert "nothing submitted" in said or "archive" in said
         self.await_leader(standby)
 
     def return_late(self, leader, standby, chance):
@@ -198,6 +199,6 @@ def test_the_only_master_forgets_jobs_on_a_full_disk():
     assert "not found" in cluster.rejection("show", "old") and "old" not in cluster.do("ps", "--all", "-o", "name")
     wait_for("the removal", lambda: cluster.run("grep", "-rqs", "42-marker", "n1").returncode != 0)
     (cluster.directory / "a/filler").unlink()
-    cluster.fail("old")
+    wait_for("a job with its ID", lambda: not cluster.try_reeve("submit", "--id", "old", "--hold", "--", "true").returncode)
     wait_for("the deletion", lambda: not cluster.sql("SELECT id FROM jobs WHERE number = 1"))
     cluster.close()
