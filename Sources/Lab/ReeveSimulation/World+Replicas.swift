@@ -33,7 +33,7 @@ extension World {
 
   /// Chooses the replica whose process starts as the leader.
   mutating func electReplica() {
-    guard var group = replicas else { return }
+    guard var group = replicas.take() else { return }
     for i in group.all.indices { follow(i, in: &group) }
     let winners = group.all.indices.filter {
       !group.all[$0].isAway
@@ -53,8 +53,9 @@ extension World {
 
   /// Lets the replicas fail, follow the journal and repair themselves. The leader may then hand over.
   mutating func stepReplicas() {
-    guard var group = replicas else { return }
-    queue.schedule(.replicaStep, at: now + .milliseconds(500))
+    guard var group = replicas.take() else { return }
+    let isLast = now > faults.healsAt + Self.repairTime
+    if !isLast { queue.schedule(.replicaStep, at: now + .milliseconds(500)) }
     let isLeading = master.lifecycle.isUp && master.lifecycle.stoppedUntil == nil
     for i in group.all.indices {
       impair(i, in: &group)
@@ -69,7 +70,7 @@ extension World {
       }
       compareArchive(of: group.all[i])
     }
-    if now > faults.healsAt + Self.repairTime, !leader.faults.isEmpty {
+    if isLast, !leader.faults.isEmpty {
       reportViolation(
         "a healthy master leads",
         "master \(leader.address) has the faults \(leader.faults.names)"
