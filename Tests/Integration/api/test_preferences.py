@@ -1,5 +1,6 @@
 """Tasks and demands get the nodes that they prefer."""
 import contextlib
+import json
 
 import pytest
 from reflected import Client, Session
@@ -22,13 +23,26 @@ def test_each_task_of_an_array_has_its_own_nodes(api_cluster):
     assert starts(api_cluster, "array") == [12, 0, 0]
 
 
+def test_a_task_of_a_file_replaces_the_default(api_cluster):
+    tasks = [
+        {"id": "a", "command": "test $REEVE_NODE = node-3"},
+        {"id": "b", "command": "test $REEVE_NODE = node-2", "prefer": ["rack=rack-0", "node!=node-0"]},
+        {"id": "c", "command": "true", "array": "0-1", "prefer": ["rack=rack-%{index}"]},
+    ]
+    file = api_cluster.directory / "job.json"
+    file.write_text(json.dumps({"defaults": {"prefer": ["node=node-3"]}, "tasks": tasks}))
+    api_cluster.reeve("submit", "--id=file", "--wait", "-f", file)
+    assert starts(api_cluster, "file") == [4, 0, 0]
+
+
 def test_a_task_waits_for_a_busy_node_but_not_for_a_drained_one(api_cluster):
     api_cluster.reeve("submit", "--id=full", "--cpus=2", "--constraint=node=node-3", "--", "sleep", "600")
+    wait_for("the node is busy", lambda: api_cluster.json("show", "full")["state"] == "running")
     api_cluster.reeve("submit", "--id=waits", "--prefer=node=node-3", "--", "true")
     wait_for("the task waits", lambda: "preferred nodes are busy" in api_cluster.reeve("explain", "waits"))
     api_cluster.reeve("nodes", "drain", "node-3")
     api_cluster.reeve("wait", "waits")
-    assert "preferred nodes weren't available" in api_cluster.reeve("explain", "waits/true")
+    assert "preferred nodes weren't available" in api_cluster.reeve("show", "waits/true", "--json")
     api_cluster.reeve("cancel", "full")
     api_cluster.reeve("nodes", "resume", "node-3")
 
