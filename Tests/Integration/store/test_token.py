@@ -65,7 +65,24 @@ class Leaked(Servers):
         super().close()
 
 
-@pytest.mark.parametrize("kind", ["files", pytest.param("etcd", marks=pytest.mark.long)])
+def test_a_new_token_keeps_the_secrets_and_the_old_one_never_returns():
+    cluster = Leaked("files")
+    cluster.stop_all()
+    old = cluster.token.read_text()
+    cluster.reeve("store", "save", "backup")
+    assert [cluster.replace()["secrets"] for _ in range(2)] == [1, 1]
+    cluster.token.write_text(old)
+    assert "replaced by a newer one" in cluster.rejection("master")
+    cluster.reeve("store", "restore", "backup", "--yes")
+    assert "reeve token replace" in cluster.rejection("master")
+    cluster.reeve("store", "reset", "--yes")
+    cluster.lead()
+    assert cluster.token.read_text() != old
+    cluster.close()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("kind", ["files", "etcd"])
 def test_no_old_credential_works_and_all_work_stays(kind):
     cluster = Leaked(kind)
     if cluster.store:

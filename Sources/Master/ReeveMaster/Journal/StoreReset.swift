@@ -75,9 +75,14 @@ package struct StoreReset: Sendable {
     try confirmLeases()
     if let store, try await !store.clear() { throw Self.isInUse("the store") }
     let backupPath = try makeBackupDirectory(loss.cluster?.description ?? "nodes")
+    // A token whose replacement is due must not pass to the new cluster.
+    let tokens =
+      FileManager.default.fileExists(atPath: StoreLayout(data).nextToken) ? ["token", "token.next"] : []
     // The masters' files come last. Without them the next master creates a new cluster, which nodes with old
     // files can't join. Only leased directories are moved, because a master may use the others.
-    for name in ["agent", "checkpoints", StoreLayout.importName, store == nil ? "master" : "masters"] {
+    for name in tokens + [
+      "agent", "checkpoints", StoreLayout.importName, store == nil ? "master" : "masters",
+    ] {
       let (path, target) = ("\(data)/\(name)", "\(backupPath)/\(name)")
       guard FileManager.default.fileExists(atPath: path) else { continue }
       // The target may exist from an earlier try, or from an earlier cluster that only had nodes.

@@ -70,7 +70,10 @@ package struct TokenReplacement: Sendable {
     // On a network file system, the lease expires.
     lease.renew()
     guard lease.isHeld else { throw StoreReset.isInUse(lease.directory) }
-    _ = try files.journal.append(encodeGroup(change.entries, at: restored.wall))
+    // An empty group follows, because a master cuts off the last one if it is damaged.
+    for entries in [change.entries, []] {
+      _ = try files.journal.append(encodeGroup(entries, at: restored.wall))
+    }
     return change
   }
 

@@ -67,12 +67,17 @@ struct ReplaceToken: Command {
       (true, "Copy the token to each machine that has the old one."),
       (true, "Restart all rack schedulers and agents. Until then, they obey the old token."),
       (!change.nodes.isEmpty, "Give \(Amounts.count(change.nodes.count, "joined node")) a new invitation."),
+      (true, "Cancel jobs that you don't know. They still run, and get the secrets of their owners."),
+      (change.secrets > 0, "Then change all secrets at their source. Old backups still reveal them."),
       (!trustJobs, "Submit jobs again if their tasks call Reeve. Existing tasks get no logins."),
       (
         change.unreadableSecrets > 0,
         "Set \(Amounts.count(change.unreadableSecrets, "unreadable secret")) again."
       ),
-      (!change.pools.isEmpty, "Check the settings of these pools: " + change.pools.joined(separator: " ")),
+      (
+        !change.pools.isEmpty,
+        "Stop the machines of these pools, and check their settings: " + change.pools.joined(separator: " ")
+      ),
       (
         !change.jobsWithGangs.isEmpty,
         "Cancel and retry these jobs, because the old token opens their tasks on several nodes: "

@@ -51,7 +51,7 @@ package struct TokenChange: Sendable {
     entries = changes.map { .accessChanged($0) }
     nodes = records.compactMap(\.nodeName).sorted()
     let jobs = state.active.filter { state.isActiveGang($0.key) }.map { state.jobs[$0.value.job].head }
-    jobsWithGangs = Set(jobs).sorted().map { state.jobs[$0].spec.id.text }
+    jobsWithGangs = Set(jobs).sorted().map { state.jobs[$0].spec }.map { $0.id.qualified(by: $0.user).text }
     pools = state.pools.table.records.map(\.pool.name)
   }
 }
