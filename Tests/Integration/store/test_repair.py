@@ -11,7 +11,7 @@ from support import PATIENCE_SECONDS, checked_output, wait_for
 
 pytestmark = [pytest.mark.etcd, pytest.mark.needs("etcd", "etcdctl")]
 
-FILES = ["journal/*.segment", "snapshots/*/part-0", "snapshots/*/manifest*", "history/*.ends", "history/*.details", "term"]
+FILES = ["journal/*.segment", "snapshots/*/part-0", "snapshots/*/manifest", "history/*.ends", "history/*.details", "term"]
 
 
 def flip(path, offset):
@@ -35,6 +35,11 @@ class Damaged(Servers):
             offset += (24 + length + 7) // 8 * 8
         return path, offset
 
+    def damage(self, pattern):
+        """Flips a bit in the newest file. A part without a manifest doesn't count."""
+        paths = self.directory.glob(pattern)
+        flip(max(path for path in paths if path.name != "part-0" or path.with_name("manifest").exists()), 20)
+
     def fail_once(self):
         assert self.patiently("run", "--id", "job", "--", "sh", "-c", "mkdir once && echo why >&2 && exit 7; true").returncode == 7
 
@@ -46,13 +51,13 @@ class Damaged(Servers):
         return json.loads(wait_for("an answer", lambda: self.ask(master, "ps", "job", "-o", "jsonl").stdout)).get("exitCode")
 
     def await_snapshots(self, master):
-        def has_two():
+        def is_trimmed():
             self.try_reeve("secret", "set", "FILLER", input=os.urandom(4000).hex())
-            seen.update(path.parent for path in self.directory.glob(f"{master}/snapshots/*/manifest*"))
+            seen.update(path.parent for path in self.directory.glob(f"{master}/snapshots/*/manifest"))
             return len(seen) > 4
 
         seen = set()
-        wait_for("the snapshots", has_two)
+        wait_for("the snapshots", is_trimmed)
 
 
 def test_a_repair_lists_the_losses_keeps_a_copy_and_skips_numbers():
@@ -125,7 +130,7 @@ def test_a_flipped_bit_outside_the_entries_loses_no_job(pattern):
     number = cluster.submit()
     cluster.await_snapshots("a/master")
     cluster.stop()
-    flip(max(cluster.directory.glob(f"a/master/{pattern}")), 20)
+    cluster.damage(f"a/master/{pattern}")
     assert cluster.try_reeve("store", "check").returncode != 0 or pattern == "term"
     assert "lost:" not in cluster.reeve("store", "repair", "--yes")
     cluster.start_master()
@@ -145,7 +150,7 @@ def test_a_standby_with_etcd_replaces_each_damaged_file():
     cluster.await_snapshots("b/masters/*")
     for pattern in FILES:
         cluster.stop()
-        flip(max(cluster.directory.glob(f"b/masters/*/{pattern}")), 20)
+        cluster.damage(f"b/masters/*/{pattern}")
         cluster.start_master(*options, name="b")
         cluster.await_snapshots("b/masters/*")
     first.terminate()

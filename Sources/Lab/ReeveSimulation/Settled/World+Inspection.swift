@@ -140,6 +140,7 @@ extension World {
 
   mutating func noteStart(of task: TaskNumber) {
     guard faults.settlesAt <= now, invariants.findings.isEmpty else { return }
+    guard !bitFlips.hasLosses else { return }
     let ledger = invariants.ledger
     scheduling.preemptions.noteStart(of: task.index - 1, ledger, at: now)
     scheduling.gangs.noteStart(of: task.index - 1, ledger, &invariants.tally)
