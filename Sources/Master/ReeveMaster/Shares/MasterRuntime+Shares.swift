@@ -13,6 +13,8 @@ final class ShareCalls: Sendable {
   /// The last comparison of each share, and the digests of its indexes.
   let comparisons = LockedDictionary<String, (digests: [UInt64], totals: Reeve_Api_V1_DataSet)>()
   let comparing = AsyncSemaphore(1)
+  /// Limits the surveys for users, so that the threads of nodes stay free for tasks.
+  let browsing = AsyncSemaphore(8)
 
   /// The number of nodes that are asked at the same time.
   static let callsMax = 32
@@ -98,7 +100,9 @@ extension MasterRuntime {
       let nodes = (sharers[input.set] ?? []).filter { $0.state != .lost }
       var (problem, deadline) = ("", ContinuousClock.now + .seconds(10))
       while .now < deadline {
+        let pass = try await shareCalls.browsing.passUnlessCancelled()
         let survey = await survey(input, on: nodes, hashing: true)
+        pass.release()
         guard survey.lacksChecksums || !survey.silent.isEmpty else { return (input, survey.digest) }
         problem =
           survey.silent.first.map { "\($0.problem) (node \($0.node.name.quoted))" }

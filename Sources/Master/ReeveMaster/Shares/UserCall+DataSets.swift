@@ -52,6 +52,8 @@ extension UserCall {
       return .with { $0.copies = zip(nodes, results).map { Reeve_Api_V1_DataCopy($0, $1) } }
     }
     let input = try DataName(parsing: "\(set):\(request.path)", of: JobID(set), field: "path")
+    let pass = try await runtime.shareCalls.browsing.passUnlessCancelled()
+    defer { pass.release() }
     let survey = await runtime.survey(input, on: nodes, hashing: false)
     guard survey.problem.isEmpty else {
       throw Refusal(

@@ -167,7 +167,7 @@ final class SharedData: Sendable {
       guard let directory = shares[set]?.directory else { return names.min() }
       let changed = try await PathThreads.shared.run(
         on: "\(directory.path)/",
-        of: directory.path,
+        of: "checks in \(directory.path)",
         within: deadline
       ) {
         names.filter { directory.file(at: $0.path)?.writeStamp != stamps[$0] }.min()

@@ -8,7 +8,7 @@ struct ConfinedTree: Sendable {
     case file(stat)
     case directory(stat)
     /// The reason, as the rest of a sentence.
-    case unusable(String)
+    case unusable(String, mayHideFiles: Bool = false)
     case absent
 
     init(_ status: stat) {
@@ -58,13 +58,15 @@ struct ConfinedTree: Sendable {
     if file >= 0, fstat(file, &status) == 0 { return Entry(status) }
     switch errno {
     case ENOENT, ENOTDIR: return .absent
-    case EXDEV: return .unusable("follows a link that leaves the share")
+    case EXDEV: return .unusable("follows a link that leaves the share", mayHideFiles: true)
     case ELOOP: return .unusable(Self.circle)
     default: return Self.unreadable
     }
   }
 
-  private static var unreadable: Entry { .unusable("can't be read: \(String(cString: strerror(errno)))") }
+  private static var unreadable: Entry {
+    .unusable("can't be read: \(String(cString: strerror(errno)))", mayHideFiles: true)
+  }
 
   /// Calls `body` with the path of each matching entry of a directory, and says whether it is a link.
   func visit(
@@ -79,7 +81,11 @@ struct ConfinedTree: Sendable {
     Files.visit(directory, while: isWanted) { name in
       if let pattern, fnmatch(pattern, name, FNM_PERIOD) != 0 { return }
       guard let child = String(validatingCString: name).map({ prefix + $0 }) else {
-        return body(prefix + String(cString: name), .unusable("has a name that isn't UTF-8"), false)
+        return body(
+          prefix + String(cString: name),
+          .unusable("has a name that isn't UTF-8", mayHideFiles: true),
+          false
+        )
       }
       var status = stat()
       guard fstatat(directory, name, &status, AT_SYMLINK_NOFOLLOW) == 0 else {

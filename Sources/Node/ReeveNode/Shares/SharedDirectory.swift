@@ -45,8 +45,9 @@ package final class SharedDirectory: Sendable {
       var found = SharedFile(path: path)
       switch entry {
       case .absent: return
+      case .file where !patterns.isEmpty, .unusable(_, false) where !patterns.isEmpty: return
       case .file(let status): found = file(path, status)
-      case .unusable(let problem): found.problem = problem
+      case .unusable(let problem, _): found.problem = problem
       case .directory(let status) where ancestors.contains(where: status.isSameFile):
         found.problem = ConfinedTree.circle
       case .directory(let status):
@@ -58,12 +59,11 @@ package final class SharedDirectory: Sendable {
           add(
             child,
             entry,
-            child == path ? [] : patterns.dropFirst(),
+            patterns.dropFirst(),
             patterns.isEmpty ? ancestors + [status] : []
           )
         }
       }
-      guard patterns.isEmpty else { return }
       if (try? DataName(set: set, path: path)) == nil { found.problem = "has an invalid name" }
       bytes += path.utf8.count
       files.append(found)

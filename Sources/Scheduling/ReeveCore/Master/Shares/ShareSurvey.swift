@@ -52,13 +52,17 @@ package struct ShareSurvey: Sendable {
 
   var isOneFile: Bool { files.count == 1 && files[0].versions[0].file.path == input.path }
 
-  /// A silent node without which the list may be incomplete. Nodes with as many bytes count as its replicas.
+  /// A silent node without which the list may be incomplete.
+  ///
+  /// It counts as a replica if it has as many bytes as several others, which each have all files.
   package var missedNode: (node: SharingNode, problem: String)? {
     guard !isOneFile else { return nil }
+    let areReplicas =
+      nodes.count > 1 && files.allSatisfy { $0.versions.reduce(0) { $0 + $1.holders.count } == nodes.count }
     return silent.first { node, _ in
       guard !files.isEmpty else { return true }
       guard let bytes = node.bytes else { return node.state == .suspect || node.state == .unknown }
-      return bytes > 0 && !nodes.contains { $0.bytes == bytes }
+      return bytes > 0 && !(areReplicas && nodes.contains { $0.bytes == bytes })
     }
   }
 

@@ -1,0 +1,223 @@
+"""Compares what tasks read from shared directories with the disks, under changes, restarts and bad input."""
+
+import collections
+import ctypes
+import json
+import os
+import random
+import shutil
+from pathlib import Path
+
+import pytest
+
+import support
+from support import wait_for
+
+pytestmark = [pytest.mark.api, pytest.mark.own_process]
+
+HOLDERS, NODES = ["a", "b", "c"], ["a", "b", "c", "bare"]
+DIRECTORIES, NAMES = ["d", "d/e", "f g"], ["1.bin", "2.bin", "3.txt", ".hidden"]
+INPUTS = ["d", "d/", "d/e", "f g", "d/1.bin", "d/*.bin", "*/2.bin", "d/?/[13].*", "latest", "latest/3.txt", "*"]
+READ = "find -L . -type f -exec grep -H '' {} +"
+
+
+class Site(support.Cluster):
+    """Nodes in two racks. All but `bare` share their own directory as `set`."""
+
+    def __init__(self, nodes=NODES):
+        super().__init__()
+        self.environment["REEVE_DATA"] = self.directory / "data"
+        self.commands, self.daemons, self.nodes = {"server": ["server", "--address", support.free_address()]}, {}, nodes
+        self.restart("server")
+        wait_for("the master", lambda: self.try_reeve("nodes").returncode == 0)
+        for index, node in enumerate(nodes):
+            self.disk(node).mkdir()
+            shares = [] if node == "bare" else [f"--share=set={self.disk(node)}"]
+            self.commands[node] = ["agent", f"--name={node}", f"--rack=r{index % 2}", "--cpus=8", "--allow-root", *shares]
+            self.restart(node)
+        self.wait_for_nodes()
+
+    def wait_for_nodes(self):
+        wait_for("the nodes", lambda: [node["state"] for node in self.json("nodes")] == ["up"] * len(self.nodes))
+
+    def restart(self, name):
+        if name in self.daemons:
+            self.daemons[name].terminate()
+            self.daemons[name].wait()
+        self.daemons[name] = self.start(name, self.program, *self.commands[name])
+
+    def disk(self, node):
+        return self.directory / f"disk-{node}"
+
+    def read(self, node, path, script=READ, *options):
+        return self.try_reeve("run", f"--constraint=node={node}", f"--input=set:{path}", *options, "--", "sh", "-c", script)
+
+    def add_readers(self, job, path, step):
+        """Adds a task for each node to an open job, and returns the files of each. `None`: it has failed."""
+        tasks = [
+            {"id": f"{step}-{node}", "command": READ, "inputs": [f"set:{path}"], "constraints": [f"node={node}"]} for node in NODES
+        ]
+        self.reeve("submit", "--job", job, "--file", "-", input=json.dumps({"tasks": tasks}))
+        wait_for("the tasks", lambda: all(task["state"] in ("completed", "failed") for task in self.json("ps", job)))
+        states = {task["name"]: task["state"] for task in self.json("ps", job)}
+        return [
+            dict(line[2:].split(":") for line in self.reeve("logs", f"{job}/{task['id']}").splitlines())
+            if states[task["id"]] == "completed"
+            else None
+            for task in tasks
+        ]
+
+
+# MARK: The judge
+
+
+def change(site, chance):
+    """Writes, links or removes one path on some nodes. All contents have the same size and time."""
+    path, content = f"{chance.choice(DIRECTORIES)}/{chance.choice(NAMES)}", f"{chance.getrandbits(32):08x}"
+    kind = chance.choices(["file", "relative", "absolute", "removed", "outside", "circle"], [12, 6, 3, 4, 1, 1])[0]
+    for disk in map(site.disk, chance.sample(HOLDERS, chance.randint(1, 3))):
+        file, blob = disk / path, disk / ".blobs" / content
+        if file.is_symlink() or kind != "file":
+            file.unlink(missing_ok=True)
+        targets = {"relative": os.path.relpath(blob, file.parent), "absolute": blob, "outside": "/etc/passwd", "circle": file.name}
+        if kind in targets:
+            file.symlink_to(targets[kind])
+        if kind in ("file", "relative", "absolute"):
+            file.write_text(content)
+            os.utime(file, (1, 1))
+
+
+def on_disks(site, pattern):
+    """The content of each selected path on each node, as a shell finds it. `None`: a bad link."""
+    files = collections.defaultdict(dict)
+    for node in HOLDERS:
+        script = "IFS=; for p in $1; do [ -d $p ] && p=$p/; find $p ! -type d; done"
+        listing = support.run("bash", "-c", script, "-", pattern.rstrip("/"), cwd=site.disk(node))
+        for path in listing.stdout.splitlines():
+            real = Path(os.path.realpath(site.disk(node) / path))
+            files[path][node] = real.read_text() if real.is_relative_to(site.disk(node).resolve()) and real.is_file() else None
+    return files
+
+
+def judge_first_readers(site, job, path):
+    files, results = on_disks(site, path), site.add_readers(job, path, "first")
+    read = results[0]
+    assert results == [read] * len(NODES)
+    if not files or not all(any(copies.values()) for copies in files.values()):
+        assert read is None
+        return None
+    assert read is not None and read.keys() == files.keys(), site.reeve("show", job)
+    for name, copies in files.items():
+        counts = collections.Counter(filter(None, copies.values()))
+        assert counts[read[name]] == max(counts.values())
+    warnings = " ".join(line for line in site.json("show", job)["dataWarnings"] if "differ" in line)
+    differing = {node for name, copies in files.items() for node in copies if copies[node] != read[name]}
+    assert {node for node in NODES if f'"{node}"' in warnings} == differing
+    return read
+
+
+@pytest.mark.parametrize(("seed", "jobs"), [(1, 2), *(pytest.param(seed, 12, marks=pytest.mark.long) for seed in [2, 3])])
+def test_all_tasks_of_a_job_read_one_version_of_the_disks(seed, jobs):
+    site, chance, outcomes = Site(), random.Random(seed), collections.Counter()
+    for disk in map(site.disk, HOLDERS):
+        for directory in [*DIRECTORIES, ".blobs"]:
+            (disk / directory).mkdir()
+        (disk / "latest").symlink_to("d/e")
+    for _ in range(30):
+        change(site, chance)
+    for index in range(jobs):
+        job, path = f"job{index}", chance.choice(INPUTS)
+        site.reeve("submit", "--id", job, "--open", "--", "true")
+        first = judge_first_readers(site, job, path)
+        for _ in range(chance.randint(1, 4) if jobs > 2 else 0):
+            change(site, chance)
+        if index % 3 == 2:
+            for name in chance.sample(["server", *NODES], 3):
+                site.restart(name)
+            site.wait_for_nodes()
+        if first:
+            files = on_disks(site, path)
+            is_kept = all(content in files[name].values() for name, content in first.items())
+            for read in site.add_readers(job, path, "later"):
+                assert read == first or read is None and not is_kept, site.reeve("show", job)
+                outcomes[read is not None] += 1
+    print(outcomes)
+    assert outcomes[True]
+
+
+# MARK: Cases
+
+
+def test_bad_input_has_a_clear_result():
+    site = Site(["a", "bare"])
+    disk = site.disk("a")
+    (disk / "loop").mkdir()
+    (disk / "loop/up").symlink_to(".")
+    (disk / "out").symlink_to("..")
+    (disk / "file").write_text("1")
+    os.mkfifo(disk / "pipe")
+    for path, words in {"loop": "circle", "o*/a.log": "leaves the share", "pipe": "regular", "no*": "matches no file"}.items():
+        assert words in site.read("bare", path).stderr
+    assert "changed or removed while the task ran" in site.read("a", "file", f"echo 2 >>{disk}/file").stderr
+    assert 'known shares: "set"' in site.try_reeve("submit", "--input=sett:file", "--", "true").stderr
+    assert site.read("bare", "file").stdout == "./file:12\n"
+
+
+@pytest.mark.long
+def test_large_files_are_hashed_only_for_a_comparison():
+    site = Site()
+    for node in HOLDERS:
+        (site.disk(node) / "large").write_text("old" if node == "a" else "new")
+        os.truncate(site.disk(node) / "large", 70 << 20)
+    assert site.read("a", "large", "head -c 3 large", "--id=job").stdout == "new"
+    wait_for("the conflict", lambda: [site.json("data")[0][key] for key in ["files", "copies", "conflicts"]] == [1, 3, 1])
+    assert [copy["conflicts"] for copy in site.json("data", "set:large")] == [1, 0, 0]
+    (site.disk("a") / "huge").write_text("one")
+    os.truncate(site.disk("a") / "huge", 1 << 40)
+    assert site.read("a", "huge", "head -c 3 huge").stdout == "one"
+
+
+@pytest.mark.long
+def test_resuming_compares_the_content_of_directories():
+    site = Site(["a"])
+    for index in "123":
+        (site.disk("a") / index).mkdir()
+        (site.disk("a") / index / "file").write_text("old")
+    words = ["--array=1-3", "--input=set:%{index}", "--wait", "--", "sh", "-c", f"echo %{{index}} >>{site.directory}/runs"]
+    site.reeve("submit", "--id=job", *words)
+    for path, content in {"1/file": "old", "2/file": "new", "3/more": "new"}.items():
+        (site.disk("a") / path).write_text(content)
+    site.reeve("submit", "--resume=job", *words)
+    assert sorted((site.directory / "runs").read_text().split()) == list("12233")
+
+
+@pytest.mark.long
+def test_a_pending_task_waits_for_its_share():
+    site = Site(["bare"])
+    site.reeve("submit", "--id=early", "--allow-pending", "--input=set:file", "--", "cat", "file")
+    wait_for("the end of an attempt", lambda: "data-missing" in site.reeve("explain", "early"))
+    (site.disk("bare") / "file").touch()
+    site.commands["bare"].append(f"--share=set={site.disk('bare')}")
+    site.restart("bare")
+    site.reeve("wait", "early")
+
+
+@pytest.mark.long
+@pytest.mark.isolated
+@pytest.mark.needs("/dev/fuse")
+def test_a_node_keeps_working_while_its_share_hangs():
+    site = Site(["a", "b"])
+    for name in "both", "only":
+        (site.disk("a") / name).write_text(name)
+    shutil.copy(site.disk("a") / "both", site.disk("b"))
+    # No program answers the requests of this mount.
+    with open("/dev/fuse", "r+b", buffering=0) as device:
+        options = f"fd={device.fileno()},rootmode=40000,user_id=0,group_id=0".encode()
+        assert ctypes.CDLL(None).mount(b"hung", bytes(site.disk("a")), b"fuse", 0, options) == 0
+        assert site.read("a", "both").stdout == "./both:both\n"
+        site.restart("a")
+        site.reeve("run", "--constraint=node=a", "--", "true")
+        assert "doesn't answer" in site.read("b", "only").stderr
+        assert [copy["state"] == "unavailable" for copy in site.json("data", "set")] == [True, False]
+    support.output_of("umount", "--lazy", site.disk("a"))
+    assert site.read("b", "only").stdout == "./only:only\n"
