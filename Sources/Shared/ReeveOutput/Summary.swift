@@ -65,6 +65,7 @@ package struct Summary: Sendable {
     addRequest(of: task)
     add("assigned", details.resourceIds.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: " "))
     if job.taskCounts.total == 1 { addLocality(of: job) }
+    for warning in job.dataWarnings { add("data", warning) }
     // The live usage of a task on several nodes is that of the first.
     add("used", Self.use(task.usage, live: task.nodeCount > 1 ? .init() : details.liveUsage))
     add("ran with", details.attempts.last.map(Self.imageWords) ?? "")

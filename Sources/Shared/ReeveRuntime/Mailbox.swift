@@ -46,9 +46,10 @@ public import Synchronization
     waiting.withLock { swap(&$0, &batch) }
     guard batch.isEmpty else { return }
     if let deadline {
-      let wait = deadline - BootClock.boot()
-      guard wait > .zero else { return }
-      _ = arrived.wait(for: wait)
+      // A core with more work returns the earliest instant, from which nothing can be subtracted.
+      let now = BootClock.boot()
+      guard deadline > now else { return }
+      _ = arrived.wait(for: deadline - now)
     } else {
       arrived.wait()
     }

@@ -178,6 +178,17 @@ def test_large_files_are_hashed_only_for_a_comparison():
 
 
 @pytest.mark.long
+def test_a_large_index_reaches_the_rack_in_several_reports():
+    site = Site(["a"])
+    for index in range(20_000):
+        (site.disk("a") / str(index)).touch()
+    site.restart("a")
+    wait_for("the index", lambda: site.json("nodes")[0]["dataFiles"] == 20_000)
+    assert site.read("a", "1999?", "ls | wc -l").stdout == "10\n"
+    assert "more than 10000 files" in site.read("a", "*").stderr
+
+
+@pytest.mark.long
 def test_resuming_compares_the_content_of_directories():
     site = Site(["a"])
     for index in "123":
