@@ -79,14 +79,16 @@ extension ProcessExecutor {
     let mustFreeDisk = disk.review(&end, of: process, tag)
     var outputs = data.outputs[attempt] ?? TaskOutputs()
     if tag.hasData {
+      // Later members are also stopped after a success. They have no outputs, but their inputs count.
+      let hasFollowed = tag.memberRank ?? 0 > 0 && [.none, .gangStopped].contains(end.reason)
       let problem = data.collect(
         attempt,
         in: sandboxes.workDirectory(of: attempt, name: tag.name),
-        publishing: end.reason == .none,
+        publishing: end.reason == .none || hasFollowed,
         report: { outputs.set(files: $0) }
       )
       if let problem { (end.reason, end.detail) = (.dataMissing, TaskEnd.Detail(message: problem)) }
-      if problem != nil, let reason = data.stopReason(of: attempt) {
+      if problem != nil, !hasFollowed, let reason = data.stopReason(of: attempt) {
         end.reason = reason
         end.detail = TaskEnd.Detail(
           message: "The command had succeeded, but its outputs weren't published yet."

@@ -148,6 +148,17 @@ def test_all_tasks_of_a_job_read_one_version_of_the_disks(seed, jobs):
 # MARK: Cases
 
 
+def test_a_change_on_any_node_fails_a_task_on_several_nodes():
+    site = Site(["a", "b"])
+    for node in site.nodes:
+        (site.disk(node) / node).write_text("1")
+        result = site.read("a,b", node, f"echo 2 >>{site.disk(node)}/{node}", "--nodes=2")
+        assert "changed or removed while the task ran" in result.stderr
+    assert site.read("a,b", "*", "true", "--nodes=2").returncode == 0
+    (site.disk("b") / "a").write_text("another version")
+    assert 'differs on "b"' in site.read("a", "a").stderr
+
+
 def test_bad_input_has_a_clear_result():
     site = Site(["a", "bare"])
     disk = site.disk("a")

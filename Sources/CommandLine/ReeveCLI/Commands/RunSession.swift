@@ -105,6 +105,7 @@ struct RunSession: Sendable {
           start {
             let end = try await follow(submitted.id)
             await attachment?.value
+            await reportDataWarnings(of: submitted.id)
             return .ended(end)
           }
           if StandardError.isTerminal { noticeQueue(submitted.id) }
@@ -219,6 +220,14 @@ struct RunSession: Sendable {
         events.post(.interrupted(.outputLost(error)))
       }
     }
+  }
+
+  /// Names the nodes whose copies of an input differ, or whose part of a directory may be missing.
+  private func reportDataWarnings(of id: JobID) async {
+    guard !job.templates[0].inputs.allSatisfy({ DataName.isUpload($0) || DataName.isObject($0) }),
+      let warnings = try? await client.job(id.text).dataWarnings
+    else { return }
+    for text in warnings { StandardError.notice("job \(id): \(text)") }
   }
 
   /// Ends this process before its job.

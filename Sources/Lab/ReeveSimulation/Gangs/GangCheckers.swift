@@ -88,8 +88,10 @@ struct GangResults: Checker {
       return true
     }
     if gang.ends[gang.first]?.reason == FailureReason.none {
-      if end.reason == .dataMissing { return ledger.task(end.task).map(ledger.mayRejectRepeat) == true }
-      let defects = gang.ends.values.map(\.reason).filter { $0 == .outOfMemory || $0 == .outOfDisk }
+      if end.reason == .dataMissing, ledger.task(end.task).map(ledger.mayRejectRepeat) == true { return true }
+      let defects = gang.ends.values.map(\.reason).filter {
+        [.outOfMemory, .outOfDisk, .dataMissing].contains($0)
+      }
       return defects.isEmpty ? end.reason == .none : defects.contains(end.reason)
     }
     let hasLoss = gang.ends.values.contains { $0.reason == .nodeLost }

@@ -12,7 +12,7 @@ extension GangRecord {
   ///
   /// One failure makes other members fail, too. Therefore, causes come before their effects.
   enum Verdict: Comparable {
-    /// The command has succeeded, but another member has exceeded a limit.
+    /// The command has succeeded, but another member has exceeded a limit, or its inputs have changed.
     case incomplete
     case succeeded
     case lost
@@ -36,7 +36,7 @@ extension GangRecord {
     case .none: return end.attempt == first ? .succeeded : .stopped
     case .gangStopped: return .stopped
     case .exitCode, .signal: return end.attempt == first ? .commandFailed : .memberFailed
-    case .outOfMemory, .outOfDisk: return hasCommandSucceeded ? .incomplete : .memberFailed
+    case .outOfMemory, .outOfDisk, .dataMissing: return hasCommandSucceeded ? .incomplete : .memberFailed
     default: return .memberFailed
     }
   }
