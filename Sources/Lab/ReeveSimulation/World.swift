@@ -183,7 +183,7 @@ struct World {
     case .resumeProcess(let process, let incarnation):
       if isAlive(process, incarnation) { resumeProcess(process) }
     case .heal: heal()
-    case .inspection: if !bitFlips.hasLosses { inspect() }
+    case .inspection: inspect()
     case .cloud(let event): handleEvent(event)
     }
   }

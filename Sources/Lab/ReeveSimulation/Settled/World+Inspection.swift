@@ -40,7 +40,7 @@ extension World {
   /// `nil`: faults may still have effects.
   private var settledCluster: SettledCluster? {
     guard faults.settlesAt <= now, master.lifecycle.isUp, master.ledSince + FaultPlan.settlingTime <= now,
-      areRacksRegistered
+      areRacksRegistered, !bitFlips.hasLosses
     else { return nil }
     let tasks = invariants.ledger.tasks
     var roles: [String] = []
