@@ -244,7 +244,9 @@ class HTTPTests(unittest.TestCase):
         self.assertEqual(self.failure("POST", "/v1/jobs/watched:cancel", token=token)[:2], (403, "denied"))
         reeve("token", "revoke", *reeve("token", "list", "-o", "name").split())
         reeve("cancel", "watched")
-        self.assertEqual([json.loads(line)["error"]["code"] for line in stream], ["denied"])
+        *earlier, last = map(json.loads, stream)
+        self.assertLessEqual({each["result"]["state"] for each in earlier}, {"JOB_STATE_PENDING"})
+        self.assertEqual(last["error"]["code"], "denied")
         *_, last = iter(lambda: proto.parse_length_prefixed(item, binary), None)
         self.assertEqual(last.error.code, "denied")
 

@@ -254,10 +254,12 @@ class Scheduler(distributed.Scheduler):  # type: ignore[misc]
             self.periodic_callbacks.pop("worker-ttl", None)
 
     async def handle_stream(self, comm: Comm, extra: dict[str, Any] | None = None) -> None:
+        """Serves a worker or a client."""
         tolerate_busy_peer(comm)
         await super().handle_stream(comm, extra)
 
     async def register_nanny_plugin(self, comm: Comm | None, plugin: bytes, name: str, **_: object) -> NoReturn:
+        """Raises `NotImplementedError`. Dask itself would report success."""
         raise NotImplementedError(
             f'the plugin "{name}" needs a nanny, but the workers of ReeveCluster have none\n'
             "hint: use a WorkerPlugin, or the settings `env`, `upload` or `image`"
