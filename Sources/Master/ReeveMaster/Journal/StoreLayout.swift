@@ -41,6 +41,12 @@ package struct StoreLayout: Sendable {
     }.first
   }
 
+  /// Keeps masters from starting until the token is replaced.
+  func requireNewToken() throws {
+    // An unfinished replacement may have the only copy of the current token.
+    if access(nextToken, F_OK) != 0 { try writeWhole("", to: nextToken) }
+  }
+
   /// Rejects a directory with an unfinished replacement of the token.
   package func checkToken() throws(Refusal) {
     guard FileManager.default.fileExists(atPath: nextToken) else { return }

@@ -111,6 +111,8 @@ package struct StoreRepair: Sendable {
     let (directory, copy) = (lease.directory, try copyFiles())
     lease.renew()
     guard lease.isHeld else { throw StoreReset.isInUse(directory) }
+    // The lost replacement had ended the logins of earlier jobs.
+    if loss.hasTokenReplacement { try layout.requireNewToken() }
     // The terms come first, so that no master can start without skipping numbers.
     try TermFile.removeIfDamaged(in: directory)
     let terms = try TermFile(under: lease, of: cluster)

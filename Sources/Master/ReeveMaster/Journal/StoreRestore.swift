@@ -111,8 +111,7 @@ package struct StoreRestore: Sendable {
       lease.renew()
       if !lease.isHeld { throw StoreReset.isInUse(lease.directory) }
     }
-    // An unfinished replacement may have the only copy of the current token.
-    if hasRetiredToken, access(layout.nextToken, F_OK) != 0 { try writeWhole("", to: layout.nextToken) }
+    if hasRetiredToken { try layout.requireNewToken() }
     guard let store else { return try replaceFiles(by: staging, as: layout.shared) }
     guard try wait({ try await store.clear() }) else { throw StoreReset.isInUse("the store") }
     let journal = EtcdLog(store, cluster: backup.clusterValue) { _ in }
