@@ -14,7 +14,8 @@ package struct StoreCheck: Sendable {
   package private(set) var position: UInt64 = 0
   /// The state at that position.
   private(set) var restored = RestoredState()
-  package var jobs: Int { restored.state.jobs.jobs.count }
+  /// Additions to an open job don't count.
+  package var jobs: Int { restored.state.jobs.jobs.count { $0.head == $0.number } }
   package var tasks: Int { restored.state.jobs.taskCount }
   /// Whether the archive may have further jobs.
   package var hasArchive: Bool { restored.state.jobs.hasGaps }
