@@ -64,7 +64,7 @@ struct ReplaceToken: Command {
       line: "replaced \(directory.token), and encrypted \(Amounts.count(change.secrets, "secret")) again"
     )
     let steps: [(isNeeded: Bool, text: String)] = [
-      (true, "Copy the token to each machine that has the old one."),
+      (true, "Copy the files token and ca.pem to each machine that has the old ones."),
       (true, "Restart all rack schedulers and agents. Until then, they obey the old token."),
       (!change.nodes.isEmpty, "Give \(Amounts.count(change.nodes.count, "joined node")) a new invitation."),
       (true, "Cancel jobs that you don't know. They still run, and get the secrets of their owners."),
