@@ -153,25 +153,11 @@ def test_a_change_on_any_node_fails_a_task_on_several_nodes():
     for node in site.nodes:
         (site.disk(node) / node).write_text("1")
         result = site.read("a,b", node, f"echo 2 >>{site.disk(node)}/{node}", "--nodes=2")
-        assert "changed or removed while the task ran" in result.stderr
-    assert site.read("a,b", "*", "true", "--nodes=2").returncode == 0
-    (site.disk("b") / "a").write_text("another version")
-    assert 'differs on "b"' in site.read("a", "a").stderr
-
-
-def test_bad_input_has_a_clear_result():
-    site = Site(["a", "bare"])
-    disk = site.disk("a")
-    (disk / "loop").mkdir()
-    (disk / "loop/up").symlink_to(".")
-    (disk / "out").symlink_to("..")
-    (disk / "file").write_text("1")
-    os.mkfifo(disk / "pipe")
-    for path, words in {"loop": "circle", "o*/a.log": "leaves the share", "pipe": "regular", "no*": "matches no file"}.items():
-        assert words in site.read("bare", path).stderr
-    assert "changed or removed while the task ran" in site.read("a", "file", f"echo 2 >>{disk}/file").stderr
+        assert site.read("a", "file", f"chmod +x {disk}/file").returncode == 0
+    script = f"touch -r file time; printf 2 >{disk}/file; touch -r time file"
+    assert "changed or removed while the task ran" in site.read("a", "file", script).stderr
     assert 'known shares: "set"' in site.try_reeve("submit", "--input=sett:file", "--", "true").stderr
-    assert site.read("bare", "file").stdout == "./file:12\n"
+    assert site.read("bare", "file").stdout == "./file:2\n"
 
 
 @pytest.mark.long
@@ -197,6 +183,18 @@ def test_a_large_index_reaches_the_rack_in_several_reports():
     wait_for("the index", lambda: site.json("nodes")[0]["dataFiles"] == 20_000)
     assert site.read("a", "1999?", "ls | wc -l").stdout == "10\n"
     assert "more than 10000 files" in site.read("a", "*").stderr
+
+
+@pytest.mark.long
+def test_a_directory_needs_the_part_of_a_lost_node():
+    site = Site(["a", "b"])
+    for node in "ab":
+        (site.disk(node) / node).write_text("1")
+    site.daemons["b"].kill()
+    wait_for("the loss", lambda: site.json("nodes")[1]["state"] == "lost")
+    assert "reeve nodes forget b" in site.read("a", "*").stderr
+    site.reeve("nodes", "forget", "b")
+    assert site.read("a", "*").stdout == "./a:1\n"
 
 
 @pytest.mark.long

@@ -246,9 +246,9 @@ import Testing
       let path = "\(node.directory)/shared"
       func reopen() -> SharedDirectory { SharedDirectory(set: "genomes", path: path, keptIn: node.directory) }
       try put("human", "\(path)/species/1.fa")
-      #expect(reopen().file(at: "species/1.fa")?.file.checksum == nil)
+      #expect(reopen().file(at: "species/1.fa")?.checksum == nil)
       let checksum = try #require(try reopen().hash("species/1.fa").checksum)
-      #expect(reopen().file(at: "species/1.fa")?.file.checksum == checksum)
+      #expect(reopen().file(at: "species/1.fa")?.checksum == checksum)
       rename("\(path)/species", "\(node.directory)/outside")
       symlink("../outside", "\(path)/species")
       #expect(throws: DataError.self) { _ = try reopen().read("species/1.fa", checksum) }

@@ -49,9 +49,11 @@ extension DirectoryService {
     func unavailable(_ silent: (node: SharingNode, problem: String)) -> Reply {
       // Such a node is soon up or lost.
       guard silent.node.state != .unknown, silent.node.state != .suspect else { return Reply(.pending) }
+      let hint = " If it is gone for good, run `reeve nodes forget \(silent.node.name)`."
       return Reply(
         .unavailable,
         "The input \(input) can't be read on node \(silent.node.name.quoted): \(silent.problem)."
+          + (silent.node.state == .lost ? hint : "")
       )
     }
     func hash() async throws -> Reply {

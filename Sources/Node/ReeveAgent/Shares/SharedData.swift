@@ -143,9 +143,9 @@ final class SharedData: Sendable {
     for (i, wire) in reply.files.enumerated() {
       let (file, name) = (SharedFile(wire: wire), try DataName(set: input.set, path: wire.path))
       var checksum = file.checksum
-      if let copy = copies?[i], copy.file.version == file.version || copy.file.stamp == file.version {
-        checksum = copy.file.checksum
-        if found.local.updateValue(copy.writeStamp, forKey: name) == nil {
+      if let copy = copies?[i], copy.version == file.version || copy.stamp == file.version {
+        checksum = copy.checksum
+        if found.local.updateValue(copy.stamp, forKey: name) == nil {
           found.localBytes = found.localBytes.saturatingAdd(file.size)
         }
       } else {
@@ -170,7 +170,7 @@ final class SharedData: Sendable {
         of: "checks in \(directory.path)",
         within: deadline
       ) {
-        names.filter { directory.file(at: $0.path)?.writeStamp != stamps[$0] }.min()
+        names.filter { !directory.isUnchanged($0.path, since: stamps[$0] ?? 0) }.min()
       }
       if let changed { return changed }
     }

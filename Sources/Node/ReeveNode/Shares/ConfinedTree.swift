@@ -101,10 +101,13 @@ struct ConfinedTree: Sendable {
 
 extension stat {
   /// See `SharedFile.stamp`. Programs can restore the modification time, but not the change time.
-  var shareStamp: UInt64 { writeStamp.mixed(with: st_ctim.tv_sec).mixed(with: st_ctim.tv_nsec) }
+  ///
+  /// The lower half stays the same if the file only gets another owner, mode or name.
+  var shareStamp: UInt64 {
+    writeStamp.mixed(with: st_ctim.tv_sec).mixed(with: st_ctim.tv_nsec) << 32 | writeStamp >> 32
+  }
 
-  /// Unlike `shareStamp`, it stays the same if the file only gets another owner, mode or name.
-  var writeStamp: UInt64 {
+  private var writeStamp: UInt64 {
     UInt64(st_ino).mixed(with: 0).mixed(with: st_size).mixed(with: st_mtim.tv_sec).mixed(
       with: st_mtim.tv_nsec
     )

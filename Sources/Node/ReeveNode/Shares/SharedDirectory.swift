@@ -21,9 +21,17 @@ package final class SharedDirectory: Sendable {
   package var exists: Bool { if case .directory = tree.entry(at: "") { true } else { false } }
 
   /// `nil`: the path doesn't lead to a regular file in the share.
-  package func file(at path: String) -> (file: SharedFile, writeStamp: UInt64)? {
+  package func file(at path: String) -> SharedFile? {
     guard case .file(let status) = tree.entry(at: path) else { return nil }
-    return (file(path, status), status.writeStamp)
+    return file(path, status)
+  }
+
+  /// Whether a file is as it was with a stamp. If only its change time differs, the checksum decides.
+  package func isUnchanged(_ path: String, since stamp: UInt64) -> Bool {
+    guard let current = file(at: path)?.stamp, current << 32 == stamp << 32 else { return false }
+    guard current != stamp else { return true }
+    guard let checksum = checksums.withLock({ $0[stamp] }) else { return false }
+    return (try? hash(path))?.checksum == checksum
   }
 
   private func file(_ path: String, _ status: stat) -> SharedFile {

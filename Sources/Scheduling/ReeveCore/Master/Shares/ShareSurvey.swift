@@ -60,8 +60,7 @@ package struct ShareSurvey: Sendable {
     let areReplicas =
       nodes.count > 1 && files.allSatisfy { $0.versions.reduce(0) { $0 + $1.holders.count } == nodes.count }
     return silent.first { node, _ in
-      guard !files.isEmpty else { return true }
-      guard let bytes = node.bytes else { return node.state == .suspect || node.state == .unknown }
+      guard !files.isEmpty, let bytes = node.bytes else { return true }
       return bytes > 0 && !(areReplicas && nodes.contains { $0.bytes == bytes })
     }
   }
