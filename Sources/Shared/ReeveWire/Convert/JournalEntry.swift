@@ -24,8 +24,7 @@ extension Reeve_V1_Fact {
       calledOff.tasks = Reeve_V1_TaskRuns(runs)
       (calledOff.reason, calledOff.wallMicros) = (UInt32(reason.rawValue), wall.microseconds)
     case .endOrdered(let tasks, let reason):
-      endOrdered.tasks = tasks.map { $0.rawValue }
-      endOrdered.reason = UInt32(reason.rawValue)
+      (endOrdered.tasks, endOrdered.reason) = (tasks.map { $0.rawValue }, UInt32(reason.rawValue))
     case .held(let runs): held = Reeve_V1_TaskRuns(runs)
     case .released(let runs): released = Reeve_V1_TaskRuns(runs)
     case .prioritySet(let runs, let priority):
@@ -37,8 +36,7 @@ extension Reeve_V1_Fact {
     case .policySet(let setting): policySet = Reeve_V1_PolicySet(setting)
     case .jobClosed(let job, let reason, let wall):
       jobClosed.job = job.rawValue
-      jobClosed.reason = UInt32(reason.rawValue)
-      jobClosed.wallMicros = wall.microseconds
+      (jobClosed.reason, jobClosed.wallMicros) = (UInt32(reason.rawValue), wall.microseconds)
     case .frameworkSubscribed(let framework): frameworkSubscribed = Reeve_V1_SubscribedFramework(framework)
     case .frameworkRemoved(let number, let end):
       (frameworkRemoved.framework, frameworkRemoved.end) = (number.rawValue, Reeve_V1_FrameworkEnd(end))
@@ -125,8 +123,8 @@ extension JournalEntry {
       self = .nodePlaced(node, RackNumber(placed.rack))
     case .nodeMarked(let markedNode): self = .nodeMarked(NodeNumber(markedNode.node), lost: markedNode.lost)
     case .nodeAwaited(let columns): self = .nodeAwaited(try [LostAttempt]("node_awaited", wire: columns))
-    case .nodeReturned(let list):
-      self = .nodeReturned(try [TaskNumber]("node_returned.tasks", wire: list.tasks))
+    case .nodeReturned(let row):
+      self = .nodeReturned(try [TaskNumber]("node_returned.tasks", wire: row.tasks))
     case .nodeDrained(let drained):
       let drain = try part("node_drained.drain") { () throws(WireError) in try Drain(wire: drained.drain) }
       self = .nodeDrained(NodeNumber(drained.node), drain)
