@@ -121,9 +121,8 @@ private struct MasterEnding {
   let masters = MasterGroup(lease: lease, position: { compactor.position }, faults: { health.faults() })
   let cluster = LeaderAPI(runtime: runtime, masterGroup: masters)
   let entrances = LeaderEntrances(cluster, options)
-  let listener = entrances.listener(at: address)
   try await withThrowingTaskGroup(of: Void.self) { group in
-    let port = try await start(listener, in: &group)
+    let port = try await start(entrances.listener(at: address), in: &group)
     group.addTask { for await _ in ending.endSignal {} }
     group.addTask { await runtime.nodes.run(runtime) }
     group.addTask { await entrances.history.run(runtime, etcd: lease as? EtcdLease, data: options.data) }

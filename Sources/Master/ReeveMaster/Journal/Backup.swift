@@ -35,12 +35,7 @@ package struct Backup: Codable, Sendable {
   ) async throws -> Backup {
     if store != nil { try layout.check(usesEtcd: true) }
     let usesEtcd = layout.cluster(usesEtcd: false) == nil
-    let missing = Refusal(
-      .notFound,
-      field: "data",
-      "no readable journal found in \(layout.data.quoted)",
-      hint: "run the command as the master's user on its machine, and name its directory with --data"
-    )
+    let missing = missingJournal(in: layout)
     guard let cluster = layout.cluster(usesEtcd: usesEtcd) else { throw missing }
     let token = try Token.read(layout.token)
     let file = try BackupFile(creating: path, content: snapshotContentVersion)
@@ -72,18 +67,15 @@ package struct Backup: Codable, Sendable {
       }
       try await HistoryCopy.fetch(from: leader.address, of: store, token: token) { try file.add($0, $1) }
     } else {
-      let positions =
-        store == nil
-        ? checks.map(\.position)
-        : directories.map { (try? StoreCheck.run(in: $0, of: layout))?.position ?? 0 }
+      let readPosition = { (try? StoreCheck.run(in: $0, of: layout))?.position ?? 0 }
+      let positions = store == nil ? checks.map(\.position) : directories.map(readPosition)
       let newest = zip(directories, positions).max { $0.1 < $1.1 }
       if newest?.1 != check.position {
         warn("old jobs may be missing, because this machine is behind etcd; save on the last leader's")
       }
       if let directory = newest?.0 {
-        let (archive, folder) = (
-          ArchiveFile(in: directory), URL(filePath: path).deletingLastPathComponent().path
-        )
+        let archive = ArchiveFile(in: directory)
+        let folder = URL(filePath: path).deletingLastPathComponent().path
         for warning in try check.warnings(about: archive) { warn(warning) }
         try HistoryCopy.send(FileHistory(directory: directory), archive, through: folder, to: file.add)
       }
@@ -104,5 +96,14 @@ package struct Backup: Codable, Sendable {
       warn("the metrics won't show this backup: \(error.message)")
     }
     return backup
+  }
+
+  private static func missingJournal(in layout: StoreLayout) -> Refusal {
+    Refusal(
+      .notFound,
+      field: "data",
+      "no readable journal found in \(layout.data.quoted)",
+      hint: "run the command as the master's user on its machine, and name its directory with --data"
+    )
   }
 }

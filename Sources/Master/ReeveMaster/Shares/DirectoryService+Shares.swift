@@ -81,7 +81,9 @@ extension DirectoryService {
       return Reply(survey, versions, for: question.node, in: rack)
     } catch let refusal as Refusal where refusal.code == .conflict {
       if survey.lacksChecksums { return try await hash() }
-      return survey.silent.first.map(unavailable) ?? Reply(.missing, refusal.message)
+      let phrases = [refusal.message, refusal.hint].filter { !$0.isEmpty }
+      let sentences = phrases.map { "\($0.prefix(1).uppercased())\($0.dropFirst())." }
+      return survey.silent.first.map(unavailable) ?? Reply(.missing, sentences.joined(separator: " "))
     } catch let refusal as Refusal where refusal.code != .unavailable && refusal.code != .rateLimited {
       return Reply(.missing, "The versions of \(input) can't be recorded: \(refusal.text).")
     }

@@ -75,8 +75,7 @@ extension JobFileReader {
     case .placement: fields.template.placement.rule = try placementRule(of: value, field)
     case .gpus: fields.gpus = value
     case .resources: fields.template.placement.units = try units(of: value, field)
-    case .exclusive:
-      fields.template.placement.isExclusive = try flag(value, field.path)
+    case .exclusive: fields.template.placement.isExclusive = try flag(value, field.path)
     case .apart: fields.template.placement.antiAffinity = try apart(of: value, field)
     case .apartBy: fields.template.placement.antiAffinityDomain = try failureDomain(of: value, field)
     case .nodes: fields.template.nodes = try count(of: value, in: 1...Limits.gangNodes, field)

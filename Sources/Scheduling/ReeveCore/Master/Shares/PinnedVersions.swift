@@ -13,7 +13,7 @@ package struct PinnedVersions: Equatable, Sendable {
   private static let warningsMax = 8
   /// A part of a snapshot with this many pins has 1 MiB.
   private static let partSize = 65_536
-  private static let resumeHint = "To read the new files, submit the job again with --resume."
+  private static let resumeHint = "to read the new files, submit the job again with --resume"
 
   package init() {}
 
@@ -38,7 +38,7 @@ package struct PinnedVersions: Equatable, Sendable {
   }
 
   /// Chooses a version of each file, and adds the first choices to `pins`.
-  /// - Throws: `.conflict` with sentences for the task's result.
+  /// - Throws: `.conflict` with the texts for the task's result.
   package func choose(in survey: ShareSurvey, for node: String, adding pins: inout SharePins) throws(Refusal)
     -> [Int?]
   {
@@ -57,13 +57,14 @@ package struct PinnedVersions: Equatable, Sendable {
     guard versions[~inputKey] ?? sum == sum, versions[inputKey] == nil || survey.isOneFile else {
       throw Refusal(
         .conflict,
-        "The input \(input) has lost files since the job first read it. \(Self.resumeHint)"
+        "the input \(input) has lost files since the job first read it",
+        hint: Self.resumeHint
       )
     }
     guard !survey.files.isEmpty else {
       throw Refusal(
         .conflict,
-        "The input \(input) matches no file on the nodes that share \(input.set.quoted)."
+        "the input \(input) matches no file on the nodes that share \(input.set.quoted)"
       )
     }
     var texts = Self.difference(in: survey, choices).map { [$0] } ?? []
@@ -82,15 +83,15 @@ package struct PinnedVersions: Equatable, Sendable {
     var name: String { "\(survey.input.set):\(found[0].file.path)" }
     guard let pinned = versions[key] else {
       if let usual = survey.usualVersion(ofFile: index, reader: reader) { return usual }
-      throw Refusal(.conflict, "The input \(name) on \(survey.names(of: found)) \(found[0].file.problem).")
+      throw Refusal(.conflict, "the input \(name) on \(survey.names(of: found)) \(found[0].file.problem)")
     }
     if let same = found.firstIndex(where: { $0.file.version == pinned || $0.stamps.contains(pinned) }) {
       return same
     }
     throw Refusal(
       .conflict,
-      "The input \(name) on \(survey.names(of: found)) differs from the version that the job read first. "
-        + Self.resumeHint
+      "the input \(name) on \(survey.names(of: found)) differs from the version that the job read first",
+      hint: Self.resumeHint
     )
   }
 
