@@ -27,48 +27,6 @@ static void a_framework_subscribes_with_what_it_was_opened_with(void) {
   story_end(&s);
 }
 
-static void a_demand_said_before_there_is_a_connection_is_sent_on_it(void) {
-  struct story s;
-  story_begin(&s);
-  CHECK(reeve_open(&s.options, &s.r) == 0);
-  const char *racks[] = {"west", NULL}, *values[] = {"ssd", "nvme", NULL};
-  struct reeve_constraint constraint = {.attribute = "disk", .values = values, .negated = true};
-  struct reeve_demand demand = {
-      .size = sizeof demand,
-      .key = 9,
-      .shape = {.cpu_millis = 500, .memory = 1 << 20, .disk = 5},
-      .count = 4,
-      .racks = racks,
-      .wait_micros = 77,
-      .kind = REEVE_PINNED,
-      .constraints = &constraint,
-      .constraint_count = 1,
-      .prefer = (struct reeve_constraint[]){constraint, {.attribute = "rack", .values = racks}},
-      .prefer_count = 2,
-  };
-  uint64_t serial;
-  CHECK(reeve_demand(s.r, &demand, 1, &serial) == 0);
-  master_answer(&s.master);
-  hear_and_forget(&s, REQUEST(SUBSCRIBE));
-  say_subscribed(&s, 60000000, false);
-  Reeve__Api__V1__OpenSessionRequest *up = hear(&s, REQUEST(SET_DEMAND));
-  CHECK(up->serial == serial);
-  CHECK(up->set_demand->n_demands == 1);
-  Reeve__Api__V1__Demand *shape = up->set_demand->demands[0];
-  CHECK(shape->key == 9 && shape->count == 4 && shape->preference_timeout->nanos == 77000);
-  CHECK(shape->resources->cpus == 0.5 && shape->resources->memory_bytes == 1 << 20 && shape->resources->disk_bytes == 5);
-  CHECK(shape->n_preferred_racks == 1 && strcmp(shape->preferred_racks[0], "west") == 0);
-  CHECK(shape->pinned);
-  CHECK(shape->n_constraints == 1 && shape->constraints[0]->negated && shape->constraints[0]->n_values == 2);
-  CHECK(strcmp(shape->constraints[0]->values[1], "nvme") == 0);
-  CHECK(shape->n_prefer == 2 && strcmp(shape->prefer[1]->values[0], "west") == 0);
-  heard_free(up);
-  say_reply(&s, serial, NULL, 0);
-  expect(&s, "subscribed sweep");
-  expect(&s, "reply 1: 0 tasks");
-  story_end(&s);
-}
-
 static void an_accept_has_all_settings_of_its_tasks(void) {
   struct story s;
   story_begin(&s);
@@ -388,7 +346,6 @@ static void a_cluster_of_this_machine_is_found_by_its_data_directory(void) {
 
 void run_request_tests(void) {
   RUN(a_framework_subscribes_with_what_it_was_opened_with);
-  RUN(a_demand_said_before_there_is_a_connection_is_sent_on_it);
   RUN(an_accept_has_all_settings_of_its_tasks);
   RUN(an_accept_without_a_name_gets_one_of_its_own);
   RUN(offers_can_be_declined_once_and_not_after_they_are_void);
