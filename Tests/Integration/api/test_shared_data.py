@@ -153,7 +153,23 @@ def test_a_change_on_any_node_fails_a_task_on_several_nodes():
     for node in site.nodes:
         (site.disk(node) / node).write_text("1")
         result = site.read("a,b", node, f"echo 2 >>{site.disk(node)}/{node}", "--nodes=2")
-        assert site.read("a", "file", f"chmod +x {disk}/file").returncode == 0
+        assert "changed or removed while the task ran" in result.stderr
+    assert site.read("a,b", "*", "true", "--nodes=2").returncode == 0
+    (site.disk("b") / "a").write_text("another version")
+    assert 'differs on "b"' in site.read("a", "a").stderr
+
+
+def test_bad_input_has_a_clear_result():
+    site = Site(["a", "bare"])
+    disk = site.disk("a")
+    (disk / "loop").mkdir()
+    (disk / "loop/up").symlink_to(".")
+    (disk / "out").symlink_to("..")
+    (disk / "file").write_text("1")
+    os.mkfifo(disk / "pipe")
+    for path, words in {"loop": "circle", "o*/a.log": "leaves the share", "pipe": "regular", "no*": "matches no file"}.items():
+        assert words in site.read("bare", path).stderr
+    assert site.read("a", "file", f"chmod +x {disk}/file").returncode == 0
     script = f"touch -r file time; printf 2 >{disk}/file; touch -r time file"
     assert "changed or removed while the task ran" in site.read("a", "file", script).stderr
     assert 'known shares: "set"' in site.try_reeve("submit", "--input=sett:file", "--", "true").stderr
