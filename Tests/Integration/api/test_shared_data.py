@@ -214,6 +214,18 @@ def test_a_directory_needs_the_part_of_a_lost_node():
 
 
 @pytest.mark.long
+def test_a_lost_replica_stops_no_job():
+    site = Site(["a", "b", "c"])
+    for node in "abc":
+        (site.disk(node) / "file").write_text("1")
+    site.daemons["c"].kill()
+    wait_for("the loss", lambda: site.json("nodes")[2]["state"] == "lost")
+    result = site.read("a", "*")
+    assert result.stdout == "./file:1\n"
+    assert 'listed without "c"' in result.stderr
+
+
+@pytest.mark.long
 def test_resuming_compares_the_content_of_directories():
     site = Site(["a"])
     for index in "123":

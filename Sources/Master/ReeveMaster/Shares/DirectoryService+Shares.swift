@@ -83,7 +83,7 @@ extension DirectoryService {
       if survey.lacksChecksums { return try await hash() }
       let phrases = [refusal.message, refusal.hint].filter { !$0.isEmpty }
       let sentences = phrases.map { "\($0.prefix(1).uppercased())\($0.dropFirst())." }
-      return survey.silent.first.map(unavailable) ?? Reply(.missing, sentences.joined(separator: " "))
+      return survey.silentSharers.first.map(unavailable) ?? Reply(.missing, sentences.joined(separator: " "))
     } catch let refusal as Refusal where refusal.code != .unavailable && refusal.code != .rateLimited {
       return Reply(.missing, "The versions of \(input) can't be recorded: \(refusal.text).")
     }

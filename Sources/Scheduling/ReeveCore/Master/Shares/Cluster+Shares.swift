@@ -52,13 +52,20 @@ extension Cluster {
       }
     }
     if nodes.isEmpty, state.head(ofSet: input.set) != nil { return .share(.job) }
-    // A node that hasn't reported to this leader may have the share, too.
-    for (i, node) in state.registry.nodes.enumerated() where !node.isForgotten && !node.isLostForGood {
-      let number = NodeNumber(UInt32(i) + 1)
-      guard racks[node.rack].nodes[number]?.state ?? .unknown == .unknown else { continue }
-      nodes.append(
-        SharingNode(NodeStatus(number: number, name: node.name, state: .unknown, total: .zero), rack: "")
+    // A node whose attributes this leader has never seen may have the share, too.
+    for (i, node) in state.registry.nodes.enumerated() where !node.isForgotten {
+      var status = NodeStatus(
+        number: NodeNumber(UInt32(i) + 1),
+        name: node.name,
+        state: .unknown,
+        total: .zero
       )
+      let reported = racks[node.rack].nodes[status.number] ?? status
+      guard reported.state == .unknown || reported.state == .lost && reported.total.cpuMillis == 0 else {
+        continue
+      }
+      status.state = node.isLostForGood ? .lost : reported.state
+      nodes.append(SharingNode(status, rack: ""))
     }
     return .share(
       .nodes(nodes.sorted { $0.name < $1.name }, isPinned: state.pinnedVersions[job]?.has(input) == true)

@@ -52,15 +52,20 @@ package struct ShareSurvey: Sendable {
 
   var isOneFile: Bool { files.count == 1 && files[0].versions[0].file.path == input.path }
 
+  /// The silent nodes, except the lost ones that aren't known to have the share. Those have no rack.
+  package var silentSharers: [(node: SharingNode, problem: String)] {
+    silent.filter { $0.node.state != .lost || !$0.node.rack.isEmpty }
+  }
+
   /// A silent node without which the list may be incomplete.
   ///
-  /// It counts as a replica if it has as many bytes as several others, which each have all files.
+  /// It counts as a replica if several others each have all files, unless its size is known to differ.
   package var missedNode: (node: SharingNode, problem: String)? {
     guard !isOneFile else { return nil }
-    let areReplicas =
-      nodes.count > 1 && files.allSatisfy { $0.versions.reduce(0) { $0 + $1.holders.count } == nodes.count }
-    return silent.first { node, _ in
-      guard !files.isEmpty, let bytes = node.bytes else { return true }
+    let isDivided = files.contains { $0.versions.reduce(0) { $0 + $1.holders.count } < nodes.count }
+    let areReplicas = nodes.count > 1 && !isDivided
+    return (isDivided ? silent : silentSharers).first { node, _ in
+      guard !files.isEmpty, let bytes = node.bytes else { return !areReplicas || node.state != .lost }
       return bytes > 0 && !(areReplicas && nodes.contains { $0.bytes == bytes })
     }
   }
