@@ -123,8 +123,7 @@ extension JournalEntry {
       self = .nodePlaced(node, RackNumber(placed.rack))
     case .nodeMarked(let markedNode): self = .nodeMarked(NodeNumber(markedNode.node), lost: markedNode.lost)
     case .nodeAwaited(let columns): self = .nodeAwaited(try [LostAttempt]("node_awaited", wire: columns))
-    case .nodeReturned(let row):
-      self = .nodeReturned(try [TaskNumber]("node_returned.tasks", wire: row.tasks))
+    case .nodeReturned(let row): self = .nodeReturned(try .init("node_returned.tasks", wire: row.tasks))
     case .nodeDrained(let drained):
       let drain = try part("node_drained.drain") { () throws(WireError) in try Drain(wire: drained.drain) }
       self = .nodeDrained(NodeNumber(drained.node), drain)
