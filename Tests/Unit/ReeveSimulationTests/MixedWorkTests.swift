@@ -42,6 +42,18 @@ import Testing
     #expect(cluster.meanCPUs("other") > 12)
   }
 
+  @Test func `a held node and the room of its GPUs never block each other`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 8, gpus: 2) * 1, racks: 1)
+    cluster.start("train", cpus: 4, seconds: 9_999)
+    cluster.start("short", cpus: 4)
+    cluster.start("first", cpus: 4, seconds: 99, hasLimit: false)
+    var job = JobSpec("second", user: "train", count: 1, of: .sleeping(.seconds(99), cpus: 4, gpuMillis: 500))
+    job.templates[0].timeLimit = nil
+    cluster.submit(job)
+    cluster.run(for: .seconds(30))
+    #expect(cluster.running.count == 2)
+  }
+
   @Test func `a more urgent task may take the CPUs of idle GPUs`() throws {
     let cluster = try cluster(NodeBlueprint(cpus: 4, gpus: 2) * 2)
     cluster.start("train", count: 99, gpuMillis: 1_000)

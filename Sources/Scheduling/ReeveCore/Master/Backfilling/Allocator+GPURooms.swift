@@ -222,7 +222,14 @@ extension Allocator {
   func countBesideGPURoom(of request: AllocationRequest, on node: Int, _ cluster: inout Cluster) -> Int {
     guard let kept = gpuRoom(on: node, keptFrom: request) else { return .max }
     let needs = cluster.shapes.needs(of: request.shape)
-    return needs.isExclusive ? 0 : needs.resources.count(in: (cluster.nodes.rooms[node].free - kept).orZero)
+    let count =
+      needs.isExclusive ? 0 : needs.resources.count(in: (cluster.nodes.rooms[node].free - kept).orZero)
+    guard count == 0, holds[node]?.request == request.key, let owner = holds.gpuRooms[node]?.owner else {
+      return count
+    }
+    // A task that needs more than its room can't pass the holder. The holder goes first, or each would block the other.
+    let rival = cluster.shapes.needs(of: owner.shape)
+    return cluster.nodes.rooms[node].fits(rival) && !rival.resources.fits(in: kept) ? 1 : 0
   }
 
   /// Whether a task fits on a node beside its busy GPUs and its room, if the tasks of a request use them.
