@@ -6,7 +6,7 @@ import Testing
     ClusterRow.self, FrameworkRow.self, ImageRow.self, JobRow.self, MachineRow.self, MasterRow.self,
     NodeRow.self,
     OfferRow.self, PoolRow.self, RackRow.self, RoleRow.self, TaskFileRow.self, TaskRow.self, TokenRow.self,
-    UserRow.self, SecretRow.self, UsageRow.self, StepUsageRow.self,
+    UserRow.self, SecretRow.self, UsageRow.self, StepUsageRow.self, DataSetRow.self, DataCopyRow.self,
   ]
 
   @Test func `no header appears twice in a list`() {

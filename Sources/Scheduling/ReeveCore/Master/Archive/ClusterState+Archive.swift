@@ -67,6 +67,15 @@ extension ClusterState {
     for row in Self.rows(of: tasks, in: outputs).reversed() { setOutputs(nil, of: row.task) }
     for row in Self.rows(of: tasks, in: repeats) { repeats[row.task] = nil }
     for head in heads { pinnedVersions[head] = nil }
+    // If the archive loses a job, this receipt keeps a repeat of its submission from running again.
+    for head in heads where !jobs[head].spec.key.isEmpty {
+      let id = CommandID(
+        user: jobs[head].spec.user + "\njobs",
+        key: DataName.shareKey("", jobs[head].spec.key),
+        fingerprint: 0
+      )
+      receipts.add(makeReceipt(for: id, .count(0), at: jobs[head].submitted))
+    }
     cancellations.set(nil, of: tasks, in: jobs)
     writes.reopen(tasks, in: jobs)
     pools.files.release(heads)

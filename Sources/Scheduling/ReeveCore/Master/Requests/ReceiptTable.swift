@@ -14,7 +14,12 @@ struct ReceiptTable: Equatable, Sendable {
     var keys: Deque<UInt64> = []
 
     mutating func add(_ receipt: CommandReceipt) {
-      if byKey.updateValue(receipt, forKey: receipt.id.key) == nil { keys.append(receipt.id.key) }
+      guard byKey[receipt.id.key] == nil else { return }
+      // Jobs are archived in any order, but receipts expire from the front.
+      var receipt = receipt
+      if let last = keys.last.flatMap({ byKey[$0] }) { receipt.issued = max(receipt.issued, last.issued) }
+      byKey[receipt.id.key] = receipt
+      keys.append(receipt.id.key)
       if keys.count > receiptsMax { byKey[keys.removeFirst()] = nil }
     }
 
@@ -33,6 +38,7 @@ struct ReceiptTable: Equatable, Sendable {
 
   /// The first receipt of each hour removes the expired ones, so that a replay needs no clock.
   mutating func add(_ receipt: CommandReceipt) {
+    guard receipt.hour >= latestHour - Self.hoursKept else { return }
     if receipt.hour > latestHour {
       latestHour = receipt.hour
       for user in Array(byUser.keys) { byUser[user]?.remove(before: receipt.hour - Self.hoursKept) }
