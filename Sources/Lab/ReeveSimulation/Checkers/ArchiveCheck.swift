@@ -21,7 +21,11 @@ struct ArchiveCheck: Checker {
       state.apply(entry)
       var returned = state
       for job in heads.compactMap({ movedJobs[$0] }) { returned.apply(.jobUnarchived(job)) }
-      guard Self.parts(of: returned) == Self.parts(of: before), returned.jobs.jobs == before.jobs.jobs else {
+      // The receipts of archived jobs stay until they expire.
+      let parts = [returned, before].map {
+        Self.parts(of: $0).filter { if case .receipts = $0 { false } else { true } }
+      }
+      guard parts[0] == parts[1], returned.jobs.jobs == before.jobs.jobs else {
         return ["jobs \(heads) would return changed"]
       }
     case .jobUnarchived(let job):
