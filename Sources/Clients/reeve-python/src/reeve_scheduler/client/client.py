@@ -26,7 +26,13 @@ from .status import Job, Node, TaskStatus, decode_job, decode_node, decode_task,
 from .upload import send_directory
 
 LogStream = Literal["stdout", "stderr"]
-_Page = TypeVar("_Page", jobs_pb.ListJobsResponse, tasks_pb.ListTasksResponse, nodes_pb.ListNodesResponse)
+_Page = TypeVar(
+    "_Page",
+    jobs_pb.ListJobsResponse,
+    tasks_pb.ListTasksResponse,
+    nodes_pb.ListNodesResponse,
+    nodes_pb.ListDataSetsResponse,
+)
 
 
 class Client:
