@@ -238,15 +238,14 @@ class HTTPTests(unittest.TestCase):
     def test_a_stream_ends_with_an_error_when_its_token_is_revoked(self):
         reeve("submit", "--id", "watched", "--hold", "--", "true")
         token = re.search("^token=(.*)", reeve("token", "create", "--user", "eve", "--access", "viewer"), re.M)[1]
+        binary, item = self.open("GET", "/v1/jobs/watched:watch", token=token, Accept=PROTOBUF), message("StreamItem")
+        self.assertFalse(proto.parse_length_prefixed(item, binary).HasField("error"))
         stream = self.open("GET", "/v1/jobs/watched:watch", token=token, Accept="application/x-ndjson")
         self.assertEqual(json.loads(stream.readline())["result"]["state"], "JOB_STATE_PENDING")
-        binary, item = self.open("GET", "/v1/jobs/watched:watch", token=token, Accept=PROTOBUF), message("StreamItem")
         self.assertEqual(self.failure("POST", "/v1/jobs/watched:cancel", token=token)[:2], (403, "denied"))
         reeve("token", "revoke", *reeve("token", "list", "-o", "name").split())
         reeve("cancel", "watched")
-        *earlier, last = map(json.loads, stream)
-        self.assertLessEqual({each["result"]["state"] for each in earlier}, {"JOB_STATE_PENDING"})
-        self.assertEqual(last["error"]["code"], "denied")
+        self.assertEqual([json.loads(line)["error"]["code"] for line in stream], ["denied"])
         *_, last = iter(lambda: proto.parse_length_prefixed(item, binary), None)
         self.assertEqual(last.error.code, "denied")
 

@@ -35,11 +35,11 @@ import Testing
     }
   }
 
-  private func expectRefusal(_ words: String...) {
+  private func expectRefusal(_ words: String..., advising command: String = "repair") {
     // Tries twice, because a refused start must change nothing.
     for _ in 0..<2 {
       let error = #expect(throws: JournalError.self) { try data.open() }
-      for words in words + ["nothing was changed", "--data \(data.path)"] {
+      for words in words + ["nothing was changed", "reeve store \(command) --data \(data.path)"] {
         #expect(error?.description.contains(words) == true, "\(words): \(error?.description ?? "")")
       }
       #expect(throws: JournalError.self) { try StoreCheck.run(on: data.path) }
@@ -52,7 +52,7 @@ import Testing
     try remove("journal")
     expectRefusal("position 6")
     try remove("snapshots")
-    expectRefusal("has no journal", "position 6", "reeve store reset")
+    expectRefusal("has no journal", "position 6", advising: "reset")
   }
 
   @Test func `an older copy of the journal is refused`() throws {
@@ -62,7 +62,7 @@ import Testing
     _ = try data.open().append([.termBegan(Term(4))], at: .none)
     try FileManager.default.removeItem(atPath: master + "/journal")
     try FileManager.default.copyItem(atPath: copy, toPath: master + "/journal")
-    expectRefusal("up to position 6", "term 4", "reeve store repair")
+    expectRefusal("up to position 6", "term 4")
   }
 
   @Test func `an older copy of the whole directory is refused`() throws {
@@ -72,7 +72,7 @@ import Testing
     _ = try data.open().append([.termBegan(Term(4))], at: .none)
     try FileManager.default.removeItem(atPath: master)
     try FileManager.default.copyItem(atPath: copy, toPath: master)
-    expectRefusal("up to position 6", "term 4", "reeve store repair")
+    expectRefusal("up to position 6", "term 4")
   }
 
   @Test func `a missing journal is refused even if the term files are missing too`() throws {
@@ -84,7 +84,7 @@ import Testing
     // A complete journal opens without the term.
     #expect(try data.state().jobs.jobs.count == 3)
     try remove("journal")
-    expectRefusal("has no journal")
+    expectRefusal("has no journal", advising: "reset")
   }
 
   @Test func `a first start that was cut short is no loss`() throws {
@@ -130,7 +130,7 @@ import Testing
     let segment = try #require(try data.segments().last)
     // The journal now ends after its second term.
     try cut(master + "/journal/" + segment, behind: 4)
-    expectRefusal("up to position 4", "reeve store repair")
+    expectRefusal("up to position 4")
     var reset: StoreReset? = try await StoreReset(of: data.path, nil)
     #expect(try await reset?.keepRemainingState() == 4)
     reset = nil
