@@ -27,7 +27,7 @@ import ReeveWire
   )
   try StoreLayout(options.data).check(usesEtcd: options.store != nil)
   try StoreLayout(options.data).checkToken()
-  let token = try Token.readOrCreate(options.data + "/token")
+  let token = try Token.readOrCreate(StoreLayout(options.data).token)
   let logins = try LoginIssuer(token)
   LocalLogins(issuer: logins, data: options.data, access: options.localAccess).serve(log: log)
   let metrics = MasterMetrics()
@@ -147,7 +147,7 @@ private struct MasterEnding {
     await onThread { resign(lease, keeper, writer, entrances.gate.audit) }
     // An impaired master repairs itself as a standby.
     if health.hasHandedOver.value == true, !options.isSupervised, ending.isNear.value != true {
-      restartProcess()
+      restartProgram()
     }
     // The process exits without cancelling the listener, because other masters wait for its end. Cancelling
     // also crashes if a stream opens at that moment (grpc-swift-nio-transport 2.9, "Deinited NIOAsyncWriter

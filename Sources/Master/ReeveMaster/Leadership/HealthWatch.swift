@@ -80,17 +80,3 @@ struct HealthWatch: Sendable {
     } while (try? await Task.sleep(for: Self.interval)) != nil
   }
 }
-
-/// Starts this program again in the same process. It returns only if that fails.
-func restartProcess() {
-  guard let program = try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe") else {
-    return
-  }
-  for name in (try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd")) ?? [] {
-    if let descriptor = Int32(name), descriptor > STDERR_FILENO { _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC) }
-  }
-  // The threads of Dispatch block all signals, and the program would inherit that.
-  var signals = sigset_t()
-  pthread_sigmask(SIG_SETMASK, &signals, nil)
-  execv(program, CommandLine.unsafeArgv)
-}
