@@ -1,5 +1,6 @@
 import CGlibc
 import Glibc
+import ReeveModel
 
 /// A directory that tasks run in, one after the other.
 ///
@@ -159,8 +160,5 @@ enum KeptAttempt {
     return String(repeating: "0", count: max(0, digits - text.count)) + text
   }
 
-  /// FNV-1a. `Hasher` gives different results in each process.
-  static func hash(_ name: String) -> UInt64 {
-    name.utf8.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
-  }
+  static func hash(_ name: String) -> UInt64 { StableHash(name).value }
 }

@@ -28,7 +28,7 @@ struct ListDataSets: Command {
 
   @concurrent func perform() async throws -> Int32 {
     guard let input else {
-      write(try await connection.with { try await $0.dataSets() }.map { DataSetRow($0) })
+      list.write(try await connection.with { try await $0.dataSets() }.map { DataSetRow($0) })
       return ExitStatus.done
     }
     let set = String(input.prefix { $0 != ":" })
@@ -38,13 +38,7 @@ struct ListDataSets: Command {
     let response = try await connection.with { client in
       try await client.call { try await $0.nodes.locateData(request, options: $0.options) }
     }
-    write(response.copies.map { DataCopyRow($0) })
+    list.write(response.copies.map { DataCopyRow($0) })
     return ExitStatus.done
-  }
-
-  private func write<Item: Row>(_ rows: [Item]) {
-    let output = ListOutput<Item>(list.format)
-    output.page(rows)
-    output.end()
   }
 }

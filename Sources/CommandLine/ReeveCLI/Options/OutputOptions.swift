@@ -15,6 +15,13 @@ struct ListOptions: ParsableArguments {
   var json = false
 
   var format: Format { json ? .json : output ?? .table }
+
+  /// Prints a complete list.
+  func write<Item: Row>(_ rows: [Item]) {
+    let output = ListOutput<Item>(format)
+    output.page(rows)
+    output.end()
+  }
 }
 
 /// The option `--json`.

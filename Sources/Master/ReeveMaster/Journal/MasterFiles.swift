@@ -115,10 +115,9 @@ package struct MasterFiles {
   package func append(_ entries: [JournalEntry], at wall: WallTime) throws -> Int {
     for entry in entries { try entry.checkRecord() }
     let ofCommands = Set(entries.commandRanges.joined())
-    let parts = entries.indices.flatMap { i in
-      (entries[i].dividedIfLarge() ?? [entries[i]]).map {
-        (entry: $0, canBeginGroup: !ofCommands.contains(i))
-      }
+    var parts: [(entry: JournalEntry, canBeginGroup: Bool)] = []
+    for (i, entry) in entries.enumerated() {
+      for part in entry.dividedIfLarge() ?? [entry] { parts.append((part, !ofCommands.contains(i))) }
     }
     var (start, bytes, written) = (0, 0, 0)
     func write(through end: Int) throws {

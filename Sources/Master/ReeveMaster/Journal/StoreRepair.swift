@@ -40,8 +40,7 @@ package struct StoreRepair: Sendable {
   /// - Throws: `Refusal` if a master is running or the directory has no journal of its own, or `JournalError`.
   package init(of layout: StoreLayout) throws {
     guard let directory = layout.directories(usesEtcd: false).first else { throw Self.noJournal(in: layout) }
-    guard let lease = try FileLease.acquire(directory) else { throw StoreReset.isInUse(directory) }
-    try self.init(of: layout, under: lease)
+    try self.init(of: layout, under: .acquireUnused(directory))
   }
 
   init(of layout: StoreLayout, under lease: FileLease) throws {
@@ -109,8 +108,7 @@ package struct StoreRepair: Sendable {
   /// - Returns: The path of a copy of the old files.
   package func run() throws -> String {
     let (directory, copy) = (lease.directory, try copyFiles())
-    lease.renew()
-    guard lease.isHeld else { throw StoreReset.isInUse(directory) }
+    try lease.confirm()
     // The lost replacement had ended the logins of earlier jobs.
     if loss.hasTokenReplacement { try layout.requireNewToken() }
     // The terms come first, so that no master can start without skipping numbers.

@@ -32,10 +32,7 @@ package struct StoreReset: Sendable {
   package init(of data: String, _ store: EtcdStore?) async throws {
     (self.data, self.store) = (data, store)
     let directories = StoreLayout(data).directories(usesEtcd: store != nil)
-    leases = try directories.map { directory in
-      guard let lease = try FileLease.acquire(directory) else { throw Self.isInUse(directory) }
-      return lease
-    }
+    leases = try directories.map { try FileLease.acquireUnused($0) }
     // The term file replaces the lock as the sign that a master has led.
     for lease in leases {
       if let cluster = try ClusterID.read(in: lease.directory) { _ = try TermFile(under: lease, of: cluster) }
@@ -95,10 +92,7 @@ package struct StoreReset: Sendable {
   /// Renews the leases and checks that they are still held. On a network file system they expire, and the
   /// user may have taken a long time to confirm.
   private func confirmLeases() throws(Refusal) {
-    for lease in leases {
-      lease.renew()
-      if !lease.isHeld { throw Self.isInUse(lease.directory) }
-    }
+    for lease in leases { try lease.confirm() }
   }
 
   private func makeBackupDirectory(_ name: String) throws -> String {
@@ -181,5 +175,20 @@ package struct StoreReset: Sendable {
       "\(store) has no data to keep",
       hint: "leave --keep out to create a new cluster"
     )
+  }
+}
+
+// Commands that change a store hold the leases of its stopped masters.
+extension FileLease {
+  /// - Throws: `Refusal` if a master uses the directory.
+  static func acquireUnused(_ directory: String) throws -> FileLease {
+    guard let lease = try acquire(directory) else { throw StoreReset.isInUse(directory) }
+    return lease
+  }
+
+  /// Renews the lease before a write, because it expires on a network file system.
+  func confirm() throws(Refusal) {
+    renew()
+    guard isHeld else { throw StoreReset.isInUse(directory) }
   }
 }

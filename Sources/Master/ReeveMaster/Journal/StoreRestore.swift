@@ -39,10 +39,7 @@ package struct StoreRestore: Sendable {
     restored = try RestoredState(from: parts, at: backup.position)
     highestTerm = restored.state.term.rawValue
     let directories = layout.directories(usesEtcd: false) + layout.directories(usesEtcd: true)
-    leases = try directories.map { directory in
-      guard let lease = try FileLease.acquire(directory) else { throw StoreReset.isInUse(directory) }
-      return lease
-    }
+    leases = try directories.map { try FileLease.acquireUnused($0) }
     for usesEtcd in [false, true] {
       try checkCluster(layout.cluster(usesEtcd: usesEtcd), in: layout.data.quoted)
     }
@@ -107,10 +104,7 @@ package struct StoreRestore: Sendable {
         toPath: staging + "/backup"
       )
     }
-    for lease in leases {
-      lease.renew()
-      if !lease.isHeld { throw StoreReset.isInUse(lease.directory) }
-    }
+    for lease in leases { try lease.confirm() }
     if hasRetiredToken { try layout.requireNewToken() }
     guard let store else { return try replaceFiles(by: staging, as: layout.shared) }
     guard try wait({ try await store.clear() }) else { throw StoreReset.isInUse("the store") }
@@ -132,7 +126,7 @@ package struct StoreRestore: Sendable {
 
   private func replaceFiles(by staged: String, as target: String) throws {
     let replaced = layout.replaced(backup.cluster, by: "restored")
-    let tokenPath = layout.data + "/token"
+    let tokenPath = layout.token
     let hasToken = (try? Token.read(tokenPath).text) == backup.token
     for name in ["master", "masters", "term", StoreLayout.importName] + (hasToken ? [] : ["token"])
     where FileManager.default.fileExists(atPath: "\(layout.data)/\(name)") {

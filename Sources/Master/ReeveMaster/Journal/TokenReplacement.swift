@@ -40,10 +40,7 @@ package struct TokenReplacement: Sendable {
       )
     }
     (self.layout, self.store, self.cluster, self.trustsJobs) = (layout, store, cluster, trustsJobs)
-    leases = try layout.directories(usesEtcd: store != nil).map { directory in
-      guard let lease = try FileLease.acquire(directory) else { throw StoreReset.isInUse(directory) }
-      return lease
-    }
+    leases = try layout.directories(usesEtcd: store != nil).map { try FileLease.acquireUnused($0) }
     old = try access(layout.token, F_OK) == 0 ? Token.readTrusted(layout.token) : nil
   }
 
@@ -67,9 +64,7 @@ package struct TokenReplacement: Sendable {
       restored.apply(entries, at: position, wall, bytes: bytes, prepare: files.repairArchive)
     }
     let (change, _) = try prepare(after: restored.state)
-    // On a network file system, the lease expires.
-    lease.renew()
-    guard lease.isHeld else { throw StoreReset.isInUse(lease.directory) }
+    try lease.confirm()
     // An empty group follows, because a master cuts off the last one if it is damaged.
     for entries in [change.entries, []] {
       _ = try files.journal.append(encodeGroup(entries, at: restored.wall))

@@ -144,7 +144,7 @@ extension JournalError {
   }
 
   /// The last segment is missing, because the one before it is marked as continued.
-  static func lastMissing(_ path: String, position: UInt64, mark: Int, in last: String) -> JournalError {
+  static func lastMissing(_ path: String, mark: Int, in last: String) -> JournalError {
     JournalError(
       .segmentMissing,
       "\(path) is missing: \(last) refers to it at byte \(mark); nothing was changed",

@@ -120,12 +120,7 @@ struct JournalRecovery {
     if !isDry { try Descriptor(opening: path, flags: O_RDWR).sync() }
     let (image, walk) = try readFrames(path, first: first, limit: .max)
     if walk.isContinued {
-      throw JournalError.lastMissing(
-        self.path(of: walk.position),
-        position: walk.position,
-        mark: walk.end,
-        in: path
-      )
+      throw JournalError.lastMissing(self.path(of: walk.position), mark: walk.end, in: path)
     }
     if let laterFrame = image.frame(behind: walk.end, after: walk.position) {
       throw JournalError.damaged(

@@ -117,11 +117,10 @@ extension DataName {
 
   /// Hashes a path of a share (FNV-1a, mixed). The empty path is the share itself.
   package static func shareKey(_ set: String, _ path: String) -> UInt64 {
-    var hash: UInt64 = 0xcbf2_9ce4_8422_2325
-    for byte in set.utf8 { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
-    hash &*= 0x100_0000_01b3
-    for byte in path.utf8 { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
-    var mixer = SeededRandom(hash)
+    var hash = StableHash(set)
+    hash.add(0)
+    hash.add(path)
+    var mixer = SeededRandom(hash.value)
     return mixer.next()
   }
 }

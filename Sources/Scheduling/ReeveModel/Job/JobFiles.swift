@@ -60,6 +60,6 @@ extension DataName {
   /// For an object in S3, the version in its name replaces the checksum.
   package func digest(_ checksum: DataChecksum) -> UInt64 {
     let bytes: [UInt8] = Array(path.utf8) + (isObject ? Array(self.set.utf8) : checksum.bytes)
-    return bytes.reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
+    return bytes.reduce(into: StableHash()) { $0.add($1) }.value
   }
 }

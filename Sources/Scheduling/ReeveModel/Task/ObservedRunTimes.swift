@@ -59,18 +59,17 @@ package struct TaskKind: Hashable, Sendable {
 
   /// Hashes the kind of a task. A job without a name uses its ID, so it shares no estimates.
   package init(of template: TaskTemplate, in job: JobSpec) {
-    var hash: UInt64 = 0xcbf2_9ce4_8422_2325
-    func add(_ byte: UInt8) { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
+    var hash = StableHash()
     func add(_ text: String) {
-      for byte in text.utf8 { add(byte) }
+      hash.add(text)
       // This byte never occurs in UTF-8, so it separates the texts.
-      add(0xff)
+      hash.add(0xff)
     }
     add(job.user)
     add(job.name.isEmpty ? job.id.text : job.name)
     for word in template.command { add(word) }
     let resources = template.resources
     for amount in [resources.cpuMillis, resources.memory, resources.disk] { add(String(amount)) }
-    self.hash = hash
+    self.hash = hash.value
   }
 }

@@ -1009,7 +1009,7 @@ package nonisolated struct Reeve_V1_JobSubmitted: Sendable {
   /// the time limits of its tasks are constraints on "time-left"
   package var needsTimeLeft: Bool = false
 
-  /// of the submission; 0 in the journal
+  /// the term of the submission; 0 in the journal
   package var term: UInt32 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()

@@ -23,17 +23,11 @@ struct ListPools: Command {
 
   @concurrent func perform() async throws -> Int32 {
     let pools = try await connection.with { try await $0.pools() }
-    if machines { show(MachineRow.all(in: pools)) } else { show(pools.map { PoolRow($0) }) }
+    if machines { list.write(MachineRow.all(in: pools)) } else { list.write(pools.map { PoolRow($0) }) }
     guard !machines, [.table, .wide].contains(list.format) else { return ExitStatus.done }
     for pool in pools where !pool.reason.isEmpty {
       StandardOutput.line("\(pool.spec.name): \(pool.reason)")
     }
     return ExitStatus.done
-  }
-
-  private func show<R: Row>(_ rows: [R]) {
-    let output = ListOutput<R>(list.format)
-    output.page(rows)
-    output.end()
   }
 }

@@ -32,15 +32,17 @@ extension UserCall {
   {
     var active = try await activeTasks(selector)
     var count = try await execute(.resize(change), [selector])
+    let id = try commandID()
     // A repeat can find attempts that have started with the new request.
-    if let receipt = try await receipt(for: commandID()) {
+    if let receipt = try await receipt(for: id) {
       active.removeAll { $0.attempt >= receipt.nextAttempt }
     }
     var resources: Resources?
     let deadline = ContinuousClock.now + .seconds(5)
     for task in active {
-      do throws(Refusal) { resources = try await resizeAttempt(of: task, by: change, until: deadline) } catch
-      {
+      do throws(Refusal) {
+        resources = try await resizeAttempt(of: task, by: change, as: id, until: deadline)
+      } catch {
         guard count > 0 || active.count > 1 else { throw error }
         let extent = " (task \(task.fullName); \(Amounts.count(count, "task")) changed before)"
         throw Refusal(error.code, field: error.field, error.message + extent, hint: error.hint)
@@ -101,6 +103,7 @@ extension UserCall {
   private func resizeAttempt(
     of view: TaskView,
     by change: ResourceChange,
+    as id: CommandID?,
     until deadline: ContinuousClock.Instant
   ) async throws(Refusal) -> Resources? {
     guard let task = try await awaitStart(of: view, until: deadline) else { return nil }
@@ -114,7 +117,7 @@ extension UserCall {
     }
     var wire = Reeve_V1_ResizeRequest()
     (wire.attempt, wire.node) = (task.attempt.rawValue, task.node)
-    (wire.change, wire.key) = (Reeve_V1_ResourceChange(change), try commandID()?.key ?? 0)
+    (wire.change, wire.key) = (Reeve_V1_ResourceChange(change), id?.key ?? 0)
     let reply: Reeve_V1_ResizeReply
     do throws(Refusal) { reply = try await resize(wire) } catch {
       // The node only reports that it has too little free. Trying again can't help if it is too small.

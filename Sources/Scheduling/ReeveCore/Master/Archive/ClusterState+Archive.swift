@@ -61,6 +61,20 @@ extension ClusterState {
     remove(heads)
   }
 
+  /// Rejects the repeat of a submission whose job an incomplete archive hasn't found.
+  func checkIsNotLost(_ spec: JobSpec, among found: [ArchivedJob]) throws(Refusal) {
+    guard jobs.ids.job(withKey: spec.key) == nil,
+      !found.contains(where: { $0.parts[0].job.spec.key == spec.key }),
+      receipts.receipt(for: spec.receiptID) != nil
+    else { return }
+    throw Refusal(
+      .unavailable,
+      field: "archive",
+      "the leader's archive is incomplete, and lacks the finished job of this request ID",
+      hint: "try again when a healthy master leads"
+    )
+  }
+
   mutating func remove(_ heads: [JobNumber]) {
     let (parts, tasks) = (Set(heads.flatMap { jobs.parts(of: $0) }), jobs.tasks(of: heads))
     // The last writers of a path are the cheapest to remove.
@@ -69,12 +83,7 @@ extension ClusterState {
     for head in heads { pinnedVersions[head] = nil }
     // If the archive loses a job, this receipt keeps a repeat of its submission from running again.
     for head in heads where !jobs[head].spec.key.isEmpty {
-      let id = CommandID(
-        user: jobs[head].spec.user + "\njobs",
-        key: DataName.shareKey("", jobs[head].spec.key),
-        fingerprint: 0
-      )
-      receipts.add(makeReceipt(for: id, .count(0), at: jobs[head].submitted))
+      receipts.add(makeReceipt(for: jobs[head].spec.receiptID, .count(0), at: jobs[head].submitted))
     }
     cancellations.set(nil, of: tasks, in: jobs)
     writes.reopen(tasks, in: jobs)
@@ -209,5 +218,12 @@ extension JobTable {
       }
     }
     return waitingUsers
+  }
+}
+
+extension JobSpec {
+  /// Names the receipt of an archived job. Its user has a suffix, so that jobs displace no receipts of commands.
+  fileprivate var receiptID: CommandID {
+    CommandID(user: user + "\njobs", key: DataName.shareKey("", key), fingerprint: 0)
   }
 }

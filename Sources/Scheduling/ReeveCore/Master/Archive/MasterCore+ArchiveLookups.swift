@@ -63,19 +63,8 @@ extension MasterCore {
       if lookUp(relatives.map { .number($0) }, for: lookup, into: &effects) { return }
       if !isComplete {
         try missingJobs(of: event).checkFound(among: jobs, searched: lookup.keys, isQuery: event.isQuery)
-        if case .submitted(_, let spec, _) = event.unrestricted,
-          cluster.state.jobs.ids.job(withKey: spec.key) == nil,
-          !jobs.contains(where: { $0.parts[0].job.spec.key == spec.key }),
-          cluster.state.receipts.receipt(
-            for: CommandID(user: spec.user + "\njobs", key: DataName.shareKey("", spec.key), fingerprint: 0)
-          ) != nil
-        {
-          throw Refusal(
-            .unavailable,
-            field: "archive",
-            "the leader's archive is incomplete, and lacks the finished job of this request ID",
-            hint: "try again when a healthy master leads"
-          )
+        if case .submitted(_, let spec, _) = event.unrestricted {
+          try cluster.state.checkIsNotLost(spec, among: jobs)
         }
       }
       defer { cluster.archive.forgettable = [] }

@@ -130,12 +130,11 @@ extension Allocator {
       for node in holds.nodes(of: earlier.key) { taken[node] = true }
     }
     let suitable = holdableNodes(for: request, &cluster).members(besides: taken)
-    var nodes = cluster.nodes.awaitable(
+    let nodes = cluster.nodes.awaitable(
       among: suitable,
       planned: holds.nodes(of: request.key),
       in: cluster.state.registry
     )
-    if !request.scope.racks.isEmpty { nodes = nodes.filter { cluster.isAllowed($0, for: request) } }
     return cluster.nodes.domains(of: nodes, for: cluster.shapes[request.shape])
   }
 

@@ -52,7 +52,7 @@ extension MasterCore {
       )
       cluster.nodes.charge(charge, cluster.shapes.needs(of: offer.shape), to: rack)
     }
-    assignGang(task, to: offer.members.map { cluster.nodes.rooms[$0].number }, at: now, into: &effects)
+    assignGang(task, to: cluster.nodeNumbers(of: offer), at: now, into: &effects)
   }
 }
 

@@ -15,7 +15,7 @@ extension Cluster {
         let isJob = set == fileID.text || state.head(ofSet: set) != nil
         guard isJob ? input.utf8.contains(UInt8(ascii: "*")) || input.hasSuffix("/") : !spec.mayWaitForNodes
         else { continue }
-        let shares = known ?? shareNames.union(state.pools.table.snapshot.pools.flatMap { $0.pool.shares })
+        let shares = known ?? shareNames.union(state.pools.table.records.flatMap { $0.pool.shares })
         known = shares
         guard !shares.contains(set) else { continue }
         let field = "tasks[\(spec.taskTemplates.firstIndex(of: UInt32(i)) ?? 0)].inputs"
