@@ -91,10 +91,16 @@ def send_signal(pid, number):
 
 
 def free_address():
-    """An address whose port the kernel never assigns by itself, so that a master can restart on it."""
+    """An address whose port the kernel never assigns by itself, so that a master can restart on it.
+
+    Like `Loopback.freePorts`, it claims the UDP port with the same number. The claim ends with this process.
+    """
     while True:
-        port = random.randrange(12_000, 32_000)
-        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
+        port = random.randrange(22_000, 32_000)
+        with contextlib.suppress(OSError), socket.socket(type=socket.SOCK_DGRAM) as claim:
+            claim.bind(("127.0.0.1", port))
+            socket.create_server(("127.0.0.1", port)).close()
+            claim.detach()
             return f"127.0.0.1:{port}"
 
 

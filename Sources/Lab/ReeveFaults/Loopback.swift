@@ -1,18 +1,38 @@
 package import Glibc
+import Synchronization
 
 /// Ports of the loopback device.
 package enum Loopback {
+  /// The UDP sockets that claim the latest ports of `freePorts`.
+  private static let claims = Mutex<[Int32]>([])
+  /// Each claim costs a descriptor. Older ones belong to clusters that have ended.
+  private static let claimsMax = 200
+
   /// Returns free ports that the kernel never assigns automatically, so that a stopped role keeps its port.
+  ///
+  /// A port looks free until its role listens, and during a restart. This process therefore binds the UDP port with
+  /// the same number, and other callers skip it.
   package static func freePorts(_ count: Int) -> [Int] {
     var ports: [Int] = []
     while ports.count < count {
-      let port = Int.random(in: 12_000..<32_000)
-      let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
-      defer { close(descriptor) }
-      let isFree = withAddress(port: port) { bind(descriptor, $0, $1) } == 0
-      if isFree, !ports.contains(port) { ports.append(port) }
+      let port = Int.random(in: 22_000..<32_000)
+      guard let claim = boundSocket(SOCK_DGRAM.rawValue, port: port) else { continue }
+      claims.withLock { claims in
+        claims.append(claim)
+        if claims.count > claimsMax { close(claims.removeFirst()) }
+      }
+      guard let probe = boundSocket(SOCK_STREAM.rawValue, port: port) else { continue }
+      close(probe)
+      ports.append(port)
     }
     return ports
+  }
+
+  private static func boundSocket(_ type: UInt32, port: Int) -> Int32? {
+    let descriptor = socket(AF_INET, Int32(type | SOCK_CLOEXEC.rawValue), 0)
+    if withAddress(port: port, { bind(descriptor, $0, $1) }) == 0 { return descriptor }
+    close(descriptor)
+    return nil
   }
 
   package struct ListenFailure: Error, CustomStringConvertible {
