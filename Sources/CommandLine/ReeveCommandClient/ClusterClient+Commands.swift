@@ -126,9 +126,10 @@ extension ClusterClient {
   @concurrent package func promote(_ address: String?) async throws -> String {
     // Always names the successor, so that the call can be repeated. The answer may be lost when the old
     // leader exits.
-    let standbys = try await masters().dropFirst()
-    let successor =
-      address ?? standbys.min { ($0.faults.count, $0.lag) < ($1.faults.count, $1.lag) }?.address ?? ""
+    let healthiest = try await masters().dropFirst().min {
+      (MasterFaults(names: $0.faults), $0.lag) < (MasterFaults(names: $1.faults), $1.lag)
+    }
+    let successor = address ?? healthiest?.address ?? ""
     return try await change {
       try await $0.cluster.promoteMaster(.with { $0.address = successor }, options: $0.options).address
     }

@@ -12,11 +12,12 @@ package struct MasterFaults: OptionSet, Hashable, Comparable, Sendable {
   package static let journal = Self(rawValue: 4)
   package static let all: Self = [.archive, .disk, .journal]
 
+  private static let parts: [(Self, String)] = [(.archive, "archive"), (.disk, "disk"), (.journal, "journal")]
+
+  package init(names: [String]) { self.init(Self.parts.filter { names.contains($0.1) }.map { $0.0 }) }
+
   /// The names of the impaired parts, for users.
-  package var names: [String] {
-    let parts: [(Self, String)] = [(.archive, "archive"), (.disk, "disk"), (.journal, "journal")]
-    return parts.filter { contains($0.0) }.map { $0.1 }
-  }
+  package var names: [String] { Self.parts.filter { contains($0.0) }.map { $0.1 } }
 
   package static func < (a: Self, b: Self) -> Bool { a.rawValue < b.rawValue }
 }

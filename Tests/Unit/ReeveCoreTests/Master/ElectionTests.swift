@@ -21,6 +21,11 @@ import Testing
     )
   }
 
+  @Test func `clients rank the names of faults like the masters`() {
+    #expect(MasterFaults(names: MasterFaults.all.names) == .all)
+    #expect(MasterFaults(names: ["archive", "disk"]) < MasterFaults(names: ["journal"]))
+  }
+
   @Test func `the successor campaigns first, then the healthiest, and then all`() {
     let all = [Self.master("a", .disk), Self.master("b", .archive), Self.master("c", .journal)]
     func campaigners(_ successor: String, isLate: Bool = false) -> [Bool] {
