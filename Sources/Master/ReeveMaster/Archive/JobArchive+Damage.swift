@@ -56,7 +56,7 @@ extension JobArchive {
 
   private func scrub(pauseAfterFailure seconds: TimeInterval = 0) {
     let start = ContinuousClock.now
-    try? read(Self.verify)
+    if !file.isDamaged { try? read(Self.verify) }
     let due = ContinuousClock.now + max(Self.scrubPauseMin, (.now - start) * 1_000)
     do { try file.replaceDamaged(Self.salvage) } catch {
       Logger(label: "reeve.master").error("archive not salvaged", metadata: ["reason": "\(error)"])

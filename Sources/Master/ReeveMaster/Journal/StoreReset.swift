@@ -47,7 +47,7 @@ package struct StoreReset: Sendable {
         tasks: check?.tasks
       )
     } else {
-      let check = try? StoreCheck.run(on: data)
+      let check = try? StoreCheck.run(in: StoreLayout(data).shared, of: StoreLayout(data))
       loss = Loss(cluster: StoreLayout(data).cluster(usesEtcd: false), jobs: check?.jobs, tasks: check?.tasks)
     }
     guard loss.cluster != nil || FileManager.default.fileExists(atPath: "\(data)/agent") else {
