@@ -31,7 +31,7 @@ extension MasterCore {
 
   func holders(of task: TaskNumber, for asker: String) -> CheckpointHolders {
     let askerNode = cluster.state.registry.node(named: asker)
-    let ranked = rankedNodes(for: task)
+    let ranked = rankedNodes(for: task, among: cluster.fileKeepers)
     // Nodes of earlier attempts are included, because the last checkpoint may not have been copied.
     let formerNodes = (cluster.state.retryStates[task]?.pastAttempts ?? []).map(\.node).filter {
       cluster.mayKeepFiles($0)
@@ -74,10 +74,10 @@ extension MasterCore {
   ///
   /// The latter are in other racks than the first node. So each agent finds a holder outside its own rack, if
   /// there is one.
-  func rankedNodes(for task: TaskNumber) -> [NodeNumber] {
+  func rankedNodes(for task: TaskNumber, among keepers: [NodeNumber]) -> [NodeNumber] {
     var seedMixer = SeededRandom(task.rawValue)
     let seed = seedMixer.next()
-    let weights = cluster.fileKeepers.map { node in
+    let weights = keepers.map { node in
       var weight = SeededRandom(seed ^ UInt64(node.rawValue))
       return (node: node, weight: weight.next())
     }

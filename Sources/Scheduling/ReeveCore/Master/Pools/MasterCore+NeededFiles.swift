@@ -136,6 +136,7 @@ extension MasterCore {
   /// holder of a copy stays.
   private func checkpointsOfWaitingTasks(at now: WallTime) -> [NodeNumber: JobNumber] {
     var jobsByNode: [NodeNumber: JobNumber] = [:]
+    lazy var keepers = cluster.fileKeepers
     for (task, retryState) in cluster.state.retryStates {
       let job = cluster.state.jobs.job(of: task)
       let template = cluster.state.jobs[job].template(at: cluster.state.jobs[job].taskIndex(task))
@@ -149,7 +150,7 @@ extension MasterCore {
       if nodes.contains(where: {
         !cluster.state.registry.has($0) || !cluster.isUp($0) || cluster.interruption(of: $0) != nil
       }) {
-        nodes += rankedNodes(for: task)
+        nodes += rankedNodes(for: task, among: keepers)
       }
       for node in nodes { jobsByNode[node] = min(job, jobsByNode[node] ?? job) }
     }
