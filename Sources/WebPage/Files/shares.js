@@ -4,6 +4,7 @@ import { count, decimal, percent, size, span, sum } from './amounts.js';
 import { sentence } from './causes.js';
 import { draw, h, link, named, sortsBy, svg, table } from './dom.js';
 import { drawPolicy } from './policy.js';
+import { constraintText } from './spec.js';
 
 // More rows would make the page slow, or hide the rest.
 const [offersMax, linesMax, waitingJobsMax] = [20, 3, 50];
@@ -122,7 +123,7 @@ function slicesText({ count: number, nodeCount, resources, gpus, customResources
     `${count(number)} × `,
     nodeCount > 1 && `${count(nodeCount, 'node')} with `,
     amountsText({ cpus, memoryBytes: memoryBytes || null, diskBytes: diskBytes || null, customResources: custom }),
-    constraints.map(({ attribute, negated, values }) => named(`, ${attribute}${negated ? '!=' : '='}${values}`)),
+    constraints.map((constraint) => named(`, ${constraintText(constraint)}`)),
   ];
 }
 

@@ -92,3 +92,5 @@ export function commandOf(words) {
   const isScript = /(^|\/)((ba|da|k|z)?sh|python[\d.]*)$/.test(words[0]);
   return isScript ? script(words[at], words.with(at, 'SCRIPT')) : h('pre', line(words));
 }
+
+export const constraintText = ({ attribute, negated, values }) => `${attribute}${negated ? '!=' : '='}${values}`;

@@ -9,7 +9,7 @@ import { Output } from './output.js';
 import { quoted } from './page.js';
 import { fewest, Plot, usage } from './plot.js';
 import { sandboxOf } from './sandbox.js';
-import { commandOf, variables } from './spec.js';
+import { commandOf, constraintText, variables } from './spec.js';
 import { cancellations, reasonText, titleOf } from './states.js';
 import { frameworkTaskActions, hasEnded, taskActions, taskBadge, taskLink } from './tasks.js';
 
@@ -155,10 +155,7 @@ function drawDetails(holder, task) {
         Object.entries(details.customResources).map(([name, amount]) => name !== 'gpu' && `, ${name}=${amount}`),
         details.timeLimit && `, time limit ${span(details.timeLimit)}`,
       ),
-      details.prefer?.length > 0 && fact(
-        'Prefers',
-        details.prefer.map(({ attribute, negated, values }) => `${attribute}${negated ? '!=' : '='}${values}`).join(' and '),
-      ),
+      details.prefer?.length > 0 && fact('Prefers', details.prefer.map(constraintText).join(' and ')),
       ...Object.entries(details.resourceIds).map(([name, ids]) => fact(`Assigned ${name}`, ids.replaceAll(',', ', '))),
       details.perNode > 0 && fact('Ranks', `${count(details.perNode)} per node`),
       task.startTime && usage && fact(

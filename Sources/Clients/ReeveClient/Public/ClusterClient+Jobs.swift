@@ -38,19 +38,17 @@ extension ClusterClient {
     }
     prepare(&prepared.tasks, &defaults)
     prepared.defaults = defaults
-    let (spec, requestID) = (prepared, UUID().uuidString)
+    let spec = prepared
     guard spec.tasks.count > Self.chunkTasks else {
       return try await call {
-        let request = Reeve_Api_V1_CreateJobRequest.with {
-          ($0.spec, $0.jobID, $0.requestID) = (spec, id, requestID)
-        }
+        let request = Reeve_Api_V1_CreateJobRequest.with { ($0.spec, $0.jobID) = (spec, id) }
         return try await $0.jobs.createJob(request, options: $0.options)
       }
     }
     return try await call { services in
       try await services.jobs.createJobFromStream(options: services.options) { writer in
         var first = Reeve_Api_V1_CreateJobFromStreamRequest()
-        (first.spec, first.jobID, first.requestID) = (spec, id, requestID)
+        (first.spec, first.jobID) = (spec, id)
         first.spec.tasks = []
         try await writer.write(first)
         for start in stride(from: 0, to: spec.tasks.count, by: Self.chunkTasks) {
@@ -72,6 +70,7 @@ extension ClusterClient {
     var (spec, defaults) = (spec, spec.defaults)
     prepare(&spec.tasks, &defaults)
     spec.defaults = defaults
+    // The stream carries many jobs, so its header can't identify this one.
     let request = Reeve_Api_V1_CreateJobRequest.with {
       ($0.spec, $0.jobID, $0.requestID) = (spec, id, UUID().uuidString)
     }
@@ -107,7 +106,7 @@ extension ClusterClient {
     let uploads: [String] = if let directory { try await upload(directory, jobFile: jobFile) } else { [] }
     let request = Reeve_Api_V1_CreateJobRequest.with {
       ($0.submitter.uploads, $0.fileOptions) = (uploads, options)
-      ($0.jobFile, $0.jobID, $0.requestID) = (jobFile, id, UUID().uuidString)
+      ($0.jobFile, $0.jobID) = (jobFile, id)
       ($0.submitter.directory, $0.submitter.env) = (FileManager.default.currentDirectoryPath, inherited)
     }
     return try await call { try await $0.jobs.createJob(request, options: $0.options) }
@@ -122,7 +121,7 @@ extension ClusterClient {
     var (tasks, defaults) = (tasks, Reeve_Api_V1_TaskSpec())
     prepare(&tasks, &defaults)
     let request = Reeve_Api_V1_AddTasksRequest.with {
-      ($0.jobID, $0.tasks, $0.defaults, $0.requestID) = (job, tasks, defaults, UUID().uuidString)
+      ($0.jobID, $0.tasks, $0.defaults) = (job, tasks, defaults)
     }
     return try await call { try await $0.jobs.addTasks(request, options: $0.options).taskIds }
   }

@@ -49,7 +49,7 @@ def test_a_submission_is_repeated_with_the_same_request_id() -> None:
     ids = []
 
     def create(request: job_service_pb2.CreateJobRequest, context: grpc.ServicerContext) -> job_pb2.Job:
-        ids.append(request.request_id)
+        ids.append(dict(context.invocation_metadata())["idempotency-key"])
         if len(ids) == 1:
             context.abort(grpc.StatusCode.UNAVAILABLE, "the answer was lost")
         return job_pb2.Job(job_id="7")

@@ -2,7 +2,6 @@
 
 import math
 import os
-import uuid
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 from pathlib import Path
@@ -145,7 +144,6 @@ class Client:
             tasks=messages,
             defaults=defaults,
             allow_pending=allow_pending,
-            request_id=uuid.uuid4().hex,
         )
         return decode_job(self._connection.call("JobService/AddTasks", request, jobs_pb.AddTasksResponse).job)
 

@@ -2,7 +2,6 @@
 
 import os
 import re
-import uuid
 from collections.abc import Iterable, Sequence
 from typing import Any
 
@@ -64,7 +63,7 @@ def create_job(
     connection: Connection, tasks: Iterable[TaskSpec], settings: dict[str, Any]
 ) -> tuple[str, Message | Sequence[Message]]:
     """Returns the method to call, and its request or requests."""
-    job_id, request_id = settings.pop("id", ""), uuid.uuid4().hex
+    job_id = settings.pop("id", "")
     resume = encode_resume(settings.pop("resume", None))
     own = {key: settings.pop(key) for key in _JOB_FIELDS if key in settings}
     defaults, messages = prepare_tasks(connection, tasks, settings)
@@ -72,9 +71,9 @@ def create_job(
     if not job.open:
         job.local_files.CopyFrom(local_files.of_tasks(defaults, messages))
     if len(messages) <= _TASKS_PER_MESSAGE:
-        request = pb.CreateJobRequest(spec=job, job_id=job_id, request_id=request_id, resume=resume)
+        request = pb.CreateJobRequest(spec=job, job_id=job_id, resume=resume)
         return "JobService/CreateJob", request
-    requests = [pb.CreateJobFromStreamRequest(spec=job, job_id=job_id, request_id=request_id, resume=resume)]
+    requests = [pb.CreateJobFromStreamRequest(spec=job, job_id=job_id, resume=resume)]
     requests += [
         pb.CreateJobFromStreamRequest(tasks=messages[start : start + _TASKS_PER_MESSAGE])
         for start in range(_TASKS_PER_MESSAGE, len(messages), _TASKS_PER_MESSAGE)
@@ -88,4 +87,4 @@ def create_job_from_file(text: str, job_id: str, uploads: list[str]) -> pb.Creat
     submitter = pb.Submitter(
         directory=os.getcwd(), env=spec.inherited_environment(), umask=spec.inherited_umask(), uploads=uploads
     )
-    return pb.CreateJobRequest(job_file=text, job_id=job_id, request_id=uuid.uuid4().hex, submitter=submitter)
+    return pb.CreateJobRequest(job_file=text, job_id=job_id, submitter=submitter)
