@@ -5,7 +5,7 @@ import os
 import sqlite3
 
 from servers import Servers
-from support import PATIENCE_SECONDS, checked_output, wait_for
+from support import PATIENCE_SECONDS, wait_for
 
 # The jobs of a virtual node move at once, because it has no files to sync.
 FAILING_NODE = ["--virtual=1", "--fail=1"]
@@ -21,9 +21,6 @@ class Archiving(Servers):
 
     def start_master(self, *options, name="a"):
         return super().start_master("--archive-after=0", "--snapshot-every=1B", *self.store, *options, name=name)
-
-    def do(self, *words):
-        return checked_output(self.patiently(*words))
 
     def await_move(self):
         """Waits until the master's state has no jobs."""

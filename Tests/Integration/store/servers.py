@@ -1,10 +1,11 @@
 """Servers with their own data directories, and an agent that outlives them."""
 
+import os
 import re
 import shutil
 
 import support
-from support import free_address, wait_for
+from support import checked_output, free_address, wait_for
 
 
 def start_etcd(cluster, quota_bytes=8 << 20):
@@ -15,6 +16,11 @@ def start_etcd(cluster, quota_bytes=8 << 20):
     cluster.environment.update(ETCDCTL_ENDPOINTS=address, ETCDCTL_COMMAND_TIMEOUT="60s", ETCDCTL_DIAL_TIMEOUT="60s")
     wait_for("etcd", lambda: cluster.run("etcdctl", "endpoint", "health").returncode == 0)
     return f"--store=etcd://{address}/test?lease=30s"
+
+
+def flip(path, offset, bit=0):
+    with open(path, "r+b", buffering=0) as file:
+        os.pwrite(file.fileno(), bytes([os.pread(file.fileno(), 1, offset)[0] ^ 1 << bit]), offset)
 
 
 class Servers(support.Cluster):
@@ -51,6 +57,9 @@ class Servers(support.Cluster):
 
     def patiently(self, command, *words):
         return self.try_reeve(command, "--connect-timeout", "2m", *words)
+
+    def do(self, *words):
+        return checked_output(self.patiently(*words))
 
     def rejection(self, *words):
         ended = self.try_reeve(*words)

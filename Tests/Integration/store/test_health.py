@@ -11,7 +11,7 @@ import time
 import pytest
 
 from archiving import FAILING_NODE, Archiving, started
-from servers import start_etcd
+from servers import flip, start_etcd
 from support import PATIENCE_SECONDS, free_address, output_of, wait_for
 
 pytestmark = [pytest.mark.etcd, pytest.mark.needs("etcd", "etcdctl"), pytest.mark.long]
@@ -37,11 +37,6 @@ def use_up_journal(cluster):
 def execute(archive, statement):
     with contextlib.closing(sqlite3.connect(archive, timeout=PATIENCE_SECONDS, isolation_level=None)) as database:
         return database.execute(statement).fetchall()
-
-
-def flip(archive, offset, bit=0):
-    with open(archive, "r+b", buffering=0) as file:
-        os.pwrite(file.fileno(), bytes([os.pread(file.fileno(), 1, offset)[0] ^ 1 << bit]), offset)
 
 
 class Pair(Archiving):

@@ -6,24 +6,15 @@ import pathlib
 
 import pytest
 
-from servers import Servers, start_etcd
-from support import PATIENCE_SECONDS, checked_output, wait_for
+from servers import Servers, flip, start_etcd
+from support import PATIENCE_SECONDS, wait_for
 
 pytestmark = [pytest.mark.etcd, pytest.mark.needs("etcd", "etcdctl")]
 
 FILES = ["journal/*.segment", "snapshots/*/part-0", "snapshots/*/manifest", "history/*.ends", "history/*.details", "term"]
 
 
-def flip(path, offset):
-    content = bytearray(path.read_bytes())
-    content[offset] ^= 1
-    path.write_bytes(content)
-
-
 class Damaged(Servers):
-    def do(self, *words):
-        return checked_output(self.patiently(*words))
-
     def submit(self):
         return int(self.do("submit", "-q", "--hold", "--", "true"))
 
@@ -85,6 +76,27 @@ def test_a_repair_lists_the_losses_keeps_a_copy_and_skips_numbers():
     assert cluster.exit_code() == 7
     assert cluster.submit() > lost
     cluster.retry()
+    cluster.close()
+
+
+def test_a_repair_that_loses_a_new_token_requires_another_one():
+    cluster = Damaged()
+    cluster.start_master()
+    cluster.do("submit", "--id=open", "--open")
+    cluster.do("submit", "--job=open", "--hold", "--", "true")
+    journal, end = cluster.journal_end()
+    cluster.submit()
+    cluster.stop()
+    assert cluster.reeve("store", "check").startswith("2 jobs")
+    cluster.reeve("token", "replace", "--yes")
+    flip(journal, end + 24)
+    for manifest in cluster.directory.glob("a/master/snapshots/*/manifest"):
+        flip(manifest, 20)
+    cluster.reeve("store", "repair", "--yes")
+    assert "reeve token replace" in cluster.rejection("master")
+    cluster.reeve("token", "replace", "--yes")
+    cluster.start_master()
+    assert cluster.do("ps", "--all", "-o", "name").split() == ["open"]
     cluster.close()
 
 
