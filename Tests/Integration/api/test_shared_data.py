@@ -169,6 +169,8 @@ def test_bad_input_has_a_clear_result():
     os.mkfifo(disk / "pipe")
     refused = site.try_reeve("agent", "--name=wrong", "--allow-root", f"--share=set={disk}/none")
     assert refused.returncode != 0 and "isn't a directory" in refused.stderr
+    refused = site.try_reeve("agent", "--name=wrong", "--allow-root", f"--share=a/b={disk}")
+    assert refused.returncode != 0 and "a/b" in refused.stderr
     for path, words in {"loop": "circle", "o*/a.log": "leaves the share", "pipe": "regular", "no*": "matches no file"}.items():
         assert words in site.read("bare", path).stderr
     assert site.read("a", "file", f"chmod +x {disk}/file").returncode == 0

@@ -177,6 +177,8 @@ import Testing
     #expect(throws: SnapshotFlaw.self) { try restore(parts + [.setbacks([retryState])]) }
     let outputs = NumberedTask(task: TaskNumber(.max), value: TaskOutputs())
     #expect(throws: SnapshotFlaw.self) { try restore(parts + [.outputs([outputs])]) }
+    let start = TaskStart(attempt: AttemptID(1), task: TaskNumber(.max), node: NodeNumber(1), started: .none)
+    #expect(throws: SnapshotFlaw.self) { try restore(parts + [.unitGrants([start])]) }
   }
 }
 

@@ -36,6 +36,15 @@ import Testing
     }
   }
 
+  @Test func `a journal that is cut between two frames can be continued`() throws {
+    try files.append([payload(1), payload(2), payload(3)])
+    let offset = TemporaryJournal.offsets(of: [40])[1]
+    try files.change(try files.segments()[0]) { $0.removeSubrange(offset...) }
+    #expect(try files.payloads() == [payload(1)])
+    #expect(try files.open().append(payload(9)) == 2)
+    #expect(try files.payloads() == [payload(1), payload(9)])
+  }
+
   private func salvagedPositions() throws -> [UInt64] {
     var positions: [UInt64] = []
     try JournalFiles(directory: files.directory).salvage(of: 7) { position, _ in positions.append(position) }
