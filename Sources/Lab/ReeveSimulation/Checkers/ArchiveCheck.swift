@@ -21,10 +21,8 @@ struct ArchiveCheck: Checker {
       state.apply(entry)
       var returned = state
       for job in heads.compactMap({ movedJobs[$0] }) { returned.apply(.jobUnarchived(job)) }
-      // The receipts of archived jobs stay until they expire.
-      let parts = [returned, before].map {
-        Self.parts(of: $0).filter { if case .receipts = $0 { false } else { true } }
-      }
+      let latest = heads.map { before.jobs[$0].submitted.microseconds }.max() ?? 0
+      let parts = [returned, before].map { Self.lastingParts(of: $0, at: latest) }
       guard parts[0] == parts[1], returned.jobs.jobs == before.jobs.jobs else {
         return ["jobs \(heads) would return changed"]
       }
@@ -51,6 +49,16 @@ struct ArchiveCheck: Checker {
         && restored.templates == state.templates
       return isSame ? [] : ["a snapshot restores another state"]
     } catch { return ["a snapshot is rejected: \(error)"] }
+  }
+
+  /// Leaves out the receipts that a move may change: those of archived jobs, and those that are over a day old.
+  private static func lastingParts(of state: ClusterState, at microseconds: Int64) -> [SnapshotPart] {
+    let oldest = microseconds - TimeSpan.seconds(86_400).microseconds
+    return parts(of: state).compactMap { part in
+      guard case .receipts(let rows) = part else { return part }
+      let lasting = rows.filter { $0.issued.microseconds >= oldest && !$0.id.user.hasSuffix("\njobs") }
+      return lasting.isEmpty ? nil : .receipts(lasting)
+    }
   }
 
   private static func parts(of state: ClusterState) -> [SnapshotPart] {
