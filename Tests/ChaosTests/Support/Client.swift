@@ -70,21 +70,54 @@ final class Client: Sendable {
     }
   }
 
-  /// Creates a token, and later repeats that as if the answer was lost. Each effect would be a further token.
+  /// Creates a token, loses the answer, and repeats the call twice. Each effect would be a further token.
   private func repeatCommand(for job: Workload.Job) async throws {
     guard let again = job.again else { return }
     let (user, operation) = (job.spec.id.text, UInt64.random(in: 0 ... .max))
     let request = Reeve_Api_V1_CreateTokenRequest.with { $0.user = user }
-    for pause in [0, again] {
-      try await Task.sleep(for: .milliseconds(pause))
-      let id = try await insist("token for \(user)") { client in
-        try await client.call { services in
-          try await RequestIDs.$current.withValue(RequestIDs(operation: operation)) {
-            try await services.cluster.createToken(request, options: services.options).token.tokenID
-          }
+    let create: @concurrent @Sendable (ClusterClient) async throws -> String = { client in
+      try await client.call { services in
+        try await RequestIDs.$current.withValue(RequestIDs(operation: operation)) {
+          try await services.cluster.createToken(request, options: services.options).token.tokenID
         }
       }
+    }
+    // Another fault may get in the way. Then it is unknown whether the command has arrived.
+    do { try await loseAnswer(of: create, user: user) } catch let refusal as Refusal
+      where refusal.code == .unavailable
+    {}
+    for pause in [0, again] {
+      try await Task.sleep(for: .milliseconds(pause))
+      let id = try await insist("token for \(user)", create)
       record.withLock { $0.tokensAnswered.append((user, id)) }
+    }
+  }
+
+  /// Calls over a connection that passes no answer, and breaks it when the leader lists the user's token.
+  private func loseAnswer(
+    of create: @escaping @concurrent @Sendable (ClusterClient) async throws -> String,
+    user: String
+  ) async throws {
+    try await attempt { [address] observer in
+      var detour = address
+      let proxy = try Proxy(to: address.addresses[0].port)
+      defer { proxy.close() }
+      detour.addresses = [Address(host: "127.0.0.1", port: proxy.port)]
+      let client = ClusterClient(detour)
+      defer { client.close() }
+      _ = try await client.nodes()
+      proxy.cut("", .stallDown)
+      let call = Task { try await create(client) }
+      defer { call.cancel() }
+      var users: [String] = []
+      while !users.contains(user) {
+        try await Task.sleep(for: .milliseconds(100))
+        users = try await observer.call {
+          try await $0.cluster.listTokens(.with { $0.pageSize = 10_000 }, options: $0.options).tokens.map(
+            \.user
+          )
+        }
+      }
     }
   }
 
