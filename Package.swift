@@ -293,18 +293,28 @@ let package = Package(
       ] + grpc,
       swiftSettings: strict
     ),
+    .target(name: "ReeveConsole", dependencies: ["ReeveModel", "ReeveOutput"], swiftSettings: strict),
+    .target(
+      name: "ReeveSlurm",
+      dependencies: [
+        "ReeveModel", "ReeveAPI", "ReeveClient", "ReeveConsole", "ReeveJobFile", "ReeveOutput", grpcCore,
+        swiftProtobuf,
+      ],
+      swiftSettings: strict
+    ),
     .target(
       name: "ReeveCLI",
       dependencies: [
         "ReeveModel", "ReeveCore", "ReeveJobFile", "ReeveMaster", "ReeveRack", "ReeveAgent", "ReeveRuntime",
         "ReeveClient", "ReeveOutput", "ReeveReplication", "ReeveEtcd", "ReeveGateway", "ReeveProcess",
-        "ReeveAPI", "ReeveCommandClient", "ReeveCloud", "CGlibc", arguments, log, swiftProtobuf,
+        "ReeveAPI", "ReeveCommandClient", "ReeveConsole", "ReeveSlurm", "ReeveCloud", "CGlibc", arguments,
+        log, swiftProtobuf,
       ],
       swiftSettings: strict
     ),
     .executableTarget(
       name: "ReeveProgram",
-      dependencies: ["ReeveCLI", "CStartup"],
+      dependencies: ["ReeveCLI", "ReeveSlurm", "CStartup"],
       swiftSettings: strict,
       linkerSettings: selfContained
     ),
@@ -447,7 +457,7 @@ let folders = [
     "ReeveAgent", "ReeveNode", "ReeveSpawn", "ReeveStep", "ReevePMIx", "ReeveRelay", "ReeveDriver",
   ],
   "Sources/Clients": ["ReeveAPI", "ReeveClient", "ReeveFramework"],
-  "Sources/CommandLine": ["ReeveCLI", "ReeveCommandClient", "ReeveProgram"],
+  "Sources/CommandLine": ["ReeveCLI", "ReeveCommandClient", "ReeveConsole", "ReeveProgram", "ReeveSlurm"],
   "Sources/Shared": [
     "ReeveRuntime", "ReeveWire", "ReeveJobFile", "ReeveOutput", "ReeveProcess", "ReeveCloud", "ReeveStorage",
   ],

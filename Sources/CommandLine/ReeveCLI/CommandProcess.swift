@@ -1,5 +1,6 @@
 package import ArgumentParser
 import Glibc
+@_exported import ReeveConsole
 import ReeveOutput
 import ReeveRuntime
 

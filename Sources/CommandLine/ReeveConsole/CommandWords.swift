@@ -2,10 +2,10 @@ import Glibc
 import ReeveModel
 
 /// The words of the command line.
-enum CommandWords {
+package enum CommandWords {
   /// - Returns: all words but the program's.
   /// - Throws: `UsageError` with the first word that isn't UTF-8.
-  static func read() throws(UsageError) -> [String] {
+  package static func read() throws(UsageError) -> [String] {
     var words: [String] = []
     words.reserveCapacity(Int(CommandLine.argc))
     // `CommandLine.arguments` would replace bytes that aren't UTF-8.

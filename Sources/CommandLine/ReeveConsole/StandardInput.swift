@@ -2,19 +2,21 @@ import Glibc
 import ReeveModel
 
 /// Standard input of this process, or a file in its place.
-enum StandardInput {
+package enum StandardInput {
   /// The beginning of an input.
-  struct InputHead: Sendable {
-    var bytes: [UInt8] = []
+  package struct InputHead: Sendable {
+    package var bytes: [UInt8]
     /// Whether nothing follows.
-    var isWhole = true
+    package var isWhole: Bool
+
+    package init(bytes: [UInt8] = [], isWhole: Bool = true) { (self.bytes, self.isWhole) = (bytes, isWhole) }
   }
 
   private static let headBytes = 64 << 10
   private static let chunkBytes = 256 << 10
 
   /// Reads what is there already. A short input then travels with its job.
-  static func head() throws(UsageError) -> InputHead {
+  package static func head() throws(UsageError) -> InputHead {
     var bytes: [UInt8] = []
     guard isatty(STDIN_FILENO) == 0 else { return InputHead(isWhole: false) }
     while bytes.count < headBytes {
@@ -31,7 +33,7 @@ enum StandardInput {
   }
 
   /// Waits for the next bytes. Empty: the input has ended.
-  static func next() async throws(UsageError) -> [UInt8] {
+  package static func next() async throws(UsageError) -> [UInt8] {
     let result = await onOwnThread { () -> Result<[UInt8], UsageError> in
       // A terminal stops a process in the background that reads from it.
       while isatty(STDIN_FILENO) == 1, tcgetpgrp(STDIN_FILENO) != getpgrp() { sleep(1) }
@@ -42,7 +44,7 @@ enum StandardInput {
 
   /// Reads a whole file. `-`: standard input.
   /// - Throws: `Refusal` if it is too large for a job.
-  static func read(_ path: String) throws -> [UInt8] {
+  package static func read(_ path: String) throws -> [UInt8] {
     let file = path == "-" ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC)
     guard file >= 0 else { throw unreadable(path) }
     defer { if path != "-" { close(file) } }

@@ -2,15 +2,15 @@ import Glibc
 import ReeveModel
 
 /// The variables of this process. A value that isn't UTF-8 is rejected: `String(cString:)` would change it silently.
-enum ProcessEnvironment {
+package enum ProcessEnvironment {
   /// - Returns: `nil` if the variable isn't set.
-  static func value(of name: String) throws(UsageError) -> String? {
+  package static func value(of name: String) throws(UsageError) -> String? {
     guard let value = getenv(name) else { return nil }
     return try text(of: value, name: name, advice: "write \(name)=VALUE with a value in UTF-8")
   }
 
   /// All variables whose names `isWanted` accepts, by name.
-  static func all(where isWanted: (String) -> Bool) throws(UsageError) -> [String: String] {
+  package static func all(where isWanted: (String) -> Bool) throws(UsageError) -> [String: String] {
     var variables: [String: String] = [:]
     var pointer = environ
     while let entry = pointer.pointee {
@@ -31,7 +31,7 @@ enum ProcessEnvironment {
   }
 
   /// Checks the variables that Reeve reads itself, most of them paths. An agent also gives some to its tasks.
-  static func check(for commandName: String?) throws(UsageError) {
+  package static func check(for commandName: String?) throws(UsageError) {
     var names = [
       "REEVE_ADDRESS", "REEVE_CLUSTER", "REEVE_DATA", "REEVE_LOGIN_SOCKET", "REEVE_SPAWN", "REEVE_STORE",
       "REEVE_TOKEN_FILE",

@@ -5,7 +5,7 @@ import ReeveRuntime
 ///
 /// `onThread` takes one of Dispatch's threads, and there is one for each CPU. If all of them wait, other work
 /// stops until Dispatch adds a thread, which takes up to a second.
-func onOwnThread<Result: Sendable>(_ body: @escaping @Sendable () -> Result) async -> Result {
+package func onOwnThread<Result: Sendable>(_ body: @escaping @Sendable () -> Result) async -> Result {
   let reply = Promise<Result>()
   Thread.detachNewThread { reply.fulfill(body()) }
   return await reply.value

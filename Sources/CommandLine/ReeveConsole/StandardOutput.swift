@@ -10,10 +10,10 @@ package enum StandardOutput {
   package static func write(_ text: String) { write(bytes: text.utf8) }
   package static func line(_ text: String) { write(text + "\n") }
 
-  static func write(bytes: some Collection<UInt8>) { write { $0.append(contentsOf: bytes) } }
+  package static func write(bytes: some Collection<UInt8>) { write { $0.append(contentsOf: bytes) } }
 
   /// Lets `add` append to the buffer, and writes the buffer out if it is full.
-  static func write(_ add: (inout [UInt8]) -> Void) {
+  package static func write(_ add: (inout [UInt8]) -> Void) {
     let isFull = buffer.withLock { buffer in
       add(&buffer)
       return buffer.count >= room
@@ -38,24 +38,24 @@ package enum StandardOutput {
 
   /// Writes at once. A closed pipe is ignored, because the command continues without a reader.
   /// - Throws: `OutputError` if the text can't be written for another reason.
-  static func announce(_ text: String) throws(OutputError) {
+  package static func announce(_ text: String) throws(OutputError) {
     do { try writeNow(text) } catch { if error.reason != EPIPE { throw error } }
   }
 
   /// Closes standard output at the end of the process. Some file systems report a full disk only here.
-  static func close() {
+  package static func close() {
     flush()
     if Glibc.close(STDOUT_FILENO) != 0 { abandon("standard output") }
   }
 
-  static var isTerminal: Bool { isatty(STDOUT_FILENO) == 1 }
+  package static var isTerminal: Bool { isatty(STDOUT_FILENO) == 1 }
 }
 
 /// Output that can't be written, such as to a full disk.
 package struct OutputError: Error, CustomStringConvertible {
-  let stream: String
+  package let stream: String
   /// The value of `errno`.
-  let reason: Int32
+  package let reason: Int32
 
   package var description: String { "can't write \(stream): \(String(cString: strerror(reason)))" }
 
@@ -67,31 +67,31 @@ package struct OutputError: Error, CustomStringConvertible {
 }
 
 /// Output of a task that is passed on at once.
-enum TaskOutput {
-  static func write(_ bytes: [UInt8], isStderr: Bool) throws(OutputError) {
+package enum TaskOutput {
+  package static func write(_ bytes: [UInt8], isStderr: Bool) throws(OutputError) {
     guard !writeAll(bytes, to: isStderr ? STDERR_FILENO : STDOUT_FILENO) else { return }
     throw OutputError(stream: isStderr ? "standard error" : "standard output", reason: errno)
   }
 }
 
-enum StandardError {
+package enum StandardError {
   /// Writes a message of Reeve. Errors are ignored, because the exit code says the same.
-  static func write(_ text: String) { _ = writeAll(Array(text.utf8), to: STDERR_FILENO) }
+  package static func write(_ text: String) { _ = writeAll(Array(text.utf8), to: STDERR_FILENO) }
 
   /// Writes `reeve: MESSAGE`, and the next step as `hint: HINT` unless that is empty.
-  static func notice(_ message: String, hint: String = "") {
+  package static func notice(_ message: String, hint: String = "") {
     write("reeve: \(message)\n" + (hint.isEmpty ? "" : "hint: \(hint)\n"))
   }
 
   /// Writes output of a task. If that fails, the process ends with an error.
-  static func write(output bytes: [UInt8]) {
+  package static func write(output bytes: [UInt8]) {
     if !writeAll(bytes, to: STDERR_FILENO) { abandon("standard error") }
   }
 
-  static var isTerminal: Bool { isatty(STDERR_FILENO) == 1 }
+  package static var isTerminal: Bool { isatty(STDERR_FILENO) == 1 }
 
   /// The width of the terminal in columns, or 80 if it is unknown.
-  static var width: Int {
+  package static var width: Int {
     var size = winsize()
     guard ioctl(STDERR_FILENO, UInt(TIOCGWINSZ), &size) == 0, size.ws_col > 0 else { return 80 }
     return Int(size.ws_col)

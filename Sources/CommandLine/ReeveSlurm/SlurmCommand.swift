@@ -1,0 +1,47 @@
+import ReeveConsole
+import ReeveJobFile
+
+/// One of Slurm's commands. `--help`, `--usage`, `--version` and `-V` need no option.
+protocol SlurmCommand: Sendable {
+  associatedtype Option: GetoptOption
+
+  /// The words after the command's name in its help, such as `[OPTIONS] JOB...`.
+  static var usage: String { get }
+  /// Whether the operands are a program and its arguments. Invalid options then have the exit status 255.
+  static var startsProgram: Bool { get }
+
+  /// - Returns: the exit status.
+  static func run(_ arguments: GetoptArguments<Option>, on cluster: SlurmCluster) async throws -> Int32
+}
+
+extension SlurmCommand {
+  static var startsProgram: Bool { false }
+
+  static func run(words: [String]) async throws -> Int32 {
+    let arguments: GetoptArguments<Option>
+    do throws(GetoptError) { arguments = try GetoptArguments(words, stopsAtOperand: startsProgram) } catch {
+      switch error.spelling {
+      case "--version", "-V": StandardOutput.line("slurm \(SlurmProgram.version)")
+      case "--help", "--usage", "-h": StandardOutput.write(help)
+      default: throw SlurmError(error, status: startsProgram ? SlurmError.optionStatus : 1)
+      }
+      return 0
+    }
+    return try await run(arguments, on: SlurmCluster())
+  }
+
+  private static var help: String {
+    let options = Option.allCases.map { option in
+      let value = option.needsValue ? " VALUE" : option.allowsValue ? " [=VALUE]" : ""
+      return "  \(option.spellings.joined(separator: ", "))\(value)\n"
+    }
+    return """
+      Usage: \(SlurmProgram.name) \(usage)
+
+      This command is part of Reeve. See "Coming from Slurm" in its manual.
+
+      Options:
+      \(options.sorted().joined())
+      """
+  }
+}
