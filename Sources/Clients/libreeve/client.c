@@ -1,7 +1,6 @@
 #define _GNU_SOURCE
 #include "client.h"
 
-#include <errno.h>
 #include <grpc/slice.h>
 #include <grpc/support/alloc.h>
 #include <grpc/support/time.h>
@@ -11,7 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "stream.h"
 
@@ -181,12 +179,8 @@ static int call_once(reeve_client *client, struct call *call, const char *id, gr
 int client_call(reeve_client *client, struct call *call) {
   if (!client->is_open) return client_fail(client, REEVE_INVALID, "the client isn't open; check the result of reeve_client_open");
   // All tries have the same request ID, so that the call takes effect once.
-  unsigned long long random[2];
-  if (getrandom(random, sizeof random, 0) != sizeof random) {
-    return client_fail(client, REEVE_UNAVAILABLE, "can't make a request ID: %s; try again", strerror(errno));
-  }
-  char id[33];
-  snprintf(id, sizeof id, "%016llx%016llx", random[0], random[1]);
+  char id[REQUEST_ID_SIZE];
+  stream_make_request_id(id);
   grpc_slice request = pack(call->request);
   int status;
   for (int64_t since = now_micros();;) {

@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/random.h>
 
 #include "session.h"
 #include "tasks.h"
@@ -212,13 +211,6 @@ static int check_offers(reeve *r, const uint64_t *offers, size_t count, const ch
   return 0;
 }
 
-/// Writes 64 random bits in hexadecimal. That is enough to make a collision unlikely.
-static void make_request_id(char text[17]) {
-  uint64_t number;
-  if (getrandom(&number, sizeof number, 0) != sizeof number) abort();
-  snprintf(text, 17, "%016" PRIx64, number);
-}
-
 /// Counts one slice per task, in the order of the open offers. Free the result with `gpr_free`.
 static struct taken *estimate_taken(const struct offer_book *book, const uint64_t *offers, size_t offer_count, size_t tasks) {
   struct taken *taken = gpr_malloc(offer_count * sizeof *taken);
@@ -238,8 +230,8 @@ int reeve_accept(
   Reeve__Api__V1__AcceptOffers accept = REEVE__API__V1__ACCEPT_OFFERS__INIT;
   if (status == 0) status = tasks_convert(r, &accept, tasks, count);
   if (status != 0) return status;
-  char random[17];
-  make_request_id(random);
+  char random[REQUEST_ID_SIZE];
+  stream_make_request_id(random);
   accept.request_id = request_id == NULL || *request_id == 0 ? random : (char *)request_id;
   accept.offer_ids = (uint64_t *)offers;
   accept.n_offer_ids = offer_count;

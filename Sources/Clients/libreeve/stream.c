@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 
 // The tags of the completion queue. The kind of operation is enough, because only one call is open at a time.
 enum { CALL = 1, SEND, RECEIVE, HALF_CLOSE };
@@ -49,6 +50,12 @@ static grpc_channel *open_channel(const char *address, const char *authority, in
   grpc_channel *channel = grpc_channel_create(address, tls, &all);
   grpc_channel_credentials_release(tls);
   return channel;
+}
+
+void stream_make_request_id(char text[REQUEST_ID_SIZE]) {
+  unsigned long long bits[2];
+  if (getrandom(bits, sizeof bits, 0) != sizeof bits) abort();
+  snprintf(text, REQUEST_ID_SIZE, "%016llx%016llx", bits[0], bits[1]);
 }
 
 void stream_create(struct stream *s) {

@@ -11,6 +11,8 @@
 
 /// The maximum size of a message in either direction. Masters have the same limit.
 #define MESSAGE_BYTES_MAX ((size_t)64 << 20)
+/// 128 bits in hexadecimal, and a NUL.
+#define REQUEST_ID_SIZE 33
 
 enum stream_event {
   STREAM_TIMEOUT,
@@ -23,7 +25,7 @@ enum stream_event {
 
 struct stream {
   /// Set it before `stream_open`. Empty: none.
-  char request_id[33];
+  char request_id[REQUEST_ID_SIZE];
   grpc_completion_queue *queue;
   grpc_channel *channel;
   grpc_call *call;  // NULL: no call is open
@@ -39,6 +41,8 @@ struct stream {
   char answered[8];           // from the same error. Not empty: it comes from the method, and not from an outage
   int ping_millis;            // the time for answers to HTTP/2 pings. 0: no pings
 };
+
+void stream_make_request_id(char text[REQUEST_ID_SIZE]);
 
 void stream_create(struct stream *);
 /// Frees the stream's resources. Call it only after STREAM_SHUT_DOWN.

@@ -86,7 +86,7 @@ static void an_accept_without_a_name_gets_one_of_its_own(void) {
     struct reeve_task task = task_named("a");
     CHECK(reeve_accept(s.r, &offer, 1, NULL, &task, 1, NULL) == 0);
     Reeve__Api__V1__OpenSessionRequest *up = hear(&s, REQUEST(ACCEPT));
-    CHECK(strlen(up->accept->request_id) == 16);
+    CHECK(strlen(up->accept->request_id) == 32);
     CHECK(strcmp(up->accept->request_id, first) != 0);
     strcpy(first, up->accept->request_id);
     heard_free(up);
