@@ -12,7 +12,9 @@ package struct MasterFaults: OptionSet, Hashable, Comparable, Sendable {
   package static let journal = Self(rawValue: 4)
   package static let all: Self = [.archive, .disk, .journal]
 
-  private static let parts: [(Self, String)] = [(.archive, "archive"), (.disk, "disk"), (.journal, "journal")]
+  private static let parts: [(Self, String)] = [
+    (.archive, "archive"), (.disk, "disk"), (.journal, "journal"),
+  ]
 
   package init(names: [String]) { self.init(Self.parts.filter { names.contains($0.1) }.map { $0.0 }) }
 
