@@ -149,7 +149,7 @@ struct TaskEnvironment {
       if spawn.member != nil { variables = SlurmCommands.withNumericJobID(variables, of: spawn.task) }
       variables = slurm.prependingToPath(by: variables, of: spawn)
       let added = Set(variables).subtracting(inherited.variables).sorted()
-      marks += added.filter { $0.hasPrefix("SLURM") || $0.hasPrefix("BASH_FUNC_") }.map(\.mark)
+      marks += added.filter { $0.hasPrefix("SLURM") || $0.hasPrefix("BASH_") }.map(\.mark)
     }
     return variables + [list(of: marks, for: template)]
   }

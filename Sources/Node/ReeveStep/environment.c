@@ -7,14 +7,17 @@
 // The positions of a rank's GPUs. Only the runner knows their IDs.
 #define GPU_POSITIONS "REEVE_STEP_GPUS="
 #define GENERATED_LIST "REEVE_GENERATED"
+#define COMMANDS_VARIABLE "REEVE_SLURM_COMMANDS"
 // Lists of hosts could make the list of marks too long for a variable.
 #define MARKED_VALUE_MAX 256
+// Each rank gets the list of the ranks on its node, so the request grows with the square of their number.
+#define LISTED_RANKS_MAX 1024
 
 static char *name_of(const char *assignment) { return strndup(assignment, strcspn(assignment, "=")); }
 
 static bool describes_node(const char *name) {
   return has_prefix(name, "REEVE_") || strstr(name, "_VISIBLE_DEVICES") != NULL ||
-         is_listed(name, "CUDA_DEVICE_ORDER SLURMD_NODENAME SLURM_NODEID SLURM_CPUS_ON_NODE BASH_FUNC_srun%% BASH_FUNC_command_not_found_handle%%");
+         is_listed(name, "CUDA_DEVICE_ORDER SLURMD_NODENAME SLURM_NODEID SLURM_CPUS_ON_NODE");
 }
 
 void add_generated_mark(const char *mark) {
@@ -30,6 +33,35 @@ void generate_variable(const char *name, const char *value, bool replaces) {
 }
 
 // MARK: In the client
+
+/// The variables with which a process has started. Those of another user are empty.
+static struct words variables_of(pid_t pid) {
+  struct words variables = {0};
+  FILE *file = fopen(formatted("/proc/%d/environ", pid), "re");
+  if (file == NULL) return variables;
+  for (char *assignment = NULL; getdelim(&assignment, &(size_t){0}, 0, file) > 0; assignment = NULL) words_add(&variables, assignment);
+  fclose(file);
+  return variables;
+}
+
+static bool describes_job(const char *name) {
+  return has_prefix(name, "SLURM_JOB") || has_prefix(name, "SLURM_ARRAY_") || has_prefix(name, "SLURM_SUBMIT_") ||
+         is_listed(name, "SLURM_NODELIST SLURMD_NODENAME SLURM_CPUS_ON_NODE SLURM_GPUS_ON_NODE SLURM_CLUSTER_NAME SLURM_RESTART_COUNT");
+}
+
+void environment_restore(void) {
+  bool lacks_task = getenv("REEVE_SANDBOX") == NULL;
+  for (struct tree_process above = {.parent = getppid()}; process_describe(above.parent, &above);) {
+    if (getenv("REEVE_SANDBOX") != NULL && (getenv("SLURM_JOB_NODELIST") != NULL || getenv(COMMANDS_VARIABLE) == NULL)) return;
+    struct words variables = variables_of(above.pid);
+    bool is_in_job = false;
+    for (int index = 0; index < variables.count; index++) is_in_job |= has_prefix(variables.items[index], COMMANDS_VARIABLE "=");
+    for (int index = 0; is_in_job && index < variables.count; index++) {
+      const char *name = name_of(variables.items[index]);
+      if (getenv(name) == NULL && (describes_job(name) || (lacks_task && describes_node(name)))) putenv(variables.items[index]);
+    }
+  }
+}
 
 static void limit_exports(const char *list) {
   struct words parts = words_split(list, ","), all = all_variables();
@@ -62,9 +94,16 @@ static void describe_step(const struct step_options *options) {
   }
   generate_variable("SLURM_STEP_NODELIST", hosts.bytes, true);
   generate_variable("SLURM_STEP_TASKS_PER_NODE", counts.bytes, true);
-  set_numbers("SLURM_NTASKS SLURM_NPROCS SLURM_STEP_NUM_TASKS", layout.size);
+  generate_variable("SLURM_LAUNCH_NODE_IPADDR", gang.members[gang.rank].address, true);
+  generate_variable("SLURM_SRUN_COMM_HOST", gang.members[gang.rank].address, true);
+  set_numbers("SLURM_STEP_NUM_TASKS", layout.size);
   set_numbers("SLURM_STEP_ID SLURM_STEPID", layout.id);
   set_numbers("SLURM_STEP_NUM_NODES", layout.node_count);
+  if (!options->keeps_counts) {
+    generate_variable("SLURM_TASKS_PER_NODE", counts.bytes, true);
+    set_numbers("SLURM_NTASKS SLURM_NPROCS", layout.size);
+    set_numbers("SLURM_NNODES", layout.node_count);
+  }
   if (options->cpus_per_rank == 0) return;
   set_numbers("SLURM_CPUS_PER_TASK", options->cpus_per_rank);
   bool has_default_threads = is_equal(variable("OMP_NUM_THREADS", ""), variable("REEVE_STEP_THREADS", "none"));
@@ -103,6 +142,9 @@ struct words environment_of_rank(const struct step_options *options, int index, 
     words_add(&variables, formatted("SLURM_PROCID=%d", rank));
     words_add(&variables, formatted("SLURM_LOCALID=%d", local_rank));
     words_add(&variables, formatted("SLURM_NODEID=%d", index));
+    struct buffer ranks = {0};
+    for (int local = 0; local < node->rank_count && node->rank_count <= LISTED_RANKS_MAX; local++) buffer_join(&ranks, ",", "%d", node->ranks[local]);
+    words_add(&variables, formatted("SLURM_GTIDS=%s", ranks.length > 0 ? ranks.bytes : ""));
   }
   if (options->flags & STEP_OFFERS_PMI) words_add(&variables, formatted("PMI_RANK=%d", rank));
   struct buffer gpus = {0};
@@ -131,6 +173,7 @@ void environment_adopt(struct words variables, int origin) {
   for (int index = 0; index < variables.count; index++) putenv(translate_paths(variables.items[index], origin));
   unsetenv("REEVE_CHECKPOINT");
   const char *client_marks = formatted("%s", variable(GENERATED_LIST, ""));
+  const char *client_commands = variable(COMMANDS_VARIABLE, "");
   // The interface differs between hosts, unless the user has chosen it.
   bool has_default_interface = is_equal(variable("GLOO_SOCKET_IFNAME", "none"), variable("REEVE_STEP_INTERFACE", ""));
   if (has_default_interface) unsetenv("GLOO_SOCKET_IFNAME");
@@ -139,6 +182,10 @@ void environment_adopt(struct words variables, int origin) {
     if (describes_node(name) || (has_default_interface && is_equal(name, "GLOO_SOCKET_IFNAME"))) putenv(local.items[index]);
   }
   add_generated_mark(client_marks);
+  // Each node has Slurm's commands in its own directory.
+  const char *path = variable("PATH", ""), *found = *client_commands == 0 ? NULL : strstr(path, client_commands);
+  if (found == NULL) return;
+  setenv("PATH", formatted("%.*s%s%s", (int)(found - path), path, variable(COMMANDS_VARIABLE, ""), found + strlen(client_commands)), true);
 }
 
 static void select_gpus(const char *name, const char *positions) {
@@ -151,6 +198,7 @@ static void select_gpus(const char *name, const char *positions) {
 }
 
 void environment_enter(struct words variables) {
+  if (getenv("SLURM_STEP_ID") != NULL) set_numbers("SLURM_TASK_PID", getpid());
   for (int index = 0; index < variables.count; index++) {
     char *assignment = variables.items[index];
     if (has_prefix(assignment, GPU_POSITIONS)) {

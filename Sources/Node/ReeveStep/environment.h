@@ -13,6 +13,9 @@ void generate_variable(const char *name, const char *value, bool replaces);
 
 // MARK: In the client
 
+/// Takes the variables that describe the job from the ancestors of this process, if a caller has removed them.
+void environment_restore(void);
+
 /// Gives this process the variables that all ranks share.
 void environment_prepare(const struct step_options *options);
 

@@ -39,8 +39,11 @@ enum frame_type {
   FRAME_FINALIZED,    // rank
   FRAME_ABORT,        // rank; exit code in decimal
   FRAME_EXIT,         // rank; wait status in decimal
-  FRAME_FAILED,       // none; message
+  FRAME_FAILED,       // the error number of a program that can't start, or 0; message
   FRAME_DONE,
+
+  // From a client to the runner of rank 0, before the start and after each change.
+  FRAME_TERMINAL,  // none; `struct winsize`
 };
 
 enum step_flag {

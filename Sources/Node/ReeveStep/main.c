@@ -1,9 +1,17 @@
 // reeve-step: the step server and its clients. The name of the link chooses the role.
 #define _GNU_SOURCE
+#include "environment.h"
 #include "gang.h"
 #include "launchers.h"
 #include "member.h"
 #include "step.h"
+
+/// Only the cluster can reach another job. The program `reeve` asks it.
+static noreturn void enter_other_job(char **arguments) {
+  const char *self = own_program(), *program = formatted("%.*sreeve", (int)(basename(self) - self), self);
+  execv(program, arguments);
+  fail("--jobid: cannot start %s: %m", program);
+}
 
 int main(int count, char **arguments) {
   if (count == 0) return 2;
@@ -18,6 +26,8 @@ int main(int count, char **arguments) {
   if (is_equal(name, "srun")) {
     failure = (struct failure_style){.program = name, .exit_code = 1};
     struct step_options options = options_read(count, arguments);
+    environment_restore();
+    if (options.job != NULL && !is_equal(options.job, variable("SLURM_JOB_ID", ""))) enter_other_job(arguments);
     gang_load();
     return exit_code_of(step_run(&options));
   }

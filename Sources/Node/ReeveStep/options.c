@@ -11,29 +11,26 @@
 // An entry is [LETTER,]NAME. `=` marks a value, and `?` an optional one.
 #define APPLIED_OPTIONS                                                                                          \
   "n,ntasks= N,nodes= ntasks-per-node= tasks-per-node= c,cpus-per-task= w,nodelist= x,exclude= r,relative= "     \
-  "m,distribution= G,gpus= gpus-per-node= gpus-per-task= gres= gpu-bind= cpu-bind= cpu_bind= mpi= i,input= "     \
+  "m,distribution= G,gpus= gpus-per-node= gpus-per-task= gres= gpu-bind= jobid= pty mpi= i,input= "              \
   "o,output= e,error= open-mode= l,label u,unbuffered D,chdir= export= K,kill-on-bad-exit? W,wait= overlap "     \
-  "t,time= O,overcommit s,oversubscribe external-launcher multi-prog V,version h,help usage "
+  "t,time= O,overcommit s,oversubscribe external-launcher multi-prog E,preserve-env V,version h,help usage "
 // These describe the job, which has started already, or ask for the usual behaviour.
 #define NEEDLESS_OPTIONS                                                                                         \
-  "A,account= p,partition= q,qos= J,job-name= jobid= comment= C,constraint= M,clusters= L,licenses= wckey= "     \
+  "A,account= p,partition= q,qos= J,job-name= comment= C,constraint= M,clusters= L,licenses= wckey= "            \
   "reservation= mail-type= mail-user= mem= mem-per-cpu= mem-per-gpu= tmp= mincpus= switches= contiguous exact "  \
   "exclusive? whole spread-job use-min-nodes propagate? Q,quiet v,verbose X,disable-status quit-on-interrupt "
+// These tune a step. Slurm's clients read standard error, so they cause no warning.
 #define IGNORED_OPTIONS                                                                                          \
   "time-min= hint= mem-bind= mem_bind= accel-bind= cpu-freq= gpu-freq= cpus-per-gpu= gres-flags= "               \
   "threads-per-core= cores-per-socket= sockets-per-node= ntasks-per-core= ntasks-per-socket= ntasks-per-gpu= "   \
   "B,extra-node-info= S,core-spec= T,threads= network= profile= acctg-freq= signal= slurmd-debug= resv-ports? "  \
-  "nice? I,immediate? k,no-kill? E,preserve-env pty x11?"
+  "nice? I,immediate? k,no-kill? cpu-bind= cpu_bind= x11?"
 
 static int number_from(int lowest, const char *name, const char *value) {
   char *end;
   long number = strtol(value, &end, 10);
   if (end != value && *end == 0 && number >= lowest && number <= NUMBER_MAX) return (int)number;
   fail("--%s=%s is invalid; use a whole number from %d to %d", name, value, lowest, NUMBER_MAX);
-}
-
-static void warn_ignored(const char *name, const char *value) {
-  print_warning("--%s%s%s has no effect in Reeve; you can remove it", name, *value != 0 ? "=" : "", value);
 }
 
 static int mpi_flags(const char *value) {
@@ -56,8 +53,8 @@ static void read_resources(struct step_options *options, const char *value) {
   struct words parts = words_split(value, ",");
   for (int index = 0; index < parts.count; index++) {
     const char *part = parts.items[index], *colon = strrchr(part, ':');
-    if (!is_equal(part, "gpu") && !has_prefix(part, "gpu:")) warn_ignored("gres", part);
-    else options->gpus_per_node = colon != NULL && isdigit((unsigned char)colon[1]) ? gpu_count("gres", part) : 1;
+    if (!is_equal(part, "gpu") && !has_prefix(part, "gpu:")) continue;
+    options->gpus_per_node = colon != NULL && isdigit((unsigned char)colon[1]) ? gpu_count("gres", part) : 1;
   }
 }
 
@@ -71,16 +68,6 @@ static void read_distribution(struct step_options *options, const char *value) {
   size_t length = strcspn(value, ":,");
   if (!is_listed(strndup(value, length), "block cyclic *")) fail("--distribution=%s isn't supported; use block or cyclic", value);
   options->is_cyclic = has_prefix(value, "cyclic");
-  if (value[length] != 0) print_warning("--distribution=%s: only the first part has an effect in Reeve", value);
-}
-
-static void read_binding(const char *name, const char *value) {
-  struct words parts = words_split(value, ",");
-  for (int index = 0; index < parts.count; index++) {
-    if (is_listed(parts.items[index], "no none q quiet v verbose")) continue;
-    warn_ignored(name, value);
-    return;
-  }
 }
 
 static void read_input(struct step_options *options, const char *value) {
@@ -119,7 +106,9 @@ static void apply(struct step_options *options, const char *name, const char *va
   if (is_equal(name, "gpus-per-task")) options->gpus_per_rank = gpu_count(name, value);
   if (is_equal(name, "gres")) read_resources(options, value);
   if (is_equal(name, "gpu-bind")) options->shares_gpus = strstr(value, "none") != NULL;
-  if (is_listed(name, "gpu-bind cpu-bind cpu_bind")) read_binding(name, value);
+  if (is_equal(name, "jobid")) options->job = value;
+  if (is_equal(name, "pty")) options->has_terminal = true;
+  if (is_equal(name, "preserve-env")) options->keeps_counts = true;
   if (is_equal(name, "mpi")) options->flags = mpi_flags(value);
   if (is_equal(name, "input")) read_input(options, value);
   if (is_equal(name, "output")) options->output = value;
@@ -161,23 +150,27 @@ static struct option *make_table(struct buffer *letters) {
 }
 
 struct step_options options_read(int count, char **arguments) {
-  struct step_options options = {.flags = STEP_OFFERS_PMI | STEP_OFFERS_PMIX, .input_rank = ALL_RANKS};
+  struct step_options options = {.flags = STEP_OFFERS_PMI | STEP_OFFERS_PMIX, .input_rank = ALL_RANKS, .exits_with_errno = true};
   if (variable("SLURM_MPI_TYPE", NULL) != NULL) options.flags = mpi_flags(variable("SLURM_MPI_TYPE", NULL));
   struct buffer letters = {0};
   const struct option *table = make_table(&letters);
-  int first_ignored = words_split(APPLIED_OPTIONS NEEDLESS_OPTIONS, " ").count;
   for (int code, word = 1; (code = getopt_long(count, arguments, letters.bytes, table, NULL)) != -1; word = optind) {
     if (code == '?') fail("%s isn't supported; remove it, or check its spelling", arguments[word]);
     if (code == ':') fail("%s needs a value", arguments[word]);
     int index = 0;
     while (table[index].val != code) index++;
-    if (index >= first_ignored) warn_ignored(table[index].name, optarg != NULL ? optarg : "");
-    else apply(&options, table[index].name, optarg != NULL ? optarg : "");
+    apply(&options, table[index].name, optarg != NULL ? optarg : "");
   }
   options.command = arguments + optind;
   if (optind == count) fail("missing command; write it after the options, such as `srun -n 4 ./simulate`");
   for (char **word = options.command + 1; *word != NULL; word++) {
     if (is_equal(*word, ":")) fail("\":\" between commands isn't supported; use a script that chooses the program by SLURM_PROCID");
   }
+  if (options.has_terminal && (options.input != NULL || !isatty(STDIN_FILENO))) {
+    print_warning("--pty has no effect, because the input isn't a terminal");
+    options.has_terminal = false;
+  }
+  if (options.has_terminal) options.input_rank = 0;
+  options.is_unbuffered |= options.has_terminal;
   return options;
 }

@@ -3,6 +3,7 @@
 
 #include "gang.h"
 #include "layout.h"
+#include "terminal.h"
 
 // Longer lines are written in parts, which limits the memory of each rank.
 #define LINE_BYTES_MAX (1 << 20)
@@ -30,16 +31,16 @@ static struct source *source_of(int rank, int stream) { return &sources[2 * rank
 // MARK: Files
 
 static const char *pattern_value(char letter, int rank) {
-  const char *job = variable("SLURM_ARRAY_JOB_ID", variable("SLURM_JOB_ID", "")), *index = variable("SLURM_ARRAY_TASK_ID", NULL);
+  const char *job = variable("SLURM_JOB_ID", "");
   switch (letter) {
     case '%': return "%";
     case 't': return formatted("%d", rank);
     case 'n': return formatted("%d", layout.node_of_rank[rank]);
     case 's': return formatted("%d", layout.id);
-    case 'A': return job;
-    case 'j':
-    case 'J': return index != NULL ? formatted("%s.%s", job, index) : job;
-    case 'a': return index != NULL ? index : "4294967294";
+    case 'j': return job;
+    case 'J': return formatted("%s.%d", job, layout.id);
+    case 'A': return variable("SLURM_ARRAY_JOB_ID", job);
+    case 'a': return variable("SLURM_ARRAY_TASK_ID", "4294967294");
     case 'x': return variable("SLURM_JOB_NAME", "");
     case 'u': return variable("SLURM_JOB_USER", "");
     case 'N': return gang.members[layout.nodes[layout.node_of_rank[rank]].member].host;
@@ -60,7 +61,7 @@ static const char *expand_path(const char *pattern, int rank) {
       continue;
     }
     int width = strchr("xuN%", *letter) != NULL ? 0 : MIN(atoi(pattern + 1), PATTERN_WIDTH_MAX);
-    while (width-- > (int)strlen(value)) buffer_add(&path, "0", 1);
+    while (width-- > (int)strcspn(value, ".")) buffer_add(&path, "0", 1);
     buffer_add(&path, value, strlen(value));
     pattern = letter;
   }
@@ -111,6 +112,7 @@ static void write_pending(int rank, struct source *source, size_t length) {
     destination->unfinished = end != NULL ? NULL : source;
   }
   if (!write_all(destination->file, options->has_labels ? labelled.bytes : bytes, options->has_labels ? labelled.length : length)) {
+    terminal_restore();
     if (errno == EPIPE) end_like(SIGPIPE);
     failure.file = NULL;
     fail("cannot write %s: %m", destination->name);

@@ -5,6 +5,7 @@
 #include <sys/ioctl.h>
 
 #include "input.h"
+#include "terminal.h"
 
 // Ranks wait if the client is this far behind.
 #define UNSENT_BYTES_MAX (256 << 10)
@@ -48,6 +49,7 @@ static void forward_pmix(void) {
 static void handle_frame(struct frame frame) {
   if (frame.type == FRAME_FENCE && runner.pmix != NULL) link_send(runner.pmix, FRAME_FENCE, 0, frame.bytes, frame.length);
   if (frame.type == FRAME_INPUT) input_add(frame);
+  if (frame.type == FRAME_TERMINAL) terminal_resize(frame);
   EACH_RANK(rank) {
     if (frame.type == FRAME_SIGNAL && rank->pid > 0) kill(-rank->pid, frame.number);
     if (frame.type != FRAME_PMI || (frame.number != ALL_RANKS && frame.number != rank->number)) continue;
@@ -141,7 +143,7 @@ noreturn void runner_main(struct link *client) {
   int signals = signals_open();
   const char *error = runner_start();
   if (error == NULL) follow_ranks(signals);
-  else link_send(client, FRAME_FAILED, 0, error, strlen(error));
+  else link_send(client, FRAME_FAILED, runner.start_error, error, strlen(error));
   if (runner.pmix != NULL) {
     // reeve-pmix removes the shared memory of dead ranks before it exits.
     shutdown(runner.pmix->socket, SHUT_WR);

@@ -23,6 +23,7 @@ extern struct runner {
   struct link *client, *pmix;
   struct rank *ranks;
   int rank_count, running_count, flags;
+  int start_error;  // the error number of a rank that couldn't start
   pid_t pmix_pid;
   char *pmix_directory;
 } runner;

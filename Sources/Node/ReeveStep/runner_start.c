@@ -7,6 +7,7 @@
 #include "launchers.h"
 #include "network.h"
 #include "runner.h"
+#include "terminal.h"
 
 // Wrapper scripts use the lower descriptors.
 #define PMI_DESCRIPTOR_MIN 10
@@ -14,7 +15,7 @@
 static struct {
   struct words command, pmix;
   struct limits limits;
-  int origin, node, input_rank;
+  int origin, node, input_rank, terminal_error;
 } request;
 
 static void add_rank(struct frame frame) {
@@ -42,6 +43,9 @@ static bool read_request(void) {
       case FRAME_PMIX:
         request.node = frame.number;
         request.pmix = words_unpack(frame.bytes, frame.length);
+        break;
+      case FRAME_TERMINAL:
+        if (!terminal_resize(frame)) request.terminal_error = errno;
         break;
       case FRAME_RANK: add_rank(frame); break;
       case FRAME_START: request.input_rank = frame.number; return request.command.count > 1 && runner.rank_count > 0;
@@ -103,12 +107,17 @@ static void prevent_separate_jobs(const char *advice) {
 
 // MARK: Ranks
 
-static noreturn void become_rank(const struct rank *rank, const int *files, int report) {
+static void start_group(int input) {
+  if (isatty(input) && setsid() >= 0 && ioctl(input, TIOCSCTTY, 0) == 0) return;
   // Without control groups, the supervisor finds orphans only in the task's session.
   setpgid(0, 0);
   // The terminal would suspend a rank that reads it.
   int terminal = open("/dev/tty", O_RDONLY | O_CLOEXEC);
   if (terminal >= 0) ioctl(terminal, TIOCNOTTY);
+}
+
+static noreturn void become_rank(const struct rank *rank, const int *files, int report) {
+  start_group(files[CHANNEL_INPUT]);
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   for (int channel = CHANNEL_INPUT; channel <= CHANNEL_ERROR; channel++) {
     if (files[channel] >= 0) dup2(files[channel], channel);
@@ -122,15 +131,28 @@ static noreturn void become_rank(const struct rank *rank, const int *files, int 
   _exit(127);
 }
 
+/// The runner's end comes first.
+static bool open_channel(const struct rank *rank, int channel, int ends[2]) {
+  if (channel == CHANNEL_PMI) return socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) == 0;
+  if (rank->number == 0 && terminal_connect(ends)) {
+    // All output of a terminal is one stream.
+    if (channel == CHANNEL_ERROR) close_file(&ends[0]);
+    return ends[1] >= 0;
+  }
+  if (pipe2(ends, O_CLOEXEC) != 0) return false;
+  if (channel == CHANNEL_INPUT) memcpy(ends, (int[]){ends[1], ends[0]}, 2 * sizeof *ends);
+  return true;
+}
+
 /// Returns an error number, or 0.
 static int start_rank(struct rank *rank) {
   int files[CHANNEL_COUNT] = {-1, -1, -1, -1}, ends[2], error = 0;
   for (int channel = 0; channel < CHANNEL_COUNT; channel++) {
     if (channel == CHANNEL_INPUT && request.input_rank != ALL_RANKS && request.input_rank != rank->number) continue;
     if (channel == CHANNEL_PMI && !(runner.flags & STEP_OFFERS_PMI)) continue;
-    if ((channel == CHANNEL_PMI ? socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) : pipe2(ends, O_CLOEXEC)) != 0) return errno;
-    rank->files[channel] = ends[channel == CHANNEL_INPUT];
-    files[channel] = ends[channel != CHANNEL_INPUT];
+    if (!open_channel(rank, channel, ends)) return errno;
+    rank->files[channel] = ends[0];
+    files[channel] = ends[1];
     fcntl(rank->files[channel], F_SETFL, O_NONBLOCK);
   }
   if (pipe2(ends, O_CLOEXEC) != 0 || (rank->pid = fork()) < 0) return errno;
@@ -145,6 +167,7 @@ static int start_rank(struct rank *rank) {
 
 const char *runner_start(void) {
   if (!read_request()) return "the request is invalid; use the same version of Reeve on all nodes";
+  if (request.terminal_error != 0) return "--pty: cannot open a terminal; check /dev/pts, or remove the option";
   char **words = request.command.items;
   for (char **word = words; *word != NULL; word++) *word = translate_paths(*word, request.origin);
   if (request.origin != gang.rank && chdir(words[0]) != 0 && !(runner.flags & STEP_IS_REMOTE_SHELL)) {
@@ -160,8 +183,8 @@ const char *runner_start(void) {
     if (has_old_open_mpi()) link_send(runner.client, FRAME_ERROR, runner.ranks[0].number, warning, strlen(warning));
   }
   EACH_RANK(rank) {
-    int error = start_rank(rank);
-    if (error != 0) return formatted("%s: %s", words[1], strerror(error));
+    runner.start_error = start_rank(rank);
+    if (runner.start_error != 0) return formatted("%s: %s", words[1], strerror(runner.start_error));
   }
   return NULL;
 }

@@ -4,6 +4,7 @@
 #include "output.h"
 #include "pmi.h"
 #include "step.h"
+#include "terminal.h"
 
 // After a failure, the other ranks have this time between SIGTERM and SIGKILL.
 #define GRACE_MS 10000
@@ -144,7 +145,15 @@ static void finish_node(int node) {
   for (int local = 0; local < layout.nodes[node].rank_count; local++) output_flush(layout.nodes[node].ranks[local]);
 }
 
+static void handle_runner_error(int node, struct frame frame) {
+  if (step.has_failed) return;
+  step.runner_error = gang.count == 1 ? strdup(frame.bytes) : formatted("on %s: %s", node_name(node), frame.bytes);
+  if (options->exits_with_errno && frame.number > 0) failure.exit_code = frame.number;
+  fail_step(0, NULL);
+}
+
 static void handle_frame(int node, struct frame frame) {
+  if (frame.type == FRAME_FAILED) handle_runner_error(node, frame);
   int rank = frame.number;
   if (rank < 0 || rank >= layout.size) return;
   switch (frame.type) {
@@ -159,10 +168,6 @@ static void handle_frame(int node, struct frame frame) {
     case FRAME_EXIT: handle_exit(rank, atoi(frame.bytes)); break;
     case FRAME_STOP: handle_stop(); break;
     case FRAME_DONE: finish_node(node); break;
-    case FRAME_FAILED:
-      if (!step.has_failed) step.runner_error = gang.count == 1 ? strdup(frame.bytes) : formatted("on %s: %s", node_name(node), frame.bytes);
-      fail_step(0, NULL);
-      break;
     default: break;
   }
 }
@@ -180,6 +185,7 @@ static void handle_node(int node) {
 static void handle_signals(int signals) {
   for (struct signalfd_siginfo received; read(signals, &received, sizeof received) > 0;) {
     int number = (int)received.ssi_signo;
+    if (number == SIGWINCH && options->has_terminal) terminal_send_size(links[0]);
     if (number == SIGCHLD || number == SIGPIPE || number == SIGWINCH) continue;
     if (!is_sent_by_reeve(&received)) {
       broadcast(FRAME_SIGNAL, number == SIGTSTP ? SIGSTOP : number, NULL, 0);
@@ -229,6 +235,7 @@ int step_follow(const struct step_options *given, struct link **runners, int sig
   if (options->time_seconds > 0) step.time_limit = now_ms() + options->time_seconds * 1000;
   ranks = zeroed(layout.size, sizeof *ranks);
   nodes = zeroed(layout.node_count, sizeof *nodes);
+  if (options->has_terminal) terminal_make_raw();
   for (int node = 0; node < layout.node_count; node++) handle_node(node);
   while (step.done_count < layout.node_count) {
     watch(signals, POLLIN);
@@ -242,6 +249,7 @@ int step_follow(const struct step_options *given, struct link **runners, int sig
     if (now_ms() >= step.deadline) handle_deadline();
     if (now_ms() >= step.time_limit) handle_time_limit();
   }
+  terminal_restore();
   // The cause comes last, after the complaints of other ranks about their connections.
   if (step.message != NULL) dprintf(STDERR_FILENO, "%s: error: %s\n", failure.program, step.message);
   if (step.runner_error != NULL) fail("%s", step.runner_error);

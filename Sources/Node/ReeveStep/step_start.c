@@ -9,6 +9,7 @@
 #include "output.h"
 #include "runner.h"
 #include "step.h"
+#include "terminal.h"
 
 #define RETRY_MS 200
 
@@ -19,6 +20,7 @@ static noreturn void become_rank(const struct step_options *options) {
   restore_file_limit();
   signals_reset();
   execute_rank(options->command);
+  if (options->exits_with_errno) failure.exit_code = errno;
   fail("%s: %m", options->command[0]);
 }
 
@@ -116,6 +118,7 @@ int step_run(struct step_options *options) {
     int member = layout.nodes[node].member;
     links[node] = member == gang.rank ? fork_runner() : connect_to_runner(&gang.members[member]);
   }
+  if (options->has_terminal) terminal_send_size(links[0]);
   send_requests(options, links, &limits);
   return step_follow(options, links, signals_open());
 }

@@ -38,7 +38,10 @@ SCRIPTS = {
     "daemon": ("srun -n2 setsid -f sh -c 'exec sleep 999 >/dev/null 2>&1'", ""),
     "signal": ("mkfifo f; srun -n2 sh -c 'echo; exec sleep 999' >f & exec <f; read; read; kill -USR1 $!; wait $!; echo $?", "138"),
     "killed": ("mkfifo f; srun -n2 sh -c 'setsid sleep 999 & echo; wait' >f & exec <f; read; read; kill -KILL $!", ""),
-    "warning": ("srun --cpu-bind=q true 2>&1; srun --cpu-bind=cores true 2>&1 | cut -d ' ' -f 2,3", "warning: --cpu-bind=cores"),
+    "tuning": ("srun --cpu-bind=cores --hint=nomultithread true 2>&1", ""),
+    "element": ("SLURM_ARRAY_JOB_ID=5 SLURM_ARRAY_TASK_ID=1 srun -o %A_%a_%j_%2J true; echo 5*", "5_1_7_07.0"),
+    "counts": ("for o in -u -E; do SLURM_NNODES=3 srun $o printenv SLURM_NNODES; done; srun -n2 printenv SLURM_GTIDS", "1 3 0,1 0,1"),
+    "missing program": ("for n in 1 2; do srun -n$n /missing 2>e; echo $?; grep -c '/missing: No such' e; done", "2 1 2 1"),
 }
 
 
@@ -63,8 +66,6 @@ def test_a_script_has_the_output_that_it_has_in_slurm(shell, name):
         ("-t 1h true", "--time=1h is invalid"),
         ("-n1 true : -n1 false", '":" between commands'),
         ("-n2 cat <.", "cannot read the input: Is a directory"),
-        ("/missing", "/missing: No such"),
-        ("-n2 /missing", "/missing: No such"),
     ],
 )
 def test_a_wrong_call_is_refused(shell, words, message):

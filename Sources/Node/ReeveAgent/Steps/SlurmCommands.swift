@@ -3,7 +3,7 @@ import ReeveCore
 import ReeveModel
 import ReeveRuntime
 
-/// The command `srun` and the variables that describe the node, for scripts for Slurm.
+/// Slurm's commands and the variables that describe the node, for scripts for Slurm.
 struct SlurmCommands: Sendable {
   /// Only scripts for Slurm have this variable.
   static let mark = "SLURM_JOB_ID"
@@ -11,8 +11,21 @@ struct SlurmCommands: Sendable {
   /// The variables that depend on the node. Those of the task replace them.
   let variables: [String]
   let directory: String
-  /// Whether this machine also has the `srun` of Slurm.
-  private let hasOtherSrun: Bool
+  /// The commands of which this machine also has the original.
+  private let duplicates: [String]
+  /// Steps replace this variable on other nodes, so that shell code can refer to it.
+  private static let directoryVariable = "REEVE_SLURM_COMMANDS"
+  private static let startupFile = ".bash-env"
+  private static let startupText = """
+    shopt -q login_shell || return 0
+    [[ :$PATH: == *":$\(directoryVariable):"* ]] || PATH=$\(directoryVariable):$PATH
+
+    """
+
+  /// Each command with its program. In a job, `srun` only starts steps.
+  static let programs = SlurmPrograms.names.map {
+    (name: $0, path: $0 == "srun" ? StepServers.program : "\(TaskEnvironment.programs ?? ".")/reeve")
+  }
 
   /// - Parameters:
   ///   - data: The node's directory.
@@ -20,7 +33,7 @@ struct SlurmCommands: Sendable {
   init(in data: String, cpuMillis: Int64) {
     directory = data + "/slurm"
     let searchPath = "/usr/bin:/usr/local/bin:" + (getenv("PATH").map { String(cString: $0) } ?? "")
-    hasOtherSrun = searchPath.split(separator: ":").contains { access("\($0)/srun", X_OK) == 0 }
+    duplicates = SlurmPrograms.names.filter { SlurmPrograms.original($0, in: searchPath) != nil }
     let cpus = max(1, cpuMillis / 1_000)
     let host = Address.machineName
     // `mpirun` compares these names with that of the machine, so the node's name in Reeve isn't enough.
@@ -30,11 +43,21 @@ struct SlurmCommands: Sendable {
     mkdir(directory, 0o755)
     // Tasks may have another user, and this process any umask.
     chmod(directory, 0o755)
-    // Tasks may use the old link until the new one exists.
-    let link = "\(directory)/srun"
-    unlink(link + ".new")
-    symlink(StepServers.program, link + ".new")
-    rename(link + ".new", link)
+    for (name, program) in Self.programs { replace(name) { symlink(program, $0) } }
+    replace(Self.startupFile) { path in
+      let file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o644)
+      fchmod(file, 0o644)
+      write(file, Self.startupText, Self.startupText.utf8.count)
+      close(file)
+    }
+  }
+
+  /// Lets tasks use the old file until the new one exists.
+  private func replace(_ name: String, create: (String) -> Void) {
+    let draft = "\(directory)/\(name).new"
+    unlink(draft)
+    create(draft)
+    rename(draft, "\(directory)/\(name)")
   }
 
   /// The first substitute for job IDs. It is far above the numbers of real jobs.
@@ -49,22 +72,28 @@ struct SlurmCommands: Sendable {
     return isNumeric ? variables : variables.overridden(by: ["\(mark)=\(id)", "SLURM_JOBID=\(id)"])
   }
 
-  /// Puts `srun` before all other programs.
+  /// Puts the commands before all other programs.
   ///
-  /// Login shells set the `PATH` anew, so Bash also gets a handler for missing commands. Only a function can hide
-  /// another `srun`. It is the last choice, because `kill $!` doesn't reach its program.
+  /// Login shells set the `PATH` anew, and Bash then reads `BASH_ENV`. Sites and scripts may replace both, so Bash
+  /// also gets a handler for missing commands. Only a function can then hide the original of a command. It is the last
+  /// choice, because `kill $!` doesn't reach its program.
   func prependingToPath(by variables: [String], of spawn: AgentEffect.Spawn) -> [String] {
     let path = "PATH="
     let variables = variables.map { variable in
       variable.hasPrefix(path) ? "\(path)\(directory):\(variable.dropFirst(path.count))" : variable
     }
-    let program = "\(directory)/srun".replacing("'", with: #"'\''"#)
-    var functions = [
-      #"BASH_FUNC_command_not_found_handle%%=() {  [ "$1" != srun ] || exec '\#(program)' "${@:2}"; "#
-        + #"echo "$0: line ${BASH_LINENO-1}: $1: command not found" >&2; return 127; }"#
+    let commands = #""$\#(Self.directoryVariable)""#
+    var defaults = [
+      "\(Self.directoryVariable)=\(directory)",
+      #"BASH_FUNC_command_not_found_handle%%=() {  [ ! -L \#(commands)/"$1" ] || exec \#(commands)/"$@"; "#
+        + #"echo "$0: line ${BASH_LINENO-1}: $1: command not found" >&2; return 127; }"#,
     ]
-    if hasOtherSrun, spawn.mayChangePath { functions.append("BASH_FUNC_srun%%=() {  '\(program)' \"$@\"\n}") }
-    return functions.overridden(by: variables)
+    // An image has the commands in a usual directory, and may need its own startup file.
+    if !spawn.template.hasImage { defaults.append("BASH_ENV=${\(Self.directoryVariable)-}/\(Self.startupFile)") }
+    if !duplicates.isEmpty, spawn.mayChangePath {
+      defaults += duplicates.map { "BASH_FUNC_\($0)%%=() {  \(commands)/\($0) \"$@\"\n}" }
+    }
+    return defaults.overridden(by: variables)
   }
 }
 

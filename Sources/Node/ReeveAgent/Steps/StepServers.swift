@@ -26,14 +26,14 @@ final class StepServers: Sendable {
   }
 
   /// Changes the request if the attempt needs a step server.
-  /// - Returns: The mounts that a container needs for the server or for `srun`.
+  /// - Returns: The mounts that a container needs for the server or for Slurm's commands.
   func apply(to request: inout SpawnRequest, of spawn: AgentEffect.Spawn, _ contact: GangContact?) throws
     -> [ContainerMount]
   {
     let account = request.rights.account
     guard spawn.needsStepServer else {
-      let needsSrun = spawn.image != nil && !spawn.runsInPod && spawn.template.isForSlurm
-      return needsSrun ? Self.programMounts(for: spawn, of: account) : []
+      let needsCommands = spawn.image != nil && !spawn.runsInPod && spawn.template.isForSlurm
+      return needsCommands ? Self.programMounts(for: spawn, of: account) : []
     }
     try Self.check(request, of: spawn)
     attempts.withLock { _ = $0.insert(spawn.attempt) }
@@ -80,7 +80,7 @@ final class StepServers: Sendable {
 
   private static func programMounts(for spawn: AgentEffect.Spawn, of account: Account?) -> [ContainerMount] {
     var programs = [(name: "reeve-step", path: program), (name: "reeve-pmix", path: pmixProgram)]
-    if spawn.hasImage { programs.append(("srun", program)) }
+    if spawn.hasImage { programs += SlurmCommands.programs.filter { $0.path == program || spawn.template.isForSlurm } }
     return programs.filter { isUsable($0.path, by: account) }.map {
       ContainerMount(
         source: $0.path,

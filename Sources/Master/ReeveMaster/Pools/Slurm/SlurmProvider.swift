@@ -2,6 +2,7 @@ import Foundation
 package import ReeveModel
 import ReeveOutput
 import ReeveProcess
+import ReeveRuntime
 
 /// A provider whose machines are pilot jobs of Slurm. It runs `sbatch`, `squeue` and `scancel` as the master.
 ///
@@ -96,7 +97,7 @@ package struct SlurmProvider: MachineProvider {
   }
 
   private static func missing(_ command: String) -> ProviderFailure {
-    ProviderFailure(.invalid, "`\(command)` isn't in the PATH of the master")
+    ProviderFailure(.invalid, "Slurm's own `\(command)` isn't in the PATH of the master")
   }
 
   /// - Returns: The problem. `nil`: the directory exists now.
@@ -139,8 +140,11 @@ package struct SlurmProvider: MachineProvider {
     input: String = "",
     within time: Duration = timeout
   ) async throws(ProviderFailure) -> String {
+    guard let program = SlurmPrograms.original(command, in: variables["PATH"] ?? "/bin:/usr/bin") else {
+      throw Self.missing(command)
+    }
     let result = await HelperProgram(
-      ["/usr/bin/env", command] + arguments,
+      ["/usr/bin/env", program] + arguments,
       variables: variables,
       input: Array(input.utf8),
       timeLimit: .total(time)
