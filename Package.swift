@@ -293,12 +293,16 @@ let package = Package(
       ] + grpc,
       swiftSettings: strict
     ),
-    .target(name: "ReeveConsole", dependencies: ["ReeveModel", "ReeveOutput"], swiftSettings: strict),
+    .target(
+      name: "ReeveConsole",
+      dependencies: ["ReeveModel", "ReeveAPI", "ReeveClient", "ReeveOutput", "ReeveRuntime", swiftProtobuf],
+      swiftSettings: strict
+    ),
     .target(
       name: "ReeveSlurm",
       dependencies: [
-        "ReeveModel", "ReeveAPI", "ReeveClient", "ReeveConsole", "ReeveJobFile", "ReeveOutput", grpcCore,
-        swiftProtobuf,
+        "ReeveModel", "ReeveAPI", "ReeveClient", "ReeveConsole", "ReeveJobFile", "ReeveOutput", "ReeveProcess",
+        "ReeveRuntime", grpcCore, swiftProtobuf,
       ],
       swiftSettings: strict
     ),

@@ -34,12 +34,12 @@ spawn_frames_FILES = $(call spawn,agent deferred table)
 spawn_frames_WRAPS = accept4 epoll_ctl
 spawn_processes_FILES = $(call spawn,files strays victims)
 spawn_processes_WRAPS = openat lseek
-step_client_FILES = $(call step,step_follow output pmi)
+step_client_FILES = $(call step,step_follow output pmi terminal)
 step_handshake_FILES = $(call step)
 step_handshake_WRAPS = read_file
 step_member_FILES = $(call step,member rendezvous listener probes)
 step_member_WRAPS = accept4 link_open link_port_choice write_file fork signals_open descendants_warn descendants_signal
-step_runner_FILES = $(call step,runner runner_start environment input)
+step_runner_FILES = $(call step,runner runner_start environment input terminal)
 step_runner_WRAPS = fork chdir umask mkdtemp mkostemp close_files_except signals_open
 WRAPS = realloc free open read recv poll unlink kill setpgid exit _exit
 

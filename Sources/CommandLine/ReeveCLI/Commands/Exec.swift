@@ -1,11 +1,9 @@
 import ArgumentParser
-import Foundation
 import ReeveAPI
 import ReeveClient
 import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
-import ReeveRuntime
 import SwiftProtobuf
 
 struct Exec: Command {
@@ -61,39 +59,9 @@ struct Exec: Command {
         ($0.jobID, $0.taskID, $0.nodeRank, $0.command) = (task.jobID, task.taskID, nodeRank, command)
       }
       let remote = RemoteCommand(client, hasTerminal: pty, readsInput: !ignoresInput)
-      forwardSignals(to: remote)
-      do { return try await remote.run(start) } catch let loss as OutputError {
-        loss.report()
-        return loss.status
-      } catch var refusal as Refusal where !remote.hasStarted {
+      do { return try await remote.perform(start) } catch var refusal as Refusal {
         refusal.field = refusal.field == "start.node_rank" ? "--node-rank" : ""
         throw refusal
-      } catch {
-        if pty { StandardError.write("\n") }
-        StandardError.notice(Refusal(error)?.message ?? "\(error)", hint: Refusal(error)?.hint ?? "")
-        return ExitStatus.reeveFailed
-      }
-    }
-  }
-
-  /// Passes the first signal on. A second one ends this process, and the command then gets SIGHUP.
-  private func forwardSignals(to remote: RemoteCommand) {
-    let pipe = SignalPipe.open(interruptingSignals() + [SIGQUIT, SIGWINCH])
-    Thread.detachNewThread { [pty] in
-      // With a terminal, Ctrl-C is a key, and a signal is meant for this process.
-      var forwards = !pty
-      while true {
-        for number in SignalPipe.wait(pipe, until: nil) {
-          if number == SIGWINCH {
-            remote.resize()
-          } else if forwards, remote.hasStarted, number != SIGHUP {
-            remote.signal(number)
-            forwards = false
-          } else {
-            LocalTerminal.restore(forGood: true)
-            _exit(128 + number)
-          }
-        }
       }
     }
   }

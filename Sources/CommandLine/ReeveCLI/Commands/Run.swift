@@ -61,7 +61,8 @@ struct Run: Command {
     LikelyMistake.engine(in: job)?.report()
     return try await connection.with { [job] client in
       try await upload?.send(client)
-      return try await RunSession(job, input, keepsJob: keep, client).perform()
+      let foreground = RunJob(job: job, isKept: keep, client: client)
+      return try await RunSession(foreground, input, keepsJob: keep, client).perform()
     }
   }
 

@@ -141,10 +141,3 @@ extension Reeve_Api_V1_Job {
     )
   }
 }
-
-extension OutagePolicy {
-  /// Retries forever, and calls `announce` if the master stays away.
-  static func announced(_ announce: @escaping @Sendable (String) -> Void) -> OutagePolicy {
-    OutagePolicy { refusal in announce("reeve: \(refusal.message); retrying until it is back") }
-  }
-}

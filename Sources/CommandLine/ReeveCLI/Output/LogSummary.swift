@@ -1,6 +1,5 @@
 import ReeveAPI
 import ReeveClient
-import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 import Synchronization

@@ -1,5 +1,4 @@
 import ReeveClient
-import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 import ReeveRuntime
@@ -101,12 +100,3 @@ final class TaskLog: Sendable {
 
 /// The selected output streams of tasks.
 enum LogStreams: Sendable { case both, stdout, stderr }
-
-extension LogsPiece {
-  /// Says how much output is missing before this piece. `nil`: nothing.
-  func cutNotice(of task: String) -> String? {
-    guard cut > 0 else { return nil }
-    let size = Amounts.size(cut)
-    return "reeve: \(task): \(size) of output left out here, because it exceeded --keep-output\n"
-  }
-}

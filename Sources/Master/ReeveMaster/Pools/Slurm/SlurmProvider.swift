@@ -97,7 +97,7 @@ package struct SlurmProvider: MachineProvider {
   }
 
   private static func missing(_ command: String) -> ProviderFailure {
-    ProviderFailure(.invalid, "Slurm's own `\(command)` isn't in the PATH of the master")
+    ProviderFailure(.invalid, "`\(command)` isn't in the PATH of the master")
   }
 
   /// - Returns: The problem. `nil`: the directory exists now.

@@ -1,13 +1,12 @@
 import Glibc
 import ReeveAPI
-import ReeveClient
-import ReeveCommandClient
+package import ReeveClient
 import ReeveModel
 import ReeveOutput
 import ReeveRuntime
 import SwiftProtobuf
 
-/// The reason why `reeve run` ends before its task.
+/// The reason why this process ends before its task.
 enum RunInterruption {
   case signal(Int32)
   case outputLost(OutputError)
@@ -40,12 +39,12 @@ enum RunInterruption {
   }
 }
 
-/// Submits the job of `reeve run` and shows its output.
+/// Submits the job of `reeve run`, `srun` or `salloc`, and shows its output.
 ///
 /// If this process is told to end, or can't write the output, it cancels the job first.
-struct RunSession: Sendable {
+package struct RunSession: Sendable {
   private enum Event: Sendable {
-    case submitted(Submitted)
+    case submitted(JobID, isDuplicate: Bool)
     case interrupted(RunInterruption)
     /// The terminal is lost. The job isn't cancelled, because another client may have attached.
     case detached(RunInterruption)
@@ -55,13 +54,14 @@ struct RunSession: Sendable {
     case unanswered
   }
 
-  private let job: JobSpec
+  private let job: any ForegroundJob
   private let input: StandardInput.InputHead
   /// Whether the job continues after an interruption.
   private let keepsJob: Bool
   private let client: ClusterClient
   /// `nil`: the task has no terminal.
   private let terminal: RemoteCommand?
+  private let submittedID = LatestValue<JobID>()
   private let events = Outbox<Event>()
   /// Whether the node has discarded output before it was read.
   private let isCut = LatestValue<Bool>()
@@ -70,48 +70,41 @@ struct RunSession: Sendable {
   private static let submissionTimeout = Duration.seconds(5)
   /// How long the result of a task may follow the loss of its terminal. The result has the better explanation.
   private static let resultDelayMax = Duration.seconds(10)
-  /// How long a job can wait for its start without a notice.
-  private static let silentQueueTime = Duration.seconds(1)
 
   /// - Parameters:
   ///   - job: the job, with the kind of its standard input.
   ///   - input: the beginning of standard input.
   ///   - keepsJob: whether the job continues after an interruption.
   ///   - client: the connection to the cluster.
-  init(_ job: JobSpec, _ input: StandardInput.InputHead, keepsJob: Bool, _ client: ClusterClient) {
+  package init(_ job: any ForegroundJob, _ input: StandardInput.InputHead, keepsJob: Bool, _ client: ClusterClient) {
     (self.job, self.input, self.keepsJob, self.client) = (job, input, keepsJob, client)
-    terminal = job.templates[0].hasTerminal ? RemoteCommand(client, hasTerminal: true) : nil
+    terminal = job.hasTerminal ? RemoteCommand(client, hasTerminal: true) : nil
   }
 
   /// - Returns: the exit status.
-  @concurrent func perform() async throws -> Int32 {
+  @concurrent package func perform() async throws -> Int32 {
     if !keepsJob { watchSignals() }
     defer { LocalTerminal.restore(forGood: true) }
-    start { .submitted(try await client.submit(job)) }
+    start {
+      let submitted = try await job.submit()
+      return .submitted(submitted.id, isDuplicate: submitted.isDuplicate)
+    }
     var (id, interruption): (JobID?, RunInterruption?) = (nil, nil)
     while let events = await events.next() {
       for event in events {
         switch event {
-        case .submitted(let submitted):
-          id = submitted.id
-          if let earlierJob = try await client.earlierJob(submitted, job) {
-            StandardError.write("reeve: \(earlierJob.line)\n")
-          }
-          submitted.warnings.report()
-          if keepsJob {
-            Interruption.explain("the job continues", hint: "follow it with `reeve logs -f \(submitted.id)`")
-          }
-          let attachment = terminal.map { attach($0, to: submitted.id) }
+        case .submitted(let submitted, let isDuplicate):
+          (id, submittedID.value) = (submitted, submitted)
           start {
-            let end = try await follow(submitted.id)
+            try await job.reportStart(of: submitted)
+            let attachment = terminal.map { attach($0, to: submitted) }
+            let end = try await follow(submitted)
             await attachment?.value
-            await reportDataWarnings(of: submitted.id)
             return .ended(end)
           }
-          if StandardError.isTerminal { noticeQueue(submitted.id) }
           // The stored job may expect its input from a client.
-          if terminal == nil, !input.isWhole || submitted.isDuplicate { pump(to: submitted.id) }
-          if interruption != nil { cancel(submitted.id) }
+          if terminal == nil, !input.isWhole || isDuplicate { pump(to: submitted) }
+          if interruption != nil { cancel(submitted) }
         case .interrupted(let reason):
           LocalTerminal.restore(forGood: true)
           guard !keepsJob, interruption == nil else { return leave(id, reason) }
@@ -121,7 +114,7 @@ struct RunSession: Sendable {
             StandardError.write("\nreeve: cancelling the job. Interrupt again to stop waiting for its end\n")
           }
         case .detached(let reason): return leave(id, reason)
-        case .ended(let end): return try status(of: end, interruption)
+        case .ended(let end): return try await status(of: end, interruption)
         case .failed(let error):
           guard let interruption else { throw error }
           StandardError.write("reeve: \(Refusal(error)?.text ?? "\(error)")\n")
@@ -140,19 +133,25 @@ struct RunSession: Sendable {
   }
 
   private func watchSignals() {
-    let pipe = SignalPipe.open(interruptingSignals() + (terminal == nil ? [] : [SIGQUIT, SIGWINCH]))
+    let ofTerminal = terminal == nil ? [] : [SIGQUIT, SIGWINCH]
+    let pipe = SignalPipe.open(interruptingSignals() + job.forwardedSignals + ofTerminal)
     Task {
       while true {
         for number in await onOwnThread({ SignalPipe.wait(pipe, until: nil) }) {
-          if number == SIGWINCH { terminal?.resize() } else { events.post(.interrupted(.signal(number))) }
+          if number == SIGWINCH { terminal?.resize() } else { await handleSignal(number) }
         }
       }
     }
   }
 
+  private func handleSignal(_ number: Int32) async {
+    if let id = submittedID.value, await job.forward(number, to: id) { return }
+    events.post(.interrupted(.signal(number)))
+  }
+
   private func attach(_ terminal: RemoteCommand, to id: JobID) -> Task<Void, Never> {
     Task {
-      do { try await terminal.attach(to: job.taskNames[0], of: id) } catch let loss as OutputError {
+      do { try await terminal.attach(to: job.taskName, of: id) } catch let loss as OutputError {
         events.post(.interrupted(.outputLost(loss)))
       } catch {
         if terminal.hasStarted { StandardError.write("\n") }
@@ -168,7 +167,7 @@ struct RunSession: Sendable {
   private func pump(to id: JobID) {
     Task {
       do {
-        try await InputPump(client: client, job: id, task: job.taskNames[0]).run(after: input)
+        try await InputPump(client: client, job: id, task: job.taskName).run(after: input)
       } catch {
         let reason = (error as? UsageError)?.message ?? Refusal(error)?.text ?? "\(error)"
         events.post(.interrupted(.inputLost(reason)))
@@ -186,25 +185,15 @@ struct RunSession: Sendable {
   /// Cancels the job. Its output ends when all of its processes have ended.
   private func cancel(_ id: JobID) {
     Task {
-      do { _ = try await client.apply(.cancel, to: [TaskSelector(job: id.text)]) } catch {
+      do { try await client.cancel(id.text) } catch {
         events.post(.failed(error))
       }
     }
   }
 
-  /// Tells people at a terminal that the job is queued, if it doesn't start soon.
-  private func noticeQueue(_ id: JobID) {
-    Task {
-      try? await Task.sleep(for: Self.silentQueueTime)
-      let task = try? await client.task(TaskSelector(job: id, task: job.taskNames[0]), details: false)
-      guard let task, let notice = RunNotice.queue(task) else { return }
-      StandardError.write("reeve: \(notice)\n")
-    }
-  }
-
   private func follow(_ id: JobID) async throws -> LogsEnd {
     let logRequest = Reeve_Api_V1_StreamLogsRequest.with {
-      ($0.jobID, $0.taskID, $0.follow) = (id.text, job.taskNames[0], true)
+      ($0.jobID, $0.taskID, $0.follow) = (id.text, job.taskName, true)
     }
     let outagePolicy = OutagePolicy.announced { StandardError.write($0 + "\n") }
     let isLost = LatestValue<Bool>()
@@ -222,14 +211,6 @@ struct RunSession: Sendable {
     }
   }
 
-  /// Names the nodes whose copies of an input differ, or whose part of a directory may be missing.
-  private func reportDataWarnings(of id: JobID) async {
-    guard !job.templates[0].inputs.allSatisfy({ DataName.isUpload($0) || DataName.isObject($0) }),
-      let warnings = try? await client.job(id.text).dataWarnings
-    else { return }
-    for text in warnings { StandardError.notice("job \(id): \(text)") }
-  }
-
   /// Ends this process before its job.
   private func leave(_ id: JobID?, _ interruption: RunInterruption) -> Int32 {
     interruption.report()
@@ -243,8 +224,8 @@ struct RunSession: Sendable {
     return interruption.status
   }
 
-  private func status(of end: LogsEnd, _ interruption: RunInterruption?) throws -> Int32 {
-    // `explain` says why a task couldn't start.
+  private func status(of end: LogsEnd, _ interruption: RunInterruption?) async throws -> Int32 {
+    // `reportEnd` says why a task couldn't start.
     if let missingOutput = end.missing, end.task?.failure.precedesStart != true {
       StandardError.write("reeve: \(missingOutput)\n")
     }
@@ -259,39 +240,16 @@ struct RunSession: Sendable {
       interruption.report()
       return interruption.status
     }
-    explain(task)
+    await job.reportEnd(of: task)
     let status = ExitStatus.of(task: task.failure.outcome, reason: task.failure, status: task.status)
     // A task may remove a file of `--stdout`, or name one that can't be read.
     let isMissing =
-      end.missing.map { $0.code == .unavailable || job.templates[0].outputFiles == .none } ?? false
+      end.missing.map { $0.code == .unavailable || !job.hasOutputFiles } ?? false
     guard isMissing || isCut.value == true, !task.failure.precedesStart, status != ExitStatus.reeveFailed
     else {
       return status
     }
     StandardError.write("reeve: the command ended with exit code \(status), but its output is incomplete\n")
     return ExitStatus.reeveFailed
-  }
-
-  /// Prints the reason of an end that the exit code alone doesn't explain.
-  private func explain(_ task: Reeve_Api_V1_Task) {
-    let hint = task.details.failureHint
-    if task.reason == .exitCode, !hint.isEmpty {
-      StandardError.write("reeve: exit code \(task.exitCode)\nhint: \(hint)\n")
-    }
-    guard ![.unspecified, .exitCode].contains(task.reason) else { return }
-    let file = RunNotice.failedProgram(of: task).flatMap { programFile($0) }
-    StandardError.write("reeve: \(RunNotice.end(of: task, file: file))\n")
-  }
-
-  /// Looks for a program in the directory of the task. `nil`: no file has that name here.
-  private func programFile(_ program: String) -> RunNotice.ProgramFile? {
-    var path = program
-    if !program.hasPrefix("/") {
-      guard let directory = job.templates[0].directory else { return nil }
-      path = "\(directory)/\(program)"
-    }
-    var info = stat()
-    guard stat(path, &info) == 0, info.st_mode & S_IFMT == S_IFREG else { return nil }
-    return access(path, X_OK) == 0 ? .executable : .notExecutable
   }
 }

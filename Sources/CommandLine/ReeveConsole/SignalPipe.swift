@@ -1,14 +1,14 @@
 import Glibc
-import ReeveModel
+package import ReeveModel
 import ReeveRuntime
 
 /// Delivers signals as bytes of a pipe, so that a thread can wait for them with a timeout.
-enum SignalPipe {
+package enum SignalPipe {
   // A signal handler uses this descriptor. Only `open` sets it, before it installs the handler.
   nonisolated(unsafe) private static var input: Int32 = -1
 
   /// - Returns: the end to wait on.
-  static func open(_ signals: [Int32]) -> Int32 {
+  package static func open(_ signals: [Int32]) -> Int32 {
     var ends: [Int32] = [-1, -1]
     precondition(pipe(&ends) == 0, "no pipe: errno \(errno)")
     for end in ends {
@@ -28,13 +28,13 @@ enum SignalPipe {
   }
 
   /// Ends a wait without a signal.
-  static func wake() {
+  package static func wake() {
     var byte: UInt8 = 0
     _ = write(input, &byte, 1)
   }
 
   /// Waits for signals. Empty: the deadline has passed, or `wake` was called.
-  static func wait(_ output: Int32, until deadline: Instant?) -> [Int32] {
+  package static func wait(_ output: Int32, until deadline: Instant?) -> [Int32] {
     var timeout: Int32 = -1
     if let deadline {
       timeout = Int32(clamping: max(0, (deadline - BootClock.boot()).microseconds + 999) / 1_000)

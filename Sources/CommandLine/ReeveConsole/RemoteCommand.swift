@@ -1,6 +1,6 @@
 import Foundation
-import ReeveAPI
-import ReeveClient
+package import ReeveAPI
+package import ReeveClient
 import ReeveModel
 import ReeveOutput
 import ReeveRuntime
@@ -8,7 +8,7 @@ import SwiftProtobuf
 import Synchronization
 
 /// Connects the standard streams of this process to a command in a task.
-final class RemoteCommand: Sendable {
+package final class RemoteCommand: Sendable {
   private struct State {
     /// The messages of the current call.
     var requests = Outbox<Reeve_Api_V1_ExecRequest>()
@@ -28,7 +28,7 @@ final class RemoteCommand: Sendable {
   private static let unconfirmedBytesMax = 256 << 10
   private static let attachPause = Duration.milliseconds(500)
 
-  init(_ client: ClusterClient, hasTerminal: Bool, readsInput: Bool = true) {
+  package init(_ client: ClusterClient, hasTerminal: Bool, readsInput: Bool = true) {
     (self.client, self.hasTerminal, self.readsInput) = (client, hasTerminal, readsInput)
   }
 
@@ -36,10 +36,44 @@ final class RemoteCommand: Sendable {
 
   func resize() { if hasTerminal { send(.resize(LocalTerminal.size)) } }
 
-  func signal(_ number: Int32) { send(.signal(number)) }
+  /// Runs a command with the signals of this process, and returns the exit status.
+  /// - Throws: the reason why the command hasn't started.
+  @concurrent package func perform(_ start: Reeve_Api_V1_ExecStart) async throws -> Int32 {
+    forwardSignals()
+    do { return try await run(start) } catch let loss as OutputError {
+      loss.report()
+      return loss.status
+    } catch let refusal as Refusal where !hasStarted { throw refusal } catch {
+      if hasTerminal { StandardError.write("\n") }
+      StandardError.notice(Refusal(error)?.message ?? "\(error)", hint: Refusal(error)?.hint ?? "")
+      return ExitStatus.reeveFailed
+    }
+  }
+
+  /// Passes the first signal on. A second one ends this process, and the command then gets SIGHUP.
+  private func forwardSignals() {
+    let pipe = SignalPipe.open(interruptingSignals() + [SIGQUIT, SIGWINCH])
+    Thread.detachNewThread { [self] in
+      // With a terminal, Ctrl-C is a key, and a signal is meant for this process.
+      var forwards = !hasTerminal
+      while true {
+        for number in SignalPipe.wait(pipe, until: nil) {
+          if number == SIGWINCH {
+            resize()
+          } else if forwards, hasStarted, number != SIGHUP {
+            send(.signal(number))
+            forwards = false
+          } else {
+            LocalTerminal.restore(forGood: true)
+            _exit(128 + number)
+          }
+        }
+      }
+    }
+  }
 
   /// Runs the command, and returns its exit code.
-  @concurrent func run(_ start: Reeve_Api_V1_ExecStart) async throws -> Int32 {
+  @concurrent private func run(_ start: Reeve_Api_V1_ExecStart) async throws -> Int32 {
     let requests = Outbox<Reeve_Api_V1_ExecRequest>()
     // The lock keeps a change of the size from getting lost.
     state.withLock { state in

@@ -1,7 +1,6 @@
 import FoundationEssentials
 import GRPCCore
 package import ReeveAPI
-package import ReeveClient
 package import ReeveModel
 import Synchronization
 
@@ -48,7 +47,8 @@ extension ClusterClient {
           }
           if message.hasTask { end.task = message.task }
           if message.hasWarningError {
-            end.missing = ClusterClient.namingArgument(Refusal(reply: message.warningError))
+            let warning = Refusal(reply: message.warningError)
+            end.missing = self.converted(warning) as? Refusal ?? warning
           }
         }
         return end

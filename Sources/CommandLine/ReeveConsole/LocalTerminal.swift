@@ -4,7 +4,7 @@ import Synchronization
 import SwiftProtobuf
 
 /// The terminal on standard input of this process.
-enum LocalTerminal {
+package enum LocalTerminal {
   /// It has no optional, because optimised Swift 6.3 starts this static `Mutex` with zero bytes instead of `nil`.
   private struct State {
     /// The settings from before the raw mode.
@@ -15,7 +15,7 @@ enum LocalTerminal {
 
   private static let state = Mutex(State())
 
-  static func require() throws(UsageError) {
+  package static func require() throws(UsageError) {
     guard isatty(STDIN_FILENO) == 0 else { return }
     throw UsageError(
       "--pty needs a terminal on standard input",
