@@ -35,7 +35,7 @@ final class SlurmCluster: Sendable {
 
   private static func address(until deadline: ContinuousClock.Instant) async throws -> ClusterAddress {
     while true {
-      do throws(Refusal) { return try ClusterAddress.find() } catch {
+      do throws(Refusal) { return try ClusterAddress.find(environment: EnclosingJob.variable) } catch {
         // A login socket doesn't answer while its master or agent restarts.
         guard error.code == .unavailable, error.field == "login", .now < deadline else { throw error }
         try await Task.sleep(for: .milliseconds(50))

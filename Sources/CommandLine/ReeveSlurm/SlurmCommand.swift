@@ -12,12 +12,18 @@ protocol SlurmCommand: Sendable {
 
   /// - Returns: the exit status.
   static func run(_ arguments: GetoptArguments<Option>, on cluster: SlurmCluster) async throws -> Int32
+
+  /// Lets another program take over before the options are read.
+  static func delegate(_ words: [String]) throws
 }
 
 extension SlurmCommand {
   static var startsProgram: Bool { false }
 
+  static func delegate(_ words: [String]) {}
+
   static func run(words: [String]) async throws -> Int32 {
+    try delegate(words)
     let arguments: GetoptArguments<Option>
     do throws(GetoptError) { arguments = try GetoptArguments(words, stopsAtOperand: startsProgram) } catch {
       switch error.spelling {

@@ -44,6 +44,8 @@ import Testing
       {"command": ["join"], "dependencies": [{"taskId": "tile.3"}, {"taskId": "1"}]}]}
     """
 
+  private static let terminalMessage = #"{"terminal": true, "tasks": [{"command": ["sh"]}]}"#
+
   private static let fullFile = """
     {"name": "all", "role": "lab",
      "labels": {"a": "b"}, "maxFailures": 4, "hold": true, "allowPending": true, "open": true,
@@ -100,9 +102,9 @@ import Testing
     let templates = try build(Self.fullMessage).templates
     var (all, gang) = (templates[0], templates[1])
     (all.nodes, all.sameRack, all.ranksPerNode) = (gang.nodes, gang.sameRack, gang.ranksPerNode)
+    all.hasTerminal = try build(Self.terminalMessage).templates[0].hasTerminal
     let full = Mirror(reflecting: all).children
-    for (own, standard) in zip(full, Mirror(reflecting: TaskTemplate()).children)
-    where own.label != "hasTerminal" {
+    for (own, standard) in zip(full, Mirror(reflecting: TaskTemplate()).children) {
       #expect("\(own.value)" != "\(standard.value)", "TaskSpec can't set \(own.label ?? "")")
     }
   }
@@ -114,7 +116,9 @@ import Testing
     let end = try #require(text.firstRange(of: "\nmessage Job {")).lowerBound
     let fields = text[..<end].matches(of: /\n  [^\/\n]+ ([a-z_]+) = \d+;/).map(\.1)
     #expect(fields.count > 50)
-    let message = try Reeve_Api_V1_JobSpec(jsonString: Self.fullMessage).textFormatString()
+    let message = try [Self.fullMessage, Self.terminalMessage].map {
+      try Reeve_Api_V1_JobSpec(jsonString: $0).textFormatString()
+    }.joined()
     for field in fields {
       #expect(message.contains("\(field):") || message.contains("\(field) {"), "the message lacks \(field)")
     }

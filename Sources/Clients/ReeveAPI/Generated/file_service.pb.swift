@@ -421,7 +421,7 @@ public nonisolated struct Reeve_Api_V1_ExecStart: Sendable {
   /// With `terminal`: the value of the variable TERM, at most 256 bytes. Default: that of the task.
   public var terminalType: String = String()
 
-  /// If true, you take over the terminal of a task from `reeve run --pty`. It needs `terminal`, and no `command`. If the
+  /// If true, you take over the terminal of a job with `JobSpec.terminal`. It needs `terminal`, and no `command`. If the
   /// call breaks, you have 60 seconds to attach again.
   public var attach: Bool = false
 

@@ -263,6 +263,10 @@ public nonisolated struct Reeve_Api_V1_JobSpec: Sendable {
   /// If true, JobService.AddTasks can add tasks, and the job doesn't end before JobService.CloseJob.
   public var `open`: Bool = false
 
+  /// If true, the command runs in a terminal, and starts when you attach to it with FileService.Exec. The job must have
+  /// only one task, without input, output files or retries. That task fails if its node is lost.
+  public var terminal: Bool = false
+
   /// Settings for all tasks. A task's own settings take precedence. The defaults can't have `task_id`,
   /// `command`, `shell_command`, `array` or `dependencies`.
   public var defaults: Reeve_Api_V1_TaskSpec {
@@ -1424,7 +1428,7 @@ nonisolated extension Reeve_Api_V1_JobState: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{3}max_failures\0\u{1}hold\0\u{3}allow_pending\0\u{1}open\0\u{1}defaults\0\u{1}tasks\0\u{3}local_files\0\u{1}role\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{3}max_failures\0\u{1}hold\0\u{3}allow_pending\0\u{1}open\0\u{1}defaults\0\u{1}tasks\0\u{3}local_files\0\u{1}role\0\u{2}d\u{1}terminal\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1442,6 +1446,7 @@ nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.tasks) }()
       case 9: try { try decoder.decodeSingularMessageField(value: &self._localFiles) }()
       case 10: try { try decoder.decodeSingularStringField(value: &self.role) }()
+      case 110: try { try decoder.decodeSingularBoolField(value: &self.terminal) }()
       default: break
       }
     }
@@ -1482,6 +1487,9 @@ nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf
     if !self.role.isEmpty {
       try visitor.visitSingularStringField(value: self.role, fieldNumber: 10)
     }
+    if self.terminal != false {
+      try visitor.visitSingularBoolField(value: self.terminal, fieldNumber: 110)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1492,6 +1500,7 @@ nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.hold != rhs.hold {return false}
     if lhs.allowPending != rhs.allowPending {return false}
     if lhs.`open` != rhs.`open` {return false}
+    if lhs.terminal != rhs.terminal {return false}
     if lhs._defaults != rhs._defaults {return false}
     if lhs.tasks != rhs.tasks {return false}
     if lhs._localFiles != rhs._localFiles {return false}

@@ -34,6 +34,7 @@ package struct JobSpecBuilder: Sendable {
     job.isOpen = spec.open
     job.localFiles = LocalFiles(spec.localFiles)
     do throws(Refusal) { try readDefaults(spec.defaults) } catch { throw error.below("defaults") }
+    if spec.terminal { (defaults.hasTerminal, defaults.onNodeLoss) = (true, .fail) }
     try append(spec.tasks)
   }
 
@@ -41,6 +42,14 @@ package struct JobSpecBuilder: Sendable {
   package mutating func append(_ tasks: [Reeve_Api_V1_TaskSpec]) throws(Refusal) {
     for task in tasks {
       let entry = job.entryCount
+      if defaults.hasTerminal, entry > 0 || task.hasArray || job.isOpen {
+        throw Refusal(
+          .invalid,
+          field: "terminal",
+          "a job with a terminal can have only one task",
+          hint: "submit a job for each terminal"
+        )
+      }
       do throws(Refusal) { try append(task, as: entry) } catch { throw error.below("tasks[\(entry)]") }
       guard entry < Limits.tasks, jobSizeBytes <= JournalCapacity.payloadBytesMax else {
         throw Refusal(
