@@ -50,7 +50,8 @@ package struct Reeve: ParsableCommand {
       CommandGroup(
         name: "Tools",
         subcommands: [
-          InsideTask.self, Completions.self, Schema.self, DriverTools.self, WorkflowCommand.self, Bench.self,
+          InsideTask.self, Completions.self, Schema.self, SlurmTools.self, DriverTools.self,
+          WorkflowCommand.self, Bench.self,
           Simulate.self, PrintVersion.self, WriteManPages.self,
         ]
       ),

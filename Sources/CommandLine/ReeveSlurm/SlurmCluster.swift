@@ -34,8 +34,11 @@ final class SlurmCluster: Sendable {
   }
 
   private static func address(until deadline: ContinuousClock.Instant) async throws -> ClusterAddress {
+    let installed = SlurmInstallation.variables()
     while true {
-      do throws(Refusal) { return try ClusterAddress.find(environment: EnclosingJob.variable) } catch {
+      do throws(Refusal) {
+        return try ClusterAddress.find { EnclosingJob.variable($0) ?? installed[$0] }
+      } catch {
         // A login socket doesn't answer while its master or agent restarts.
         guard error.code == .unavailable, error.field == "login", .now < deadline else { throw error }
         try await Task.sleep(for: .milliseconds(50))

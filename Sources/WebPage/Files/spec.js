@@ -87,7 +87,9 @@ export function commandOf(words) {
   if (flag < 0 || at >= words.length) return h('pre', line(words));
   // A shell writes a script with `#!` to a file. Its arguments are the name, the text and the interpreter.
   if (words[at].includes('$REEVE_SANDBOX/.reeve-$') && at + 3 < words.length) {
-    return script(words[at + 2], words.slice(at + 3).toSpliced(words[at].includes('a=$3') ? 2 : 1, 0, 'SCRIPT'));
+    const end = at + 2 + Number(/^_reeve_t=\S+ shift (\d+)/.exec(words[at])?.[1] ?? 1);
+    const text = words.slice(at + 2, end).join('');
+    return script(text, words.slice(end).toSpliced(words[at].includes('a=$3') ? 2 : 1, 0, 'SCRIPT'));
   }
   const isScript = /(^|\/)((ba|da|k|z)?sh|python[\d.]*)$/.test(words[0]);
   return isScript ? script(words[at], words.with(at, 'SCRIPT')) : h('pre', line(words));

@@ -49,6 +49,7 @@ struct Submit: Command {
 
   @concurrent func perform() async throws -> Int32 {
     try options.resuming.check()
+    try LikelyMistake.rejectLogPattern(in: task.outputs)
     var resolvedCommand = self
     if options.opening.open, words.isEmpty, let option = options.files.givenOptions.first {
       throw Self.noCommand(for: option)
@@ -62,6 +63,7 @@ struct Submit: Command {
     try upload?.add(to: &job)
     let inputs = try Upload(ofInputsIn: &job)
     if !output.json { LikelyMistake.engine(in: job)?.report() }
+    if !output.json, !words.isEmpty { LikelyMistake.slurmHabits(in: job, task).forEach { $0.report() } }
     let dryRunWarnings = options.dryRun ? job.optionWarnings() : []
     if !output.json { dryRunWarnings.report() }
     if options.dryRun, options.resuming.resume == nil {
@@ -131,13 +133,7 @@ struct Submit: Command {
     var job = scripted
     try options.readStandardInput(into: &job)
     if !output.json {
-      for notice in notices {
-        let isPartition = notice.contains(": -p is ignored") || notice.contains(": --partition is ignored")
-        StandardError.notice(
-          notice,
-          hint: isPartition ? "choose nodes with --constraint, such as gpu=a100" : ""
-        )
-      }
+      for notice in notices { StandardError.notice(notice) }
       LikelyMistake.option(in: remainingWords)?.report()
     }
     return try completedJob(job, addition)

@@ -1,4 +1,3 @@
-import Glibc
 import ReeveJobFile
 import ReeveModel
 
@@ -167,12 +166,6 @@ extension TaskOptions {
     return byName.map { TaskTemplate.Variable(name: $0.key, value: $0.value) }.sorted {
       $0.name < $1.name
     }
-  }
-
-  /// The name of the user who runs this process. The master, not the client, chooses the owner of a job.
-  static var localUser: String {
-    guard let entry = getpwuid(getuid()) else { return "\(getuid())" }
-    return String(cString: entry.pointee.pw_name)
   }
 
   /// The value of `--nodes`, if it is given.

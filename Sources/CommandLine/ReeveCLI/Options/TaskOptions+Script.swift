@@ -4,6 +4,7 @@ import ReeveClient
 import ReeveCommandClient
 import ReeveJobFile
 import ReeveModel
+import ReeveSlurm
 
 /// The options that a `#REEVE` line may contain.
 private struct LineOptions: ParsableArguments {
@@ -27,46 +28,27 @@ extension SubmitOptions {
       task.fill(from: directive.task)
       arrayOptions.fill(from: directive.arrayOptions)
     }
-    let replacesCPUs = task.cpus != nil
-    var allocation = directives.allocation
-    allocation.gpuOverride = try task.requestedGPUCount()
-    allocation.nodeOverride = try task.nodeCount().map { Int64($0) }
-    var notices = directives.notices.map { "line \($0.line): \($0.value)" }
-    if directives.isForSlurm {
-      guard allocation.nodes <= allocation.processes else {
-        throw UsageError(
-          "--nodes \(allocation.nodes) is more than the script's --ntasks=\(allocation.processes)",
-          hint: "use fewer nodes, or raise --ntasks"
-        )
-      }
-      if let notice = try await spread(&allocation, of: directives, besides: task) { notices.append(notice) }
-      task.fill(from: try TaskOptions.slurm(directives, allocation, besides: task))
-      if arrayOptions.givenOptions.isEmpty { arrayOptions.array = directives.array?.value }
-      let isArray = !arrayOptions.givenOptions.isEmpty
-      task.fillOutputFiles(from: directives, jobName: task.name ?? name, isArray: isArray)
+    guard directives.isForSlurm else {
+      var job = try task.job(command: script.command(name: name, arguments: arguments), called: name)
+      try arrayOptions.apply(to: &job)
+      return (job, directives.notices)
     }
-    if let notice = try task.dropUnusableSignal(of: directives) { notices.append(notice) }
-    // The signal would end the shell, and with it the steps that save their state.
-    let stepSignal = task.warn != nil && task.warn == directives.warning?.value ? directives.stepSignal : nil
-    var job = try task.job(
-      command: script.command(name: name, arguments: arguments, ignoring: stepSignal),
-      called: name,
-      inheriting: directives.variableChoice
-    )
+    var request = try task.overriding(try directives.slurmRequest())
+    task.name = task.name ?? request[.jobName]?.value
+    if !task.sandbox { task.directory = task.directory ?? request[.chdir]?.value }
+    // `--memory-max` needs the memory that the task starts with.
+    if task.memoryMax != nil { task.memory = task.memory ?? request.memoryBytes }
+    var job = try task.job(command: [], called: name, inheriting: request.variableChoice)
     try arrayOptions.apply(to: &job)
-    if directives.isForSlurm {
-      var namedJob = job
-      namedJob.user = TaskOptions.localUser
-      let slurmEnvironment = slurmVariables(
-        of: namedJob,
-        allocation,
-        replacesCPUs: replacesCPUs,
-        directory: files.upload == nil ? try TaskOptions.currentDirectory() : nil
-      )
-      job.templates[0].environment = slurmEnvironment.overridden(by: job.templates[0].environment)
+    var inventory: ClusterInventory?
+    if request.needsInventory, !dryRun || resuming.resume != nil {
+      inventory = try await connection.with { [request] in try await ClusterInventory(for: request, $0) }
     }
-    try job.validate()
-    return (job, notices)
+    let directory = files.upload == nil ? try SubmitterContext.currentDirectory() : nil
+    try request.apply(to: &job, submittedIn: directory, inventory)
+    if path != "-" { job.notes.scriptPath = try SubmitterContext.absolutePath(path) }
+    job.templates[0].command = request.command(of: script, name: name, arguments: arguments, in: job)
+    return (job, directives.notices + request.notices)
   }
 
   private func readScript(_ path: String, arguments: [String]) throws -> Script {
@@ -94,28 +76,6 @@ extension SubmitOptions {
     return try Script.read(bytes)
   }
 
-  /// Gives a script the fewest nodes of the cluster that can hold its processes.
-  /// - Returns: a notice for the user. `nil`: the script's own number of nodes is fixed, or suffices.
-  private func spread(
-    _ allocation: inout SlurmAllocation,
-    of directives: ScriptDirectives,
-    besides explicitOptions: TaskOptions
-  ) async throws -> String? {
-    let counts = allocation.largerNodeCounts
-    guard !counts.isEmpty, explicitOptions.cpus == nil, !dryRun || resuming.resume != nil else { return nil }
-    let inventory = try await connection.with { NodeInventory(try await $0.nodes(), try await $0.pools()) }
-    let fewest = try ([allocation.nodes] + counts).first { count in
-      var (allocation, options) = (allocation, explicitOptions)
-      allocation.nodeOverride = count
-      options.fill(from: try TaskOptions.slurm(directives, allocation, besides: explicitOptions))
-      return inventory.canHold(try options.job(command: [], called: "script").templates[0])
-    }
-    guard let fewest else { return "no set of nodes can hold the script's \(allocation.processes) processes" }
-    guard fewest > allocation.nodes else { return nil }
-    allocation.nodeOverride = fewest
-    return "the script gets \(fewest) nodes, because fewer can't hold its \(allocation.processes) processes"
-  }
-
   /// Parses the options of a `#REEVE` line.
   private static func parse(_ line: ScriptDirectives.NumberedValue<[String]>) throws(Refusal) -> LineOptions {
     do {
@@ -131,76 +91,32 @@ extension SubmitOptions {
 }
 
 extension TaskOptions {
-  /// Converts `#SBATCH` directives to options. `explicitOptions` has the options that take precedence.
-  fileprivate static func slurm(
-    _ directives: ScriptDirectives,
-    _ allocation: SlurmAllocation,
-    besides explicitOptions: TaskOptions
-  ) throws -> TaskOptions {
-    var options = try parse([])
-    options.name = directives.name?.value
-    options.fill(from: allocation, besides: explicitOptions)
-    options.disk = directives.disk?.value
-    options.time = directives.time?.value
-    options.begin = directives.begin?.value
-    options.warn = directives.warning?.value
-    options.priority = directives.priority?.value
-    options.onNodeLoss = directives.onNodeLoss?.value
-    options.after = directives.dependencies.map { "\($0.value.job):\($0.value.kind.words)" }
-    options.directory = directives.directory?.value
-    options.environment = directives.exports?.value.names ?? []
-    options.hold = directives.isHeld
-    options.sameRack = directives.sameRack
-    return options
-  }
-
-  private mutating func fill(from allocation: SlurmAllocation, besides explicitOptions: TaskOptions) {
-    nodes = Int(allocation.nodes)
-    cpus = allocation.cpuMillis
-    memory = allocation.memoryBytes(
-      cpuMillis: explicitOptions.cpus ?? cpus ?? TaskTemplate.defaultResources.cpuMillis
-    )
-    exclusive = allocation.needsWholeNode
-    constraints = allocation.constraints.map(\.text)
-    units = allocation.units.map { "\($0.key)=\($0.value)" }.sorted()
-  }
-
-  /// Removes a `--signal` that can't precede the time limit, because Slurm accepts such a script.
-  /// - Returns: a notice for the user. `nil`: nothing was removed.
-  fileprivate mutating func dropUnusableSignal(of directives: ScriptDirectives) throws -> String? {
-    guard let warning = directives.warning, warn == warning.value else { return nil }
-    let before = try TimeWarning.parse(warning.value, field: "--signal").before
-    if let time, before > .zero, before < time { return nil }
-    warn = nil
-    let reason = time.map { "unless its time is more than 0 and less than the limit of \(Quantity.text($0))" }
-    return "line \(warning.line): --signal is ignored \(reason ?? "without --time")"
-  }
-
-  /// Takes the files of `#SBATCH` lines, unless the command line has others.
-  fileprivate mutating func fillOutputFiles(
-    from directives: ScriptDirectives,
-    jobName: String,
-    isArray: Bool
-  ) {
-    func path(_ name: ScriptDirectives.NumberedValue<SlurmFileName>?) -> String? {
-      name?.value.path(jobName: jobName, user: Self.localUser, isArray: isArray)
+  /// Removes the parts of a script's request that these options replace.
+  fileprivate func overriding(_ request: SlurmRequest) throws -> SlurmRequest {
+    var request = request
+    if let argument = request[.wait] ?? request[.testOnly] ?? request[.wrap] {
+      throw argument.refusal(
+        "only sbatch has this option",
+        hint: "remove it, or submit the script with sbatch"
+      )
     }
-    stderr = stderr ?? path(directives.error) ?? (stdout == nil ? path(directives.output) : nil)
-    stdout = stdout ?? path(directives.output)
-    let names = [directives.output, directives.error].compactMap { $0?.value }
-    guard !names.isEmpty else { return }
-    // Under Slurm, tasks that share a file overwrite each other's output.
-    let isShared = isArray && names.contains(where: \.isSharedByArray)
-    appendOutput = appendOutput || isShared || directives.appendsOutput?.value ?? false
-  }
-}
-
-extension ScriptDirectives {
-  /// The variables that the script gets. As with `sbatch`, a script for Slurm gets all if it has no
-  /// `--export`.
-  fileprivate var variableChoice: VariableChoice {
-    guard isForSlurm else { return .usual }
-    return exports?.value.exportsAll ?? true ? .allButSlurm : .none
+    if warn != nil { try request.reset(.signal) }
+    if role != nil { try request.reset(.account) }
+    for option in [SlurmOption.mem, .memPerCPU, .memPerGPU] where memory != nil { try request.reset(option) }
+    try request.allocation.complete()
+    (request.time, request.disk) = (time ?? request.time, disk ?? request.disk)
+    (request.priority, request.onNodeLoss) = (priority ?? request.priority, onNodeLoss ?? request.onNodeLoss)
+    request.allocation.cpuMillisOverride = cpus
+    request.allocation.gpuOverride = try requestedGPUCount()
+    request.allocation.nodeOverride = try nodeCount().map { Int64($0) }
+    let allocation = request.allocation
+    guard allocation.nodes <= allocation.processes else {
+      throw UsageError(
+        "--nodes \(allocation.nodes) is more than the script's --ntasks=\(allocation.processes)",
+        hint: "use fewer nodes, or raise --ntasks"
+      )
+    }
+    return request
   }
 }
 
@@ -209,13 +125,5 @@ extension ArrayOptions {
   fileprivate mutating func fill(from other: ArrayOptions) {
     if givenOptions.isEmpty { (array, eachLine, fromJson) = (other.array, other.eachLine, other.fromJson) }
     maxFailures = maxFailures ?? other.maxFailures
-  }
-}
-
-extension [TaskTemplate.Variable] {
-  /// Merges two lists that are sorted by name. Variables in `overrides` win.
-  fileprivate func overridden(by overrides: [TaskTemplate.Variable]) -> [TaskTemplate.Variable] {
-    let names = Set(overrides.map(\.name))
-    return (filter { !names.contains($0.name) } + overrides).sorted { $0.name < $1.name }
   }
 }

@@ -160,16 +160,6 @@ func wholePath(_ path: String) throws -> String {
   return try pathText(absolutePath)
 }
 
-/// Converts a path from the system, and rejects it if it isn't UTF-8.
-func pathText(_ path: UnsafePointer<CChar>) throws(UsageError) -> String {
-  let bytes = UnsafeRawBufferPointer(start: path, count: strlen(path))
-  if let text = String(validating: bytes, as: UTF8.self) { return text }
-  throw UsageError(
-    "the path \(ForeignText(bytes).quoted) isn't UTF-8",
-    hint: "rename the directory, or choose another one"
-  )
-}
-
 /// Creates a directory and its parents, accessible only to this user.
 func makeDirectory(_ path: String) throws {
   do {

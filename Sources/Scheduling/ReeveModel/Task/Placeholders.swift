@@ -117,6 +117,17 @@ package struct Placeholders: Sendable {
     return found
   }
 
+  /// Returns the word that expands to `text`.
+  package static func escaping(_ text: String) -> String {
+    let (bytes, percent) = (Array(text.utf8), UInt8(ascii: "%"))
+    var escaped: [UInt8] = []
+    for i in bytes.indices {
+      if bytes[i] == percent, name(atStartOf: bytes[i...]) != nil { escaped.append(percent) }
+      escaped.append(bytes[i])
+    }
+    return String(decoding: escaped, as: UTF8.self)
+  }
+
   /// The files that a task reads. Without the master's binding, names stay unbound, and patterns are left out.
   /// - Throws: a refusal if a name is invalid.
   package func names(ofInputs inputs: [String], in fileID: JobID) throws(Refusal) -> [DataName] {

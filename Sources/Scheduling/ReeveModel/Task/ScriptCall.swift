@@ -1,14 +1,40 @@
 /// The shell command that writes a submitted script into the sandbox and runs it.
 ///
-/// Its arguments are the script's name, its text, the words of its interpreter, and its own arguments.
+/// Its arguments are the script's name, the parts of its text, the words of its interpreter, and its own arguments.
 package enum ScriptCall {
   /// The text for the shell. `hasOption` says whether the interpreter has an argument of its own.
   ///
   /// Each rank has its own file. Otherwise one would empty the file that another reads.
+  /// The variables have unusual names, because they would replace those of the user.
   package static func line(hasOption: Bool) -> String {
-    #"f=$REEVE_SANDBOX/.reeve-${LOCAL_RANK-}$0; printf %s "$1" >"$f" || exit 126; "#
+    #"_reeve_f=$REEVE_SANDBOX/.reeve-${LOCAL_RANK-}$0; printf %s "$1" >"$_reeve_f" || exit 126; _reeve_i=$2"#
       + (hasOption
-        ? #"i=$2 a=$3; shift 3; exec "$i" "$a" "$f" "$@""# : #"i=$2; shift 2; exec "$i" "$f" "$@""#)
+        ? #" _reeve_a=$3; shift 3; exec "$_reeve_i" "$_reeve_a""# : #"; shift 2; exec "$_reeve_i""#)
+      + #" "$_reeve_f" "$@""#
+  }
+
+  /// A part fits into an argument even with escaped placeholders.
+  private static let partBytesMax = Limits.argumentBytes * 3 / 4
+  private static let joinStart = "_reeve_t="
+
+  /// Divides a text into arguments. If possible, each ends with a line, so that placeholders stay whole.
+  package static func parts(of text: String) -> [String] {
+    var (parts, rest) = ([String](), ArraySlice(text.utf8))
+    while rest.count > partBytesMax {
+      let head = rest.prefix(partBytesMax).dropFirst()
+      let end =
+        head.lastIndex(of: UInt8(ascii: "\n")) ?? head.lastIndex { !UTF8.isContinuation($0) } ?? head.endIndex
+      parts.append(String(decoding: rest[..<end], as: UTF8.self))
+      rest = rest[end...]
+    }
+    return parts + [String(decoding: rest, as: UTF8.self)]
+  }
+
+  /// The first commands for the shell, which make one argument of the parts.
+  package static func joining(_ count: Int) -> String {
+    guard count > 1 else { return "" }
+    return joinStart + (1...count).map { "${\($0)}" }.joined()
+      + #"; shift \#(count); set -- "$_reeve_t" "$@"; "#
   }
 
   /// Finds the name and the arguments of the script that a command runs. `nil`: it runs no submitted script.
@@ -29,6 +55,8 @@ package enum ScriptCall {
     guard let flag = command.prefix(4).firstIndex(of: "-c"), command.count >= flag + 5,
       let hasOption = [false, true].first(where: { command[flag + 1].hasSuffix(line(hasOption: $0)) })
     else { return nil }
-    return (flag + 2, min(command.count, flag + (hasOption ? 6 : 5)))
+    let first = command[flag + 1].prefix { $0 != ";" }
+    let parts = first.hasPrefix(joinStart) ? first.count { $0 == "$" } : 1
+    return (flag + 2, min(command.count, flag + parts + (hasOption ? 5 : 4)))
   }
 }

@@ -2,9 +2,18 @@
 ///
 /// A raw value lists the names of an option, such as `format|o`. A name of one character is a short option.
 /// A final `=` requires a value. A final `?` allows one, in the same word.
-package protocol GetoptOption: CaseIterable, Hashable, RawRepresentable, Sendable where RawValue == String {}
+package protocol GetoptOption: CaseIterable, Hashable, RawRepresentable, Sendable where RawValue == String {
+  /// All spellings. Store it if you read many lines.
+  static var table: [(name: String, option: Self)] { get }
+}
 
 extension GetoptOption {
+  package static var table: [(name: String, option: Self)] { makeTable() }
+
+  static func makeTable() -> [(name: String, option: Self)] {
+    allCases.flatMap { option in option.spellings.map { (name: $0, option: option) } }
+  }
+
   package var needsValue: Bool { rawValue.utf8.last == UInt8(ascii: "=") }
   package var allowsValue: Bool { needsValue || rawValue.utf8.last == UInt8(ascii: "?") }
 
@@ -37,7 +46,7 @@ package struct GetoptArguments<Option: GetoptOption>: Sendable {
   /// In the order of the command line.
   package private(set) var entries: [Entry] = []
   package private(set) var operands: [String] = []
-  private let table = Option.allCases.flatMap { option in option.spellings.map { (name: $0, option: option) } }
+  private let table = Option.table
 
   /// With `stopsAtOperand`, all words after the first operand are operands, too.
   package init(_ words: [String], stopsAtOperand: Bool = false) throws(GetoptError) {

@@ -8,14 +8,17 @@ package struct Script: Sendable {
   /// The options in the script's comments.
   package var directives: ScriptDirectives
 
+  /// The text travels in arguments. Linux usually allows 2 MiB for these and the variables together.
+  package static let bytesMax = 3 << 19
+
   package static func isScript(_ bytes: [UInt8]) -> Bool { bytes.starts(with: "#!".utf8) }
 
   /// - Throws: a refusal that names the line.
   package static func read(_ bytes: [UInt8]) throws(Refusal) -> Script {
-    guard bytes.count <= Limits.argumentBytes else {
+    guard bytes.count <= bytesMax else {
       throw Refusal(
         .tooLarge,
-        "the script has \(bytes.count) bytes, but the limit is \(Limits.argumentBytes)",
+        "the script has \(bytes.count) bytes, but the limit is \(bytesMax)",
         hint: "put large parts into files that the nodes can read"
       )
     }
@@ -69,11 +72,23 @@ extension Script {
   ///   - name: the file's name, which also begins the script's own messages.
   ///   - arguments: the arguments of the script.
   ///   - signal: the name of a signal that the script ignores, such as `USR1`. `nil`: none.
+  ///   - input: the file on the node that is its standard input. `nil`: that of the task.
+  ///   - isLiteral: whether texts that look like placeholders stay as they are.
   /// - Returns: a program and its arguments. The variable `REEVE_SANDBOX` must be set where it runs.
-  package func command(name: String, arguments: [String], ignoring signal: String? = nil) -> [String] {
+  package func command(
+    name: String,
+    arguments: [String],
+    ignoring signal: String? = nil,
+    input: String? = nil,
+    isLiteral: Bool = false
+  ) -> [String] {
     let trap = signal.map { "trap '' \($0); " } ?? ""
-    let line = trap + ScriptCall.line(hasOption: interpreter.count > 1)
-    return writer + ["-c", line, name, text] + interpreter + arguments
+    let redirection = input.map { "exec <\($0.shellWord) || exit; " } ?? ""
+    let parts = ScriptCall.parts(of: text)
+    let line =
+      ScriptCall.joining(parts.count) + trap + redirection + ScriptCall.line(hasOption: interpreter.count > 1)
+    let words = [name] + parts + interpreter + arguments
+    return writer + ["-c", line] + (isLiteral ? words.map(Placeholders.escaping) : words)
   }
 
   /// Turns a command that is one text into words. A first line `#!` chooses the interpreter.

@@ -3,7 +3,7 @@ import ReeveModel
 // Values of options that describe nodes and resources.
 extension SlurmArgument {
   /// The largest number of processes, and of CPUs or GPUs for each. Products of three stay in range.
-  private static let countMax: Int64 = 1_000_000
+  static let countMax: Int64 = 1_000_000
 
   static func wholeNumber(_ text: some StringProtocol) -> Int64? {
     text.utf8.allSatisfy { (0x30...0x39).contains($0) } ? Int64(text) : nil
@@ -63,13 +63,13 @@ extension SlurmArgument {
   func gpus() throws(Refusal) -> NodeDemand {
     var demand = NodeDemand()
     for part in value.split(separator: ",") { try add(part, of: "gpu", to: &demand) }
-    guard !demand.units.isEmpty else {
+    guard !value.isEmpty else {
       throw refusal("the number is missing", hint: "add a number, such as 2")
     }
     return demand
   }
 
-  /// Reads licences such as `matlab` or `matlab:2,ansys`.
+  /// Reads licences such as `matlab` or `matlab:2,ansys@server`. The server is ignored.
   ///
   /// They are custom resources of nodes. As each node has its own part of them, no more than all are in use.
   func licenses() throws(Refusal) -> NodeDemand {
@@ -79,7 +79,8 @@ extension SlurmArgument {
     var demand = NodeDemand()
     for part in value.split(separator: ",") {
       let parts = part.split(separator: ":", maxSplits: 1)
-      try add(parts.dropFirst().first ?? "1", of: String(parts.first ?? ""), to: &demand)
+      let name = part.prefix { $0 != "@" && $0 != ":" }
+      try add(parts.dropFirst().first ?? "1", of: String(name), to: &demand)
     }
     return demand
   }

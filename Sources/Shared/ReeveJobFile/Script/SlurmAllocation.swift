@@ -14,10 +14,13 @@ package struct SlurmAllocation: Sendable {
   package var gpuOverride: Int64?
   /// The number of nodes that replaces the script's. `nil`: the script's number counts.
   package var nodeOverride: Int64?
+  /// The CPUs of each node that replace the script's. `nil`: the script's count.
+  package var cpuMillisOverride: Int64?
   private var nodeRange: ClosedRange<Int64>?
   /// The number of names in `--nodelist`.
   private var listedNodes: Int64?
   private var cpusPerGPU: Int64?
+  private var cpusMin: Int64 = 0
   private var memory: MemoryShare?
   /// The custom resources and constraints of each option. The last value of an option counts.
   private var demands: [SlurmOption: NodeDemand] = [:]
@@ -25,6 +28,7 @@ package struct SlurmAllocation: Sendable {
   private var nodesOption: SlurmArgument?
   private var tasksOption: SlurmArgument?
   private var listOption: SlurmArgument?
+  private var tasksPerGPUOption: SlurmArgument?
 
   /// An amount of memory in bytes, and what each part is for.
   private enum MemoryShare: Sendable {
@@ -33,12 +37,14 @@ package struct SlurmAllocation: Sendable {
     case gpu(Int64)
   }
 
-  /// Reads an option. `false`: it doesn't concern the allocation.
-  mutating func read(_ directive: SlurmArgument) throws(Refusal) -> Bool {
+  /// Reads an option if it concerns the allocation.
+  mutating func read(_ directive: SlurmArgument) throws(Refusal) {
     switch directive.option {
     case .nodes: (nodeRange, nodesOption) = (try directive.nodes(), directive)
     case .ntasks: (tasks, tasksOption) = (try directive.count(), directive)
     case .ntasksPerNode: tasksPerNode = try directive.count()
+    case .ntasksPerGPU: tasksPerGPUOption = directive
+    case .mincpus: cpusMin = try directive.count()
     case .cpusPerTask: cpusPerTask = try directive.count()
     case .cpusPerGPU: cpusPerGPU = try directive.count()
     case .mem: memory = .node(try directive.memory())
@@ -54,13 +60,28 @@ package struct SlurmAllocation: Sendable {
       (listedNodes, listOption) = (Int64(Set(names).count), directive)
       demands[directive.option] = NodeDemand(constraints: [AttributeConstraint("node", in: names)])
     case .exclude: demands[directive.option] = NodeDemand(constraints: [try directive.excludedNodes()])
-    default: return false
+    default: break
     }
-    return true
   }
 
-  /// Rejects a number of nodes that no cluster can provide.
-  func checkNodes() throws(Refusal) {
+  /// Turns `--ntasks-per-gpu` into a number of processes, or with `--ntasks` alone into a number of GPUs.
+  private mutating func deriveTasksFromGPUs() throws(Refusal) {
+    guard let option = tasksPerGPUOption else { return }
+    let ratio = try option.count()
+    if gpus > 0 {
+      let count = ratio * (demands[.gpus]?.units["gpu"] ?? gpus * nodes)
+      guard count <= SlurmArgument.countMax else { throw option.refusal("too many processes (\(count))") }
+      tasks = tasks ?? count
+    } else if let tasks {
+      demands[.gpus] = NodeDemand(units: ["gpu": tasks.dividedRoundingUp(by: ratio)])
+    } else {
+      throw option.refusal("the job has no GPUs", hint: "add --gpus or --ntasks")
+    }
+  }
+
+  /// Combines the options after the last one. It rejects a number of nodes that no cluster can provide.
+  package mutating func complete() throws(Refusal) {
+    try deriveTasksFromGPUs()
     if nodes > Limits.gangNodes, let option = nodesOption ?? tasksOption {
       throw option.refusal("the script needs \(nodes) nodes", hint: "use at most \(Limits.gangNodes)")
     }
@@ -72,10 +93,11 @@ package struct SlurmAllocation: Sendable {
   }
 
   /// Says that the script gets fewer nodes than it requests. `nil`: it gets all.
-  var nodesNotice: ScriptDirectives.NumberedValue<String>? {
-    guard let nodeRange, nodes < nodeRange.lowerBound, let nodesOption else { return nil }
-    let text = "\(nodesOption.spelling) is lowered to \(nodes), because each node needs a process of --ntasks"
-    return .init(line: nodesOption.line, value: text)
+  package var nodesNotice: String? {
+    guard nodeOverride == nil, let nodeRange, nodes < nodeRange.lowerBound, let nodesOption else {
+      return nil
+    }
+    return nodesOption.notice("is lowered to \(nodes), because each node needs a process of --ntasks")
   }
 }
 
@@ -91,7 +113,8 @@ extension SlurmAllocation {
 
   /// The larger numbers of nodes that the script allows, ascending. Each puts fewer processes on a node.
   package var largerNodeCounts: [Int64] {
-    guard nodeOverride == nil, tasksPerNode == nil, listedNodes == nil, let tasks else { return [] }
+    guard nodeOverride == nil, cpuMillisOverride == nil, tasksPerNode == nil, listedNodes == nil, let tasks
+    else { return [] }
     let most = min(tasks, nodeRange?.upperBound ?? .max, Int64(Limits.gangNodes))
     return stride(from: nodes + 1, through: most, by: 1).filter {
       tasks.dividedRoundingUp(by: $0) < tasks.dividedRoundingUp(by: $0 - 1)
@@ -109,9 +132,10 @@ extension SlurmAllocation {
 
   /// The CPUs of each node. `nil`: the script requests none.
   package var cpuMillis: Int64? {
-    if let cpusPerGPU, gpus > 0 { return cpusPerGPU * gpus * 1_000 }
-    guard tasks != nil || tasksPerNode != nil || cpusPerTask != nil else { return nil }
-    return processesPerNode * (cpusPerTask ?? 1) * 1_000
+    if let cpuMillisOverride { return cpuMillisOverride }
+    if let cpusPerGPU, gpus > 0 { return max(cpusMin, cpusPerGPU * gpus) * 1_000 }
+    guard tasks != nil || tasksPerNode != nil || cpusPerTask != nil || cpusMin > 0 else { return nil }
+    return max(cpusMin, processesPerNode * (cpusPerTask ?? 1)) * 1_000
   }
 
   /// The memory of each node in bytes, if it has these CPUs. `nil`: the script doesn't limit it.

@@ -1,76 +1,83 @@
-import ReeveModel
+package import ReeveModel
 
-/// An option of a `#SBATCH` line.
-struct SlurmArgument {
-  var option: SlurmOption
+/// An option of Slurm with its value.
+package struct SlurmArgument: Sendable {
+  package let option: SlurmOption
   /// The option as it was written, for messages, such as `--mem` or `-c`.
-  var spelling: String
-  var value: String
-  var line: Int
+  package let spelling: String
+  package let value: String
+  /// The number of its `#SBATCH` line. `nil`: it isn't from a script.
+  let line: Int?
 
-  func refusal(_ message: String, hint: String = "") -> Refusal {
-    Self.refusal(line, "\(spelling): \(message)", hint: hint)
+  package init(_ option: SlurmOption, spelling: String, value: String, line: Int? = nil) {
+    (self.option, self.spelling, self.value, self.line) = (option, spelling, value, line)
   }
 
-  static func refusal(_ line: Int, _ message: String, _ code: Refusal.Code = .invalid, hint: String = "")
-    -> Refusal
-  {
-    Refusal(code, "line \(line): #SBATCH \(message)", hint: hint)
+  package func refusal(_ message: String, hint: String = "") -> Refusal {
+    let place = line.map { "line \($0): #SBATCH " } ?? ""
+    return Refusal(.invalid, "\(place)\(spelling): \(message)", hint: hint)
   }
 
-  /// Parses the options of a line.
-  static func all(in words: [String], line: Int) throws(Refusal) -> [SlurmArgument] {
-    var parsedOptions: [SlurmArgument] = []
-    var remainingWords = words[...]
-    while let word = remainingWords.popFirst() {
-      let (option, spelling, attached) = try parse(word, line)
-      var value = attached
-      switch option.arity {
-      case .none where value != nil:
-        throw refusal(line, "\(spelling) takes no value", hint: "remove the value")
-      case .one where value == nil: value = remainingWords.popFirst()
-      default: break
-      }
-      guard value != nil || option.arity != .one || option.reasonToIgnore != nil else {
-        throw refusal(line, "\(spelling) needs a value", hint: "add a value")
-      }
-      parsedOptions.append(SlurmArgument(option: option, spelling: spelling, value: value ?? "", line: line))
-    }
-    return parsedOptions
+  /// A message about the option, which `text` continues.
+  package func notice(_ text: String) -> String {
+    (line.map { "line \($0): " } ?? "") + "\(spelling) \(text)"
   }
+}
 
-  private static func parse(
-    _ word: String,
-    _ line: Int
-  ) throws(Refusal) -> (SlurmOption, shown: String, value: String?) {
-    if word.hasPrefix("--") {
-      let parts = word.dropFirst(2).split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-      let name = parts.first.map(String.init) ?? ""
-      guard let option = SlurmOption(name: name) else {
-        throw unknown("--\(name)", suggestion(for: name, among: SlurmOption.allCases.map(\.rawValue)), line)
-      }
-      return (option, "--\(name)", parts.count == 2 ? String(parts[1]) : nil)
-    }
-    if word == "hetjob" || word == "packjob" {
-      throw refusal(
-        line,
-        "\(word): heterogeneous jobs aren't supported",
+extension GetoptArguments<SlurmOption> {
+  package func slurmArguments(line: Int? = nil) -> [SlurmArgument] {
+    entries.map { SlurmArgument($0.option, spelling: $0.spelling, value: $0.value, line: line) }
+  }
+}
+
+/// A word of a `#SBATCH` line that is no valid option.
+package enum DirectiveError: Error {
+  case option(GetoptError, line: Int)
+  case operand(String, line: Int)
+
+  package var refusal: Refusal {
+    switch self {
+    case .option(let error, let line):
+      let names = SlurmOption.allCases.flatMap(\.spellings)
+      let isMisspelled = error.spelling.count > 2 && !names.contains(error.spelling)
+      let hint =
+        (isMisspelled ? suggestion(for: error.spelling, among: names) : nil) ?? "correct or remove it"
+      return Refusal(.unknownKey, "line \(line): #SBATCH: \(error.message)", hint: hint)
+    case .operand(let word, let line) where word == "hetjob" || word == "packjob":
+      return Refusal(
+        .invalid,
+        "line \(line): #SBATCH \(word): heterogeneous jobs aren't supported",
         hint: "submit one script for each part"
       )
+    case .operand(let word, let line):
+      return Refusal(.unknownKey, "line \(line): #SBATCH \(word.quoted) isn't an option")
     }
-    guard word.first == "-", let letter = word.dropFirst().first else {
-      throw refusal(line, "\(word.quoted) isn't an option", .unknownKey)
+  }
+}
+
+extension ScriptDirectives {
+  /// The options of all `#SBATCH` lines.
+  package func slurmArguments() throws(DirectiveError) -> [SlurmArgument] {
+    var arguments: [SlurmArgument] = []
+    for words in slurmLines {
+      let parsed: GetoptArguments<SlurmOption>
+      // A template may leave out the last value, which then is empty.
+      do throws(GetoptError) { parsed = try GetoptArguments(words.value + [""]) } catch {
+        throw .option(error, line: words.line)
+      }
+      if let word = parsed.operands.first(where: { !$0.isEmpty }) { throw .operand(word, line: words.line) }
+      arguments += parsed.slurmArguments(line: words.line)
     }
-    guard let option = SlurmOption(short: letter) else { throw unknown("-\(letter)", nil, line) }
-    return (option, "-\(letter)", word.count > 2 ? String(word.dropFirst(2)) : nil)
+    return arguments
   }
 
-  private static func unknown(_ spelling: String, _ hint: String?, _ line: Int) -> Refusal {
-    refusal(
-      line,
-      "\(spelling) isn't supported",
-      .unknownKey,
-      hint: hint ?? "remove it if the script works without it"
-    )
+  /// The request of the `#SBATCH` lines alone.
+  package func slurmRequest() throws(Refusal) -> SlurmRequest {
+    let arguments: [SlurmArgument]
+    do throws(DirectiveError) { arguments = try slurmArguments() } catch { throw error.refusal }
+    var request = SlurmRequest()
+    for argument in arguments { try request.read(argument) }
+    try request.allocation.complete()
+    return request
   }
 }

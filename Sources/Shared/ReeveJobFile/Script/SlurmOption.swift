@@ -1,100 +1,93 @@
-/// The known options of `sbatch`, by their long names.
-enum SlurmOption: String, CaseIterable {
-  case jobName = "job-name"
-  case time, array, dependency, begin, hold, export, requeue
+/// The options of `sbatch` and of `#SBATCH` lines.
+package enum SlurmOption: String, GetoptOption {
+  case jobName = "job-name|J="
+  case comment = "comment="
+  case partition = "partition|p="
+  case account = "account|A="
+  case time = "time|t="
+  case array = "array|a="
+  case dependency = "dependency|d="
+  case begin = "begin|b="
+  case hold = "hold|H"
+  case export = "export="
+  case requeue
   case noRequeue = "no-requeue"
-  case signal, chdir, nice, output, error
-  case openMode = "open-mode"
-  // The following options describe the nodes, processes and resources of the script.
-  case nodes, ntasks
-  case ntasksPerNode = "ntasks-per-node"
-  case cpusPerTask = "cpus-per-task"
-  case cpusPerGPU = "cpus-per-gpu"
-  case mem
-  case memPerCPU = "mem-per-cpu"
-  case memPerGPU = "mem-per-gpu"
-  case tmp, gres, gpus
-  case gpusPerNode = "gpus-per-node"
-  case gpusPerTask = "gpus-per-task"
-  case licenses, constraint, nodelist, exclude, exclusive, switches
-  // The following options are ignored with a notice.
-  case partition, account, qos, reservation, clusters, wckey, comment
-  case mailType = "mail-type"
-  case mailUser = "mail-user"
-  case hint, distribution, contiguous
-  case memBind = "mem-bind"
-  case gpuBind = "gpu-bind"
-  case gresFlags = "gres-flags"
-  case extraNodeInfo = "extra-node-info"
-  case socketsPerNode = "sockets-per-node"
-  case coresPerSocket = "cores-per-socket"
-  case threadsPerCore = "threads-per-core"
-  case ntasksPerSocket = "ntasks-per-socket"
-  case ntasksPerCore = "ntasks-per-core"
-  case profile
-  case acctgFreq = "acctg-freq"
-  case ignorePBS = "ignore-pbs"
-  case getUserEnv = "get-user-env"
-  case propagate, oversubscribe
-  case timeMin = "time-min"
-  case killOnInvalidDep = "kill-on-invalid-dep"
-  // The following options are refused, and the message says what to do.
-  case input, wait
+  case signal = "signal="
+  case chdir = "chdir|D="
+  case nice = "nice?"
+  case input = "input|i="
+  case output = "output|o="
+  case error = "error|e="
+  case openMode = "open-mode="
+
+  // The nodes, processes and resources of the job.
+  case nodes = "nodes|N="
+  case ntasks = "ntasks|n="
+  case ntasksPerNode = "ntasks-per-node|tasks-per-node="
+  case ntasksPerGPU = "ntasks-per-gpu="
+  case cpusPerTask = "cpus-per-task|c="
+  case cpusPerGPU = "cpus-per-gpu="
+  case mincpus = "mincpus="
+  case mem = "mem="
+  case memPerCPU = "mem-per-cpu="
+  case memPerGPU = "mem-per-gpu="
+  case tmp = "tmp="
+  case gres = "gres="
+  case gpus = "gpus|G="
+  case gpusPerNode = "gpus-per-node="
+  case gpusPerTask = "gpus-per-task="
+  case licenses = "licenses|L="
+  case constraint = "constraint|C="
+  case nodelist = "nodelist|w="
+  case exclude = "exclude|x="
+  case exclusive = "exclusive?"
+  case switches = "switches="
+
+  // The behaviour of `sbatch` itself.
+  case wrap = "wrap="
+  case parsable
+  case quiet = "quiet|Q"
+  case wait = "wait|W"
   case testOnly = "test-only"
-  case burstBuffer = "bb"
 
-  enum Arity { case none, optional, one }
+  // Ignored options, in groups with the same reason.
+  case mail = "mail-type|mail-user="
+  case site = "qos|q|reservation|clusters|cluster|M|cluster-constraint|wckey|mcs-label|network|prefer="
+  case distribution = "distribution|m="
+  case topology = "contiguous|spread-job|use-min-nodes"
+  case binding = "hint|mem-bind|gres-flags|cpu-freq|gpu-freq|core-spec|S|thread-spec="
+  case gpuBind = "gpu-bind="
+  case overcommit = "overcommit|O"
+  case sockets = "extra-node-info|B|sockets-per-node|cores-per-socket|ntasks-per-socket="
+  case cores = "threads-per-core|ntasks-per-core="
+  case profile = "profile|acctg-freq="
+  case killOnInvalidDep = "kill-on-invalid-dep="
+  case unusedFlag = "ignore-pbs|oversubscribe|s|verbose|v"
+  case unusedSwitch = "get-user-env|propagate|no-kill|k?"
+  case unusedValue = "time-min|wait-all-nodes|delay-boot="
 
-  var arity: Arity {
-    switch self {
-    case .requeue, .noRequeue, .hold, .contiguous, .ignorePBS, .wait, .testOnly: .none
-    case .nice, .exclusive, .getUserEnv, .oversubscribe: .optional
-    default: .one
-    }
-  }
+  // Rejected options.
+  case burstBuffer = "bb|bbf="
+  case container = "container="
+  case deadline = "deadline="
+  case exportFile = "export-file="
+  case nodefile = "nodefile|F="
+  case priority = "priority="
 
-  private static let shortNames: [Character: SlurmOption] = [
-    "A": .account, "a": .array, "B": .extraNodeInfo, "b": .begin, "C": .constraint, "c": .cpusPerTask,
-    "D": .chdir, "d": .dependency, "e": .error, "G": .gpus, "H": .hold, "i": .input, "J": .jobName,
-    "L": .licenses, "M": .clusters, "m": .distribution, "N": .nodes, "n": .ntasks, "o": .output,
-    "p": .partition, "q": .qos, "s": .oversubscribe, "t": .time, "W": .wait, "w": .nodelist, "x": .exclude,
-  ]
+  package static let table = makeTable()
 
-  init?(short: Character) {
-    guard let option = Self.shortNames[short] else { return nil }
-    self = option
-  }
-
-  /// Other names that `sbatch` also accepts.
-  private static let aliases: [String: SlurmOption] = ["tasks-per-node": .ntasksPerNode]
-
-  /// Finds an option by its name, or by a beginning that no other option has.
-  init?(name: String) {
-    if let option = SlurmOption(rawValue: name) ?? Self.aliases[name] {
-      self = option
-      return
-    }
-    let allOptions = Self.allCases.map { ($0.rawValue, $0) } + Self.aliases.map { ($0.key, $0.value) }
-    let matchingOptions = allOptions.filter { $0.0.hasPrefix(name) }
-    guard !name.isEmpty, matchingOptions.count == 1 else { return nil }
-    self = matchingOptions[0].1
-  }
-
-  /// The reason why the option is ignored. `nil`: the option is read or refused.
+  /// The reason why the option is ignored. `nil`: the option is read or rejected.
   var reasonToIgnore: String? {
     switch self {
-    case .mailType, .mailUser: "Reeve sends no mail"
-    case .account: "choose the share of a team with `#REEVE --role`"
-    case .partition, .qos, .reservation, .clusters, .wckey: "Reeve has no such feature"
-    case .comment: "give the job a label instead"
+    case .mail: "Reeve sends no mail"
+    case .site: "Reeve has no such feature"
     case .distribution: "srun numbers the processes node by node"
-    case .contiguous: "Reeve uses as few racks as possible"
-    case .hint, .memBind, .gpuBind, .gresFlags, .extraNodeInfo,
-      .socketsPerNode, .coresPerSocket, .threadsPerCore, .ntasksPerSocket, .ntasksPerCore:
-      "Reeve lets the kernel choose the CPUs"
-    case .profile, .acctgFreq: "Reeve always measures a task's usage"
-    case .ignorePBS, .getUserEnv, .propagate, .oversubscribe, .timeMin: "it has no effect here"
+    case .topology: "Reeve uses as few nodes and racks as possible"
+    case .binding, .gpuBind, .sockets, .cores: "Reeve lets the kernel choose the CPUs"
+    case .overcommit: "each process gets its CPUs"
+    case .profile: "Reeve always measures a task's usage"
     case .killOnInvalidDep: "Reeve always ends jobs that can no longer start"
+    case .unusedFlag, .unusedSwitch, .unusedValue: "it has no effect here"
     default: nil
     }
   }
@@ -102,11 +95,24 @@ enum SlurmOption: String, CaseIterable {
   /// The alternative to an option that is rejected. `nil`: the option is accepted.
   var replacement: String? {
     switch self {
-    case .input: "use `reeve submit --stdin FILE` instead"
-    case .wait: "use `reeve submit --wait` instead"
-    case .testOnly: "use `reeve submit --dry-run` instead"
     case .burstBuffer: "copy the files in the script instead"
+    case .container: "use `reeve submit --image IMAGE` instead"
+    case .deadline: "use --time instead"
+    case .exportFile: "use --export instead"
+    case .nodefile: "use --nodelist instead"
+    case .priority: "use --nice instead"
     default: nil
+    }
+  }
+
+  /// Whether an empty value restores the default. Templates write such values. Amounts can't be empty.
+  var isResetByEmptyValue: Bool {
+    switch self {
+    case .jobName, .comment, .partition, .account, .array, .dependency, .export, .chdir, .input, .output,
+      .error,
+      .gres, .licenses, .constraint, .nodelist, .exclude, .signal, .begin:
+      true
+    default: false
     }
   }
 }

@@ -11,7 +11,7 @@ extension SlurmArgument {
   ///
   /// The forms are minutes, `MM:SS`, `HH:MM:SS`, `D-HH`, `D-HH:MM` and `D-HH:MM:SS`.
   func time() throws(Refusal) -> TimeSpan? {
-    if ["0", "infinite", "unlimited"].contains(value.lowercased()) { return nil }
+    if ["-1", "infinite", "unlimited"].contains(value.lowercased()) { return nil }
     let days = value.split(separator: "-", maxSplits: 1, omittingEmptySubsequences: false)
     let clock = (days.last ?? "").split(separator: ":", omittingEmptySubsequences: false)
     let scales: [Int64]? =
@@ -37,8 +37,7 @@ extension SlurmArgument {
       }
       seconds += product
     }
-    guard seconds > 0 else { throw noTime() }
-    return .seconds(seconds)
+    return seconds > 0 ? .seconds(seconds) : nil
   }
 
   private func noTime() -> Refusal {

@@ -23,7 +23,7 @@ struct RealScriptTests {
       let lines = row.split(separator: "\t").dropFirst().map { "#SBATCH \($0)\n" }
       do throws(Refusal) {
         let script = try Script.read(Array("#!/bin/bash\n\(lines.joined())srun ./program\n".utf8))
-        try Self.validate(script.directives.allocation)
+        try Self.validate(script.directives.slurmRequest().allocation)
       } catch { reasons.append(error.text) }
     }
     #expect(rows.count == 861)

@@ -7,7 +7,9 @@ import Testing
     try Script.read(Array("#!/bin/sh\n\(lines)\n".utf8)).directives
   }
 
-  private func slurm(_ options: String) throws -> ScriptDirectives { try read("#SBATCH \(options)") }
+  private func slurm(_ options: String) throws -> SlurmRequest {
+    try read("#SBATCH \(options)").slurmRequest()
+  }
 
   private func refusal(_ options: String) throws -> String {
     try #require(throws: Refusal.self) { try slurm(options) }.text
@@ -36,11 +38,11 @@ import Testing
     let read = try read(
       "#SBATCH -c 2\n ## SBATCH\n##SBATCH -c 3\n#SBATCHER\n #SBATCH -c 4\necho\n#SBATCH -c 5\n#REEVE x"
     )
-    #expect(read.allocation.cpuMillis == 2_000 && read.reeveLines.isEmpty)
+    #expect(try read.slurmRequest().allocation.cpuMillis == 2_000 && read.reeveLines.isEmpty)
     #expect(
-      read.notices.map { "\($0.line): \($0.value)" } == [
-        "8: the #SBATCH line is ignored, because it comes after the first command",
-        "9: the #REEVE line is ignored, because it comes after the first command",
+      read.notices == [
+        "line 8: the #SBATCH line is ignored, because it comes after the first command",
+        "line 9: the #REEVE line is ignored, because it comes after the first command",
       ]
     )
   }
@@ -57,16 +59,16 @@ import Testing
       #SBATCH --time=1-12:00:00 --nice=50 --no-requeue --chdir=/data --tmp=10G --export=ALL,MODE=fast,HOME
       #SBATCH --ntasks=1 --nodes=1-1 --ntasks-per-node=1
       """
-    )
-    #expect(long.name?.value == "train" && long.name?.line == 2 && long.isForSlurm)
-    #expect(long.allocation.cpuMillis == 4_000 && long.disk?.value == 10 << 30)
+    ).slurmRequest()
+    #expect(long[.jobName]?.value == "train")
+    #expect(long.allocation.cpuMillis == 4_000 && long.disk == 10 << 30)
     #expect(long.allocation.memoryBytes(cpuMillis: 4_000) == 4 << 30)
-    #expect(long.time?.value == .seconds(36 * 3_600) && long.priority?.value == -50)
-    #expect(long.onNodeLoss?.value == .fail && long.directory?.value == "/data" && long.directory?.line == 3)
-    #expect(long.exports?.value.exportsAll == true && long.exports?.value.names == ["MODE=fast", "HOME"])
+    #expect(long.time == .seconds(36 * 3_600) && long.priority == -50)
+    #expect(long.onNodeLoss == .fail && long[.chdir]?.value == "/data")
+    #expect(long.exports.exportsAll == true && long.exports.names == ["MODE=fast", "HOME"])
     let short = try slurm("-J train -c4 -t 90 -D /data -n 1 -N1 -H")
-    #expect(short.name?.value == "train" && short.allocation.cpuMillis == 4_000 && short.isHeld)
-    #expect(short.time?.value == .seconds(5_400) && short.notices.isEmpty)
+    #expect(short[.jobName]?.value == "train" && short.allocation.cpuMillis == 4_000 && short[.hold] != nil)
+    #expect(short.time == .seconds(5_400) && short.notices.isEmpty)
   }
 
   @Test(
@@ -76,12 +78,13 @@ import Testing
     ] as [(String, Int64)]
   )
   func `times have the formats of Slurm`(text: String, seconds: Int64) throws {
-    #expect(try slurm("-t \(text)").time?.value == .seconds(seconds))
+    #expect(try slurm("-t \(text)").time == .seconds(seconds))
   }
 
-  @Test(arguments: ["0", "infinite", "UNLIMITED"]) func `these times mean no limit`(text: String) throws {
-    let time = try #require(try slurm("--time=\(text)").time)
-    #expect(time.value == nil)
+  @Test(arguments: ["0", "0:00", "-1", "infinite", "UNLIMITED"]) func `these times mean no limit`(
+    text: String
+  ) throws {
+    #expect(try slurm("-t 5 --time=\(text)").time == nil)
   }
 
   @Test(
@@ -97,8 +100,8 @@ import Testing
   }
 
   @Test func `arrays and dependencies are read`() throws {
-    #expect(try slurm("--array=0-9,15,20-40:7%4").array?.value == "0-9,15,20-40:7%4")
-    #expect(try slurm("--array=[1-10]%2").array?.value == "1-10%2")
+    #expect(try slurm("--array=0-9,15,20-40:7%4").array == "0-9,15,20-40:7%4")
+    #expect(try slurm("--array=[1-10]%2").array == "1-10%2")
     let all = try slurm("-d afterok:a:b,afterany:c,afternotok:d,aftercorr:e").dependencies.map(\.value)
     #expect(
       all.map { "\($0.kind.words) \($0.job)" } == [
@@ -108,9 +111,9 @@ import Testing
   }
 
   @Test func `the last value of a repeated option counts`() throws {
-    let read = try read("#SBATCH -c 2 --requeue\n#SBATCH -c 3 --no-requeue")
+    let read = try read("#SBATCH -c 2 --requeue\n#SBATCH -c 3 --no-requeue").slurmRequest()
     #expect(
-      read.allocation.cpuMillis == 3_000 && read.onNodeLoss?.value == .fail && read.onNodeLoss?.line == 3
+      read.allocation.cpuMillis == 3_000 && read.onNodeLoss == .fail
     )
   }
 
@@ -125,9 +128,9 @@ import Testing
     warning: String,
     stepSignal: String?
   ) throws {
-    let read = try slurm("--signal=\(text)")
+    let read = try slurm("-t 5 --signal=\(text)")
     #expect(read.stepSignal == stepSignal)
-    #expect(read.warning?.value == warning && read.warning?.line == 2 && read.notices.isEmpty)
+    #expect(try read.warning == TimeWarning.parse(warning, field: "") && read.notices.isEmpty)
   }
 
   @Test(
@@ -139,7 +142,7 @@ import Testing
   )
   func `file names of Slurm get placeholders`(name: String, alone: String, inArray: String) throws {
     for option in ["-o \(name)", "--output=\(name)"] {
-      let file = try #require(try slurm(option).output?.value)
+      let file = try #require(try slurm(option).output)
       #expect(file.path(jobName: "train", user: "ann", isArray: false) == alone)
       #expect(file.path(jobName: "train", user: "ann", isArray: true) == inArray)
       #expect(file.isSharedByArray == (alone == inArray))
@@ -147,39 +150,49 @@ import Testing
     #expect(try slurm("-e \(name)").error != nil && slurm("-e \(name)").output == nil)
   }
 
+  @Test func `an empty value restores the default`() throws {
+    let request = try slurm("-c 2 -a 1-3 --gres=gpu -p x --array= --gres= -p")
+    #expect(request.array == nil && request[.partition] == nil)
+    #expect(request.allocation.gpus == 0 && request.allocation.cpuMillis == 2_000)
+  }
+
+  @Test func `quotes protect the commas of exported values`() throws {
+    #expect(try slurm(#"--export="A='x, y',B=it's,C""#).exports.names == ["A=x, y", "B=it's", "C"])
+  }
+
   @Test func `output is appended if a script asks for it`() throws {
-    #expect(try slurm("--open-mode=append").appendsOutput?.value == true)
-    #expect(try slurm("--open-mode=truncate").appendsOutput?.value == false)
+    #expect(try slurm("--open-mode=append").appendsOutput == true)
+    #expect(try slurm("--open-mode=truncate").appendsOutput == false)
   }
 
   @Test(
     arguments: [
-      ("-p gpu", "--partition", "-p is ignored: Reeve has no such feature"),
+      ("-q high", "", "-q is ignored: Reeve has no such feature"),
       ("--mail-type=END", "", "--mail-type is ignored: Reeve sends no mail"),
     ] as [(String, String, String)]
   )
   func `harmless options are ignored with a notice`(options: String, _: String, notice: String) throws {
     let notices = try slurm(options).notices
-    #expect(notices.map(\.value) == [notice] && notices.map(\.line) == [2])
+    #expect(notices == ["line 2: \(notice)"])
   }
 
   @Test(
     arguments: [
       (
         "--container=x",
-        "line 2: #SBATCH --container isn't supported; remove it if the script works without it"
+        "line 2: #SBATCH --container: not supported; use `reeve submit --image IMAGE` instead"
       ),
       (
         "--job-nmae=x",
-        #"line 2: #SBATCH --job-nmae isn't supported; did you mean "job-name"?"#
+        #"line 2: #SBATCH: unrecognized option '--job-nmae=x'; did you mean "--job-name"?"#
       ),
       (
-        "-S 1",
-        "line 2: #SBATCH -S isn't supported; remove it if the script works without it"
+        "-Z 1",
+        "line 2: #SBATCH: invalid option -- 'Z'; correct or remove it"
       ),
       ("x", #"line 2: #SBATCH "x" isn't an option"#), ("-", #"line 2: #SBATCH "-" isn't an option"#),
-      ("--requeue=1", "line 2: #SBATCH --requeue takes no value; remove the value"),
-      ("-c", "line 2: #SBATCH -c needs a value; add a value"),
+      ("--requeue=1", "line 2: #SBATCH: option '--requeue' doesn't allow an argument; correct or remove it"),
+      ("-c", #"line 2: #SBATCH -c: "" is out of range; use a whole number from 1 to 1000000"#),
       ("-c 0", #"line 2: #SBATCH -c: "0" is out of range; use a whole number from 1 to 1000000"#),
       ("-c 2.5", #"line 2: #SBATCH -c: "2.5" is out of range; use a whole number from 1 to 1000000"#),
       (
@@ -205,7 +218,7 @@ import Testing
   }
 
   @Test(arguments: [
-    "", "x", "-5", "1:", ":1", "1-", "1:2:3:4", "1-2:3:4:5", "0:00", "1.5", "1h", "99999999999",
+    "", "x", "-5", "1:", ":1", "1-", "1:2:3:4", "1-2:3:4:5", "1.5", "1h", "99999999999",
   ])
   func `an invalid time is refused`(text: String) throws {
     let message = try refusal("--time=\(text)")
@@ -213,7 +226,7 @@ import Testing
   }
 
   @Test(arguments: [
-    "", "a", "5-1", "1-2-3", "1:2", "1-9:0", "0-9%0", "0-9%", "1,,2", "-1", "1-9:",
+    "a", "5-1", "1-2-3", "1:2", "1-9:0", "0-9%0", "0-9%", "1,,2", "-1", "1-9:",
   ])
   func `an invalid array is refused`(text: String) throws {
     #expect(
@@ -243,7 +256,7 @@ import Testing
       for _ in 0..<Int.random(in: 1...4, using: &dice) {
         MutationTests.damage(&bytes, "#-=:,%@'\"\\ \n9", &dice)
       }
-      do throws(Refusal) { _ = try Script.read(bytes) } catch { refused += 1 }
+      do throws(Refusal) { _ = try Script.read(bytes).directives.slurmRequest() } catch { refused += 1 }
     }
     #expect(refused > 1_000 && refused < 5_000)
   }

@@ -38,7 +38,7 @@ import Testing
       )
     )
     #expect(try refusal(Array("#!/bin/sh\n".utf8) + [0]).code == .syntax)
-    let large = Array("#!/bin/sh\n".utf8) + [UInt8](repeating: 0x20, count: Limits.argumentBytes)
+    let large = Array("#!/bin/sh\n".utf8) + [UInt8](repeating: 0x20, count: Script.bytesMax)
     #expect(try refusal(large).code == .tooLarge)
   }
 

@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Scripts for Slurm: resources") struct SlurmAllocationTests {
   private func allocation(_ options: String) throws -> SlurmAllocation {
-    try Script.read(Array("#!/bin/sh\n#SBATCH \(options)\n".utf8)).directives.allocation
+    try Script.read(Array("#!/bin/sh\n#SBATCH \(options)\n".utf8)).directives.slurmRequest().allocation
   }
 
   private func refusal(_ options: String) throws -> String {
@@ -16,6 +16,7 @@ import Testing
     arguments: [
       ("", nil), ("--exclusive", nil), ("-n 4", 4_000), ("-N 1 -n 4 -c 2", 8_000),
       ("--ntasks-per-node=8 --nodes=1-2", 8_000), ("--tasks-per-node=8 -c 2", 16_000),
+      ("--gpus=2 --ntasks-per-gpu=2", 4_000), ("--mincpus=3 -c 2", 3_000),
       ("--gpus=2 --cpus-per-gpu=3", 6_000), ("--nodes=1 --ntasks=4 --ntasks-per-node=1", 4_000),
     ] as [(String, Int64?)]
   )
@@ -42,7 +43,7 @@ import Testing
   }
 
   @Test func `other resources and licences are custom resources, too`() throws {
-    let allocation = try allocation("--gres=gpu:v100:1,nvme:100 --licenses=matlab:2,ansys")
+    let allocation = try allocation("--gres=gpu:v100:1,nvme:100 --licenses=matlab@site:2,ansys")
     #expect(allocation.units == ["gpu": 1, "nvme": 100, "matlab": 2, "ansys": 1])
     #expect(allocation.constraints.map(\.text) == ["gpu=v100"])
   }
@@ -102,7 +103,7 @@ import Testing
       ("--licenses=a|b", #"--licenses: alternative licences in "a|b" aren't supported;"#),
       ("-C 'a|b'", #"-C: alternative features in "a|b" aren't supported;"#),
       ("-x 'n[3-1]'", #"-x: invalid node list "n[3-1]";"#), ("-x n[1", #"-x: invalid node list "n[1";"#),
-      ("--wait", "--wait: not supported in a script; use `reeve submit --wait` instead"),
+      ("--bb=x", "--bb: not supported; copy the files in the script instead"),
       ("hetjob", "hetjob: heterogeneous jobs aren't supported;"),
     ] as [(String, String)]
   )

@@ -1,0 +1,108 @@
+import GRPCCore
+import ReeveAPI
+import ReeveClient
+import ReeveModel
+import SwiftProtobuf
+
+extension SlurmCluster {
+  /// Returns when the job is on disk. All tries have the same request ID, so they create one job.
+  func submit(_ spec: Reeve_Api_V1_JobSpec) async throws -> Reeve_Api_V1_Job {
+    let id = String(UInt128.random(in: 0 ... .max), radix: 36)
+    let request = Reeve_Api_V1_CreateJobRequest.with { ($0.spec, $0.requestID) = (spec, id) }
+    do { return try await call { try await $0.jobs.createJob(request, options: $0.options) } } catch let
+      refusal as Refusal
+    {
+      throw SlurmError(submission: refusal)
+    }
+  }
+}
+
+extension SlurmError {
+  /// Ends Reeve's explanation with Slurm's reason.
+  init(submission reason: String, after explanation: String) {
+    let failure =
+      SlurmProgram.name == "sbatch" ? "Batch job submission failed" : "Unable to allocate resources"
+    self.init("\(explanation)\n\(failure): \(reason)")
+  }
+
+  init(submission refusal: Refusal) {
+    let reason =
+      switch refusal.code {
+      case .unavailable: Self.timeout
+      case _ where refusal.field == "--partition": "Invalid partition name specified"
+      case _ where refusal.field == "--account" || refusal.field.hasSuffix("role"):
+        "Invalid account or account/partition combination specified"
+      case .exceedsLargestNode, .noMatchingNode: "Requested node configuration is not available"
+      case .unknownDependency: "Job dependency problem"
+      case .denied: "Access/permission denied"
+      default: "Invalid job specification"
+      }
+    self.init(submission: reason, after: "\(refusal.message)\n\(refusal.hint)")
+  }
+}
+
+extension Reeve_Api_V1_JobSpec {
+  /// Converts the settings that Slurm's options can make.
+  init(_ job: JobSpec, command: [String]) {
+    self.init()
+    (name, role, hold, singleton) = (job.name, job.role, job.isHeld, job.isSingleton)
+    (comment, submitDirectory, scriptPath) = (
+      job.notes.comment, job.notes.submitDirectory, job.notes.scriptPath
+    )
+    var task = Reeve_Api_V1_TaskSpec(job.templates[0])
+    (task.taskID, task.command) = ("task", command)
+    if let array = job.arrays.first {
+      task.array.indices = array.runs.map { "\($0.first)-\($0.last):\($0.step)" }.joined(separator: ",")
+      task.array.maxParallel = Int32(clamping: array.parallel)
+    }
+    task.dependencies = job.externalDependencies.map { Reeve_Api_V1_Dependency($0) }
+    tasks = [task]
+  }
+}
+
+extension Reeve_Api_V1_Dependency {
+  fileprivate init(_ dependency: ExternalDependency) {
+    self.init()
+    let kind = dependency.kind
+    (jobID, taskID) = (dependency.job.text, dependency.task)
+    (each, alternative, lenient) = (kind.isEach, kind.isAlternative, kind.isLenient)
+    condition =
+      switch kind.condition {
+      case .succeeded: .succeeded
+      case .failed: .failed
+      case .ended: .ended
+      case .started: .started
+      case .unsuccessful: .unsuccessful
+      }
+  }
+}
+
+extension Reeve_Api_V1_TaskSpec {
+  fileprivate init(_ task: TaskTemplate) {
+    self.init()
+    (cpus, diskBytes) = (Double(task.resources.cpuMillis) / 1_000, task.resources.disk)
+    if let bytes = task.memoryLimit { memoryBytes = bytes }
+    for unit in task.placement.units { customResources[unit.name] = unit.count }
+    (nodes, sameRack, exclusive) = (Int32(task.nodes), task.sameRack, task.placement.isExclusive)
+    constraints = task.constraints.map { rule in
+      .with { ($0.attribute, $0.values, $0.negated) = (rule.attribute, rule.values, rule.isNegated) }
+    }
+    (priority, gracePeriod) = (task.priority, Self.duration(task.grace))
+    onNodeLoss = task.onNodeLoss == .fail ? .fail : .requeue
+    if let span = task.timeLimit { timeLimit = Self.duration(span) }
+    if let time = task.beginTime { beginTime.seconds = time.microseconds / 1_000_000 }
+    if let signal = task.warning {
+      warning = .with { ($0.signal, $0.leadTime) = (signal.signalName, Self.duration(signal.before)) }
+    }
+    for variable in task.environment { env[variable.name] = variable.value }
+    for variable in task.inheritedEnvironment { inheritedEnv[variable.name] = variable.value }
+    if let bits = task.umask { umask = Int32(bits) }
+    (directory, appendOutput) = (task.directory ?? "", task.outputFiles.appends)
+    if let path = task.outputFiles.stdout { stdoutPath = path }
+    if let path = task.outputFiles.stderr { stderrPath = path }
+  }
+
+  private static func duration(_ span: TimeSpan) -> Google_Protobuf_Duration {
+    Google_Protobuf_Duration(rounding: .microseconds(span.microseconds))
+  }
+}

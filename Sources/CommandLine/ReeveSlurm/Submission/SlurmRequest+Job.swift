@@ -1,0 +1,184 @@
+import Glibc
+package import ReeveConsole
+package import ReeveJobFile
+package import ReeveModel
+
+// The one way from Slurm's options to a job, for `reeve submit`, `sbatch`, `srun` and `salloc`.
+extension SlurmRequest {
+  package var needsInventory: Bool { dependsOnNodes || self[.account] != nil }
+  var dependsOnNodes: Bool {
+    self[.partition] != nil || self[.testOnly] != nil || !allocation.largerNodeCounts.isEmpty
+  }
+
+  package var variableChoice: VariableChoice { exports.exportsAll ? .allButSlurm : .none }
+
+  /// The memory of each node. `nil`: no limit.
+  package var memoryBytes: Int64? {
+    allocation.memoryBytes(cpuMillis: allocation.cpuMillis ?? TaskTemplate.defaultResources.cpuMillis)
+  }
+
+  private static let localUser =
+    getpwuid(getuid()).map { String(cString: $0.pointee.pw_name) } ?? "\(getuid())"
+
+  /// Adds the request to a job with one entry. Its own array, dependencies, files and variables take precedence.
+  /// - Parameters:
+  ///   - job: the job, with its name and directory.
+  ///   - directory: the directory of the submission. `nil`: the sandbox has a copy of it.
+  ///   - inventory: the cluster. `nil`: the options that depend on it are left out.
+  /// - Throws: a refusal with the field `--partition` or `--account` if the cluster lacks it.
+  package mutating func apply(
+    to job: inout JobSpec,
+    submittedIn directory: String?,
+    _ inventory: ClusterInventory?
+  ) throws {
+    notices += [allocation.nodesNotice, warningNotice].compactMap { $0 }
+    if let inventory {
+      job.role = try role(among: inventory.roles) ?? job.role
+      job.templates[0].constraints += try partitionConstraints(among: inventory.partitions)
+      spread(job.templates[0], over: inventory)
+    }
+    job.isHeld = job.isHeld || self[.hold] != nil
+    if job.arrays.isEmpty, let array {
+      var indices = TaskArray(entry: 0, runs: [])
+      (indices.runs, indices.parallel) = try TaskArray.parse(array, field: "--array")
+      job.arrays = [indices]
+    }
+    if job.externalDependencies.isEmpty { dependencies.apply(to: &job) }
+    (job.notes.comment, job.notes.submitDirectory) = (self[.comment]?.value ?? "", directory ?? "")
+    job.templates[0] = applied(to: job.templates[0])
+    job.templates[0].outputFiles = outputFiles(of: job)
+    job.templates[0].environment = try variables(of: job, submittedIn: directory)
+  }
+
+  /// The command that runs a script in the job of `apply`. With `isLiteral`, it has no placeholders.
+  package func command(
+    of script: Script,
+    name: String,
+    arguments: [String],
+    in job: JobSpec,
+    isLiteral: Bool = false
+  ) -> [String] {
+    // The signal would end the shell, and with it the steps that save their state.
+    script.command(
+      name: name,
+      arguments: arguments,
+      ignoring: stepSignal,
+      input: path(input, in: job),
+      isLiteral: isLiteral
+    )
+  }
+
+  private func applied(to template: TaskTemplate) -> TaskTemplate {
+    var task = template
+    task.nodes = Int(allocation.nodes)
+    if self[.switches]?.value == "1" { task.sameRack = true }
+    if let cpuMillis = allocation.cpuMillis { task.resources.cpuMillis = cpuMillis }
+    if let memoryBytes { (task.resources.memory, task.memoryLimit) = (memoryBytes, memoryBytes) }
+    if let disk { task.resources.disk = disk }
+    if allocation.needsWholeNode { task.placement.isExclusive = true }
+    var units = allocation.units.filter { template.placement.units[$0.key] == nil }
+    if allocation.gpuOverride != nil { units[CustomResourceAmount.gpuName] = nil }
+    task.placement.units =
+      (task.placement.units + units.map { CustomResourceAmount($0.key, $0.value) }).inOrder
+    task.constraints = (task.constraints + allocation.constraints).normalised
+    (task.timeLimit, task.beginTime, task.warning) = (time, task.beginTime ?? begin, task.warning ?? warning)
+    if let priority { task.priority = priority }
+    if let onNodeLoss { task.onNodeLoss = onNodeLoss }
+    return task
+  }
+
+  /// A cluster without roles of its own ignores the account, so that scripts from other sites run.
+  private mutating func role(among roles: Set<String>) throws(Refusal) -> String? {
+    guard let account = self[.account] else { return nil }
+    let builtIn: Set = [Role.batchName, "default"]
+    guard !roles.isSubset(of: builtIn) else {
+      notices.append(account.notice("is ignored: the cluster has no roles of its own"))
+      return nil
+    }
+    guard roles.union(builtIn).contains(account.value) else {
+      throw Refusal(
+        .invalid,
+        field: "--account",
+        "unknown role \(account.value.quoted)",
+        hint: "list all roles with `reeve roles`"
+      )
+    }
+    return account.value
+  }
+
+  /// The default partition has all nodes, unless some name it.
+  private mutating func partitionConstraints(among partitions: Set<String>) throws(Refusal)
+    -> [AttributeConstraint]
+  {
+    guard let partition = self[.partition] else { return [] }
+    guard !partitions.isEmpty else {
+      notices.append(partition.notice("is ignored: the cluster has no partitions"))
+      return []
+    }
+    let (names, known) = (
+      partition.value.split(separator: ",").map(String.init),
+      partitions.union([SlurmVariable.defaultPartition])
+    )
+    if let unknown = names.first(where: { !known.contains($0) }) {
+      let list = known.sorted().joined(separator: ", ")
+      throw Refusal(
+        .invalid,
+        field: "--partition",
+        "invalid partition specified: \(unknown)",
+        hint: "use one of: \(list)"
+      )
+    }
+    return partitions.isSuperset(of: names) ? [AttributeConstraint("partition", in: names)] : []
+  }
+
+  /// Chooses the fewest nodes that can hold the processes.
+  private mutating func spread(_ task: TaskTemplate, over inventory: ClusterInventory) {
+    let (counts, processes) = (allocation.largerNodeCounts, allocation.processes)
+    guard !counts.isEmpty else { return }
+    let fewest = ([allocation.nodes] + counts).first { count in
+      var request = self
+      request.allocation.nodeOverride = count
+      return inventory.canHold(request.applied(to: task))
+    }
+    guard let fewest else {
+      return notices.append("no set of nodes can hold the script's \(processes) processes")
+    }
+    guard fewest > allocation.nodes else { return }
+    allocation.nodeOverride = fewest
+    notices.append("the script gets \(fewest) nodes, because fewer can't hold its \(processes) processes")
+  }
+
+  private func path(_ name: SlurmFileName?, in job: JobSpec) -> String? {
+    name?.path(jobName: job.name, user: Self.localUser, isArray: !job.arrays.isEmpty)
+  }
+
+  private func outputFiles(of job: JobSpec) -> OutputFiles {
+    var files = job.templates[0].outputFiles
+    files.stderr = files.stderr ?? path(error ?? (files.stdout == nil ? output : nil), in: job)
+    files.stdout = files.stdout ?? path(output, in: job)
+    // Under Slurm, tasks that share a file overwrite each other's output.
+    for case let name? in [output, error] where appendsOutput || !job.arrays.isEmpty && name.isSharedByArray {
+      files.appends = true
+    }
+    return files
+  }
+
+  private func variables(of job: JobSpec, submittedIn directory: String?) throws -> [TaskTemplate.Variable] {
+    var values: [String: String] = [:]
+    for entry in exports.names {
+      let parts = entry.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+      let value = parts.count > 1 ? parts[1] : try ProcessEnvironment.value(of: entry)
+      values[parts[0]] = value.map(Placeholders.escaping)
+    }
+    var job = job
+    job.user = Self.localUser
+    let generated = slurmVariables(
+      of: job,
+      allocation,
+      replacesCPUs: allocation.cpuMillisOverride != nil,
+      directory: directory
+    )
+    for variable in generated + job.templates[0].environment { values[variable.name] = variable.value }
+    return values.map { TaskTemplate.Variable(name: $0.key, value: $0.value) }.sorted { $0.name < $1.name }
+  }
+}
