@@ -13,7 +13,8 @@ extension ClusterTests.ParallelTests {
     ]
     private let details: Set = [
       "time", "begin", "command", "value", "env", "secrets", "stdoutFile", "stderrFile", "after", "message",
-      "stdoutTail", "stderrTail", "outputValues", "durable", "queued", "history", "inheritedPriority",
+      "stdoutTail", "stderrTail", "outputValues", "durable", "queued", "history", "jobNumber", "comment",
+      "submitDirectory", "script", "inheritedPriority",
       "inheritedFrom",
       "cpusUsed", "memoryUsed", "processes", "cpusHistory", "memoryHistory",
       "progress", "progressMessage", "checkpointed", "checkpointBytes", "resumedFrom", "checkpointProblem",
@@ -25,7 +26,7 @@ extension ClusterTests.ParallelTests {
       "failed", "cancelled", "blocked", "queued", "assigned", "open", "reason", "exitCode", "signal",
       "skipped", "keptUntil", "dependencyFailed", "nodeLocalStarts", "rackLocalStarts", "remoteStarts",
       "remoteBytes", "powerCutTasks", "progress", "lostOutputRepeats", "changedInputRepeats", "role",
-      "dataWarnings",
+      "dataWarnings", "number", "comment",
     ]
     private let room: Set = ["cpus", "memory", "disk", "cpusFree", "memoryFree", "diskFree"]
 

@@ -44,7 +44,8 @@ import Testing
   /// This finds an option that `TaskOptions.ofTask` doesn't list. `#REEVE` lines would ignore it.
   @Test func `each option of a task is refused with a job file`() throws {
     let others: Set = [
-      "--name", "--id", "--label", "--role", "--hold", "--allow-pending", "--connect-timeout", "--cluster",
+      "--name", "--id", "--label", "--role", "--comment", "--hold", "--allow-pending", "--connect-timeout",
+      "--cluster",
       // These also apply to job files, or are for `run` only.
       "--env-all", "--sandbox", "--keep", "--no-stdin", "--upload", "--pty",
       "--env", "--secret", "--priority", "--begin", "--after",

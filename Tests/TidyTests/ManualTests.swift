@@ -65,7 +65,7 @@ import Testing
     try expectLines(for: JobKey.allCases.map(\.rawValue), on: "reference/job-file.md")
     try expectLines(for: TaskKey.allCases.map(\.rawValue), on: "reference/job-file.md")
     try expectLines(for: QueueOrder.allCases.map(\.word), on: "operators/")
-    try expectLines(for: DependencyKind.Condition.allCases.map(\.word), on: "guides/")
+    try expectLines(for: DependencyKind.Condition.withinJob.map(\.word), on: "guides/")
   }
 
   @Test func `every key of a pool and every error of a provider is listed`() throws {

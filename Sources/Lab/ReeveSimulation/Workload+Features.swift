@@ -166,7 +166,7 @@ extension Workload {
       fill(&addition, isEndless: false)
       addition.taskNames = PackedStrings((0..<addition.entryCount).map { "more\(k)-\($0)" })
       if random.chance(0.5) {
-        let kind = DependencyKind(random.pick(DependencyKind.Condition.allCases))
+        let kind = DependencyKind(random.pick(DependencyKind.Condition.withinJob))
         addition.externalDependencies = [
           ExternalDependency(entry: 0, job: JobID(""), task: job.spec.taskNames[0], kind)
         ]

@@ -181,7 +181,7 @@ struct Workload: Sendable {
         entry: UInt32(random.below(spec.entryCount)),
         job: reference(toJob: random.below(j)),
         task: random.chance(0.4) ? "t0" : "",
-        DependencyKind(random.pick(DependencyKind.Condition.allCases))
+        DependencyKind(random.pick(DependencyKind.Condition.withinJob))
       )
     )
   }
@@ -247,7 +247,7 @@ struct Workload: Sendable {
     }
     spec.appendDependency(
       UInt32(entry),
-      DependencyKind(random.pick(DependencyKind.Condition.allCases), isEach: true)
+      DependencyKind(random.pick(DependencyKind.Condition.withinJob), isEach: true)
     )
     let runs = array(at: entry).runs
     for index in [entry, entry + 1] { spec.arrays.append(TaskArray(entry: UInt32(index), runs: runs)) }
@@ -259,7 +259,7 @@ struct Workload: Sendable {
           entry: UInt32(entry),
           job: earlierPair.job,
           task: "b",
-          DependencyKind(random.pick(DependencyKind.Condition.allCases), isEach: true)
+          DependencyKind(random.pick(DependencyKind.Condition.withinJob), isEach: true)
         )
       )
     }

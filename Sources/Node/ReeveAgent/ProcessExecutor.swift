@@ -64,6 +64,7 @@ final class ProcessExecutor: Executor {
       socket: TaskSocket.path(in: options.data),
       units: options.membership.units,
       cpuMillis: options.membership.resources.cpuMillis,
+      partition: options.membership.attributes.first { $0.name == "partition" }?.value,
       filtersGPUs: gpuFilter != nil
     )
     self.log = log

@@ -63,6 +63,7 @@ struct TaskEnvironment {
   ///   - socket: The path of the socket for requests of tasks.
   ///   - units: The custom resources of the node.
   ///   - cpuMillis: The CPUs of the node.
+  ///   - partition: The node's attribute. `nil`: it has none.
   ///   - filtersGPUs: Whether a task can open only its own GPUs.
   init(
     node: String,
@@ -70,6 +71,7 @@ struct TaskEnvironment {
     socket: String?,
     units: [CustomResourceAmount],
     cpuMillis: Int64,
+    partition: String?,
     filtersGPUs: Bool
   ) {
     let path = Self.searchPath(Self.defaultPath)
@@ -81,7 +83,7 @@ struct TaskEnvironment {
     self.directory = directory
     nodeCPUs = cpuMillis / 1_000
     shortPath = ShortSlotsPath(in: directory)
-    slurm = SlurmCommands(in: directory, cpuMillis: cpuMillis)
+    slurm = SlurmCommands(in: directory, cpuMillis: cpuMillis, partition: partition)
     // The operator may know of GPUs that aren't found.
     gpus = GPUs.local ?? (units["gpu"] == nil ? nil : GPUs(.cuda))
   }
@@ -140,13 +142,16 @@ struct TaskEnvironment {
       "\($0.name)=\($0.value)"
     }
     // Scripts bring their own `SLURM_SUBMIT_DIR`, unless they work on uploaded files.
-    if isForSlurm { variables = variables.overridden(by: slurm.variables + ["SLURM_SUBMIT_DIR=\(sandbox)"]) }
+    if isForSlurm {
+      variables = variables.overridden(
+        by: slurm.variables(of: spawn, as: account) + ["SLURM_SUBMIT_DIR=\(sandbox)"]
+      )
+    }
     let unitVariables = customResourceVariables(of: spawn)
     variables = variables.overridden(by: unitVariables).overridden(by: taskVariables)
     // Drivers and `srun` renumber the GPUs, so these marks have no values.
     marks += unitVariables.map { String($0.variableName) } + template.secrets
     if isForSlurm {
-      if spawn.member != nil { variables = SlurmCommands.withNumericJobID(variables, of: spawn.task) }
       variables = slurm.prependingToPath(by: variables, of: spawn)
       let added = Set(variables).subtracting(inherited.variables).sorted()
       marks += added.filter { $0.hasPrefix("SLURM") || $0.hasPrefix("BASH_") }.map(\.mark)

@@ -105,6 +105,8 @@ package struct SubmittedJob: Hashable, Sendable {
   package var needsTimeLeft: Bool
   /// The term of the submission, in snapshots and in the archive. The journal implies it, and has 0.
   package var term: Term
+  /// The number that users see. The journal implies it, too.
+  package var serial: UInt64
 
   package init(
     number: JobNumber,
@@ -115,7 +117,8 @@ package struct SubmittedJob: Hashable, Sendable {
     externalTargets: [ExternalTarget] = [],
     constraints: [AttributeConstraint] = [],
     needsTimeLeft: Bool = false,
-    term: Term = Term(0)
+    term: Term = Term(0),
+    serial: UInt64 = 0
   ) {
     self.number = number
     self.firstTask = firstTask
@@ -126,6 +129,7 @@ package struct SubmittedJob: Hashable, Sendable {
     self.constraints = constraints
     self.needsTimeLeft = needsTimeLeft
     self.term = term
+    self.serial = serial
   }
 
   /// The templates used to launch the tasks.

@@ -16,6 +16,7 @@ package struct Summary: Sendable {
   package init(_ job: Reeve_Api_V1_Job, failures: Reeve_Api_V1_JobFailures = .init()) {
     add("job", job.jobID)
     add("name", job.name)
+    add("comment", job.comment)
     add("state", job.state.shown + (job.open ? " (open for more tasks)" : ""))
     addCancellers(job.cancellingUsers)
     add("tasks", job.taskCounts.total == 0 ? "none" : Progress.states(of: [job]).joined(separator: ", "))
@@ -76,6 +77,12 @@ package struct Summary: Sendable {
     addTime("started", task.startTime.wall)
     addEnd(task.endTime.wall, since: task.startTime.wall)
     fields.append(Field("values", .variables(details.results)))
+    add("comment", details.comment)
+    if details.env[SlurmVariable.jobID.rawValue] != nil, task.jobID != "\(details.jobNumber)" {
+      add("number", "\(details.jobNumber)")
+    }
+    add("script", details.scriptPath)
+    add("from", details.submitDirectory)
     add("stdout file", task.outputFile(isStderr: false) ?? "")
     add("stderr file", task.outputFile(isStderr: true) ?? "")
     let stderr = TailText.lastLines(Self.tailLines, of: Array(details.stderrTail))

@@ -170,6 +170,7 @@ function drawHead(holder, known) {
     job.name && job.name !== title && job.name !== known.steps[0]?.name && named(job.name),
     job.user && named(job.user),
     job.role !== 'batch' && ['role ', named(job.role)],
+    job.comment && named(job.comment),
     ['submitted ', time(job.createTime)],
     job.endTime && `took ${between(job.createTime, job.endTime)}`,
     job.cancellingUsers.length > 0 && [

@@ -177,7 +177,7 @@ extension BadRequest {
       $0.tasks.dependencyKinds = Data([0, 0])
     },
     submit("task by task where there are no arrays", .invalid, "tasks[1].after", "task by task") {
-      $0.tasks.dependencyKinds = Data([4])
+      $0.tasks.dependencyKinds = Data([8])
     },
     submit("a job to wait for that there is not", .unknownDependency, "tasks[1].after", "job \"nothing\"") {
       $0.outerDependencies = [.of(1, "nothing")]

@@ -80,7 +80,7 @@ package struct RandomHistory {
         ExternalDependency(
           entry: 0,
           job: JobID("job-\(Int.random(in: 1..<jobs, using: &random))"),
-          DependencyKind(DependencyKind.Condition.allCases.randomElement(using: &random) ?? .ended)
+          DependencyKind(DependencyKind.Condition.withinJob.randomElement(using: &random) ?? .ended)
         )
       ]
     }

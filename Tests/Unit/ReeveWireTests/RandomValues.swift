@@ -206,7 +206,7 @@ extension RandomValues {
         job: random.job(),
         task: random.word(),
         DependencyKind(
-          random.isFull ? .ended : random.one(of: DependencyKind.Condition.allCases),
+          random.isFull ? .ended : random.one(of: DependencyKind.Condition.withinJob),
           isEach: random.bool()
         )
       )

@@ -40,6 +40,12 @@ public nonisolated enum Reeve_Api_V1_DependencyCondition: SwiftProtobuf.Enum, Sw
 
   /// All tasks have ended in any way.
   case ended // = 3
+
+  /// No task is pending. The target must be another job, or a single task of it.
+  case started // = 4
+
+  /// All tasks have ended, and at least one has failed or was cancelled. It needs `job_id`.
+  case unsuccessful // = 5
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -52,6 +58,8 @@ public nonisolated enum Reeve_Api_V1_DependencyCondition: SwiftProtobuf.Enum, Sw
     case 1: self = .succeeded
     case 2: self = .failed
     case 3: self = .ended
+    case 4: self = .started
+    case 5: self = .unsuccessful
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -62,6 +70,8 @@ public nonisolated enum Reeve_Api_V1_DependencyCondition: SwiftProtobuf.Enum, Sw
     case .succeeded: return 1
     case .failed: return 2
     case .ended: return 3
+    case .started: return 4
+    case .unsuccessful: return 5
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -72,6 +82,8 @@ public nonisolated enum Reeve_Api_V1_DependencyCondition: SwiftProtobuf.Enum, Sw
     .succeeded,
     .failed,
     .ended,
+    .started,
+    .unsuccessful,
   ]
 
 }
@@ -294,6 +306,18 @@ public nonisolated struct Reeve_Api_V1_JobSpec: Sendable {
   /// The role whose share, guarantee and limit apply to the tasks. It must be among your `UserLimits.roles`.
   /// Default: your default role, or the role of the job that you resume.
   public var role: String = String()
+
+  /// A note that all users can read. One line of at most 4,095 bytes. Default: none.
+  public var comment: String = String()
+
+  /// The directory from which you submit the job. It is only shown. At most 4,095 bytes. Default: none.
+  public var submitDirectory: String = String()
+
+  /// The file from which you have read the command. It is only shown. At most 4,095 bytes. Default: none.
+  public var scriptPath: String = String()
+
+  /// If true, the job starts after your earlier jobs with its name have ended. It must have one task or one array.
+  public var singleton: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -843,6 +867,13 @@ public nonisolated struct Reeve_Api_V1_Dependency: Sendable {
   /// must have the same size.
   public var each: Bool = false
 
+  /// If true, one of the task's dependencies with this flag suffices. It needs `job_id`, and excludes `each`.
+  public var alternative: Bool = false
+
+  /// If true, a job or task that doesn't exist meets the condition. Also, `each` then waits for the whole target,
+  /// unless both arrays have the same indices. It needs `job_id`.
+  public var lenient: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1144,6 +1175,18 @@ public nonisolated struct Reeve_Api_V1_Job: @unchecked Sendable {
     set {_uniqueStorage()._optionWarnings = newValue}
   }
 
+  /// The number of the job, which you can use in place of `job_id`. If you chose no ID, both are the same.
+  public var number: Int64 {
+    get {_storage._number}
+    set {_uniqueStorage()._number = newValue}
+  }
+
+  /// The note from the submission. Empty: none.
+  public var comment: String {
+    get {_storage._comment}
+    set {_uniqueStorage()._comment = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1411,7 +1454,7 @@ public nonisolated struct Reeve_Api_V1_ResourceChange: Sendable {
 fileprivate nonisolated let _protobuf_package = "reeve.api.v1"
 
 nonisolated extension Reeve_Api_V1_DependencyCondition: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0DEPENDENCY_CONDITION_UNSPECIFIED\0\u{1}DEPENDENCY_CONDITION_SUCCEEDED\0\u{1}DEPENDENCY_CONDITION_FAILED\0\u{1}DEPENDENCY_CONDITION_ENDED\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0DEPENDENCY_CONDITION_UNSPECIFIED\0\u{1}DEPENDENCY_CONDITION_SUCCEEDED\0\u{1}DEPENDENCY_CONDITION_FAILED\0\u{1}DEPENDENCY_CONDITION_ENDED\0\u{1}DEPENDENCY_CONDITION_STARTED\0\u{1}DEPENDENCY_CONDITION_UNSUCCESSFUL\0")
 }
 
 nonisolated extension Reeve_Api_V1_NodeLossAction: SwiftProtobuf._ProtoNameProviding {
@@ -1428,7 +1471,7 @@ nonisolated extension Reeve_Api_V1_JobState: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{3}max_failures\0\u{1}hold\0\u{3}allow_pending\0\u{1}open\0\u{1}defaults\0\u{1}tasks\0\u{3}local_files\0\u{1}role\0\u{2}d\u{1}terminal\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{3}max_failures\0\u{1}hold\0\u{3}allow_pending\0\u{1}open\0\u{1}defaults\0\u{1}tasks\0\u{3}local_files\0\u{1}role\0\u{2}F\u{1}comment\0\u{3}submit_directory\0\u{3}script_path\0\u{1}singleton\0\u{2}\u{1b}terminal\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1446,6 +1489,10 @@ nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.tasks) }()
       case 9: try { try decoder.decodeSingularMessageField(value: &self._localFiles) }()
       case 10: try { try decoder.decodeSingularStringField(value: &self.role) }()
+      case 80: try { try decoder.decodeSingularStringField(value: &self.comment) }()
+      case 81: try { try decoder.decodeSingularStringField(value: &self.submitDirectory) }()
+      case 82: try { try decoder.decodeSingularStringField(value: &self.scriptPath) }()
+      case 83: try { try decoder.decodeSingularBoolField(value: &self.singleton) }()
       case 110: try { try decoder.decodeSingularBoolField(value: &self.terminal) }()
       default: break
       }
@@ -1487,6 +1534,18 @@ nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf
     if !self.role.isEmpty {
       try visitor.visitSingularStringField(value: self.role, fieldNumber: 10)
     }
+    if !self.comment.isEmpty {
+      try visitor.visitSingularStringField(value: self.comment, fieldNumber: 80)
+    }
+    if !self.submitDirectory.isEmpty {
+      try visitor.visitSingularStringField(value: self.submitDirectory, fieldNumber: 81)
+    }
+    if !self.scriptPath.isEmpty {
+      try visitor.visitSingularStringField(value: self.scriptPath, fieldNumber: 82)
+    }
+    if self.singleton != false {
+      try visitor.visitSingularBoolField(value: self.singleton, fieldNumber: 83)
+    }
     if self.terminal != false {
       try visitor.visitSingularBoolField(value: self.terminal, fieldNumber: 110)
     }
@@ -1505,6 +1564,10 @@ nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.tasks != rhs.tasks {return false}
     if lhs._localFiles != rhs._localFiles {return false}
     if lhs.role != rhs.role {return false}
+    if lhs.comment != rhs.comment {return false}
+    if lhs.submitDirectory != rhs.submitDirectory {return false}
+    if lhs.scriptPath != rhs.scriptPath {return false}
+    if lhs.singleton != rhs.singleton {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2040,7 +2103,7 @@ nonisolated extension Reeve_Api_V1_ArraySpec: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_Api_V1_Dependency: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Dependency"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{3}job_id\0\u{1}condition\0\u{1}each\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{3}job_id\0\u{1}condition\0\u{1}each\0\u{2}L\u{1}alternative\0\u{1}lenient\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2052,6 +2115,8 @@ nonisolated extension Reeve_Api_V1_Dependency: SwiftProtobuf.Message, SwiftProto
       case 2: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
       case 3: try { try decoder.decodeSingularEnumField(value: &self.condition) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.each) }()
+      case 80: try { try decoder.decodeSingularBoolField(value: &self.alternative) }()
+      case 81: try { try decoder.decodeSingularBoolField(value: &self.lenient) }()
       default: break
       }
     }
@@ -2070,6 +2135,12 @@ nonisolated extension Reeve_Api_V1_Dependency: SwiftProtobuf.Message, SwiftProto
     if self.each != false {
       try visitor.visitSingularBoolField(value: self.each, fieldNumber: 4)
     }
+    if self.alternative != false {
+      try visitor.visitSingularBoolField(value: self.alternative, fieldNumber: 80)
+    }
+    if self.lenient != false {
+      try visitor.visitSingularBoolField(value: self.lenient, fieldNumber: 81)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2078,6 +2149,8 @@ nonisolated extension Reeve_Api_V1_Dependency: SwiftProtobuf.Message, SwiftProto
     if lhs.jobID != rhs.jobID {return false}
     if lhs.condition != rhs.condition {return false}
     if lhs.each != rhs.each {return false}
+    if lhs.alternative != rhs.alternative {return false}
+    if lhs.lenient != rhs.lenient {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2217,7 +2290,7 @@ nonisolated extension Reeve_Api_V1_CheckpointPolicy: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Job"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}state\0\u{3}task_counts\0\u{1}open\0\u{3}create_time\0\u{3}end_time\0\u{3}files_expire_time\0\u{3}cancelling_users\0\u{1}locality\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}stopped\0\u{3}power_cut_task_count\0\u{1}progress\0\u{3}framework_id\0\u{3}lost_output_repeats\0\u{3}changed_input_repeats\0\u{1}role\0\u{4}\u{5}data_warnings\0\u{4}\u{3}resume_report\0\u{3}reused_by\0\u{4}\u{6}option_warnings\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}state\0\u{3}task_counts\0\u{1}open\0\u{3}create_time\0\u{3}end_time\0\u{3}files_expire_time\0\u{3}cancelling_users\0\u{1}locality\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}stopped\0\u{3}power_cut_task_count\0\u{1}progress\0\u{3}framework_id\0\u{3}lost_output_repeats\0\u{3}changed_input_repeats\0\u{1}role\0\u{4}\u{5}data_warnings\0\u{4}\u{3}resume_report\0\u{3}reused_by\0\u{4}\u{6}option_warnings\0\u{2}+number\0\u{1}comment\0")
 
   fileprivate class _StorageClass {
     var _jobID: String = String()
@@ -2246,6 +2319,8 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _resumeReport: Reeve_Api_V1_ResumeReport? = nil
     var _reusedBy: String = String()
     var _optionWarnings: [String] = []
+    var _number: Int64 = 0
+    var _comment: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2282,6 +2357,8 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
       _resumeReport = source._resumeReport
       _reusedBy = source._reusedBy
       _optionWarnings = source._optionWarnings
+      _number = source._number
+      _comment = source._comment
     }
   }
 
@@ -2326,6 +2403,8 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 30: try { try decoder.decodeSingularMessageField(value: &_storage._resumeReport) }()
         case 31: try { try decoder.decodeSingularStringField(value: &_storage._reusedBy) }()
         case 37: try { try decoder.decodeRepeatedStringField(value: &_storage._optionWarnings) }()
+        case 80: try { try decoder.decodeSingularInt64Field(value: &_storage._number) }()
+        case 81: try { try decoder.decodeSingularStringField(value: &_storage._comment) }()
         default: break
         }
       }
@@ -2416,6 +2495,12 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
       if !_storage._optionWarnings.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._optionWarnings, fieldNumber: 37)
       }
+      if _storage._number != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._number, fieldNumber: 80)
+      }
+      if !_storage._comment.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._comment, fieldNumber: 81)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2451,6 +2536,8 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._resumeReport != rhs_storage._resumeReport {return false}
         if _storage._reusedBy != rhs_storage._reusedBy {return false}
         if _storage._optionWarnings != rhs_storage._optionWarnings {return false}
+        if _storage._number != rhs_storage._number {return false}
+        if _storage._comment != rhs_storage._comment {return false}
         return true
       }
       if !storagesAreEqual {return false}

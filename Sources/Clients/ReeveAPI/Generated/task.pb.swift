@@ -984,6 +984,30 @@ public nonisolated struct Reeve_Api_V1_TaskDetails: @unchecked Sendable {
     set {_uniqueStorage()._members = newValue}
   }
 
+  /// The comment of the task's job. Empty: none.
+  public var comment: String {
+    get {_storage._comment}
+    set {_uniqueStorage()._comment = newValue}
+  }
+
+  /// The directory from which the job was submitted. Empty: unknown.
+  public var submitDirectory: String {
+    get {_storage._submitDirectory}
+    set {_uniqueStorage()._submitDirectory = newValue}
+  }
+
+  /// The file from which the command was read. Empty: unknown.
+  public var scriptPath: String {
+    get {_storage._scriptPath}
+    set {_uniqueStorage()._scriptPath = newValue}
+  }
+
+  /// The number of the task's job. In an array of a script for Slurm, it is a number that selects only this task.
+  public var jobNumber: Int64 {
+    get {_storage._jobNumber}
+    set {_uniqueStorage()._jobNumber = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1721,7 +1745,7 @@ nonisolated extension Reeve_Api_V1_CheckpointStatus: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskDetails"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}redacted\0\u{1}command\0\u{1}env\0\u{3}array_value\0\u{1}results\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}dependencies\0\u{1}attempts\0\u{1}progress\0\u{3}progress_message\0\u{3}cancelling_user\0\u{3}time_limit\0\u{3}begin_time\0\u{3}max_memory_bytes\0\u{3}custom_resources\0\u{1}constraints\0\u{1}inputs\0\u{1}outputs\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}live_usage\0\u{1}checkpoint\0\u{3}power_cut_message\0\u{1}prefer\0\u{2}\"image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{3}settings_only\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{3}append_output\0\u{3}priority_source\0\u{3}inherited_priority\0\u{3}commit_time\0\u{3}queue_time\0\u{3}failure_hint\0\u{4}\u{e}rerun_message\0\u{2}\u{14}secrets\0\u{4}\u{a}same_rack\0\u{3}per_node\0\u{1}members\0\u{4}\u{d}resource_ids\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}redacted\0\u{1}command\0\u{1}env\0\u{3}array_value\0\u{1}results\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}dependencies\0\u{1}attempts\0\u{1}progress\0\u{3}progress_message\0\u{3}cancelling_user\0\u{3}time_limit\0\u{3}begin_time\0\u{3}max_memory_bytes\0\u{3}custom_resources\0\u{1}constraints\0\u{1}inputs\0\u{1}outputs\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}live_usage\0\u{1}checkpoint\0\u{3}power_cut_message\0\u{1}prefer\0\u{2}\"image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{3}settings_only\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{3}append_output\0\u{3}priority_source\0\u{3}inherited_priority\0\u{3}commit_time\0\u{3}queue_time\0\u{3}failure_hint\0\u{2}\u{4}comment\0\u{3}submit_directory\0\u{3}script_path\0\u{3}job_number\0\u{4}\u{7}rerun_message\0\u{2}\u{14}secrets\0\u{4}\u{a}same_rack\0\u{3}per_node\0\u{1}members\0\u{4}\u{d}resource_ids\0")
 
   fileprivate class _StorageClass {
     var _redacted: Bool = false
@@ -1773,6 +1797,10 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
     var _sameRack: Bool = false
     var _perNode: Int32 = 0
     var _members: [Reeve_Api_V1_TaskMember] = []
+    var _comment: String = String()
+    var _submitDirectory: String = String()
+    var _scriptPath: String = String()
+    var _jobNumber: Int64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1832,6 +1860,10 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
       _sameRack = source._sameRack
       _perNode = source._perNode
       _members = source._members
+      _comment = source._comment
+      _submitDirectory = source._submitDirectory
+      _scriptPath = source._scriptPath
+      _jobNumber = source._jobNumber
     }
   }
 
@@ -1893,6 +1925,10 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
         case 74: try { try decoder.decodeSingularMessageField(value: &_storage._commitTime) }()
         case 75: try { try decoder.decodeSingularMessageField(value: &_storage._queueTime) }()
         case 76: try { try decoder.decodeSingularStringField(value: &_storage._failureHint) }()
+        case 80: try { try decoder.decodeSingularStringField(value: &_storage._comment) }()
+        case 81: try { try decoder.decodeSingularStringField(value: &_storage._submitDirectory) }()
+        case 82: try { try decoder.decodeSingularStringField(value: &_storage._scriptPath) }()
+        case 83: try { try decoder.decodeSingularInt64Field(value: &_storage._jobNumber) }()
         case 90: try { try decoder.decodeSingularStringField(value: &_storage._rerunMessage) }()
         case 110: try { try decoder.decodeRepeatedStringField(value: &_storage._secrets) }()
         case 120: try { try decoder.decodeSingularBoolField(value: &_storage._sameRack) }()
@@ -2040,6 +2076,18 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
       if !_storage._failureHint.isEmpty {
         try visitor.visitSingularStringField(value: _storage._failureHint, fieldNumber: 76)
       }
+      if !_storage._comment.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._comment, fieldNumber: 80)
+      }
+      if !_storage._submitDirectory.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._submitDirectory, fieldNumber: 81)
+      }
+      if !_storage._scriptPath.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._scriptPath, fieldNumber: 82)
+      }
+      if _storage._jobNumber != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._jobNumber, fieldNumber: 83)
+      }
       if !_storage._rerunMessage.isEmpty {
         try visitor.visitSingularStringField(value: _storage._rerunMessage, fieldNumber: 90)
       }
@@ -2116,6 +2164,10 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
         if _storage._sameRack != rhs_storage._sameRack {return false}
         if _storage._perNode != rhs_storage._perNode {return false}
         if _storage._members != rhs_storage._members {return false}
+        if _storage._comment != rhs_storage._comment {return false}
+        if _storage._submitDirectory != rhs_storage._submitDirectory {return false}
+        if _storage._scriptPath != rhs_storage._scriptPath {return false}
+        if _storage._jobNumber != rhs_storage._jobNumber {return false}
         return true
       }
       if !storagesAreEqual {return false}

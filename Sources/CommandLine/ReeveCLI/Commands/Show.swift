@@ -75,7 +75,7 @@ struct Show: Command {
     do {
       return [try await client.job(selector.job)]
     } catch let refusal as Refusal
-      where refusal.code == .notFound && TaskSelector.indexed(selector.job) != nil
+      where refusal.code == .notFound && selector.mayNameTasks
     {
       return []
     }

@@ -191,6 +191,7 @@ struct Submit: Command {
       labels: try task.jobLabels()
     )
     job.role = try task.jobRole() ?? ""
+    job.notes.comment = task.comment ?? ""
     (job.isHeld, job.mayWaitForNodes) = (task.hold, task.allowPending)
     try arrayOptions.apply(to: &job)
     return try completedJob(job, nil)
@@ -236,6 +237,7 @@ struct Submit: Command {
       )
     }
     if let name = task.name { job.name = name }
+    if let comment = task.comment { job.notes.comment = comment }
     if task.hold { job.isHeld = true }
     if options.opening.open { job.isOpen = true }
     if task.allowPending { job.mayWaitForNodes = true }

@@ -16,7 +16,7 @@ struct OptionLayout {
 
   private static let tasks = OptionLayout(
     titles: [
-      ("Job", "file param name id label role wait dry-run resume rerun keep open job"),
+      ("Job", "file param name id label role comment wait dry-run resume rerun keep open job"),
       ("Resources", "cpus memory gpus time memory-max disk resource exclusive"),
       ("Several nodes", "nodes per-node same-rack"),
       ("Arrays", "array each-line from-json max-failures"),

@@ -64,6 +64,7 @@ extension TaskOptions {
     name = name ?? other.name
     id = id ?? other.id
     role = role ?? other.role
+    comment = comment ?? other.comment
     labels = other.labels + labels
     hold = hold || other.hold
     allowPending = allowPending || other.allowPending

@@ -30,6 +30,7 @@ extension TaskOptions {
       after: EmptyCollection<UInt32>()
     )
     job.role = try jobRole() ?? ""
+    job.notes.comment = comment ?? ""
     job.isHeld = hold
     job.mayWaitForNodes = allowPending
     job.externalDependencies = try after.map { try Self.outerDependency($0) }

@@ -191,6 +191,9 @@ struct TaskOptions: ParsableArguments {
   @Option(help: ArgumentHelp("Use the share of this role (default: your default role)", valueName: "name"))
   var role: String?
 
+  @Option(help: ArgumentHelp("Keep a note with the job, which all users can read", valueName: "text"))
+  var comment: String?
+
   @Option(
     name: [.customShort("C"), .long],
     help: ArgumentHelp(

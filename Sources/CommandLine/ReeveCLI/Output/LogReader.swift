@@ -83,7 +83,11 @@ struct LogReader: Sendable {
   private var isOpen: Bool {
     get async throws {
       guard selector.isWholeJob, TaskSelector.indexed(selector.job) == nil else { return false }
-      return try await client.job(selector.job).open
+      do { return try await client.job(selector.job).open } catch let refusal as Refusal
+        where refusal.code == .notFound && selector.mayNameTasks
+      {
+        return false
+      }
     }
   }
 

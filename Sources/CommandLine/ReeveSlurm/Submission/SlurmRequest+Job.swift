@@ -44,7 +44,8 @@ extension SlurmRequest {
       job.arrays = [indices]
     }
     if job.externalDependencies.isEmpty { dependencies.apply(to: &job) }
-    (job.notes.comment, job.notes.submitDirectory) = (self[.comment]?.value ?? "", directory ?? "")
+    if job.notes.comment.isEmpty { job.notes.comment = self[.comment]?.value ?? "" }
+    job.notes.submitDirectory = directory ?? ""
     job.templates[0] = applied(to: job.templates[0])
     job.templates[0].outputFiles = outputFiles(of: job)
     job.templates[0].environment = try variables(of: job, submittedIn: directory)
@@ -170,8 +171,6 @@ extension SlurmRequest {
       let value = parts.count > 1 ? parts[1] : try ProcessEnvironment.value(of: entry)
       values[parts[0]] = value.map(Placeholders.escaping)
     }
-    var job = job
-    job.user = Self.localUser
     let generated = slurmVariables(
       of: job,
       allocation,

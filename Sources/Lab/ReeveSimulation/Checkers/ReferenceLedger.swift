@@ -74,6 +74,7 @@ struct ReferenceLedger: Sendable {
     case .succeeded: states.allSatisfy { $0 == .succeeded }
     case .failed: states.contains(.failed)
     case .ended: true
+    case .started, .unsuccessful: preconditionFailure("no workload has the condition \(edge.condition)")
     }
   }
 

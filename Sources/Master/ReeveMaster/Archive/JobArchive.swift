@@ -117,7 +117,7 @@ final class JobArchive: Sendable {
       try database.rows("SELECT number FROM jobs WHERE number = ?", [Value(number.rawValue)]) {
         $0.integer(0)
       }
-    case .name(let name): try numbers(named: name, in: database)
+    case .name(let name): try SerialPatterns.matching(name).flatMap { try numbers(named: $0, in: database) }
     case .task(let task):
       try database.rows(
         "SELECT job FROM (SELECT first_task, job \(nextBlock)) WHERE first_task <= ?1",
@@ -165,13 +165,13 @@ final class JobArchive: Sendable {
     return payload
   }
 
-  /// The users that have a job with this ID or file ID.
+  /// The users that have a job with this ID, file ID or serial.
   func owners(of id: JobID) throws(Refusal) -> [String] {
     let forgotten = forgotten
     return try read { database in
-      try database.rows("SELECT user, number FROM jobs WHERE id = ?1 OR file_id = ?1", [.text(id.text)]) {
-        forgotten.contains($0.integer(1)) ? nil : $0.text(0)
-      }.compactMap { $0 }
+      try Self.numbers(matching: .name(id.text), in: database).filter { !forgotten.contains($0) }.flatMap {
+        try database.rows("SELECT user FROM jobs WHERE number = ?", [.integer($0)]) { $0.text(0) }
+      }
     }
   }
 

@@ -1,15 +1,13 @@
 import Glibc
 import ReeveCore
 import ReeveModel
+import ReeveNode
 import ReeveRuntime
 
 /// Slurm's commands and the variables that describe the node, for scripts for Slurm.
 struct SlurmCommands: Sendable {
-  /// Only scripts for Slurm have this variable.
-  static let mark = "SLURM_JOB_ID"
-
   /// The variables that depend on the node. Those of the task replace them.
-  let variables: [String]
+  private let nodeVariables: [String]
   let directory: String
   /// The commands of which this machine also has the original.
   private let duplicates: [String]
@@ -30,15 +28,20 @@ struct SlurmCommands: Sendable {
   /// - Parameters:
   ///   - data: The node's directory.
   ///   - cpuMillis: The CPUs of the node. Scripts with a node for themselves may use all of them.
-  init(in data: String, cpuMillis: Int64) {
+  ///   - partition: The node's attribute. `nil`: it has none.
+  init(in data: String, cpuMillis: Int64, partition: String?) {
     directory = data + "/slurm"
     let searchPath = "/usr/bin:/usr/local/bin:" + (getenv("PATH").map { String(cString: $0) } ?? "")
     duplicates = SlurmPrograms.names.filter { SlurmPrograms.original($0, in: searchPath) != nil }
     let cpus = max(1, cpuMillis / 1_000)
     let host = Address.machineName
     // `mpirun` compares these names with that of the machine, so the node's name in Reeve isn't enough.
-    variables =
-      ["SLURM_CPUS_ON_NODE=\(cpus)", "SLURM_JOB_CPUS_PER_NODE=\(cpus)"]
+    nodeVariables =
+      [
+        "SLURM_CPUS_ON_NODE=\(cpus)", "SLURM_JOB_CPUS_PER_NODE=\(cpus)",
+        "SLURM_CLUSTER_NAME=\(SlurmVariable.clusterName)",
+        "SLURM_JOB_PARTITION=\(partition ?? SlurmVariable.defaultPartition)",
+      ]
       + ["SLURMD_NODENAME", "SLURM_JOB_NODELIST", "SLURM_NODELIST"].map { "\($0)=\(host)" }
     mkdir(directory, 0o755)
     // Tasks may have another user, and this process any umask.
@@ -60,16 +63,13 @@ struct SlurmCommands: Sendable {
     rename(draft, "\(directory)/\(name)")
   }
 
-  /// The first substitute for job IDs. It is far above the numbers of real jobs.
-  private static let substituteIDMin: UInt64 = 1_000_000_000
-
-  /// Replaces a job ID that isn't a number, because JAX and Lightning compute a gang's port from it.
-  static func withNumericJobID(_ variables: [String], of task: TaskNumber) -> [String] {
-    let isNumeric = variables.contains {
-      $0.hasPrefix("\(mark)=") && UInt64($0.dropFirst(mark.count + 1)) != nil
-    }
-    let id = substituteIDMin + task.rawValue
-    return isNumeric ? variables : variables.overridden(by: ["\(mark)=\(id)", "SLURM_JOBID=\(id)"])
+  /// The variables from the node and from the master. `account` runs the task. `nil`: the agent's user.
+  func variables(of spawn: AgentEffect.Spawn, as account: Account?) -> [String] {
+    // The template has the serials, if they apply.
+    let names = [SlurmVariable.user, .account, .restartCount].map(\.rawValue)
+    let fromMaster = spawn.outputs.filter { names.contains($0.name) }.map { "\($0.name)=\($0.value)" }
+    let (user, group) = (account?.uid ?? getuid(), account?.gid ?? getgid())
+    return nodeVariables + fromMaster + ["SLURM_JOB_UID=\(user)", "SLURM_JOB_GID=\(group)"]
   }
 
   /// Puts the commands before all other programs.
@@ -89,7 +89,9 @@ struct SlurmCommands: Sendable {
         + #"echo "$0: line ${BASH_LINENO-1}: $1: command not found" >&2; return 127; }"#,
     ]
     // An image has the commands in a usual directory, and may need its own startup file.
-    if !spawn.template.hasImage { defaults.append("BASH_ENV=${\(Self.directoryVariable)-}/\(Self.startupFile)") }
+    if !spawn.template.hasImage {
+      defaults.append("BASH_ENV=${\(Self.directoryVariable)-}/\(Self.startupFile)")
+    }
     if !duplicates.isEmpty, spawn.mayChangePath {
       defaults += duplicates.map { "BASH_FUNC_\($0)%%=() {  \(commands)/\($0) \"$@\"\n}" }
     }

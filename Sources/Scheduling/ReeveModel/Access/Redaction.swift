@@ -19,6 +19,7 @@ extension TaskView {
       fullDetails.durable, fullDetails.queued, fullDetails.prioritySource
     )
     redactedDetails.cancelledBy = fullDetails.cancelledBy
+    (redactedDetails.serial, redactedDetails.notes.comment) = (fullDetails.serial, fullDetails.notes.comment)
     (redactedDetails.ranksPerNode, redactedDetails.members) = (fullDetails.ranksPerNode, fullDetails.members)
     for i in redactedDetails.members.indices {
       redactedDetails.members[i].live = fullDetails.members[i].live.map {

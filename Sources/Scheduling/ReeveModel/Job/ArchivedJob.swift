@@ -27,7 +27,7 @@ package enum ArchiveKey: Hashable, Sendable {
   /// The number of a job's first part.
   case number(JobNumber)
   case task(TaskNumber)
-  /// One of `ArchiveRow.names`. Several jobs can share it.
+  /// One of `ArchiveRow.names`, or a serial that one of them covers. Several jobs can share it.
   case name(String)
 }
 

@@ -7,6 +7,13 @@ package struct DependencyKind: Hashable, Sendable {
     case failed
     /// The task ended in any way. For an array: every task did.
     case ended
+    /// The task runs or has ended. For a job: no task is pending.
+    case started
+    /// The task ended without success. For an array: all tasks ended and at least one didn't succeed.
+    case unsuccessful
+
+    /// The conditions that also work between the tasks of one job.
+    package static let withinJob: [Condition] = [.succeeded, .failed, .ended]
 
     /// The name in files and options.
     package var word: String { "\(self)" }
@@ -20,6 +27,12 @@ package struct DependencyKind: Hashable, Sendable {
   package var condition: Condition
   /// Whether each array task waits only for its counterpart in the other array.
   package var isEach: Bool
+  /// Whether one of the entry's dependencies with this flag suffices.
+  package var isAlternative = false
+  /// Whether an unknown target counts as met, and `isEach` applies only to arrays with equal indices.
+  package var isLenient = false
+  /// Whether the master has added the dependency, for `JobSpec.isSingleton`.
+  package var isImplied = false
 
   package init(_ condition: Condition = .succeeded, isEach: Bool = false) {
     self.condition = condition
@@ -43,12 +56,23 @@ package struct DependencyKind: Hashable, Sendable {
   }
 
   /// The kind as one byte for columns. 0: the default, `succeeded`.
-  package var code: UInt8 { condition.rawValue | (isEach ? 4 : 0) }
+  package var code: UInt8 {
+    func bit(_ isSet: Bool, _ value: UInt8) -> UInt8 { isSet ? value : 0 }
+    return condition.rawValue | bit(isEach, 8) | bit(isAlternative, 16) | bit(isLenient, 32)
+      | bit(isImplied, 64)
+  }
 
   package init?(code: UInt8) {
-    guard code < 8, let condition = Condition(rawValue: code & 3) else { return nil }
-    self.init(condition, isEach: code & 4 != 0)
+    guard code < 128, let condition = Condition(rawValue: code & 7) else { return nil }
+    self.init(condition, isEach: code & 8 != 0)
+    (isAlternative, isLenient, isImplied) = (code & 16 != 0, code & 32 != 0, code & 64 != 0)
   }
+
+  /// Whether the kind works only for a target in another job.
+  package var needsOtherJob: Bool { code >= 16 || !Condition.withinJob.contains(condition) }
+
+  /// Whether the master evaluates the dependency anew at each change, because a count of unmet edges can't express it.
+  package var isReevaluated: Bool { isAlternative || condition == .started }
 }
 
 /// A dependency that `JobSpec.dependencies` can't express.

@@ -21,6 +21,8 @@ package struct JobSpec: Hashable, Sendable {
   package var mayWaitForNodes: Bool
   /// Whether tasks can be added until the job is closed. An open job may start empty.
   package var isOpen: Bool
+  /// Whether the job waits for the end of its user's earlier jobs with the same name.
+  package var isSingleton = false
   /// Name of this addition to the open job `id`, so that repeated submissions are recognised.
   ///
   /// Empty: a job of its own.
@@ -39,6 +41,7 @@ package struct JobSpec: Hashable, Sendable {
   package var externalDependencies: [ExternalDependency]
   package var localFiles = LocalFiles()
   var boxedFiles = JobFiles.Box.absent
+  var boxedNotes = JobNotes.Box.absent
 
   package init(id: JobID, name: String = "", user: String = "", labels: [TaskTemplate.Variable] = []) {
     self.id = id
@@ -73,6 +76,7 @@ package struct JobSpec: Hashable, Sendable {
   ///
   /// Inherited variables and the umask don't count, because each shell has its own. Neither does standard
   /// input that a client sends, because it isn't known. Keys and local files differ between submissions.
+  /// The master adds and removes lenient dependencies.
   package func isSame(as other: JobSpec) -> Bool { comparable(with: other) == other.comparable(with: self) }
 
   private func comparable(with other: JobSpec) -> JobSpec {
@@ -80,6 +84,8 @@ package struct JobSpec: Hashable, Sendable {
     job.key = ""
     job.boxedFiles = .absent
     job.localFiles = LocalFiles()
+    job.notes = JobNotes(comment: notes.comment)
+    job.externalDependencies.removeAll { $0.kind.isLenient }
     for i in job.templates.indices {
       job.templates[i].inheritedEnvironment = []
       job.templates[i].umask = nil
@@ -148,7 +154,7 @@ extension JobSpec {
   package var wireBytesMax: Int {
     let texts =
       id.text.utf8.count + key.utf8.count + name.utf8.count + user.utf8.count + addition.utf8.count
-      + role.utf8.count
+      + role.utf8.count + notes.byteCount
     let strings = arguments.strings
     let columns =
       taskNames.bytes.count + Self.bytesMax(of: entryCount, upTo: taskNames.bytes.count)

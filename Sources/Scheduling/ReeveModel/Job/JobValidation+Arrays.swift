@@ -116,6 +116,43 @@ extension JobSpec {
     }
   }
 
+  /// Each change of one target evaluates all such dependencies again.
+  private static let reevaluatedMax = 1_000
+
+  func validateOuterKinds() throws(Refusal) {
+    var reevaluatedCount = 0
+    for external in externalDependencies where external.kind.needsOtherJob {
+      let (kind, field) = (external.kind, "tasks[\(external.entry)].after")
+      let subject = "the dependency on \(external.description.quoted)"
+      if isOwn(external) {
+        throw Refusal(
+          .invalid,
+          field: field,
+          "\(subject) has a setting that needs another job",
+          hint: "within a job, wait for succeeded, failed or ended"
+        )
+      }
+      guard kind.isReevaluated else { continue }
+      if kind.isEach {
+        throw Refusal(
+          .invalid,
+          field: field,
+          "\(subject) pairs tasks, so it can't be an alternative or wait for a start",
+          hint: "wait for the whole job"
+        )
+      }
+      reevaluatedCount += 1
+      if reevaluatedCount > Self.reevaluatedMax {
+        throw Refusal(
+          .tooLarge,
+          field: field,
+          "more than \(Self.reevaluatedMax) dependencies are alternatives or wait for a start",
+          hint: "use fewer of them"
+        )
+      }
+    }
+  }
+
   package func isOwn(_ external: ExternalDependency) -> Bool { external.isOwn || external.job == id }
 
   /// For each external dependency: the task indices in this submission. `nil`: it refers to other tasks.
@@ -148,7 +185,7 @@ extension JobSpec {
   func validateEach(_ edge: Int, from entry: Int) throws(Refusal) {
     if dependencyKinds[edge] & ~3 == 0, dependencyKinds[edge] < 3 { return }
     let field = "tasks[\(entry)].after"
-    guard let kind = DependencyKind(code: dependencyKinds[edge]) else {
+    guard let kind = DependencyKind(code: dependencyKinds[edge]), !kind.needsOtherJob else {
       throw Refusal(.invalid, field: field, "unknown dependency kind \(dependencyKinds[edge])")
     }
     guard kind.isEach else { return }

@@ -47,6 +47,10 @@ extension JobSpec {
       return ("%{\(name)} has no value in a preference", "use %{value} or %{index}")
     case "node" where key == "inputs" || key == "outputs":
       return ("%{node} has no value in \(key)", "use %{task} or %{index}")
+    case _
+    where SlurmVariable.numberNames.contains(name) && key != "inputs" && key != "outputs"
+      && templates[Int(taskTemplates[entry])].isForSlurm:
+      return nil
     case _ where Self.commonPlaceholders.contains(name): return nil
     default:
       var known = Self.commonPlaceholders + ["index", "value"]

@@ -29,6 +29,7 @@ extension JobSpec {
     try validateOutputFiles()
     try validateDependencies()
     try validateOuterDependencies()
+    try validateOuterKinds()
     try validateWork()
     _ = try OutputReferences(of: self)
     try DependencyGraph(of: withOwnDependencies()).validate()
@@ -93,7 +94,12 @@ extension JobSpec {
     try validateLine(user, field: "user")
     if !role.isEmpty { try TaskName.validate(role, of: "role", field: "role") }
     try labels.validateLabels(field: "labels")
+    try notes.validate()
     if !addition.isEmpty { try validateAddition() }
+    if isSingleton, entryCount != 1 || isOpen || !addition.isEmpty {
+      let problem = "a singleton must be a closed job with one task or one array"
+      throw Refusal(.invalid, field: "singleton", problem, hint: "depend on the earlier jobs by their IDs")
+    }
   }
 
   /// Rejects settings that belong to the whole job. They were set when the job was opened.
@@ -101,7 +107,7 @@ extension JobSpec {
     try JobID(addition).validate(field: "addition")
     let givenFields = [
       ("name", !name.isEmpty), ("labels", !labels.isEmpty), ("maxFailures", failuresMax > 0),
-      ("open", isOpen),
+      ("open", isOpen), ("comment", !notes.comment.isEmpty),
     ]
     for (field, isGiven) in givenFields where isGiven {
       throw Refusal(

@@ -18,7 +18,7 @@ package struct OutputFiles: Hashable, Sendable {
   /// slashes.
   private static let placeholders = ["job", "task", "index", "attempt", "node"]
   /// Those that differ between tasks of a job.
-  private static let distinctPlaceholders = ["%{task}", "%{index}", "%{attempt}"]
+  private static let distinctPlaceholders = ["task", "index", "attempt", SlurmVariable.jobID.rawValue]
 
   private var named: [(key: String, file: String)] {
     [("stdout", stdout), ("stderr", stderr)].compactMap { key, file in file.map { (key, $0) } }
@@ -73,7 +73,10 @@ package struct OutputFiles: Hashable, Sendable {
         )
       }
       try refuseNUL(file, noun: "path", field: field)
-      if let placeholder = Self.placeholder(in: file, otherThan: Self.placeholders) {
+      if let placeholder = Self.placeholder(
+        in: file,
+        otherThan: Self.placeholders + SlurmVariable.numberNames
+      ) {
         let placeholderList = Self.placeholders.map { "%{\($0)}" }.joined(separator: ", ")
         throw Refusal(
           .invalid,
@@ -97,7 +100,7 @@ package struct OutputFiles: Hashable, Sendable {
     for part in file.split(separator: "%", omittingEmptySubsequences: false).dropFirst() {
       guard part.first == "{", let end = part.firstIndex(of: "}") else { continue }
       let name = String(part[part.index(after: part.startIndex)..<end])
-      if !names.contains(name) { return "%{\(name)}" }
+      if !names.contains(Placeholders.padding(in: name)?.name ?? name) { return "%{\(name)}" }
     }
     return nil
   }
@@ -117,7 +120,7 @@ package struct OutputFiles: Hashable, Sendable {
     guard !appends else { return nil }
     return named.first { _, file in
       // Devices such as /dev/null have nothing to lose.
-      !file.hasPrefix("/dev/") && !Self.distinctPlaceholders.contains { file.contains($0) }
+      !file.hasPrefix("/dev/") && !Self.distinctPlaceholders.contains { file.contains("%{" + $0) }
     }
   }
 }
@@ -155,7 +158,7 @@ extension JobSpec {
       template.outputFiles.emptiedPaths(in: template.directory).map { key, path in
         if let number = numbers[path] { return (key, number) }
         numbers[path] = files.count
-        files.append((path, path.contains("%{index}"), []))
+        files.append((path, path.contains("%{index"), []))
         return (key, files.count - 1)
       }
     }

@@ -54,8 +54,25 @@ package struct Placeholders: Sendable {
     case "task": task
     case "attempt": attempt == .none ? nil : "\(attempt)"
     case "node": node
-    default: outputs[name]
+    default: outputs[name] ?? paddedNumber(name)
     }
+  }
+
+  private func paddedNumber(_ text: String) -> String? {
+    guard let (name, width) = Self.padding(in: text), let number = replacement(for: name) else { return nil }
+    return String(repeating: "0", count: max(0, width - number.count)) + number
+  }
+
+  /// The most digits to which a number is padded, as in Slurm.
+  package static let widthMax = 10
+
+  /// Splits `index:4`, which asks for at least four digits. `nil`: the text has another form.
+  static func padding(in text: String) -> (name: String, width: Int)? {
+    guard let colon = text.firstIndex(of: ":"), let width = UInt8(text[colon...].dropFirst()),
+      width <= widthMax
+    else { return nil }
+    let name = String(text[..<colon])
+    return name == "index" || SlurmVariable.numberNames.contains(name) ? (name, Int(width)) : nil
   }
 
   /// Replaces the placeholders in a word. Inserted values aren't expanded again.

@@ -12,6 +12,8 @@ package struct RepeatRecord: Hashable, Sendable {
   package var outdatedTasks: UInt64 = 0
   /// The checkpoints of earlier attempts come from outdated inputs. This outlasts a user's retry.
   package var firstValidCheckpoint = AttemptID.none
+  /// The runs of a script for Slurm that its `RetryState` no longer counts. This outlasts a user's retry.
+  package var earlierRuns: UInt32 = 0
 
   /// The name of `firstValidCheckpoint` among the values of a launch. No placeholder has it.
   package static let checkpointKey = "/checkpoint"
@@ -32,6 +34,7 @@ package struct RepeatRecord: Hashable, Sendable {
   package var reset: RepeatRecord? {
     var record = RepeatRecord()
     (record.lastChange, record.firstValidCheckpoint) = (lastChange, firstValidCheckpoint)
+    record.earlierRuns = earlierRuns
     return record == RepeatRecord() ? nil : record
   }
 }

@@ -73,8 +73,11 @@ package struct RetryState: Hashable, Sendable {
   }
 
   /// Whether the command of an earlier attempt may have started.
-  package var mayHaveRun: Bool {
-    attempts > pastAttempts.count { $0.reason == .dataMissing || $0.reason == .dataUnavailable }
+  package var mayHaveRun: Bool { runCount > 0 }
+
+  /// The number of earlier attempts whose command may have started.
+  package var runCount: Int {
+    max(0, Int(attempts) - pastAttempts.count { $0.reason == .dataMissing || $0.reason == .dataUnavailable })
   }
 
   /// Keeps the missing attempt from being resumed.

@@ -26,7 +26,7 @@ extension TaskTemplate {
     guard change.cpuMillis != nil || change.memory != nil, isForSlurm else { return }
     let processes = change.cpuMillis == nil ? nil : slurmCount("SLURM_TASKS_PER_NODE")
     let amounts = slurmAmounts(nodes: Int64(nodes), processes: processes)
-    environment.removeAll { amounts[$0.name] != nil || $0.name == "SLURM_MEM_PER_NODE" }
+    environment.removeAll { amounts[$0.name] != nil || $0.name.hasPrefix("SLURM_MEM_PER_") }
     environment += amounts.map { Variable(name: $0.key, value: $0.value) }
     environment.sort { $0.name < $1.name }
   }

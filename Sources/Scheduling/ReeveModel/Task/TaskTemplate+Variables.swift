@@ -5,11 +5,6 @@ extension TaskTemplate {
     "PATH=", "MANPATH=", "SHELL=", "BASH_ENV=", "LD_", "XDG_", "SSL_CERT_", "PYTHON", "CONDA",
     "VIRTUAL_ENV", "PERL5LIB=", "R_LIBS", "R_HOME=", "JAVA_HOME=", "NODE_PATH=",
   ]
-  /// The beginnings of the variables that describe a script for Slurm and its resources.
-  private static let slurmPrefixes = [
-    "ARRAY_", "CPUS_", "GPUS_", "JOB", "LOCALID", "MEM_", "NNODES", "NODEID", "NPROCS", "NTASKS", "PROCID",
-    "SUBMIT_DIR", "TASKS_",
-  ].map { "SLURM_" + $0 }
   /// Variables that describe a terminal or a login, or that the node replaces. `--env-all` passes those on, too.
   private static let sessionNames: Set = [
     "_", "COLORTERM", "COLUMNS", "CUDA_VISIBLE_DEVICES", "DISPLAY", "GPG_TTY", "HISTFILE", "HOSTNAME",
@@ -22,11 +17,11 @@ extension TaskTemplate {
     "DBUS_", "GNOME_TERMINAL_", "LC_TERMINAL", "REEVE_", "SSH_", "TERM_", "TMUX", "VSCODE_", "XDG_SESSION_",
   ]
 
-  package var isForSlurm: Bool { environment.contains { $0.name == "SLURM_JOB_ID" } }
+  package var isForSlurm: Bool { environment.contains { $0.name == SlurmVariable.jobID.rawValue } }
 
   /// `environment` without the variables that Reeve has generated.
   package var chosenEnvironment: [Variable] {
-    isForSlurm ? environment.filter { !Self.slurmPrefixes.contains(where: $0.name.hasPrefix) } : environment
+    isForSlurm ? environment.filter { !SlurmVariable.describesJob($0.name) } : environment
   }
 
   /// The inherited variables that reach the task and can change its result.

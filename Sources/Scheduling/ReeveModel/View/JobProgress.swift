@@ -2,7 +2,10 @@
 package struct JobProgress: Hashable, Sendable {
   package var id: JobID
   package var number = JobNumber(0)
+  /// The number that users see.
+  package var serial: UInt64 = 0
   package var name: String
+  package var comment = ""
   package var user: String
   package var role = ""
   package var labels: [TaskTemplate.Variable]

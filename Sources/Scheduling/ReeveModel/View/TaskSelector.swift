@@ -29,6 +29,9 @@ package struct TaskSelector: Hashable, Sendable {
     !job.isEmpty && task == nil && state == nil && label == nil && user == nil
   }
 
+  /// Whether `job` can also name tasks of an array, by their indices or by a serial.
+  package var mayNameTasks: Bool { Self.indexed(job) != nil || JobID(job).isNumber }
+
   package init(job: JobID, task: String? = nil) { self.init(job: job.text, task: task) }
 
   /// A name with array indices after its last dot.

@@ -136,6 +136,9 @@ package struct TaskView: Hashable, Sendable {
     package var live: LiveUse?
     /// The user that cancelled the task. Empty: none did.
     package var cancelledBy = ""
+    package var notes = JobNotes()
+    /// The number of the task, or else of its job, that users see.
+    package var serial: UInt64 = 0
     package var hasTerminal = false
     /// `nil`: its results have caused no repeat.
     package var repeats: RepeatRecord?

@@ -226,9 +226,9 @@ extension JobFileReader {
 
   private func condition(_ value: Int, _ field: JobFileField) throws(Refusal) -> DependencyKind.Condition {
     guard document.kind(value) == .string,
-      let condition = DependencyKind.Condition(word: document.string(value))
+      let condition = DependencyKind.Condition.withinJob.first(where: { $0.word == document.string(value) })
     else {
-      let validConditions = DependencyKind.Condition.allCases.map(\.word.quoted)
+      let validConditions = DependencyKind.Condition.withinJob.map(\.word.quoted)
       throw invalidValue(value, field, "one of \(validConditions.joined(separator: ", "))")
     }
     return condition

@@ -151,7 +151,7 @@ extension SchemaValue {
       "job": ["description": "ID of an earlier job.", "$ref": "#/$defs/text"],
       "when": [
         "description": "Required result of the dependency (default: succeeded).",
-        "enum": .list(DependencyKind.Condition.allCases.map { .text($0.word) }),
+        "enum": .list(DependencyKind.Condition.withinJob.map { .text($0.word) }),
       ],
       "each": [
         "description": "Between two arrays: each task waits only for the task at the same position.",

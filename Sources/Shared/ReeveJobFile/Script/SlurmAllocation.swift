@@ -127,8 +127,18 @@ extension SlurmAllocation {
   /// The number of processes on the first node. No other node has more.
   var processesPerNode: Int64 { processes.dividedRoundingUp(by: nodes) }
 
-  /// The GPUs of one process. `nil`: the script requests them in another way, or none.
-  var gpusPerTask: Int64? { gpuOverride == nil ? demands[.gpusPerTask]?.units["gpu"] : nil }
+  /// The variables that repeat the options for GPUs and for memory per CPU.
+  var optionVariables: [String: String] {
+    var values: [String: String] = [:]
+    let names: [SlurmOption: String] = [
+      .gpus: "SLURM_GPUS", .gpusPerNode: "SLURM_GPUS_PER_NODE", .gpusPerTask: "SLURM_GPUS_PER_TASK",
+    ]
+    for (option, name) in names where gpuOverride == nil {
+      values[name] = demands[option]?.units["gpu"].map { "\($0)" }
+    }
+    if case .cpu(let bytes) = memory { values["SLURM_MEM_PER_CPU"] = "\(bytes >> 20)" }
+    return values
+  }
 
   /// The CPUs of each node. `nil`: the script requests none.
   package var cpuMillis: Int64? {

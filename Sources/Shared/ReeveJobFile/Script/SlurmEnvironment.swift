@@ -1,6 +1,7 @@
+import Glibc
 package import ReeveModel
 
-/// The variables that scripts for Slurm expect. The node adds those that depend on it.
+/// The variables that scripts for Slurm expect. The master and the node add those that only they know.
 ///
 /// - Parameters:
 ///   - job: the job of the script.
@@ -16,22 +17,21 @@ package func slurmVariables(
 ) -> [TaskTemplate.Variable] {
   let (processes, nodes) = (allocation.processes, allocation.nodes)
   let (perNode, rest) = processes.quotientAndRemainder(dividingBy: nodes)
-  // The master may choose the ID of the job, so the task's node fills it in. In Slurm, each task of an array has
-  // a job ID, and scripts name their directories by it.
-  let id = job.arrays.isEmpty ? "%{job}" : "%{job}.%{index}"
+  let id = SlurmVariable.jobID.placeholder
   var values = [
-    "SLURM_JOBID": id, "SLURM_JOB_ID": id, "SLURM_JOB_NAME": job.name,
-    "SLURM_JOB_NUM_NODES": "\(nodes)", "SLURM_JOB_USER": job.user, "SLURM_LOCALID": "0",
+    "SLURM_JOBID": id, "SLURM_JOB_ID": id, "SLURM_JOB_NAME": Placeholders.escaping(job.name),
+    "SLURM_JOB_NUM_NODES": "\(nodes)", "SLURM_SUBMIT_HOST": hostName(), "SLURM_LOCALID": "0",
     "SLURM_NNODES": "\(nodes)",
     "SLURM_NODEID": "0", "SLURM_PROCID": "0",
     "SLURM_TASKS_PER_NODE": slurmCountList([(perNode + 1, rest), (perNode, nodes - rest)]),
   ]
-  values["SLURM_SUBMIT_DIR"] = directory
+  values["SLURM_SUBMIT_DIR"] = directory.map(Placeholders.escaping)
   if allocation.gpus > 0 { values["SLURM_GPUS_ON_NODE"] = "\(allocation.gpus)" }
-  if let gpus = allocation.gpusPerTask { values["SLURM_GPUS_PER_TASK"] = "\(gpus)" }
+  values.merge(allocation.optionVariables) { $1 }
   if let cpus = allocation.cpusPerTask { values["SLURM_CPUS_PER_TASK"] = "\(cpus)" }
   let sharingProcesses = replacesCPUs ? allocation.processesPerNode : nil
   values.merge(job.templates[0].slurmAmounts(nodes: nodes, processes: sharingProcesses)) { $1 }
+  if values["SLURM_MEM_PER_CPU"] != nil { values["SLURM_MEM_PER_NODE"] = nil }
   // Otherwise PyTorch Lightning would wait for processes that no one starts.
   if allocation.tasks != nil || allocation.tasksPerNode != nil {
     values["SLURM_NTASKS"] = "\(processes)"
@@ -42,13 +42,19 @@ package func slurmVariables(
   return values.map { TaskTemplate.Variable(name: $0.key, value: $0.value) }.sorted { $0.name < $1.name }
 }
 
+private func hostName() -> String {
+  var name = [CChar](repeating: 0, count: 256)
+  gethostname(&name, name.count - 1)
+  return String(decoding: name.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
+}
+
 /// The variables of an array's tasks. `%{index}` is replaced when a task is launched.
 private func arrayValues(of job: JobSpec) -> [String: String] {
   guard let array = job.arrays.first, let first = array.runs.first, let last = array.runs.last else {
     return [:]
   }
   return [
-    "SLURM_ARRAY_JOB_ID": "%{job}", "SLURM_ARRAY_TASK_COUNT": "\(array.count)",
+    "SLURM_ARRAY_JOB_ID": SlurmVariable.arrayJobID.placeholder, "SLURM_ARRAY_TASK_COUNT": "\(array.count)",
     "SLURM_ARRAY_TASK_ID": "%{index}", "SLURM_ARRAY_TASK_MAX": "\(last.last)",
     "SLURM_ARRAY_TASK_MIN": "\(first.first)", "SLURM_ARRAY_TASK_STEP": "\(first.step)",
   ]

@@ -1,10 +1,4 @@
-package import ReeveModel
-
-/// A dependency on a job, such as `afterok:ID`.
-package struct SlurmDependency: Hashable, Sendable {
-  package var kind: DependencyKind
-  package var job: JobID
-}
+import ReeveModel
 
 extension SlurmArgument {
   /// Reads a time limit. `nil`: no limit.
@@ -56,35 +50,5 @@ extension SlurmArgument {
     let indices = value.hasPrefix("[") ? value.filter { $0 != "[" && $0 != "]" } : value
     _ = try parsed { () throws(Refusal) in try TaskArray.parse(indices, field: "") }
     return indices
-  }
-
-  private static let kinds: [String: DependencyKind] = [
-    "afterany": DependencyKind(.ended), "afterok": DependencyKind(.succeeded),
-    "afternotok": DependencyKind(.failed), "aftercorr": DependencyKind(.succeeded, isEach: true),
-  ]
-
-  /// Reads dependencies of the form `afterok:ID[:ID…][,afterany:ID…]`.
-  func dependencies() throws(Refusal) -> [SlurmDependency] {
-    var parsedDependencies: [SlurmDependency] = []
-    for part in value.split(separator: ",", omittingEmptySubsequences: false) {
-      let words = part.split(separator: ":", omittingEmptySubsequences: false)
-      guard let first = words.first, words.count > 1,
-        let kind = Self.kinds[String(first)]
-      else {
-        throw refusal(
-          "unsupported dependency \(String(part).quoted)",
-          hint: "use a comma-separated list of afterok:JOB, afternotok:JOB, afterany:JOB or aftercorr:JOB"
-        )
-      }
-      for word in words.dropFirst() {
-        // Slurm writes task 3 of the array job 12 as 12_3.
-        let parts = word.split(separator: "_", omittingEmptySubsequences: false)
-        let isTask = parts.count == 2 && parts.allSatisfy { UInt64($0) != nil }
-        let job = JobID(isTask ? parts.joined(separator: ".") : String(word))
-        do throws(Refusal) { try job.validate() } catch { throw refusal(error.message, hint: error.hint) }
-        parsedDependencies.append(SlurmDependency(kind: kind, job: job))
-      }
-    }
-    return parsedDependencies
   }
 }

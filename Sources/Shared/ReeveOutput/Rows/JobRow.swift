@@ -38,6 +38,8 @@ package struct JobRow: Row {
       Field("changedInputRepeats", .integer(job.changedInputRepeats)),
       Field("role", .word(job.role)),
       Field("dataWarnings", .list(job.dataWarnings.map { .text($0) })),
+      Field("number", .integer(job.number)),
+      Field("comment", .word(job.comment)),
     ]
   }
 

@@ -92,6 +92,10 @@ package struct TaskRow: Row {
       Field("durable", .time(details.commitTime.wall)),
       Field("queued", .time(details.queueTime.wall)),
       Field("history", .list(details.attempts.map { .object(AttemptFields.of($0)) })),
+      Field("jobNumber", .integer(details.jobNumber)),
+      Field("comment", .word(details.comment)),
+      Field("submitDirectory", .word(details.submitDirectory)),
+      Field("script", .word(details.scriptPath)),
     ]
   }
 

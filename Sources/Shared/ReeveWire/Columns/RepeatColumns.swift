@@ -9,6 +9,7 @@ extension Reeve_V1_RepeatColumns {
     changes = rows.map { UInt32($0.value.changes) }
     lastChanges = rows.map { $0.value.lastChange.rawValue }
     firstValidCheckpoints = rows.map { $0.value.firstValidCheckpoint.rawValue }
+    earlierRuns = rows.map { $0.value.earlierRuns }
     outdatedTasks = rows.map { $0.value.outdatedTasks }
   }
 }
@@ -21,6 +22,7 @@ extension Array where Element == NumberedTask<RepeatRecord> {
     try check("losses", length: wire.losses.count, is: tasks.count)
     try check("changes", length: wire.changes.count, is: tasks.count)
     try check("outdated_tasks", length: wire.outdatedTasks.count, is: tasks.count)
+    try check("earlier_runs", length: wire.earlierRuns.count, is: tasks.count)
     try check("last_changes", length: wire.lastChanges.count, is: tasks.count)
     try check("first_valid_checkpoints", length: wire.firstValidCheckpoints.count, is: tasks.count)
     try check("losses", wire.losses, bits: UInt8.bitWidth)
@@ -30,6 +32,7 @@ extension Array where Element == NumberedTask<RepeatRecord> {
       var record = RepeatRecord()
       (record.lostPath, record.losses) = (wire.lostPaths[i], UInt8(wire.losses[i]))
       (record.changes, record.outdatedTasks) = (UInt8(wire.changes[i]), wire.outdatedTasks[i])
+      record.earlierRuns = wire.earlierRuns[i]
       record.lastChange = AttemptID(wire.lastChanges[i])
       record.firstValidCheckpoint = AttemptID(wire.firstValidCheckpoints[i])
       return NumberedTask(task: tasks[i], value: record)

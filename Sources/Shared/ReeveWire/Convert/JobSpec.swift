@@ -22,6 +22,8 @@ extension Reeve_V1_JobSpec {
     held = spec.isHeld
     mayWaitForNodes = spec.mayWaitForNodes
     open = spec.isOpen
+    (singleton, comment) = (spec.isSingleton, spec.notes.comment)
+    (submitDirectory, scriptPath) = (spec.notes.submitDirectory, spec.notes.scriptPath)
     addition = spec.addition
     localFilesComplete = spec.localFiles.isComplete
     localFiles = spec.localFiles.stamps.map { stamp in
@@ -56,6 +58,12 @@ extension JobSpec {
     isHeld = wire.held
     mayWaitForNodes = wire.mayWaitForNodes
     isOpen = wire.open
+    isSingleton = wire.singleton
+    notes = JobNotes(
+      comment: wire.comment,
+      submitDirectory: wire.submitDirectory,
+      scriptPath: wire.scriptPath
+    )
     addition = wire.addition
     localFiles.isComplete = wire.localFilesComplete
     localFiles.stamps = wire.localFiles.map {

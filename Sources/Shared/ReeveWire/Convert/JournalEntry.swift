@@ -226,6 +226,7 @@ extension Reeve_V1_JobSubmitted {
     constraints = submitted.constraints.map { Reeve_V1_AttributeConstraint($0) }
     needsTimeLeft = submitted.needsTimeLeft
     term = submitted.term.rawValue
+    serial = submitted.serial
   }
 }
 
@@ -256,7 +257,8 @@ extension SubmittedJob {
       },
       constraints: wire.constraints.map { AttributeConstraint(wire: $0) },
       needsTimeLeft: wire.needsTimeLeft,
-      term: Term(wire.term)
+      term: Term(wire.term),
+      serial: try check("serial", number: wire.serial)
     )
   }
 }

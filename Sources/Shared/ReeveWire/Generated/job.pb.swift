@@ -894,6 +894,27 @@ package nonisolated struct Reeve_V1_JobSpec: @unchecked Sendable {
     set {_uniqueStorage()._role = newValue}
   }
 
+  package var comment: String {
+    get {_storage._comment}
+    set {_uniqueStorage()._comment = newValue}
+  }
+
+  package var submitDirectory: String {
+    get {_storage._submitDirectory}
+    set {_uniqueStorage()._submitDirectory = newValue}
+  }
+
+  package var scriptPath: String {
+    get {_storage._scriptPath}
+    set {_uniqueStorage()._scriptPath = newValue}
+  }
+
+  /// the master adds dependencies on the user's unfinished jobs with this name
+  package var singleton: Bool {
+    get {_storage._singleton}
+    set {_uniqueStorage()._singleton = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -935,7 +956,7 @@ package nonisolated struct Reeve_V1_OuterDependency: Sendable {
   /// empty: the whole job; task by task, its only array
   package var task: String = String()
 
-  /// 0 succeeded, 1 failed, 2 ended; plus 4 to pair tasks by index
+  /// DependencyKind.code
   package var kind: UInt32 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2393,7 +2414,7 @@ nonisolated extension Reeve_V1_TimeWarning: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobSpec"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}templates\0\u{1}tasks\0\u{3}failures_max\0\u{1}held\0\u{3}may_wait_for_nodes\0\u{3}outer_dependencies\0\u{1}open\0\u{1}addition\0\u{3}local_files\0\u{3}local_files_complete\0\u{1}role\0\u{2}7files\0\u{2}\u{14}key\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}templates\0\u{1}tasks\0\u{3}failures_max\0\u{1}held\0\u{3}may_wait_for_nodes\0\u{3}outer_dependencies\0\u{1}open\0\u{1}addition\0\u{3}local_files\0\u{3}local_files_complete\0\u{1}role\0\u{2}7files\0\u{2}\u{a}comment\0\u{3}submit_directory\0\u{3}script_path\0\u{1}singleton\0\u{2}\u{7}key\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -2413,6 +2434,10 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _localFiles: [Reeve_V1_LocalFile] = []
     var _localFilesComplete: Bool = false
     var _role: String = String()
+    var _comment: String = String()
+    var _submitDirectory: String = String()
+    var _scriptPath: String = String()
+    var _singleton: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2440,6 +2465,10 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
       _localFiles = source._localFiles
       _localFilesComplete = source._localFilesComplete
       _role = source._role
+      _comment = source._comment
+      _submitDirectory = source._submitDirectory
+      _scriptPath = source._scriptPath
+      _singleton = source._singleton
     }
   }
 
@@ -2474,6 +2503,10 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 14: try { try decoder.decodeSingularBoolField(value: &_storage._localFilesComplete) }()
         case 15: try { try decoder.decodeSingularStringField(value: &_storage._role) }()
         case 70: try { try decoder.decodeSingularMessageField(value: &_storage._files) }()
+        case 80: try { try decoder.decodeSingularStringField(value: &_storage._comment) }()
+        case 81: try { try decoder.decodeSingularStringField(value: &_storage._submitDirectory) }()
+        case 82: try { try decoder.decodeSingularStringField(value: &_storage._scriptPath) }()
+        case 83: try { try decoder.decodeSingularBoolField(value: &_storage._singleton) }()
         case 90: try { try decoder.decodeSingularStringField(value: &_storage._key) }()
         default: break
         }
@@ -2535,6 +2568,18 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._files {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
       } }()
+      if !_storage._comment.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._comment, fieldNumber: 80)
+      }
+      if !_storage._submitDirectory.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._submitDirectory, fieldNumber: 81)
+      }
+      if !_storage._scriptPath.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._scriptPath, fieldNumber: 82)
+      }
+      if _storage._singleton != false {
+        try visitor.visitSingularBoolField(value: _storage._singleton, fieldNumber: 83)
+      }
       if !_storage._key.isEmpty {
         try visitor.visitSingularStringField(value: _storage._key, fieldNumber: 90)
       }
@@ -2564,6 +2609,10 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._localFiles != rhs_storage._localFiles {return false}
         if _storage._localFilesComplete != rhs_storage._localFilesComplete {return false}
         if _storage._role != rhs_storage._role {return false}
+        if _storage._comment != rhs_storage._comment {return false}
+        if _storage._submitDirectory != rhs_storage._submitDirectory {return false}
+        if _storage._scriptPath != rhs_storage._scriptPath {return false}
+        if _storage._singleton != rhs_storage._singleton {return false}
         return true
       }
       if !storagesAreEqual {return false}

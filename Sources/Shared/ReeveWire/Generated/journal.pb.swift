@@ -1012,6 +1012,9 @@ package nonisolated struct Reeve_V1_JobSubmitted: Sendable {
   /// the term of the submission; 0 in the journal
   package var term: UInt32 = 0
 
+  /// the number that users see; 0 in the journal
+  package var serial: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1558,6 +1561,8 @@ package nonisolated struct Reeve_V1_RepeatColumns: Sendable {
 
   /// attempts
   package var firstValidCheckpoints: [UInt64] = []
+
+  package var earlierRuns: [UInt32] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3354,7 +3359,7 @@ nonisolated extension Reeve_V1_TermBegan: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_JobSubmitted: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobSubmitted"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{3}first_task\0\u{3}first_template\0\u{3}wall_micros\0\u{1}spec\0\u{3}outer_targets\0\u{1}constraints\0\u{3}needs_time_left\0\u{1}term\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{3}first_task\0\u{3}first_template\0\u{3}wall_micros\0\u{1}spec\0\u{3}outer_targets\0\u{1}constraints\0\u{3}needs_time_left\0\u{1}term\0\u{2}G\u{1}serial\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3371,6 +3376,7 @@ nonisolated extension Reeve_V1_JobSubmitted: SwiftProtobuf.Message, SwiftProtobu
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.constraints) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.needsTimeLeft) }()
       case 9: try { try decoder.decodeSingularUInt32Field(value: &self.term) }()
+      case 80: try { try decoder.decodeSingularUInt64Field(value: &self.serial) }()
       default: break
       }
     }
@@ -3408,6 +3414,9 @@ nonisolated extension Reeve_V1_JobSubmitted: SwiftProtobuf.Message, SwiftProtobu
     if self.term != 0 {
       try visitor.visitSingularUInt32Field(value: self.term, fieldNumber: 9)
     }
+    if self.serial != 0 {
+      try visitor.visitSingularUInt64Field(value: self.serial, fieldNumber: 80)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3421,6 +3430,7 @@ nonisolated extension Reeve_V1_JobSubmitted: SwiftProtobuf.Message, SwiftProtobu
     if lhs.constraints != rhs.constraints {return false}
     if lhs.needsTimeLeft != rhs.needsTimeLeft {return false}
     if lhs.term != rhs.term {return false}
+    if lhs.serial != rhs.serial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4418,7 +4428,7 @@ nonisolated extension Reeve_V1_Resized: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Reeve_V1_RepeatColumns: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RepeatColumns"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{3}lost_paths\0\u{1}losses\0\u{1}changes\0\u{3}outdated_tasks\0\u{3}last_changes\0\u{3}first_valid_checkpoints\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{3}lost_paths\0\u{1}losses\0\u{1}changes\0\u{3}outdated_tasks\0\u{3}last_changes\0\u{3}first_valid_checkpoints\0\u{4}I\u{1}earlier_runs\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4433,6 +4443,7 @@ nonisolated extension Reeve_V1_RepeatColumns: SwiftProtobuf.Message, SwiftProtob
       case 5: try { try decoder.decodeRepeatedUInt64Field(value: &self.outdatedTasks) }()
       case 6: try { try decoder.decodeRepeatedFixed64Field(value: &self.lastChanges) }()
       case 7: try { try decoder.decodeRepeatedFixed64Field(value: &self.firstValidCheckpoints) }()
+      case 80: try { try decoder.decodeRepeatedUInt32Field(value: &self.earlierRuns) }()
       default: break
       }
     }
@@ -4460,6 +4471,9 @@ nonisolated extension Reeve_V1_RepeatColumns: SwiftProtobuf.Message, SwiftProtob
     if !self.firstValidCheckpoints.isEmpty {
       try visitor.visitPackedFixed64Field(value: self.firstValidCheckpoints, fieldNumber: 7)
     }
+    if !self.earlierRuns.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.earlierRuns, fieldNumber: 80)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4471,6 +4485,7 @@ nonisolated extension Reeve_V1_RepeatColumns: SwiftProtobuf.Message, SwiftProtob
     if lhs.outdatedTasks != rhs.outdatedTasks {return false}
     if lhs.lastChanges != rhs.lastChanges {return false}
     if lhs.firstValidCheckpoints != rhs.firstValidCheckpoints {return false}
+    if lhs.earlierRuns != rhs.earlierRuns {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

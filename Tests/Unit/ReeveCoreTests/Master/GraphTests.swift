@@ -20,7 +20,7 @@ import Testing
   /// Task 1, and three tasks that depend on its success, its failure and its end.
   private static func conditions(id: String = "j") -> JobSpec {
     var spec = JobSpec.of(1, id: id)
-    for condition in DependencyKind.Condition.allCases {
+    for condition in DependencyKind.Condition.withinJob {
       spec.append(name: "on-\(condition.word)", template: 0, arguments: [], after: [])
       spec.appendDependency(0, DependencyKind(condition))
     }

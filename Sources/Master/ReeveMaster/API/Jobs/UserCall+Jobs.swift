@@ -111,8 +111,8 @@ extension UserCall {
       var seenJobs: Set<JobNumber> = []
       let newest: [JobProgress] = progress.reversed().filter { seenJobs.insert($0.number).inserted }
       for var job in newest.reversed() {
-        let ids =
-          requestedIDs[job.id, default: []] + requestedIDs[JobID("\(job.user)@\(job.id)"), default: []]
+        let names = job.id.isNumber ? [job.id.text] : [job.id.text, String(job.serial)]
+        let ids = (names + names.map { "\(job.user)@\($0)" }).flatMap { requestedIDs[JobID($0), default: []] }
         for id in ids.isEmpty ? [job.id] : ids {
           job.id = id
           guard try await changed(job) else { return }

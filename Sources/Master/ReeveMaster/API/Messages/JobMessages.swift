@@ -7,6 +7,7 @@ extension Reeve_Api_V1_Job {
     self.init()
     jobID = job.id.text
     name = job.name
+    (number, comment) = (Int64(clamping: job.serial), job.comment)
     user = job.user
     role = job.role
     frameworkID = job.framework?.text ?? ""
@@ -73,7 +74,7 @@ extension JobProgress {
     let texts = cancelledBy.reduce(id.text.utf8.count + name.utf8.count + user.utf8.count) {
       $0 + $1.utf8.count + 3
     }
-    return (work == nil ? 224 : 288) + (framework.map { $0.text.utf8.count + 4 } ?? 0) + texts
-      + JobSpec.bytesMax(of: labels)
+    return (work == nil ? 240 : 304) + (framework.map { $0.text.utf8.count + 4 } ?? 0) + texts
+      + JobSpec.bytesMax(of: labels) + comment.utf8.count
   }
 }

@@ -32,6 +32,12 @@ package struct JobSpecBuilder: Sendable {
     job.isHeld = spec.hold
     job.mayWaitForNodes = spec.allowPending
     job.isOpen = spec.open
+    job.isSingleton = spec.singleton
+    job.notes = JobNotes(
+      comment: spec.comment,
+      submitDirectory: spec.submitDirectory,
+      scriptPath: spec.scriptPath
+    )
     job.localFiles = LocalFiles(spec.localFiles)
     do throws(Refusal) { try readDefaults(spec.defaults) } catch { throw error.below("defaults") }
     if spec.terminal { (defaults.hasTerminal, defaults.onNodeLoss) = (true, .fail) }
@@ -74,7 +80,9 @@ package struct JobSpecBuilder: Sendable {
       job.dependencyEnds.append(UInt32(job.dependencies.count))
       while let dependency = remainingDependencies.first, dependency.entry == entry {
         remainingDependencies.removeFirst()
-        if dependency.isOwn, let target = job.entry(named: dependency.task, index) {
+        if dependency.isOwn, !dependency.kind.needsOtherJob,
+          let target = job.entry(named: dependency.task, index)
+        {
           job.appendDependency(UInt32(target), dependency.kind)
         } else {
           job.externalDependencies.append(dependency)
@@ -229,9 +237,12 @@ extension ExternalDependency {
       case .unspecified, .succeeded: .succeeded
       case .failed: .failed
       case .ended: .ended
+      case .started: .started
+      case .unsuccessful: .unsuccessful
       case .UNRECOGNIZED: throw .invalidEnum(message.condition, field: "condition")
       }
-    let kind = DependencyKind(condition, isEach: message.each)
+    var kind = DependencyKind(condition, isEach: message.each)
+    (kind.isAlternative, kind.isLenient) = (message.alternative, message.lenient)
     self.init(entry: entry, job: JobID(message.jobID), task: message.taskID, kind)
   }
 }

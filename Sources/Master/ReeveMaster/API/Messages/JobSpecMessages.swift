@@ -29,6 +29,8 @@ extension Reeve_Api_V1_GetJobSpecResponse {
     var (job, bytes) = (Reeve_Api_V1_JobSpec(), JobSpec.bytesMax(of: inherited))
     (job.name, job.labels, job.maxFailures) = (head.name, head.labels.byName, Int32(head.failuresMax))
     (job.hold, job.allowPending) = (head.isHeld, parts.contains(where: \.mayWaitForNodes))
+    (job.comment, job.singleton) = (head.notes.comment, head.isSingleton)
+    (job.submitDirectory, job.scriptPath) = (head.notes.submitDirectory, head.notes.scriptPath)
     if head.role != Role.batchName { job.role = head.role }
     if isOwner, isShared, !inherited.isEmpty { job.defaults.inheritedEnv = inherited.byName }
     for part in parts {
@@ -86,7 +88,7 @@ extension Reeve_Api_V1_TaskSpec {
     for edge in job.dependencyRange(entry) {
       addDependency(on: job.taskNames[Int(job.dependencies[edge])], of: "", job.dependencyKind(edge))
     }
-    for other in job.externalDependencies[job.outerRange(entry)] {
+    for other in job.externalDependencies[job.outerRange(entry)] where !other.kind.isImplied {
       addDependency(on: other.task, of: other.job == job.id ? "" : other.job.text, other.kind)
     }
     addRequest(of: template)
@@ -97,7 +99,15 @@ extension Reeve_Api_V1_TaskSpec {
   private mutating func addDependency(on task: String, of job: String, _ kind: DependencyKind) {
     var message = Reeve_Api_V1_Dependency()
     (message.taskID, message.jobID, message.each) = (task, job, kind.isEach)
-    if kind.condition != .succeeded { message.condition = kind.condition == .failed ? .failed : .ended }
+    (message.alternative, message.lenient) = (kind.isAlternative, kind.isLenient)
+    message.condition =
+      switch kind.condition {
+      case .succeeded: .unspecified
+      case .failed: .failed
+      case .ended: .ended
+      case .started: .started
+      case .unsuccessful: .unsuccessful
+      }
     dependencies.append(message)
   }
 

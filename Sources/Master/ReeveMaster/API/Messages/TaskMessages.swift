@@ -126,6 +126,8 @@ extension Reeve_Api_V1_TaskDetails {
     if let status = details.live?.checkpoint { checkpoint = Reeve_Api_V1_CheckpointStatus(status) }
     powerCutMessage = view.powerCutNote ?? ""
     cancellingUser = details.cancelledBy
+    (jobNumber, comment) = (Int64(clamping: details.serial), details.notes.comment)
+    (submitDirectory, scriptPath) = (details.notes.submitDirectory, details.notes.scriptPath)
     if let limit = view.timeLimit { timeLimit = Google_Protobuf_Duration(limit) }
     if let time = view.beginTime { beginTime = Google_Protobuf_Timestamp(time) }
     if let source = details.prioritySource {

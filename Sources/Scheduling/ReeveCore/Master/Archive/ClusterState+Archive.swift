@@ -8,10 +8,11 @@ extension ClusterState {
   package func archiveRow(of head: JobNumber) -> ArchiveRow {
     var progress = MasterCore(restoring: self).progress(of: head)
     progress.keptUntil = .none
+    let job = archivedJob(head)
     return ArchiveRow(
-      job: archivedJob(head),
+      job: job,
       progress: progress,
-      names: MissingJobs.names(of: jobs[head].spec),
+      names: MissingJobs.names(of: job),
       lastUse: jobs.lastUse(of: head),
       ownerBytesMax: limits.limits(of: limits[progress.user]).archivedBytes ?? .max
     )

@@ -10,9 +10,12 @@ struct MissingJobs {
   init(in jobs: JobTable) { self.jobs = jobs }
 
   /// The names under which the archive finds a job.
-  static func names(of spec: JobSpec) -> [String] {
+  static func names(of job: ArchivedJob) -> [String] {
+    let spec = job.parts[0].job.spec
     let ids: [JobID] = [spec.id, spec.qualifiedID, spec.fileID, spec.fileID.qualified(by: spec.user)]
     var names = Set(ids.map { $0.text })
+    names.insert(String(job.parts[0].job.serial))
+    names.formUnion(job.parts.flatMap { SerialPatterns.covering($0.job.taskSerials) })
     names.insert("files \(spec.fileID)")
     if !spec.key.isEmpty { names.insert("key \(spec.key)") }
     return names.sorted()
@@ -46,7 +49,7 @@ struct MissingJobs {
     for id in readings where !id.text.isEmpty {
       let owner = id.isAbsolute ? nil : user
       let name = owner.map { id.qualified(by: $0) } ?? id
-      guard jobs[name] == nil else { continue }
+      guard jobs[name] == nil, jobs.task(numbered: name) == nil else { continue }
       names.append(name.text)
       keys.append(.name(name.text))
       if owner != nil { keys.append(.name("files \(id)")) }
@@ -58,11 +61,13 @@ struct MissingJobs {
   ///
   /// An unknown key of a submission passes, because each new job has one.
   func checkFound(among found: [ArchivedJob], searched: Set<ArchiveKey>, isQuery: Bool) throws(Refusal) {
-    let names = Set(found.flatMap { Self.names(of: $0.parts[0].job.spec) })
+    let names = Set(found.flatMap { Self.names(of: $0) })
     let numbers = Set(found.map { $0.number })
     let problem: String
     if let unknown = ids.first(where: {
-      $0.names.allSatisfy { searched.contains(.name($0)) && !names.contains($0) }
+      $0.names.allSatisfy {
+        searched.contains(.name($0)) && names.isDisjoint(with: SerialPatterns.matching($0))
+      }
     }) {
       problem = "can't tell whether job \(unknown.id.text.quoted) exists"
     } else if !isQuery,

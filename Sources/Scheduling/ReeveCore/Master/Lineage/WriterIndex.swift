@@ -41,7 +41,7 @@ extension ClusterState {
 
   /// Whether the launches of a job need values or files of other tasks.
   func needsLookups(_ job: JobNumber) -> Bool {
-    jobs[job].isPaced
+    jobs[job].isPaced || jobs[job].isForSlurm
       || !jobs[job].inputSets.isEmpty && jobs[job].inputSets.contains { head(ofSet: $0) != nil }
   }
 

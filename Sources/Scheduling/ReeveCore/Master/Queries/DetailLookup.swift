@@ -20,6 +20,11 @@ struct DetailLookup {
     let (spec, layout) = (state.jobs[number].spec, state.jobs[number].layout)
     details.value = spec.arrayValue(at: taskIndex, layout)
     details.units = state.unitGrants[view.number]?.units ?? []
+    let head = state.jobs[number].head
+    details.serial =
+      state.jobs[number].numbersTasks ? state.jobs[number].serial(at: taskIndex) : state.jobs[head].serial
+    details.notes = spec.notes
+    details.notes.comment = state.jobs[head].spec.notes.comment
     let placeholders = Placeholders(
       job: spec.id,
       task: view.name,
@@ -28,6 +33,7 @@ struct DetailLookup {
       value: details.value,
       // Values that aren't set yet, or no longer kept, have a problem instead.
       outputs: referredValues.values(of: taskIndex, in: number, state).filter(\.problem.isEmpty)
+        + state.slurmNumbers(of: taskIndex, in: number)
     )
     steps =
       referredValues.takeSteps() + 4 * (details.command.byteCount + JobSpec.bytesMax(of: details.environment))

@@ -15,6 +15,7 @@ package struct JobCopy: Equatable, Sendable {
   package let number: JobNumber
   /// The first part of an open job. For other jobs, the job itself.
   package let head: JobNumber
+  package let serial: UInt64
   package let firstTask: TaskNumber
   package let spec: JobSpec
   /// The user and the labels of the whole job. Later parts of an open job have none of their own.
@@ -55,7 +56,7 @@ package struct JobCopy: Equatable, Sendable {
     isAwaited =
       job.ended != .none && state.externalDependents[job.number] != nil
       && !state.jobsWaiting(for: [job.number]).isEmpty
-    number = job.number
+    (number, serial) = (job.number, job.serial)
     head = job.head
     firstTask = job.firstTask
     spec = job.spec

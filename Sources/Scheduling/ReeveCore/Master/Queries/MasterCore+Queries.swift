@@ -89,7 +89,7 @@ extension MasterCore {
       let until = progress.ended.microseconds + settings.keepFinished.microseconds
       if !job.spec.files.isDeleted { progress.keptUntil = WallTime(microseconds: min(until, Limits.bytes)) }
     }
-    progress.number = number
+    (progress.number, progress.serial, progress.comment) = (number, job.serial, job.spec.notes.comment)
     progress.role = cluster.state.role(ofJob: number)
     progress.locality = job.locality
     progress.usage = job.usage
@@ -239,6 +239,7 @@ extension MasterCore {
         view.shortValue = TaskView.shortened(job.spec.arrays[array].values[element])
       }
     }
+    if job.isForSlurm { cluster.state.nameOutputFiles(of: &view) }
     view.priority = job.priority(at: taskIndex)
     view.isHeld = job.states.isHeld(taskIndex)
     view.isHitByPowerCut = cluster.state.writes.marked.has(taskIndex, of: job.number)

@@ -30,7 +30,7 @@ struct ShownTasks {
     guard let details = views.last?.details else { return }
     textBytes +=
       Self.bytes(details.command) + Self.bytes(details.after) + JobSpec.bytesMax(of: details.environment)
-      + (details.value?.utf8.count ?? 0) + (details.container?.wireBytesMax ?? 0)
+      + (details.value?.utf8.count ?? 0) + details.notes.byteCount + (details.container?.wireBytesMax ?? 0)
   }
 
   private static func bytes(_ words: [String]) -> Int { words.reduce(0) { $0 + $1.utf8.count + 6 } }

@@ -11,10 +11,48 @@ extension ClusterState {
     for (i, external) in spec.externalDependencies.enumerated() {
       let target = try finder.target(of: external, i)
       if external.kind.isEach { try validateEach(external, target, of: spec, layout) }
+      if external.kind.condition == .started, !target.isWhole, target.count > 1 {
+        throw Refusal(
+          .invalid,
+          field: "tasks[\(external.entry)].after",
+          "can't wait for the start of the array \(external.description.quoted)",
+          hint: "name its job, or one of its tasks"
+        )
+      }
       targets.append(target)
     }
     if !spec.addition.isEmpty { try refuseCircle(of: spec, targets) }
     return targets
+  }
+
+  /// Adapts the lenient dependencies of a new job to their targets, and adds those of a singleton.
+  func settlingDependencies(of spec: JobSpec) -> JobSpec {
+    guard spec.isSingleton || spec.externalDependencies.contains(where: \.kind.isLenient) else { return spec }
+    var finder = TargetFinder(jobs: jobs, spec: spec)
+    var (kept, metEntries) = ([ExternalDependency](), Set<UInt32>())
+    for (i, external) in spec.externalDependencies.enumerated() {
+      if let settled = external.kind.isLenient ? finder.settled(external, i) : external {
+        kept.append(settled)
+      } else if external.kind.isAlternative {
+        metEntries.insert(external.entry)
+      }
+    }
+    var spec = spec
+    spec.externalDependencies = kept.filter { !$0.kind.isAlternative || !metEntries.contains($0.entry) }
+    if spec.isSingleton { spec.externalDependencies += namesakeDependencies(of: spec) }
+    return spec
+  }
+
+  /// One dependency on the last namesake wouldn't suffice, because that job can be cancelled.
+  private func namesakeDependencies(of spec: JobSpec) -> [ExternalDependency] {
+    var kind = DependencyKind(.ended)
+    (kind.isLenient, kind.isImplied) = (true, true)
+    let namesakes = jobs.jobs.indices.filter {
+      jobs.jobs[$0].spec.name == spec.name && jobs.jobs[$0].spec.user == spec.user
+    }
+    return namesakes.map { jobs.jobs[$0].number }.filter { jobs[$0].head == $0 && !jobs.isOver($0) }.map {
+      ExternalDependency(entry: 0, job: jobs[$0].spec.id, kind)
+    }
   }
 
   /// Rejects cycles: tasks of an open job can't depend on tasks that wait for the whole job.
@@ -113,6 +151,24 @@ private struct TargetFinder {
     targetsInJob = spec.ownTargets()
   }
 
+  /// The form in which a lenient dependency applies. `nil`: its target doesn't exist.
+  mutating func settled(_ external: ExternalDependency, _ dependencyIndex: Int) -> ExternalDependency? {
+    if external.kind.isEach, let own = spec.array(ofEntry: Int(external.entry)),
+      let target = try? target(of: external, dependencyIndex), jobs.has(target.job),
+      target.count == own.count,
+      let array = jobs[target.job].layout.array(at: target.indices.lowerBound),
+      jobs[target.job].spec.arrays[array].runs == own.runs
+    {
+      return external
+    }
+    var whole = external
+    whole.kind.isEach = false
+    do throws(Refusal) { _ = try target(of: whole, dependencyIndex) } catch {
+      if error.code == .unknownDependency { return nil }
+    }
+    return whole
+  }
+
   /// Target of the dependency with index `dependencyIndex`.
   mutating func target(of external: ExternalDependency, _ dependencyIndex: Int) throws(Refusal)
     -> ExternalTarget
@@ -157,6 +213,9 @@ private struct TargetFinder {
         "the task depends on its own job \(id.text.quoted)",
         hint: "name a task of the job instead"
       )
+    }
+    if external.task.isEmpty, let (part, taskIndex) = jobs.task(numbered: id) {
+      return (jobs[part].head, jobs[part].name(at: taskIndex))
     }
     if external.task.isEmpty, let indexed = TaskSelector.indexed(id.text),
       let head = jobs[JobID(indexed.name), of: spec.user]

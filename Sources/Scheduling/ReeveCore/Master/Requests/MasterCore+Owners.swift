@@ -6,7 +6,7 @@ extension MasterCore {
   func owners(of ids: [JobID]) -> [JobProgress] {
     ids.flatMap { id -> [JobProgress] in
       let frameworkJobs = cluster.state.frameworks.running(id).map { cluster.state.frameworks[$0].job }
-      return (cluster.state.jobs.ids.all(id) + frameworkJobs).map {
+      return (cluster.state.jobs.all(id) + frameworkJobs).map {
         JobProgress(id: id, user: cluster.state.jobs[$0].spec.user)
       }
     }

@@ -71,7 +71,7 @@ extension MasterCore {
     var spec = spec
     spec.id = existingID ?? cluster.state.jobs.ids.next
     // The user can only mean an earlier job. Otherwise the job would wait for itself.
-    if let external = spec.externalDependencies.first(where: { $0.job == spec.id }) {
+    if let external = spec.externalDependencies.first(where: { $0.job == spec.id && !$0.kind.isLenient }) {
       throw Refusal(
         .unknownDependency,
         field: "tasks[\(external.entry)].after",
@@ -99,6 +99,7 @@ extension MasterCore {
       throw refusal
     }
     if settings.knowsShares, let refusal = cluster.unknownInput(of: spec) { throw refusal }
+    let spec = cluster.state.settlingDependencies(of: spec)
     try admit(spec)
     var job = try submitted(checkingSecrets(of: spec), at: now.wall)
     // Tasks of frameworks don't get this, because they must keep the shape of their offer.
@@ -263,15 +264,5 @@ extension MasterCore {
     var refusal = neverFits(shape, field: field, &nodes)
     refusal?.field = "\(field).memory.max"
     return refusal
-  }
-}
-
-extension JobTable {
-  /// The hint for Slurm's name of an array task, such as `12_3`. `nil`: the ID isn't one of an existing job.
-  func arrayHint(for id: String) -> String? {
-    guard let separator = id.lastIndex(of: "_"), let index = UInt32(id[separator...].dropFirst()),
-      self[JobID(String(id[..<separator]))] != nil
-    else { return nil }
-    return "for a task of an array, write \(id[..<separator]).\(index)"
   }
 }

@@ -12,15 +12,16 @@ extension ClusterState {
     guard jobs.hasGaps || jobs.ids.hasUsers(besides: spec.user) || limits[spec.user].isOrdinary else {
       return nil
     }
-    // The sum grows with each job, and a restore raises it past the lost jobs.
-    return spec.id.fileID(serial: UInt64(jobs.next.rawValue) + jobs.ids.last)
+    // A restore raises the serial past the lost jobs.
+    return spec.id.fileID(serial: jobs.ids.last + 1)
   }
 
-  /// Adds the name and the term that tell the files of a new job from those of earlier ones.
-  func namingFiles(of job: SubmittedJob) -> SubmittedJob {
+  /// Adds the serial, the file ID and the term that tell a new job and its files from earlier ones.
+  func identified(_ job: SubmittedJob) -> SubmittedJob {
     var job = job
     if let id = fileID(ofNew: job.spec) { job.spec.files.id = id }
     job.term = term
+    job.serial = jobs.ids.last + (job.spec.addition.isEmpty ? 1 : 0)
     return job
   }
 

@@ -149,7 +149,10 @@ extension ResumePlan {
       Int(old.spec.dependencies[edge]) << 8 | Int(old.spec.dependencyKind(edge).code)
     }
     let (edges, oldEdges) = (spec.dependencyRange(entry), old.spec.dependencyRange(oldEntry))
-    guard spec.outerRange(entry).count == old.spec.outerRange(oldEntry).count else { return false }
+    let oldOuterCount = old.spec.externalDependencies[old.spec.outerRange(oldEntry)].count {
+      !$0.kind.isImplied
+    }
+    guard spec.outerRange(entry).count == oldOuterCount else { return false }
     return edges.elementsEqual(oldEdges) { key($0) == oldKey($1) }
       || Set(edges.map(key)) == Set(oldEdges.map(oldKey))
   }

@@ -225,8 +225,7 @@ extension ResumePlan {
     let doubts = doubtfulFiles.filter { reasons[$0.indices].contains(nil) }
     let doubtfulEntries = Set(doubts.map { layout.entry(at: $0.indices.lowerBound) })
     let hasOldID = spec.templates.map {
-      spec.id != old.spec.id && $0.isForSlurm
-        && Self.mentions(Self.slurmJobWords, in: $0.command + $0.logNames)
+      $0.isForSlurm && Self.mentions(Self.slurmJobWords, in: $0.command + $0.logNames)
     }
     let hasTag = spec.templates.map(\.hasMutableImage)
     let hasSecrets = spec.templates.map { !$0.secrets.isEmpty }

@@ -41,7 +41,7 @@ extension ClusterState {
     countExclusive(count, of: template, in: job)
   }
 
-  mutating func begin(_ starts: [TaskStart]) {
+  mutating func begin(_ starts: [TaskStart], queued: inout [TaskRange]) {
     // Consecutive attempts mostly share a template, so they are counted together.
     var (template, count) = (TemplateNumber(0), 0)
     for start in starts {
@@ -50,7 +50,11 @@ extension ClusterState {
       }
       active.values[activeIndex].start(start)
       let attempt = active.values[activeIndex]
-      jobs.move(jobs[attempt.job].taskIndex(start.task), of: attempt.job, to: .running)
+      let taskIndex = jobs[attempt.job].taskIndex(start.task)
+      jobs.move(taskIndex, of: attempt.job, to: .running)
+      if !externalDependents.isEmpty {
+        release(afterStartOf: taskIndex..<taskIndex + 1, of: attempt.job, queued: &queued)
+      }
       if !awaited.isEmpty { awaited[start.task] = nil }
       if !start.units.isEmpty { unitGrants[start.task] = start }
       registry[attempt.rack].noteStart()
@@ -77,7 +81,7 @@ extension ClusterState {
   }
 
   /// Gives a queued task its missing attempt back, which still runs on its node.
-  mutating func resume(_ start: TaskStart) {
+  mutating func resume(_ start: TaskStart, queued: inout [TaskRange]) {
     guard let missingAttempt = retryStates[start.task]?.missing, missingAttempt.attempt == start.attempt
     else {
       preconditionFailure("task \(start.task) misses no attempt \(start.attempt)")
@@ -97,7 +101,7 @@ extension ClusterState {
     hold(1, of: template, on: rack)
     // The attempt wasn't wasted after all, and its end will count its whole run time.
     countLoss(of: start.task, from: missingAttempt.started, to: lostAt, times: -1)
-    begin([start])
+    begin([start], queued: &queued)
   }
 
   /// Assigns a node to a rack. Attempts on the node move with it.
@@ -204,7 +208,7 @@ extension ClusterState {
     if end.reason == .none, end.started != .none {
       runTimes.recordRunTime(end.runTime, of: kind(of: attempt.template))
     }
-    if !retryStates.isEmpty { changeRetryState(of: end.task) { $0 = nil } }
+    if !retryStates.isEmpty { removeRetryState(of: end.task, in: job) }
     if end.reason == .none,
       end.detail?.outputs.isEmpty == false || !outputs.isEmpty && outputs[end.task] != nil
     {
@@ -241,7 +245,7 @@ extension ClusterState {
     let layout = jobs[job].layout
     for taskIndices in ranges {
       let run = jobs[job].run(taskIndices)
-      for task in retryStates.tasks(in: run) { changeRetryState(of: task) { $0 = nil } }
+      for task in retryStates.tasks(in: run) { removeRetryState(of: task, in: job) }
       if jobs[job].framework != .batch {
         for task in [run].tasks {
           frameworks.noteEnd(task, UnacknowledgedEnd(reason: end.reason), of: jobs[job].framework)

@@ -5,17 +5,66 @@ extension ClusterState {
   /// Whether all dependencies of a task are met.
   func isReady(_ taskIndex: Int, of job: JobNumber) -> Bool {
     let entry = jobs[job].layout.entry(at: taskIndex)
-    return jobs[job].isReady(entry: entry)
+    return isReady(entry: entry, of: job)
       && jobs[job].eachDependencies(ofEntry: entry).allSatisfy {
         isMet($0.condition, by: $0.target(of: taskIndex))
       }
+  }
+
+  /// Whether all dependencies of an entry are met, except `each` dependencies.
+  private func isReady(entry: Int, of job: JobNumber) -> Bool {
+    guard jobs[job].isReady(entry: entry) else { return false }
+    guard jobs[job].hasReevaluatedEdges else { return true }
+    let edges = reevaluatedEdges(ofEntry: entry, of: job)
+    let hasMetAlternative = edges.contains {
+      $0.kind.isAlternative && isMet($0.kind.condition, by: $0.target)
+    }
+    return edges.allSatisfy {
+      $0.kind.isAlternative ? hasMetAlternative : isMet($0.kind.condition, by: $0.target)
+    }
+  }
+
+  private func reevaluatedEdges(ofEntry entry: Int, of job: JobNumber) -> [ExternalEdge] {
+    let (dependencies, targets) = (jobs[job].spec.externalDependencies, jobs[job].externalTargets)
+    return jobs[job].spec.outerRange(entry).filter { dependencies[$0].kind.isReevaluated }.map {
+      ExternalEdge(job: job, entry: entry, kind: dependencies[$0].kind, target: targets[$0])
+    }
+  }
+
+  /// Reason why an edge blocks its entry for this round. An alternative does so only with all the others.
+  func verdict(on edge: ExternalEdge) -> FailureReason {
+    let reason = verdict(edge.kind.condition, by: edge.target)
+    guard reason != .none, edge.kind.isAlternative else { return reason }
+    let hasOpenAlternative = reevaluatedEdges(ofEntry: edge.entry, of: edge.job).contains {
+      $0.kind.isAlternative && verdict($0.kind.condition, by: $0.target) == .none
+    }
+    return hasOpenAlternative ? .none : reason
+  }
+
+  /// Whether no task is pending in a target, which is a whole job or one task.
+  private func hasStarted(_ target: ExternalTarget) -> Bool {
+    if target.isWhole {
+      return jobs.counts(of: target.job).pending == 0 && jobs.open(target.job)?.isOpen != true
+    }
+    let state = jobs[target.job].states[target.indices.lowerBound]
+    return state == .running || state.isTerminal
+  }
+
+  /// Queues tasks that waited for the start of tasks that are no longer pending.
+  mutating func release(afterStartOf taskIndices: Range<Int>, of job: JobNumber, queued: inout [TaskRange]) {
+    if let waiting = externalDependents[job], waiting.hasStartEdges {
+      var edges: [ExternalEdge] = []
+      waiting.forEachTask(in: taskIndices) { edges += $0 }
+      markMet(edges.filter { $0.kind.condition == .started }, queued: &queued)
+    }
+    releaseWaitingForAll(of: jobs[job].head, queued: &queued)
   }
 
   /// The tasks among some of one entry that have a state, and whose dependencies are all met.
   private func readyTasks(in taskIndices: Range<Int>, of job: JobNumber, _ wanted: TaskState) -> [Range<Int>]
   {
     let entry = jobs[job].layout.entry(at: taskIndices.lowerBound)
-    guard jobs[job].isReady(entry: entry) else { return [] }
+    guard isReady(entry: entry, of: job) else { return [] }
     var ready: [Range<Int>] = []
     jobs[job].forEachRun(in: taskIndices) { state, _, run in if state == wanted { ready.append(run) } }
     for dependency in jobs[job].eachDependencies(ofEntry: entry) where jobs.has(dependency.job) {
@@ -35,6 +84,7 @@ extension ClusterState {
   /// Whether a target as a whole meets the condition of a dependency. Only finished jobs have missing targets.
   func isMet(_ condition: DependencyKind.Condition, by target: ExternalTarget) -> Bool {
     guard jobs.has(target.job) else { return true }
+    if condition == .started { return hasStarted(target) }
     guard target.isWhole else { return jobs[target.job].isMet(condition, by: target.indices) }
     return jobs.isOver(target.job) && outcomes(ofJob: target.job).satisfies(condition)
   }
@@ -89,18 +139,20 @@ extension ClusterState {
     releaseWaitingForAll(of: jobs[job].head, queued: &queued)
   }
 
-  /// Queues tasks that waited for a whole job, if that job is over.
+  /// Queues tasks that waited for a whole job, if that job is over or has started.
   mutating func releaseWaitingForAll(of head: JobNumber, queued: inout [TaskRange]) {
-    guard let waiting = externalDependents[head]?.wholeEdges, !waiting.isEmpty, jobs.isOver(head) else {
-      return
-    }
-    markMet(waiting, queued: &queued)
+    guard let waiting = externalDependents[head], !waiting.wholeEdges.isEmpty,
+      jobs.isOver(head) || waiting.hasStartEdges && hasStarted(.whole(head))
+    else { return }
+    markMet(waiting.wholeEdges, queued: &queued)
   }
 
   /// Counts edges that are met now, and queues tasks that have no unmet edge left.
   private mutating func markMet(_ edges: [ExternalEdge], queued: inout [TaskRange]) {
     for edge in edges
-    where isMet(edge.kind.condition, by: edge.target) && jobs[edge.job].markEdgeMet(edge.entry) {
+    where isMet(edge.kind.condition, by: edge.target)
+      && (edge.kind.isReevaluated || jobs[edge.job].markEdgeMet(edge.entry))
+    {
       queueReady(edge.entry, of: edge.job, queued: &queued)
     }
   }
@@ -132,10 +184,10 @@ extension ClusterState {
     }
   }
 
-  /// Whether each external dependency blocks its whole entry. `each` dependencies never do.
+  /// Whether each external dependency counts in `Job.unmet`.
   func externalUnmet(of job: Job) -> [Bool] {
     zip(job.spec.externalDependencies, job.externalTargets).map { external, target in
-      !external.kind.isEach && !isMet(external.kind.condition, by: target)
+      !external.kind.isEach && !external.kind.isReevaluated && !isMet(external.kind.condition, by: target)
     }
   }
 
@@ -157,10 +209,13 @@ extension ClusterState {
     if !repeats.isEmpty { for task in runs.flatMap(repeats.tasks) { repeats[task] = repeats[task]?.reset } }
     outdateFiles(of: completed)
     writes.reopen(runs, in: jobs)
-    for (job, indexRanges) in reopened { jobs.reopen(job, indexRanges) }
+    for (job, indexRanges) in reopened {
+      countLastRuns(indexRanges, of: job)
+      jobs.reopen(job, indexRanges)
+    }
     if !frameworks.unacknowledged.isEmpty { forgetEnds(of: runs) }
     cancellations.set(nil, of: runs, in: jobs)
-    for edge in unmet { jobs[edge.job].unmeet(edge.entry) }
+    for edge in unmet where !edge.kind.isReevaluated { jobs[edge.job].unmeet(edge.entry) }
     blockDependents(of: marked + completed)
     for (job, indexRanges) in reopened {
       for taskIndices in indexRanges {

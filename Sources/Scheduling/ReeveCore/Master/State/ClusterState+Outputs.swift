@@ -44,6 +44,7 @@ struct ReferredValues {
   mutating func lookUpLaunch(of taskIndex: Int, in job: JobNumber, _ state: ClusterState) -> LaunchLookup {
     var launch = LaunchLookup(values: values(of: taskIndex, in: job, state))
     binder.bindInputs(of: taskIndex, in: job, state, into: &launch)
+    launch.values += state.slurmValues(of: taskIndex, in: job)
     return launch
   }
 

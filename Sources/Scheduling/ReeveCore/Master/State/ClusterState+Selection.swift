@@ -123,6 +123,9 @@ extension ClusterState {
       names.budget.spend(items: jobs.parts(of: head).count)
       return [try taskIndices(indexed.ranges, ofOnlyArrayIn: head)]
     }
+    if selector.task == nil, let (part, taskIndex) = jobs.task(numbered: JobID(selector.job)) {
+      return [(part, [taskIndex..<taskIndex + 1])]
+    }
     throw noJob(selector.job)
   }
 

@@ -152,7 +152,8 @@ extension ClusterState {
         externalTargets: job.externalTargets,
         constraints: job.constraints,
         needsTimeLeft: job.needsTimeLeft,
-        term: job.term
+        term: job.term,
+        serial: job.serial
       ),
       ended: job.ended,
       closed: jobs.open(job.number)?.closed ?? .none,

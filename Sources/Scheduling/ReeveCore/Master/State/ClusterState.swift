@@ -103,8 +103,8 @@ package struct ClusterState: Equatable, Sendable {
     case .lost(let attempts, let wall): for a in attempts { lose(a.task, at: wall, queued: &queued) }
     case .nodeAwaited(let attempts): for a in attempts { awaited[a.name.task] = a.node }
     case .nodeReturned(let tasks): for task in tasks { awaited[task] = nil }
-    case .started(let starts): begin(starts)
-    case .resumed(let starts): for start in starts { resume(start) }
+    case .started(let starts): begin(starts, queued: &queued)
+    case .resumed(let starts): for start in starts { resume(start, queued: &queued) }
     case .ended(let ends): endAttempts(ends) { $0.finish($1, queued: &queued) }
     case .retried(let ends): endAttempts(ends) { $0.retry($1, queued: &queued) }
     case .calledOff(let runs, let reason, let wall):
@@ -217,7 +217,7 @@ package struct ClusterState: Equatable, Sendable {
       job.firstTask == jobs.nextTask && job.firstTemplate == nextTemplate,
       "numbers of \(job.spec.id)"
     )
-    let (number, job) = (job.number, jobs.shareEnvironment(of: namingFiles(of: job)))
+    let (number, job) = (job.number, jobs.shareEnvironment(of: identified(job)))
     guard let head = job.spec.addition.isEmpty ? number : jobs[job.spec.id, of: job.spec.user] else {
       preconditionFailure("\(job.spec.id) is not there to be added to")
     }

@@ -43,7 +43,8 @@ struct DependencyOutcome: Equatable, Sendable {
     switch condition {
     case .succeeded: failed + cancelled + skipped == 0
     case .failed: failed > 0
-    case .ended: true
+    case .unsuccessful: failed + cancelled + skipped > 0
+    case .ended, .started: true
     }
   }
 
@@ -52,8 +53,8 @@ struct DependencyOutcome: Equatable, Sendable {
   func verdict(_ condition: DependencyKind.Condition, isOver: Bool) -> FailureReason {
     switch condition {
     case .succeeded: failed + cancelled > 0 ? .dependencyFailed : skipped > 0 ? .notNeeded : .none
-    case .failed: isOver && failed == 0 ? .notNeeded : .none
-    case .ended: .none
+    case .failed, .unsuccessful: isOver && !satisfies(condition) ? .notNeeded : .none
+    case .ended, .started: .none
     }
   }
 }

@@ -26,8 +26,11 @@ struct ExternalDependents: Equatable, Sendable {
   private var edgesByArray: [Int: OfArray] = [:]
   /// Edges to single tasks, by the index of the task.
   private var edgesByTask: [Int: [ExternalEdge]] = [:]
+  /// Whether an edge waits for a start.
+  private(set) var hasStartEdges = false
 
   mutating func append(_ edge: ExternalEdge, _ layout: TaskLayout) {
+    if edge.kind.condition == .started { hasStartEdges = true }
     if edge.target.isWhole { return wholeEdges.append(edge) }
     let taskIndex = edge.target.indices.lowerBound
     if edge.kind.isEach {

@@ -23,6 +23,13 @@ package struct Job: Equatable, Sendable {
   let needsTimeLeft: Bool
   /// The term of the submission.
   let term: Term
+  /// The number that users see. An addition to an open job takes none, and has the last one before it.
+  package let serial: UInt64
+  /// See `JobSpec.numbersTasks`.
+  package let numbersTasks: Bool
+  let isForSlurm: Bool
+  /// Whether the kind of a dependency `isReevaluated`. `unmet` doesn't count those.
+  let hasReevaluatedEdges: Bool
   package var ended = WallTime.none
   package private(set) var counts = TaskCounts()
   package private(set) var states: TaskStates
@@ -79,6 +86,8 @@ package struct Job: Equatable, Sendable {
     submitted = job.submitted
     externalTargets = job.externalTargets
     (constraints, needsTimeLeft, term) = (job.constraints, job.needsTimeLeft, job.term)
+    (serial, numbersTasks, isForSlurm) = (job.serial, job.spec.numbersTasks, job.spec.isForSlurm)
+    hasReevaluatedEdges = job.spec.externalDependencies.contains { $0.kind.isReevaluated }
     graph = Dependents(of: job.spec)
     eachDependencies = EachDependency.all(of: job, layout)
     // Invalid references were rejected at submission.

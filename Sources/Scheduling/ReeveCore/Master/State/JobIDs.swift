@@ -1,6 +1,6 @@
 package import ReeveModel
 
-/// Finds jobs by their ID, and assigns numbers to jobs without a chosen ID.
+/// Finds jobs by their ID, and counts their serials.
 package struct JobIDs: Equatable, Sendable {
   /// The oldest job with each ID.
   private var numbersByID: [JobID: JobNumber] = [:]
@@ -11,7 +11,7 @@ package struct JobIDs: Equatable, Sendable {
   private var numbersByFileID: [JobID: JobNumber] = [:]
   /// Jobs by the key of their submission.
   private var jobsBySubmissionKey: [String: JobNumber] = [:]
-  /// The last number that was assigned as an ID. No number is assigned twice, even if its job is deleted.
+  /// The last serial. None is assigned twice, even if its job is deleted.
   package private(set) var last: UInt64 = 0
 
   /// The first job with this ID, or else with this file ID, that passes a test.
@@ -43,7 +43,6 @@ package struct JobIDs: Equatable, Sendable {
     countsByUser[spec.user, default: 0] += 1
     if let fileID = spec.files.id { numbersByFileID[fileID] = number }
     if !spec.key.isEmpty { jobsBySubmissionKey[spec.key] = number }
-    if spec.id.isNumber && spec.id == next { last += 1 }
   }
 
   mutating func remove(_ spec: JobSpec, _ number: JobNumber) {
@@ -59,7 +58,7 @@ package struct JobIDs: Equatable, Sendable {
     namesakes[id] = numbers.count > 1 ? Array(numbers.dropFirst()) : nil
   }
 
-  /// Continues after a number from a snapshot.
+  /// Continues after a serial that is taken.
   mutating func resume(after last: UInt64) { self.last = max(self.last, last) }
 
   mutating func reserveCapacity(_ count: Int) { numbersByID.reserveCapacity(count) }
@@ -67,10 +66,31 @@ package struct JobIDs: Equatable, Sendable {
 
 // An open job is found as its first part.
 extension JobTable {
-  /// The job with an ID, a file ID or a reference `USER@ID`. If several users have the ID, it is the oldest.
+  /// The job with an ID, a serial, a file ID or `USER@ID`. If several users have the ID, it is the oldest.
   package subscript(id: JobID) -> JobNumber? {
     let owner = id.owner
-    return ids.first(id.plain) { owner == nil || self[$0].spec.user == owner }
+    if let job = ids.first(id.plain, where: { owner == nil || self[$0].spec.user == owner }) { return job }
+    guard let (part, serial) = part(reaching: id) else { return nil }
+    return self[part].serial == serial && self[part].head == part ? part : nil
+  }
+
+  /// The task with a serial of its own.
+  package func task(numbered id: JobID) -> (part: JobNumber, taskIndex: Int)? {
+    guard let (part, serial) = part(reaching: id), serial > self[part].serial else { return nil }
+    return (part, Int(serial - self[part].serial - 1))
+  }
+
+  /// The only part that can have a serial. Serials ascend with the parts, so they need no index.
+  private func part(reaching id: JobID) -> (JobNumber, serial: UInt64)? {
+    guard let serial = id.plain.serial else { return nil }
+    let i = jobs.partitioningIndex { $0.lastSerial >= serial }
+    guard i < jobs.count, id.owner == nil || id.owner == jobs[i].spec.user else { return nil }
+    return (jobs[i].number, serial)
+  }
+
+  /// The jobs of all users that an ID names, as a whole or by the serial of a task.
+  func all(_ id: JobID) -> [JobNumber] {
+    id.isNumber ? (self[id] ?? task(numbered: id)?.part).map { [$0] } ?? [] : ids.all(id)
   }
 
   /// The job that a user's submission means. Only numbers and `USER@ID` can name jobs of other users.
@@ -80,4 +100,24 @@ extension JobTable {
 
   /// The job whose files have this name.
   package subscript(files id: JobID) -> JobNumber? { ids.first(id) { self[$0].spec.fileID == id } }
+}
+
+extension Job {
+  /// The serial of a task, or else that of this part.
+  package func serial(at taskIndex: Int) -> UInt64 { numbersTasks ? serial + UInt64(taskIndex + 1) : serial }
+
+  var lastSerial: UInt64 { serial(at: count - 1) }
+}
+
+extension JobTable {
+  /// The hint for Slurm's name of an array task, such as `12_3` or its serial. `nil`: no job has that task.
+  func arrayHint(for id: String) -> String? {
+    if let (part, _) = task(numbered: JobID(id)) {
+      return "\(id) is one task; for its whole job, write \(self[part].spec.id)"
+    }
+    guard let separator = id.lastIndex(of: "_"), let index = UInt32(id[separator...].dropFirst()),
+      self[JobID(String(id[..<separator]))] != nil
+    else { return nil }
+    return "for a task of an array, write \(id[..<separator]).\(index)"
+  }
 }

@@ -24,7 +24,8 @@ extension JobTable {
 
   /// The number of skipped terms that passes the numbers of a lost job.
   package func terms(toSkip job: SubmittedJob) -> UInt32 {
-    let numbers = UInt64(max(job.number.index - next.index, 0))
+    let serial = max(job.spec.id.serial ?? 0, ids.last + UInt64(max(job.number.index - next.index, 0)))
+    let numbers = serial - ids.last + UInt64(job.taskSerials.count)
     let tasks = max(job.firstTask.rawValue + UInt64(job.spec.count), nextTask.rawValue) - nextTask.rawValue
     return UInt32(clamping: max(numbers / Self.numbersPerSkippedTerm, tasks / Self.tasksPerSkippedTerm) + 1)
   }

@@ -153,11 +153,12 @@ package struct JobTable: Equatable, Sendable {
     successors[job]?.filter { !self[$0].spec.files.isDeleted } ?? []
   }
 
-  /// Gives a job a number as its ID, because a new job takes over the old one.
+  /// Gives a job its serial as its ID, because a new job takes over the old one.
   mutating func renumber(_ job: JobNumber) {
     let spec = self[job].spec
     ids.remove(spec, job)
-    rows[job.index].rename(to: ids.next)
+    let id = JobID(String(self[job].serial))
+    rows[job.index].rename(to: id)
     ids.append(rows[job.index].spec, job)
   }
 
@@ -208,6 +209,7 @@ package struct JobTable: Equatable, Sendable {
     sizes.append(StoredBytes())
     owners.append(users.number(of: job.spec.user))
     nextTask = job.task(job.count)
+    ids.resume(after: job.lastSerial)
     return register(job)
   }
 

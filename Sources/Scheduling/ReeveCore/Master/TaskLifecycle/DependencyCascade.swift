@@ -36,7 +36,7 @@ struct DependencyCascade {
   /// Adds tasks with a dependency on a whole job that can't be met.
   mutating func add(whatWaitsForAllOf head: JobNumber, in state: ClusterState) {
     for edge in state.externalDependents[head]?.wholeEdges ?? [] {
-      let reason = state.verdict(edge.kind.condition, by: edge.target)
+      let reason = state.verdict(on: edge)
       if reason != .none { add(entry: edge.entry, of: edge.job, reason, in: state) }
     }
   }
@@ -146,7 +146,8 @@ struct DependencyCascade {
     {
       return false
     }
-    return DependencyKind.Condition.allCases.contains { verdict($0, target, lostTasks, in: state) != .none }
+    // If any other condition is impossible, one of these is, too.
+    return DependencyKind.Condition.withinJob.contains { verdict($0, target, lostTasks, in: state) != .none }
   }
 
   private func verdict(
@@ -163,7 +164,10 @@ struct DependencyCascade {
   }
 
   private mutating func markUnmeetable(_ edge: ExternalEdge, _ lostTasks: Lost, in state: ClusterState) {
-    let reason = verdict(edge.kind.condition, edge.target, lostTasks, in: state)
+    // Tasks that are about to end count for alternatives in the next cascade.
+    let reason =
+      edge.kind.isAlternative
+      ? state.verdict(on: edge) : verdict(edge.kind.condition, edge.target, lostTasks, in: state)
     if reason != .none { markUnmeetable(entry: edge.entry, of: edge.job, reason, in: state) }
   }
 

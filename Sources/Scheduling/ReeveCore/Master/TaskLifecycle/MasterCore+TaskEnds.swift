@@ -264,7 +264,10 @@ extension MasterCore {
     for i in cluster.state.jobs[number].spec.outerRange(entry) {
       let kind = cluster.state.jobs[number].spec.externalDependencies[i].kind
       guard !kind.isEach else { continue }
-      let reason = cluster.state.verdict(kind.condition, by: cluster.state.jobs[number].externalTargets[i])
+      let target = cluster.state.jobs[number].externalTargets[i]
+      let reason = cluster.state.verdict(
+        on: ExternalEdge(job: number, entry: entry, kind: kind, target: target)
+      )
       if reason != .none { return reason }
     }
     return .none

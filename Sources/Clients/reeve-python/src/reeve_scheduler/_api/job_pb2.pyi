@@ -9,8 +9,10 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 
 DEPENDENCY_CONDITION_ENDED: DependencyCondition
 DEPENDENCY_CONDITION_FAILED: DependencyCondition
+DEPENDENCY_CONDITION_STARTED: DependencyCondition
 DEPENDENCY_CONDITION_SUCCEEDED: DependencyCondition
 DEPENDENCY_CONDITION_UNSPECIFIED: DependencyCondition
+DEPENDENCY_CONDITION_UNSUCCESSFUL: DependencyCondition
 DESCRIPTOR: _descriptor.FileDescriptor
 FAILURE_DOMAIN_NODE: FailureDomain
 FAILURE_DOMAIN_RACK: FailureDomain
@@ -49,19 +51,23 @@ class CheckpointPolicy(_message.Message):
     def __init__(self, directory: _Optional[str] = ..., interval: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., warning: _Optional[_Union[SignalWarning, _Mapping]] = ...) -> None: ...
 
 class Dependency(_message.Message):
-    __slots__ = ["condition", "each", "job_id", "task_id"]
+    __slots__ = ["alternative", "condition", "each", "job_id", "lenient", "task_id"]
+    ALTERNATIVE_FIELD_NUMBER: _ClassVar[int]
     CONDITION_FIELD_NUMBER: _ClassVar[int]
     EACH_FIELD_NUMBER: _ClassVar[int]
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    LENIENT_FIELD_NUMBER: _ClassVar[int]
     TASK_ID_FIELD_NUMBER: _ClassVar[int]
+    alternative: bool
     condition: DependencyCondition
     each: bool
     job_id: str
+    lenient: bool
     task_id: str
-    def __init__(self, task_id: _Optional[str] = ..., job_id: _Optional[str] = ..., condition: _Optional[_Union[DependencyCondition, str]] = ..., each: bool = ...) -> None: ...
+    def __init__(self, task_id: _Optional[str] = ..., job_id: _Optional[str] = ..., condition: _Optional[_Union[DependencyCondition, str]] = ..., each: bool = ..., alternative: bool = ..., lenient: bool = ...) -> None: ...
 
 class Job(_message.Message):
-    __slots__ = ["cancelling_users", "changed_input_repeats", "create_time", "data_warnings", "end_time", "exit_code", "files_expire_time", "framework_id", "job_id", "labels", "locality", "lost_output_repeats", "name", "open", "option_warnings", "power_cut_task_count", "progress", "reason", "resume_report", "reused_by", "role", "signal", "state", "stopped", "task_counts", "user"]
+    __slots__ = ["cancelling_users", "changed_input_repeats", "comment", "create_time", "data_warnings", "end_time", "exit_code", "files_expire_time", "framework_id", "job_id", "labels", "locality", "lost_output_repeats", "name", "number", "open", "option_warnings", "power_cut_task_count", "progress", "reason", "resume_report", "reused_by", "role", "signal", "state", "stopped", "task_counts", "user"]
     class LabelsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -71,6 +77,7 @@ class Job(_message.Message):
         def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
     CANCELLING_USERS_FIELD_NUMBER: _ClassVar[int]
     CHANGED_INPUT_REPEATS_FIELD_NUMBER: _ClassVar[int]
+    COMMENT_FIELD_NUMBER: _ClassVar[int]
     CREATE_TIME_FIELD_NUMBER: _ClassVar[int]
     DATA_WARNINGS_FIELD_NUMBER: _ClassVar[int]
     END_TIME_FIELD_NUMBER: _ClassVar[int]
@@ -82,6 +89,7 @@ class Job(_message.Message):
     LOCALITY_FIELD_NUMBER: _ClassVar[int]
     LOST_OUTPUT_REPEATS_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
+    NUMBER_FIELD_NUMBER: _ClassVar[int]
     OPEN_FIELD_NUMBER: _ClassVar[int]
     OPTION_WARNINGS_FIELD_NUMBER: _ClassVar[int]
     POWER_CUT_TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
@@ -97,6 +105,7 @@ class Job(_message.Message):
     USER_FIELD_NUMBER: _ClassVar[int]
     cancelling_users: _containers.RepeatedScalarFieldContainer[str]
     changed_input_repeats: int
+    comment: str
     create_time: _timestamp_pb2.Timestamp
     data_warnings: _containers.RepeatedScalarFieldContainer[str]
     end_time: _timestamp_pb2.Timestamp
@@ -108,6 +117,7 @@ class Job(_message.Message):
     locality: JobLocality
     lost_output_repeats: int
     name: str
+    number: int
     open: bool
     option_warnings: _containers.RepeatedScalarFieldContainer[str]
     power_cut_task_count: int
@@ -121,7 +131,7 @@ class Job(_message.Message):
     stopped: bool
     task_counts: TaskCounts
     user: str
-    def __init__(self, job_id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., state: _Optional[_Union[JobState, str]] = ..., task_counts: _Optional[_Union[TaskCounts, _Mapping]] = ..., open: bool = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., files_expire_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., cancelling_users: _Optional[_Iterable[str]] = ..., locality: _Optional[_Union[JobLocality, _Mapping]] = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., stopped: bool = ..., power_cut_task_count: _Optional[int] = ..., progress: _Optional[_Union[JobProgress, _Mapping]] = ..., framework_id: _Optional[str] = ..., lost_output_repeats: _Optional[int] = ..., changed_input_repeats: _Optional[int] = ..., data_warnings: _Optional[_Iterable[str]] = ..., role: _Optional[str] = ..., resume_report: _Optional[_Union[ResumeReport, _Mapping]] = ..., reused_by: _Optional[str] = ..., option_warnings: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, job_id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., state: _Optional[_Union[JobState, str]] = ..., task_counts: _Optional[_Union[TaskCounts, _Mapping]] = ..., open: bool = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., files_expire_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., cancelling_users: _Optional[_Iterable[str]] = ..., locality: _Optional[_Union[JobLocality, _Mapping]] = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., stopped: bool = ..., power_cut_task_count: _Optional[int] = ..., progress: _Optional[_Union[JobProgress, _Mapping]] = ..., framework_id: _Optional[str] = ..., lost_output_repeats: _Optional[int] = ..., changed_input_repeats: _Optional[int] = ..., data_warnings: _Optional[_Iterable[str]] = ..., role: _Optional[str] = ..., resume_report: _Optional[_Union[ResumeReport, _Mapping]] = ..., reused_by: _Optional[str] = ..., option_warnings: _Optional[_Iterable[str]] = ..., number: _Optional[int] = ..., comment: _Optional[str] = ...) -> None: ...
 
 class JobLocality(_message.Message):
     __slots__ = ["node_local_starts", "rack_local_starts", "remote_bytes", "remote_starts"]
@@ -150,7 +160,7 @@ class JobProgress(_message.Message):
     def __init__(self, unit: _Optional[str] = ..., total: _Optional[int] = ..., running: _Optional[int] = ..., completed: _Optional[int] = ..., failed: _Optional[int] = ...) -> None: ...
 
 class JobSpec(_message.Message):
-    __slots__ = ["allow_pending", "defaults", "hold", "labels", "local_files", "max_failures", "name", "open", "role", "tasks", "terminal"]
+    __slots__ = ["allow_pending", "comment", "defaults", "hold", "labels", "local_files", "max_failures", "name", "open", "role", "script_path", "singleton", "submit_directory", "tasks", "terminal"]
     class LabelsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -159,6 +169,7 @@ class JobSpec(_message.Message):
         value: str
         def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
     ALLOW_PENDING_FIELD_NUMBER: _ClassVar[int]
+    COMMENT_FIELD_NUMBER: _ClassVar[int]
     DEFAULTS_FIELD_NUMBER: _ClassVar[int]
     HOLD_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
@@ -167,9 +178,13 @@ class JobSpec(_message.Message):
     NAME_FIELD_NUMBER: _ClassVar[int]
     OPEN_FIELD_NUMBER: _ClassVar[int]
     ROLE_FIELD_NUMBER: _ClassVar[int]
+    SCRIPT_PATH_FIELD_NUMBER: _ClassVar[int]
+    SINGLETON_FIELD_NUMBER: _ClassVar[int]
+    SUBMIT_DIRECTORY_FIELD_NUMBER: _ClassVar[int]
     TASKS_FIELD_NUMBER: _ClassVar[int]
     TERMINAL_FIELD_NUMBER: _ClassVar[int]
     allow_pending: bool
+    comment: str
     defaults: TaskSpec
     hold: bool
     labels: _containers.ScalarMap[str, str]
@@ -178,9 +193,12 @@ class JobSpec(_message.Message):
     name: str
     open: bool
     role: str
+    script_path: str
+    singleton: bool
+    submit_directory: str
     tasks: _containers.RepeatedCompositeFieldContainer[TaskSpec]
     terminal: bool
-    def __init__(self, name: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., max_failures: _Optional[int] = ..., hold: bool = ..., allow_pending: bool = ..., open: bool = ..., terminal: bool = ..., defaults: _Optional[_Union[TaskSpec, _Mapping]] = ..., tasks: _Optional[_Iterable[_Union[TaskSpec, _Mapping]]] = ..., local_files: _Optional[_Union[LocalFiles, _Mapping]] = ..., role: _Optional[str] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., max_failures: _Optional[int] = ..., hold: bool = ..., allow_pending: bool = ..., open: bool = ..., terminal: bool = ..., defaults: _Optional[_Union[TaskSpec, _Mapping]] = ..., tasks: _Optional[_Iterable[_Union[TaskSpec, _Mapping]]] = ..., local_files: _Optional[_Union[LocalFiles, _Mapping]] = ..., role: _Optional[str] = ..., comment: _Optional[str] = ..., submit_directory: _Optional[str] = ..., script_path: _Optional[str] = ..., singleton: bool = ...) -> None: ...
 
 class LocalFile(_message.Message):
     __slots__ = ["modify_time", "name", "parameter", "size_bytes"]

@@ -171,6 +171,8 @@ class JobSettings(Settings, total=False):
         id: An ID of your choice. If you submit the same job with it again, you get the first one (default: a number).
         name: A name for display.
         role: The role whose share, guarantee and limit apply (default: your default role).
+        comment: A note that all users can read (default: none).
+        singleton: Whether to wait for your earlier jobs with the same name. It needs one task or array (default: no).
         hold: Whether the tasks wait for `Client.release`.
         allow_pending: Whether to accept tasks that fit on no current node.
         max_failures: The number of failed tasks at which the others are cancelled (default: no limit).
@@ -184,6 +186,8 @@ class JobSettings(Settings, total=False):
     id: str | None
     name: str | None
     role: str | None
+    comment: str | None
+    singleton: bool | None
     hold: bool | None
     allow_pending: bool | None
     max_failures: int | None

@@ -136,6 +136,9 @@ class Job:
     """The role whose share the tasks use."""
     data_warnings: tuple[str, ...] = ()
     """Lines that name the nodes whose copies of shared inputs differ."""
+    number: int = 0
+    """The number of the job. As a text, you can use it in place of `id`."""
+    comment: str = ""
 
     @property
     def ended(self) -> bool:
@@ -280,6 +283,8 @@ def decode_job(job: job_pb2.Job) -> Job:
         name=job.name,
         user=job.user,
         role=job.role,
+        number=job.number,
+        comment=job.comment,
         state=decode_word(job_pb2.JobState, JobState, job.state),
         counts=TaskCounts(
             counts.total, counts.pending, counts.running, counts.completed, counts.failed, counts.cancelled

@@ -17,7 +17,7 @@ from .upload import send_directory
 
 # Larger jobs are sent as a stream, because one message is limited to 64 MiB.
 _TASKS_PER_MESSAGE = 1_000
-_JOB_FIELDS = ("name", "labels", "role", "hold", "allow_pending", "max_failures", "open")
+_JOB_FIELDS = ("name", "labels", "role", "comment", "singleton", "hold", "allow_pending", "max_failures", "open")
 
 
 def single_task(
