@@ -68,7 +68,7 @@ struct SlurmCommands: Sendable {
     // The template has the serials, if they apply.
     let names = [SlurmVariable.user, .account, .restartCount].map(\.rawValue)
     let fromMaster = spawn.outputs.filter { names.contains($0.name) }.map { "\($0.name)=\($0.value)" }
-    let (user, group) = (account?.uid ?? getuid(), account?.gid ?? getgid())
+    let (user, group) = (account?.user ?? getuid(), account?.groups.first ?? getgid())
     return nodeVariables + fromMaster + ["SLURM_JOB_UID=\(user)", "SLURM_JOB_GID=\(group)"]
   }
 
