@@ -127,7 +127,9 @@ package struct Restoration: Sendable {
     guard head.term.rawValue < 1 << 24, head.nextAttempt >= 1, head.nextAttempt < 1 << 40 else {
       throw SnapshotFlaw("attempt \(head.term).\(head.nextAttempt) is out of range")
     }
-    guard head.lastJobID <= UInt32.max else { throw SnapshotFlaw("job ID \(head.lastJobID) is out of range") }
+    guard head.lastJobID >> Limits.numberBits == 0 else {
+      throw SnapshotFlaw("job ID \(head.lastJobID) is out of range")
+    }
     for rack in head.racks {
       guard rack.rack == registry.nextRack, registry.rack(named: rack.name) == nil else {
         throw SnapshotFlaw("rack \(rack.rack) \"\(rack.name)\" does not follow \(registry.racks.count)")
