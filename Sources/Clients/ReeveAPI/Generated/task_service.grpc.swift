@@ -59,6 +59,19 @@ public enum Reeve_Api_V1_TaskService: Sendable {
                 type: .serverStreaming
             )
         }
+        /// Namespace for "StreamRecords" metadata.
+        public enum StreamRecords: Sendable {
+            /// Request type for "StreamRecords".
+            public typealias Input = Reeve_Api_V1_StreamRecordsRequest
+            /// Response type for "StreamRecords".
+            public typealias Output = Reeve_Api_V1_StreamRecordsResponse
+            /// Descriptor for "StreamRecords".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.TaskService"),
+                method: "StreamRecords",
+                type: .serverStreaming
+            )
+        }
         /// Namespace for "WatchTasks" metadata.
         public enum WatchTasks: Sendable {
             /// Request type for "WatchTasks".
@@ -181,6 +194,7 @@ public enum Reeve_Api_V1_TaskService: Sendable {
             GetTask.descriptor,
             ListTasks.descriptor,
             StreamTasks.descriptor,
+            StreamRecords.descriptor,
             WatchTasks.descriptor,
             StreamLogs.descriptor,
             ExplainTask.descriptor,
@@ -284,6 +298,30 @@ extension Reeve_Api_V1_TaskService {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ListTasksResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_ListTasksResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "StreamRecords" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Sends short records of the tasks of many jobs, including archived ones. Use it for accounting, or to poll many
+        /// > jobs. A task can appear twice if `numbers` overlap, or if its job is archived meanwhile.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_StreamRecordsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_StreamRecordsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_StreamRecordsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func streamRecords<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_StreamRecordsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_StreamRecordsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_StreamRecordsResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_StreamRecordsResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "WatchTasks" method.
@@ -617,6 +655,39 @@ extension Reeve_Api_V1_TaskService {
             try await self.client.serverStreaming(
                 request: request,
                 descriptor: Reeve_Api_V1_TaskService.Method.StreamTasks.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "StreamRecords" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Sends short records of the tasks of many jobs, including archived ones. Use it for accounting, or to poll many
+        /// > jobs. A task can appear twice if `numbers` overlap, or if its job is archived meanwhile.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_StreamRecordsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_StreamRecordsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_StreamRecordsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func streamRecords<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_StreamRecordsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_StreamRecordsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_StreamRecordsResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_StreamRecordsResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.serverStreaming(
+                request: request,
+                descriptor: Reeve_Api_V1_TaskService.Method.StreamRecords.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -1023,6 +1094,34 @@ extension Reeve_Api_V1_TaskService.ClientProtocol {
         )
     }
 
+    /// Call the "StreamRecords" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Sends short records of the tasks of many jobs, including archived ones. Use it for accounting, or to poll many
+    /// > jobs. A task can appear twice if `numbers` overlap, or if its job is archived meanwhile.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_StreamRecordsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func streamRecords<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_StreamRecordsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_StreamRecordsResponse>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.streamRecords(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_StreamRecordsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_StreamRecordsResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "WatchTasks" method.
     ///
     /// > Source IDL Documentation:
@@ -1382,6 +1481,38 @@ extension Reeve_Api_V1_TaskService.ClientProtocol {
             metadata: metadata
         )
         return try await self.streamTasks(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "StreamRecords" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Sends short records of the tasks of many jobs, including archived ones. Use it for accounting, or to poll many
+    /// > jobs. A task can appear twice if `numbers` overlap, or if its job is archived meanwhile.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func streamRecords<Result>(
+        _ message: Reeve_Api_V1_StreamRecordsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_StreamRecordsResponse>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_StreamRecordsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.streamRecords(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -70,6 +70,93 @@ public nonisolated enum Reeve_Api_V1_LogStream: SwiftProtobuf.Enum, Swift.CaseIt
 
 }
 
+/// The situation of a task that hasn't ended. Later versions can add more.
+public nonisolated enum Reeve_Api_V1_RecordPhase: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+
+  /// The task runs or has ended.
+  case unspecified // = 0
+
+  /// The task waits for its turn and for resources.
+  case queued // = 1
+
+  /// Its owner holds the task.
+  case held // = 2
+
+  /// An operator holds the task.
+  case heldByOperator // = 3
+
+  /// The task waits for its dependencies.
+  case blocked // = 4
+
+  /// The task waits for its begin time, or for the delay before a retry.
+  case delayed // = 5
+
+  /// The array has reached its `max_parallel`.
+  case throttled // = 6
+
+  /// Too few suitable nodes are in service.
+  case unschedulable // = 7
+
+  /// The running task is suspended.
+  case suspended // = 8
+
+  /// The running task is being stopped.
+  case stopping // = 9
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .unspecified
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .queued
+    case 2: self = .held
+    case 3: self = .heldByOperator
+    case 4: self = .blocked
+    case 5: self = .delayed
+    case 6: self = .throttled
+    case 7: self = .unschedulable
+    case 8: self = .suspended
+    case 9: self = .stopping
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .queued: return 1
+    case .held: return 2
+    case .heldByOperator: return 3
+    case .blocked: return 4
+    case .delayed: return 5
+    case .throttled: return 6
+    case .unschedulable: return 7
+    case .suspended: return 8
+    case .stopping: return 9
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [Reeve_Api_V1_RecordPhase] = [
+    .unspecified,
+    .queued,
+    .held,
+    .heldByOperator,
+    .blocked,
+    .delayed,
+    .throttled,
+    .unschedulable,
+    .suspended,
+    .stopping,
+  ]
+
+}
+
 /// The request of TaskService.GetTask.
 public nonisolated struct Reeve_Api_V1_GetTaskRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -594,12 +681,360 @@ public nonisolated struct Reeve_Api_V1_ChangeTasksResponse: Sendable {
   public init() {}
 }
 
+/// The request of TaskService.StreamRecords. A job must match all filters that are set.
+public nonisolated struct Reeve_Api_V1_StreamRecordsRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Only the jobs or tasks with these numbers, at most 100,000. Unknown ones are left out. "7.1-3,9" selects tasks of
+  /// job 7 by their index, or by their position unless the job is one array. Default: all jobs.
+  public var numbers: [String] = []
+
+  /// Only jobs of these users, at most 1,000. Default: all users.
+  public var users: [String] = []
+
+  /// Only jobs with exactly one of these names, at most 1,000. Default: all jobs.
+  public var names: [String] = []
+
+  /// Also list the tasks that have ended at this time or later. Default: no ended tasks.
+  public var since: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_since ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_since = newValue}
+  }
+  /// Returns true if `since` has been explicitly set.
+  public var hasSince: Bool {self._since != nil}
+  /// Clears the value of `since`. Subsequent reads from it will return its default value.
+  public mutating func clearSince() {self._since = nil}
+
+  /// Only jobs that were submitted before this time. Default: all jobs.
+  public var until: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_until ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_until = newValue}
+  }
+  /// Returns true if `until` has been explicitly set.
+  public var hasUntil: Bool {self._until != nil}
+  /// Clears the value of `until`. Subsequent reads from it will return its default value.
+  public mutating func clearUntil() {self._until = nil}
+
+  /// If true, the records of the jobs that you may read have `details`. Archived jobs then take much longer.
+  public var includeDetails: Bool = false
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _until: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+/// One message of TaskService.StreamRecords.
+public nonisolated struct Reeve_Api_V1_StreamRecordsResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The next records, in no particular order.
+  public var records: [Reeve_Api_V1_JobRecord] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// One task of a job, or tasks of one array that have the same request. A job can have many records.
+///
+/// Times are microseconds since 1970, because numbers are faster to read than messages.
+public nonisolated struct Reeve_Api_V1_JobRecord: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The ID of the job. Unless it is a number or the job is yours, it has the form "USER@ID".
+  public var jobID: String {
+    get {_storage._jobID}
+    set {_uniqueStorage()._jobID = newValue}
+  }
+
+  /// The number of the job.
+  public var number: Int64 {
+    get {_storage._number}
+    set {_uniqueStorage()._number = newValue}
+  }
+
+  /// The name of the job. Empty: none.
+  public var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
+
+  /// The user that submitted the job.
+  public var user: String {
+    get {_storage._user}
+    set {_uniqueStorage()._user = newValue}
+  }
+
+  /// The role of the job.
+  public var role: String {
+    get {_storage._role}
+    set {_uniqueStorage()._role = newValue}
+  }
+
+  /// The time of the submission.
+  public var createMicros: Int64 {
+    get {_storage._createMicros}
+    set {_uniqueStorage()._createMicros = newValue}
+  }
+
+  /// The ID of the task or array.
+  public var taskID: String {
+    get {_storage._taskID}
+    set {_uniqueStorage()._taskID = newValue}
+  }
+
+  /// True if the job has other tasks or arrays, or was created with `open`.
+  public var partial: Bool {
+    get {_storage._partial}
+    set {_uniqueStorage()._partial = newValue}
+  }
+
+  /// See `ArraySpec.max_parallel`.
+  public var maxParallel: Int32 {
+    get {_storage._maxParallel}
+    set {_uniqueStorage()._maxParallel = newValue}
+  }
+
+  /// The number of nodes of each task.
+  public var nodeCount: Int32 {
+    get {_storage._nodeCount}
+    set {_uniqueStorage()._nodeCount = newValue}
+  }
+
+  /// The CPUs on each node.
+  public var cpus: Double {
+    get {_storage._cpus}
+    set {_uniqueStorage()._cpus = newValue}
+  }
+
+  /// The memory on each node.
+  public var memoryBytes: Int64 {
+    get {_storage._memoryBytes}
+    set {_uniqueStorage()._memoryBytes = newValue}
+  }
+
+  /// The GPUs on each node.
+  public var gpus: Double {
+    get {_storage._gpus}
+    set {_uniqueStorage()._gpus = newValue}
+  }
+
+  /// The time limit in microseconds. 0: unlimited.
+  public var timeLimitMicros: Int64 {
+    get {_storage._timeLimitMicros}
+    set {_uniqueStorage()._timeLimitMicros = newValue}
+  }
+
+  /// At least one task, in the order of the job.
+  public var tasks: [Reeve_Api_V1_TaskRecord] {
+    get {_storage._tasks}
+    set {_uniqueStorage()._tasks = newValue}
+  }
+
+  /// The values that a constraint allows for the attribute "partition", separated by commas. Empty: all.
+  public var partition: String {
+    get {_storage._partition}
+    set {_uniqueStorage()._partition = newValue}
+  }
+
+  /// The earliest start. 0: none.
+  public var beginMicros: Int64 {
+    get {_storage._beginMicros}
+    set {_uniqueStorage()._beginMicros = newValue}
+  }
+
+  /// The comment of the job.
+  public var comment: String {
+    get {_storage._comment}
+    set {_uniqueStorage()._comment = newValue}
+  }
+
+  /// Only for the owner and operators: the working directory. Empty: the sandbox.
+  public var directory: String {
+    get {_storage._directory}
+    set {_uniqueStorage()._directory = newValue}
+  }
+
+  /// See `StreamRecordsRequest.include_details`.
+  public var details: Reeve_Api_V1_RecordDetails {
+    get {_storage._details ?? Reeve_Api_V1_RecordDetails()}
+    set {_uniqueStorage()._details = newValue}
+  }
+  /// Returns true if `details` has been explicitly set.
+  public var hasDetails: Bool {_storage._details != nil}
+  /// Clears the value of `details`. Subsequent reads from it will return its default value.
+  public mutating func clearDetails() {_uniqueStorage()._details = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The state of one task, or of neighbouring tasks of an array that have the same state and haven't started.
+public nonisolated struct Reeve_Api_V1_TaskRecord: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The position of the first task in its job, counted from 0.
+  public var position: Int32 {
+    get {_storage._position}
+    set {_uniqueStorage()._position = newValue}
+  }
+
+  /// The number of tasks.
+  public var count: Int32 {
+    get {_storage._count}
+    set {_uniqueStorage()._count = newValue}
+  }
+
+  /// The index of the first task in its array.
+  public var arrayIndex: Int32 {
+    get {_storage._arrayIndex}
+    set {_uniqueStorage()._arrayIndex = newValue}
+  }
+
+  /// The distance between the indices. 0: the task isn't part of an array.
+  public var arrayStep: Int32 {
+    get {_storage._arrayStep}
+    set {_uniqueStorage()._arrayStep = newValue}
+  }
+
+  /// The own number of the first task, which those of the others follow. 0: they have none.
+  public var number: Int64 {
+    get {_storage._number}
+    set {_uniqueStorage()._number = newValue}
+  }
+
+  /// The state.
+  public var state: Reeve_Api_V1_TaskState {
+    get {_storage._state}
+    set {_uniqueStorage()._state = newValue}
+  }
+
+  /// More about a pending or running task. TaskService.ExplainTask is more exact.
+  public var phase: Reeve_Api_V1_RecordPhase {
+    get {_storage._phase}
+    set {_uniqueStorage()._phase = newValue}
+  }
+
+  /// Why the task failed or was cancelled.
+  public var reason: Reeve_Api_V1_FailureReason {
+    get {_storage._reason}
+    set {_uniqueStorage()._reason = newValue}
+  }
+
+  /// The exit code of an ended task, or the negated number of the signal that killed it.
+  public var status: Int32 {
+    get {_storage._status}
+    set {_uniqueStorage()._status = newValue}
+  }
+
+  /// The nodes of the current or last attempt, separated by commas. Empty: it hasn't started.
+  public var nodes: String {
+    get {_storage._nodes}
+    set {_uniqueStorage()._nodes = newValue}
+  }
+
+  /// The start of that attempt. 0: none.
+  public var startMicros: Int64 {
+    get {_storage._startMicros}
+    set {_uniqueStorage()._startMicros = newValue}
+  }
+
+  /// The end of the task. 0: none.
+  public var endMicros: Int64 {
+    get {_storage._endMicros}
+    set {_uniqueStorage()._endMicros = newValue}
+  }
+
+  /// The CPU time of an ended task in microseconds.
+  public var cpuMicros: Int64 {
+    get {_storage._cpuMicros}
+    set {_uniqueStorage()._cpuMicros = newValue}
+  }
+
+  /// The highest memory usage of an ended task.
+  public var peakMemoryBytes: Int64 {
+    get {_storage._peakMemoryBytes}
+    set {_uniqueStorage()._peakMemoryBytes = newValue}
+  }
+
+  /// See `Task.priority`.
+  public var priority: Int32 {
+    get {_storage._priority}
+    set {_uniqueStorage()._priority = newValue}
+  }
+
+  /// The number of earlier attempts.
+  public var restartCount: Int32 {
+    get {_storage._restartCount}
+    set {_uniqueStorage()._restartCount = newValue}
+  }
+
+  /// The microseconds for which a running attempt has been suspended.
+  public var suspendedMicros: Int64 {
+    get {_storage._suspendedMicros}
+    set {_uniqueStorage()._suspendedMicros = newValue}
+  }
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The settings in a JobRecord that few lists need.
+public nonisolated struct Reeve_Api_V1_RecordDetails: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The path of the submitted script. Empty: none.
+  public var scriptPath: String = String()
+
+  /// The file for standard output, with placeholders. Empty: Reeve keeps the output.
+  public var stdoutPath: String = String()
+
+  /// The file for standard error, with placeholders. Empty: Reeve keeps the output.
+  public var stderrPath: String = String()
+
+  /// The first 100 dependencies on other jobs, including those that are met.
+  public var dependencies: [Reeve_Api_V1_Dependency] = []
+
+  /// The number of processes that a script for Slurm has requested, at least one for each node.
+  public var processCount: Int64 = 0
+
+  /// The CPUs that it has requested for each process. 1 for other tasks.
+  public var processCpus: Int64 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "reeve.api.v1"
 
 nonisolated extension Reeve_Api_V1_LogStream: SwiftProtobuf._ProtoNameProviding {
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0LOG_STREAM_UNSPECIFIED\0\u{1}LOG_STREAM_STDOUT\0\u{1}LOG_STREAM_STDERR\0")
+}
+
+nonisolated extension Reeve_Api_V1_RecordPhase: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0RECORD_PHASE_UNSPECIFIED\0\u{1}RECORD_PHASE_QUEUED\0\u{1}RECORD_PHASE_HELD\0\u{1}RECORD_PHASE_HELD_BY_OPERATOR\0\u{1}RECORD_PHASE_BLOCKED\0\u{1}RECORD_PHASE_DELAYED\0\u{1}RECORD_PHASE_THROTTLED\0\u{1}RECORD_PHASE_UNSCHEDULABLE\0\u{1}RECORD_PHASE_SUSPENDED\0\u{1}RECORD_PHASE_STOPPING\0")
 }
 
 nonisolated extension Reeve_Api_V1_GetTaskRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -1427,6 +1862,531 @@ nonisolated extension Reeve_Api_V1_ChangeTasksResponse: SwiftProtobuf.Message, S
 
   public static func ==(lhs: Reeve_Api_V1_ChangeTasksResponse, rhs: Reeve_Api_V1_ChangeTasksResponse) -> Bool {
     if lhs.changedCount != rhs.changedCount {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_StreamRecordsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".StreamRecordsRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}numbers\0\u{1}users\0\u{1}names\0\u{1}since\0\u{1}until\0\u{3}include_details\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.numbers) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.users) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.names) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._since) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._until) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.includeDetails) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.numbers.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.numbers, fieldNumber: 1)
+    }
+    if !self.users.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.users, fieldNumber: 2)
+    }
+    if !self.names.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.names, fieldNumber: 3)
+    }
+    try { if let v = self._since {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._until {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    if self.includeDetails != false {
+      try visitor.visitSingularBoolField(value: self.includeDetails, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_StreamRecordsRequest, rhs: Reeve_Api_V1_StreamRecordsRequest) -> Bool {
+    if lhs.numbers != rhs.numbers {return false}
+    if lhs.users != rhs.users {return false}
+    if lhs.names != rhs.names {return false}
+    if lhs._since != rhs._since {return false}
+    if lhs._until != rhs._until {return false}
+    if lhs.includeDetails != rhs.includeDetails {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_StreamRecordsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".StreamRecordsResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}records\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.records) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.records.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.records, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_StreamRecordsResponse, rhs: Reeve_Api_V1_StreamRecordsResponse) -> Bool {
+    if lhs.records != rhs.records {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".JobRecord"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}number\0\u{1}name\0\u{1}user\0\u{1}role\0\u{3}create_micros\0\u{3}task_id\0\u{1}partial\0\u{3}max_parallel\0\u{3}node_count\0\u{1}cpus\0\u{3}memory_bytes\0\u{1}gpus\0\u{3}time_limit_micros\0\u{1}tasks\0\u{1}partition\0\u{3}begin_micros\0\u{1}comment\0\u{1}directory\0\u{1}details\0")
+
+  fileprivate class _StorageClass {
+    var _jobID: String = String()
+    var _number: Int64 = 0
+    var _name: String = String()
+    var _user: String = String()
+    var _role: String = String()
+    var _createMicros: Int64 = 0
+    var _taskID: String = String()
+    var _partial: Bool = false
+    var _maxParallel: Int32 = 0
+    var _nodeCount: Int32 = 0
+    var _cpus: Double = 0
+    var _memoryBytes: Int64 = 0
+    var _gpus: Double = 0
+    var _timeLimitMicros: Int64 = 0
+    var _tasks: [Reeve_Api_V1_TaskRecord] = []
+    var _partition: String = String()
+    var _beginMicros: Int64 = 0
+    var _comment: String = String()
+    var _directory: String = String()
+    var _details: Reeve_Api_V1_RecordDetails? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _jobID = source._jobID
+      _number = source._number
+      _name = source._name
+      _user = source._user
+      _role = source._role
+      _createMicros = source._createMicros
+      _taskID = source._taskID
+      _partial = source._partial
+      _maxParallel = source._maxParallel
+      _nodeCount = source._nodeCount
+      _cpus = source._cpus
+      _memoryBytes = source._memoryBytes
+      _gpus = source._gpus
+      _timeLimitMicros = source._timeLimitMicros
+      _tasks = source._tasks
+      _partition = source._partition
+      _beginMicros = source._beginMicros
+      _comment = source._comment
+      _directory = source._directory
+      _details = source._details
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._jobID) }()
+        case 2: try { try decoder.decodeSingularInt64Field(value: &_storage._number) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._user) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._role) }()
+        case 6: try { try decoder.decodeSingularInt64Field(value: &_storage._createMicros) }()
+        case 7: try { try decoder.decodeSingularStringField(value: &_storage._taskID) }()
+        case 8: try { try decoder.decodeSingularBoolField(value: &_storage._partial) }()
+        case 9: try { try decoder.decodeSingularInt32Field(value: &_storage._maxParallel) }()
+        case 10: try { try decoder.decodeSingularInt32Field(value: &_storage._nodeCount) }()
+        case 11: try { try decoder.decodeSingularDoubleField(value: &_storage._cpus) }()
+        case 12: try { try decoder.decodeSingularInt64Field(value: &_storage._memoryBytes) }()
+        case 13: try { try decoder.decodeSingularDoubleField(value: &_storage._gpus) }()
+        case 14: try { try decoder.decodeSingularInt64Field(value: &_storage._timeLimitMicros) }()
+        case 15: try { try decoder.decodeRepeatedMessageField(value: &_storage._tasks) }()
+        case 16: try { try decoder.decodeSingularStringField(value: &_storage._partition) }()
+        case 17: try { try decoder.decodeSingularInt64Field(value: &_storage._beginMicros) }()
+        case 18: try { try decoder.decodeSingularStringField(value: &_storage._comment) }()
+        case 19: try { try decoder.decodeSingularStringField(value: &_storage._directory) }()
+        case 20: try { try decoder.decodeSingularMessageField(value: &_storage._details) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._jobID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._jobID, fieldNumber: 1)
+      }
+      if _storage._number != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._number, fieldNumber: 2)
+      }
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 3)
+      }
+      if !_storage._user.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._user, fieldNumber: 4)
+      }
+      if !_storage._role.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._role, fieldNumber: 5)
+      }
+      if _storage._createMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._createMicros, fieldNumber: 6)
+      }
+      if !_storage._taskID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._taskID, fieldNumber: 7)
+      }
+      if _storage._partial != false {
+        try visitor.visitSingularBoolField(value: _storage._partial, fieldNumber: 8)
+      }
+      if _storage._maxParallel != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._maxParallel, fieldNumber: 9)
+      }
+      if _storage._nodeCount != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._nodeCount, fieldNumber: 10)
+      }
+      if _storage._cpus.bitPattern != 0 {
+        try visitor.visitSingularDoubleField(value: _storage._cpus, fieldNumber: 11)
+      }
+      if _storage._memoryBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._memoryBytes, fieldNumber: 12)
+      }
+      if _storage._gpus.bitPattern != 0 {
+        try visitor.visitSingularDoubleField(value: _storage._gpus, fieldNumber: 13)
+      }
+      if _storage._timeLimitMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._timeLimitMicros, fieldNumber: 14)
+      }
+      if !_storage._tasks.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._tasks, fieldNumber: 15)
+      }
+      if !_storage._partition.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._partition, fieldNumber: 16)
+      }
+      if _storage._beginMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._beginMicros, fieldNumber: 17)
+      }
+      if !_storage._comment.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._comment, fieldNumber: 18)
+      }
+      if !_storage._directory.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._directory, fieldNumber: 19)
+      }
+      try { if let v = _storage._details {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_JobRecord, rhs: Reeve_Api_V1_JobRecord) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._jobID != rhs_storage._jobID {return false}
+        if _storage._number != rhs_storage._number {return false}
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._user != rhs_storage._user {return false}
+        if _storage._role != rhs_storage._role {return false}
+        if _storage._createMicros != rhs_storage._createMicros {return false}
+        if _storage._taskID != rhs_storage._taskID {return false}
+        if _storage._partial != rhs_storage._partial {return false}
+        if _storage._maxParallel != rhs_storage._maxParallel {return false}
+        if _storage._nodeCount != rhs_storage._nodeCount {return false}
+        if _storage._cpus != rhs_storage._cpus {return false}
+        if _storage._memoryBytes != rhs_storage._memoryBytes {return false}
+        if _storage._gpus != rhs_storage._gpus {return false}
+        if _storage._timeLimitMicros != rhs_storage._timeLimitMicros {return false}
+        if _storage._tasks != rhs_storage._tasks {return false}
+        if _storage._partition != rhs_storage._partition {return false}
+        if _storage._beginMicros != rhs_storage._beginMicros {return false}
+        if _storage._comment != rhs_storage._comment {return false}
+        if _storage._directory != rhs_storage._directory {return false}
+        if _storage._details != rhs_storage._details {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".TaskRecord"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}position\0\u{1}count\0\u{3}array_index\0\u{3}array_step\0\u{1}number\0\u{1}state\0\u{1}phase\0\u{1}reason\0\u{1}status\0\u{1}nodes\0\u{3}start_micros\0\u{3}end_micros\0\u{3}cpu_micros\0\u{3}peak_memory_bytes\0\u{1}priority\0\u{3}restart_count\0\u{3}suspended_micros\0")
+
+  fileprivate class _StorageClass {
+    var _position: Int32 = 0
+    var _count: Int32 = 0
+    var _arrayIndex: Int32 = 0
+    var _arrayStep: Int32 = 0
+    var _number: Int64 = 0
+    var _state: Reeve_Api_V1_TaskState = .unspecified
+    var _phase: Reeve_Api_V1_RecordPhase = .unspecified
+    var _reason: Reeve_Api_V1_FailureReason = .unspecified
+    var _status: Int32 = 0
+    var _nodes: String = String()
+    var _startMicros: Int64 = 0
+    var _endMicros: Int64 = 0
+    var _cpuMicros: Int64 = 0
+    var _peakMemoryBytes: Int64 = 0
+    var _priority: Int32 = 0
+    var _restartCount: Int32 = 0
+    var _suspendedMicros: Int64 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _position = source._position
+      _count = source._count
+      _arrayIndex = source._arrayIndex
+      _arrayStep = source._arrayStep
+      _number = source._number
+      _state = source._state
+      _phase = source._phase
+      _reason = source._reason
+      _status = source._status
+      _nodes = source._nodes
+      _startMicros = source._startMicros
+      _endMicros = source._endMicros
+      _cpuMicros = source._cpuMicros
+      _peakMemoryBytes = source._peakMemoryBytes
+      _priority = source._priority
+      _restartCount = source._restartCount
+      _suspendedMicros = source._suspendedMicros
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularInt32Field(value: &_storage._position) }()
+        case 2: try { try decoder.decodeSingularInt32Field(value: &_storage._count) }()
+        case 3: try { try decoder.decodeSingularInt32Field(value: &_storage._arrayIndex) }()
+        case 4: try { try decoder.decodeSingularInt32Field(value: &_storage._arrayStep) }()
+        case 5: try { try decoder.decodeSingularInt64Field(value: &_storage._number) }()
+        case 6: try { try decoder.decodeSingularEnumField(value: &_storage._state) }()
+        case 7: try { try decoder.decodeSingularEnumField(value: &_storage._phase) }()
+        case 8: try { try decoder.decodeSingularEnumField(value: &_storage._reason) }()
+        case 9: try { try decoder.decodeSingularSInt32Field(value: &_storage._status) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._nodes) }()
+        case 11: try { try decoder.decodeSingularInt64Field(value: &_storage._startMicros) }()
+        case 12: try { try decoder.decodeSingularInt64Field(value: &_storage._endMicros) }()
+        case 13: try { try decoder.decodeSingularInt64Field(value: &_storage._cpuMicros) }()
+        case 14: try { try decoder.decodeSingularInt64Field(value: &_storage._peakMemoryBytes) }()
+        case 15: try { try decoder.decodeSingularSInt32Field(value: &_storage._priority) }()
+        case 16: try { try decoder.decodeSingularInt32Field(value: &_storage._restartCount) }()
+        case 17: try { try decoder.decodeSingularInt64Field(value: &_storage._suspendedMicros) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      if _storage._position != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._position, fieldNumber: 1)
+      }
+      if _storage._count != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._count, fieldNumber: 2)
+      }
+      if _storage._arrayIndex != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._arrayIndex, fieldNumber: 3)
+      }
+      if _storage._arrayStep != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._arrayStep, fieldNumber: 4)
+      }
+      if _storage._number != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._number, fieldNumber: 5)
+      }
+      if _storage._state != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._state, fieldNumber: 6)
+      }
+      if _storage._phase != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._phase, fieldNumber: 7)
+      }
+      if _storage._reason != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._reason, fieldNumber: 8)
+      }
+      if _storage._status != 0 {
+        try visitor.visitSingularSInt32Field(value: _storage._status, fieldNumber: 9)
+      }
+      if !_storage._nodes.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._nodes, fieldNumber: 10)
+      }
+      if _storage._startMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._startMicros, fieldNumber: 11)
+      }
+      if _storage._endMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._endMicros, fieldNumber: 12)
+      }
+      if _storage._cpuMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._cpuMicros, fieldNumber: 13)
+      }
+      if _storage._peakMemoryBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._peakMemoryBytes, fieldNumber: 14)
+      }
+      if _storage._priority != 0 {
+        try visitor.visitSingularSInt32Field(value: _storage._priority, fieldNumber: 15)
+      }
+      if _storage._restartCount != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._restartCount, fieldNumber: 16)
+      }
+      if _storage._suspendedMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._suspendedMicros, fieldNumber: 17)
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_TaskRecord, rhs: Reeve_Api_V1_TaskRecord) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._position != rhs_storage._position {return false}
+        if _storage._count != rhs_storage._count {return false}
+        if _storage._arrayIndex != rhs_storage._arrayIndex {return false}
+        if _storage._arrayStep != rhs_storage._arrayStep {return false}
+        if _storage._number != rhs_storage._number {return false}
+        if _storage._state != rhs_storage._state {return false}
+        if _storage._phase != rhs_storage._phase {return false}
+        if _storage._reason != rhs_storage._reason {return false}
+        if _storage._status != rhs_storage._status {return false}
+        if _storage._nodes != rhs_storage._nodes {return false}
+        if _storage._startMicros != rhs_storage._startMicros {return false}
+        if _storage._endMicros != rhs_storage._endMicros {return false}
+        if _storage._cpuMicros != rhs_storage._cpuMicros {return false}
+        if _storage._peakMemoryBytes != rhs_storage._peakMemoryBytes {return false}
+        if _storage._priority != rhs_storage._priority {return false}
+        if _storage._restartCount != rhs_storage._restartCount {return false}
+        if _storage._suspendedMicros != rhs_storage._suspendedMicros {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_RecordDetails: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".RecordDetails"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}script_path\0\u{3}stdout_path\0\u{3}stderr_path\0\u{1}dependencies\0\u{3}process_count\0\u{3}process_cpus\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.scriptPath) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.stdoutPath) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.stderrPath) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.dependencies) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.processCount) }()
+      case 6: try { try decoder.decodeSingularInt64Field(value: &self.processCpus) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.scriptPath.isEmpty {
+      try visitor.visitSingularStringField(value: self.scriptPath, fieldNumber: 1)
+    }
+    if !self.stdoutPath.isEmpty {
+      try visitor.visitSingularStringField(value: self.stdoutPath, fieldNumber: 2)
+    }
+    if !self.stderrPath.isEmpty {
+      try visitor.visitSingularStringField(value: self.stderrPath, fieldNumber: 3)
+    }
+    if !self.dependencies.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.dependencies, fieldNumber: 4)
+    }
+    if self.processCount != 0 {
+      try visitor.visitSingularInt64Field(value: self.processCount, fieldNumber: 5)
+    }
+    if self.processCpus != 0 {
+      try visitor.visitSingularInt64Field(value: self.processCpus, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_RecordDetails, rhs: Reeve_Api_V1_RecordDetails) -> Bool {
+    if lhs.scriptPath != rhs.scriptPath {return false}
+    if lhs.stdoutPath != rhs.stdoutPath {return false}
+    if lhs.stderrPath != rhs.stderrPath {return false}
+    if lhs.dependencies != rhs.dependencies {return false}
+    if lhs.processCount != rhs.processCount {return false}
+    if lhs.processCpus != rhs.processCpus {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

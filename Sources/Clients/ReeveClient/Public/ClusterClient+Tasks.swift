@@ -33,6 +33,18 @@ extension ClusterClient {
     }
   }
 
+  /// Returns short records of the tasks of many jobs, including archived ones.
+  /// - Throws: `invalid` with the wrong field of the filter.
+  @concurrent public func records(_ filter: Reeve_Api_V1_StreamRecordsRequest) async throws -> [Reeve_Api_V1_JobRecord] {
+    try await call { services in
+      try await services.tasks.streamRecords(filter, options: services.options) { response in
+        var records: [Reeve_Api_V1_JobRecord] = []
+        for try await message in response.messages { records += message.records }
+        return records
+      }
+    }
+  }
+
   /// Reports each task of a job now and after each change of its state, until the job has ended.
   ///
   /// After an outage, all tasks are reported again.

@@ -93,7 +93,7 @@ extension Query {
     case .tasks, .queue, .explain, .explainTask: .view
     // Settings that may contain secrets are redacted for all but operators.
     case .pools: .view
-    case .nodes, .images, .nodeLoads, .racks, .waitingJobs, .usage: .view
+    case .nodes, .images, .nodeLoads, .racks, .waitingJobs, .usage, .spans: .view
     case .jobs, .policy, .frameworks, .offers, .roles, .users, .user, .overview, .fileNeeds: .view
     }
   }

@@ -79,6 +79,8 @@ extension Answer {
     case .explained(var explanation):
       if isPrivate(explanation.task) { explanation.redact() }
       return .explained(explanation)
+    // Spans are redacted as records, together with those of the archive.
+    case .spans: return .spans(SpanPage())
     case .pools(var view):
       guard !caller.may(.manageCluster, owner: "") else { return self }
       for i in view.pools.indices { view.pools[i].pool.redact() }

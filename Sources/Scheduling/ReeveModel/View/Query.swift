@@ -2,6 +2,7 @@
 package enum Query: Hashable, Sendable {
   case jobs(JobFilter)
   case tasks(TaskFilter)
+  case spans(SpanQuery)
   /// Queued tasks in scheduling order.
   case queue(limit: Int)
   case nodes
@@ -99,6 +100,7 @@ package enum Answer: Hashable, Sendable {
   case jobs([JobProgress], next: UInt64)
   /// Ended tasks still lack their results. A page may be short or empty even if it isn't the last.
   case tasks([TaskView], next: UInt64)
+  case spans(SpanPage)
   case nodes([NodeView])
   case racks([RackView])
   case policy(PolicySetting)

@@ -38,6 +38,8 @@ package struct TaskSelector: Hashable, Sendable {
   package struct Indexed: Hashable, Sendable {
     package var name: String
     package var ranges: [ClosedRange<UInt32>]
+
+    package init(name: String, ranges: [ClosedRange<UInt32>]) { (self.name, self.ranges) = (name, ranges) }
   }
 
   /// Parses `tile.17`, `tile.1-100` or `tile.1,5-7`. `nil`: no indices after the last dot.

@@ -136,45 +136,6 @@ extension SlurmArgument {
 
   /// Reads a list of nodes such as `n1,gpu[01-03,7]`.
   func hosts() throws(Refusal) -> [String] {
-    var names: [String] = []
-    var unparsed = value[...]
-    while !unparsed.isEmpty {
-      let prefix = unparsed.prefix { $0 != "," && $0 != "[" }
-      unparsed = unparsed.dropFirst(prefix.count)
-      if unparsed.first == "[", let close = unparsed.firstIndex(of: "]") {
-        let numbers = unparsed[..<close].dropFirst().split(separator: ",")
-        unparsed = unparsed[close...].dropFirst()
-        let suffix = unparsed.prefix { $0 != "," && $0 != "[" }
-        unparsed = unparsed.dropFirst(suffix.count)
-        for part in numbers { names += try Self.numbers(part, self).map { "\(prefix)\($0)\(suffix)" } }
-      } else {
-        names.append(String(prefix))
-      }
-      guard unparsed.isEmpty || unparsed.first == ",", names.count <= Limits.constraintValues,
-        names.last != ""
-      else {
-        throw noHosts()
-      }
-      unparsed = unparsed.dropFirst()
-    }
-    guard !names.isEmpty else { throw noHosts() }
-    return names
-  }
-
-  /// Expands a range such as `08-11`. Leading zeros stay.
-  private static func numbers(_ text: Substring, _ directive: SlurmArgument) throws(Refusal) -> [String] {
-    let ends = text.split(separator: "-", omittingEmptySubsequences: false)
-    guard let first = ends.first, let last = ends.last, ends.count < 3, !first.isEmpty,
-      let from = wholeNumber(first), let to = wholeNumber(last), from <= to,
-      to - from < Limits.constraintValues
-    else { throw directive.noHosts() }
-    return (from...to).map { number in
-      let digits = String(number)
-      return String(repeating: "0", count: max(0, first.count - digits.count)) + digits
-    }
-  }
-
-  private func noHosts() -> Refusal {
-    refusal("invalid node list \(value.quoted)", hint: "use a form such as n1,n[3-5]")
+    try parsed { () throws(Refusal) in try HostList.expand(value, limit: Limits.constraintValues) }
   }
 }

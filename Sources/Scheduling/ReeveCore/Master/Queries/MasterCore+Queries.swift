@@ -5,6 +5,7 @@ extension MasterCore {
     switch query {
     case .jobs(let filter): listJobs(filter, at: now)
     case .tasks(let filter): listTasks(filter)
+    case .spans(let query): .spans(spans(for: query, at: now))
     case .queue(let limit): listQueue(limit)
     case .nodes: .nodes(nodeViews(withImages: false))
     case .images: .nodes(nodeViews(withImages: true))

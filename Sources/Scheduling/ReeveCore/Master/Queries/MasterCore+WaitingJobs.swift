@@ -58,14 +58,21 @@ extension MasterCore {
     return firstHeld
   }
 
+  func spans(for query: SpanQuery, at now: Now) -> SpanPage {
+    SpanScan.page(for: query, in: cluster.state, queue: queue, at: now.machineWall) {
+      awaitsRacks(at: now) || canStart($0, at: now)
+    }
+  }
+
+  /// A new leader doesn't know the nodes until their racks have connected.
+  private func awaitsRacks(at now: Now) -> Bool {
+    now.wall.microseconds - leadership.since.microseconds < settings.takeOverGrace.microseconds
+      && cluster.state.registry.rackList.contains { !cluster.racks[$0].isSynchronized }
+  }
+
   /// One queued task of each job that can't start even in an idle cluster.
   private func stuckTasks(at now: Now) -> [JobNumber: TaskNumber] {
-    // A new leader doesn't know the nodes until their racks have connected.
-    let isNewLeader =
-      now.wall.microseconds - leadership.since.microseconds < settings.takeOverGrace.microseconds
-    if isNewLeader, cluster.state.registry.rackList.contains(where: { !cluster.racks[$0].isSynchronized }) {
-      return [:]
-    }
+    if awaitsRacks(at: now) { return [:] }
     let shapes = Set(queue.ready.readyShapes.filter { !canStart(cluster.shapes[$0], at: now) })
     var tasks: [JobNumber: TaskNumber] = [:]
     for lane in queue.ready.runs {

@@ -14,6 +14,16 @@ DESCRIPTOR: _descriptor.FileDescriptor
 LOG_STREAM_STDERR: LogStream
 LOG_STREAM_STDOUT: LogStream
 LOG_STREAM_UNSPECIFIED: LogStream
+RECORD_PHASE_BLOCKED: RecordPhase
+RECORD_PHASE_DELAYED: RecordPhase
+RECORD_PHASE_HELD: RecordPhase
+RECORD_PHASE_HELD_BY_OPERATOR: RecordPhase
+RECORD_PHASE_QUEUED: RecordPhase
+RECORD_PHASE_STOPPING: RecordPhase
+RECORD_PHASE_SUSPENDED: RecordPhase
+RECORD_PHASE_THROTTLED: RecordPhase
+RECORD_PHASE_UNSCHEDULABLE: RecordPhase
+RECORD_PHASE_UNSPECIFIED: RecordPhase
 
 class CancelTasksRequest(_message.Message):
     __slots__ = ["selectors"]
@@ -48,6 +58,50 @@ class HoldTasksRequest(_message.Message):
     SELECTORS_FIELD_NUMBER: _ClassVar[int]
     selectors: _containers.RepeatedCompositeFieldContainer[TaskSelector]
     def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ...) -> None: ...
+
+class JobRecord(_message.Message):
+    __slots__ = ["begin_micros", "comment", "cpus", "create_micros", "details", "directory", "gpus", "job_id", "max_parallel", "memory_bytes", "name", "node_count", "number", "partial", "partition", "role", "task_id", "tasks", "time_limit_micros", "user"]
+    BEGIN_MICROS_FIELD_NUMBER: _ClassVar[int]
+    COMMENT_FIELD_NUMBER: _ClassVar[int]
+    CPUS_FIELD_NUMBER: _ClassVar[int]
+    CREATE_MICROS_FIELD_NUMBER: _ClassVar[int]
+    DETAILS_FIELD_NUMBER: _ClassVar[int]
+    DIRECTORY_FIELD_NUMBER: _ClassVar[int]
+    GPUS_FIELD_NUMBER: _ClassVar[int]
+    JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    MAX_PARALLEL_FIELD_NUMBER: _ClassVar[int]
+    MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    NODE_COUNT_FIELD_NUMBER: _ClassVar[int]
+    NUMBER_FIELD_NUMBER: _ClassVar[int]
+    PARTIAL_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    ROLE_FIELD_NUMBER: _ClassVar[int]
+    TASKS_FIELD_NUMBER: _ClassVar[int]
+    TASK_ID_FIELD_NUMBER: _ClassVar[int]
+    TIME_LIMIT_MICROS_FIELD_NUMBER: _ClassVar[int]
+    USER_FIELD_NUMBER: _ClassVar[int]
+    begin_micros: int
+    comment: str
+    cpus: float
+    create_micros: int
+    details: RecordDetails
+    directory: str
+    gpus: float
+    job_id: str
+    max_parallel: int
+    memory_bytes: int
+    name: str
+    node_count: int
+    number: int
+    partial: bool
+    partition: str
+    role: str
+    task_id: str
+    tasks: _containers.RepeatedCompositeFieldContainer[TaskRecord]
+    time_limit_micros: int
+    user: str
+    def __init__(self, job_id: _Optional[str] = ..., number: _Optional[int] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., role: _Optional[str] = ..., create_micros: _Optional[int] = ..., task_id: _Optional[str] = ..., partial: bool = ..., max_parallel: _Optional[int] = ..., node_count: _Optional[int] = ..., cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., gpus: _Optional[float] = ..., time_limit_micros: _Optional[int] = ..., tasks: _Optional[_Iterable[_Union[TaskRecord, _Mapping]]] = ..., partition: _Optional[str] = ..., begin_micros: _Optional[int] = ..., comment: _Optional[str] = ..., directory: _Optional[str] = ..., details: _Optional[_Union[RecordDetails, _Mapping]] = ...) -> None: ...
 
 class ListTasksRequest(_message.Message):
     __slots__ = ["include_details", "include_settings", "job_id", "label", "node", "order_by", "page_size", "page_token", "reasons", "since", "start_position", "states", "task_id", "text", "until", "user"]
@@ -92,6 +146,22 @@ class ListTasksResponse(_message.Message):
     next_page_token: str
     tasks: _containers.RepeatedCompositeFieldContainer[_task_pb2.Task]
     def __init__(self, tasks: _Optional[_Iterable[_Union[_task_pb2.Task, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
+
+class RecordDetails(_message.Message):
+    __slots__ = ["dependencies", "process_count", "process_cpus", "script_path", "stderr_path", "stdout_path"]
+    DEPENDENCIES_FIELD_NUMBER: _ClassVar[int]
+    PROCESS_COUNT_FIELD_NUMBER: _ClassVar[int]
+    PROCESS_CPUS_FIELD_NUMBER: _ClassVar[int]
+    SCRIPT_PATH_FIELD_NUMBER: _ClassVar[int]
+    STDERR_PATH_FIELD_NUMBER: _ClassVar[int]
+    STDOUT_PATH_FIELD_NUMBER: _ClassVar[int]
+    dependencies: _containers.RepeatedCompositeFieldContainer[_job_pb2.Dependency]
+    process_count: int
+    process_cpus: int
+    script_path: str
+    stderr_path: str
+    stdout_path: str
+    def __init__(self, script_path: _Optional[str] = ..., stdout_path: _Optional[str] = ..., stderr_path: _Optional[str] = ..., dependencies: _Optional[_Iterable[_Union[_job_pb2.Dependency, _Mapping]]] = ..., process_count: _Optional[int] = ..., process_cpus: _Optional[int] = ...) -> None: ...
 
 class ReleaseTasksRequest(_message.Message):
     __slots__ = ["selectors"]
@@ -169,6 +239,66 @@ class StreamLogsResponse(_message.Message):
     warning_error: _http_pb2.ApiError
     def __init__(self, data: _Optional[bytes] = ..., stream: _Optional[_Union[LogStream, str]] = ..., attempt_id: _Optional[str] = ..., offset: _Optional[int] = ..., task: _Optional[_Union[_task_pb2.Task, _Mapping]] = ..., warning: _Optional[str] = ..., size_bytes: _Optional[int] = ..., warning_error: _Optional[_Union[_http_pb2.ApiError, _Mapping]] = ...) -> None: ...
 
+class StreamRecordsRequest(_message.Message):
+    __slots__ = ["include_details", "names", "numbers", "since", "until", "users"]
+    INCLUDE_DETAILS_FIELD_NUMBER: _ClassVar[int]
+    NAMES_FIELD_NUMBER: _ClassVar[int]
+    NUMBERS_FIELD_NUMBER: _ClassVar[int]
+    SINCE_FIELD_NUMBER: _ClassVar[int]
+    UNTIL_FIELD_NUMBER: _ClassVar[int]
+    USERS_FIELD_NUMBER: _ClassVar[int]
+    include_details: bool
+    names: _containers.RepeatedScalarFieldContainer[str]
+    numbers: _containers.RepeatedScalarFieldContainer[str]
+    since: _timestamp_pb2.Timestamp
+    until: _timestamp_pb2.Timestamp
+    users: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, numbers: _Optional[_Iterable[str]] = ..., users: _Optional[_Iterable[str]] = ..., names: _Optional[_Iterable[str]] = ..., since: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., include_details: bool = ...) -> None: ...
+
+class StreamRecordsResponse(_message.Message):
+    __slots__ = ["records"]
+    RECORDS_FIELD_NUMBER: _ClassVar[int]
+    records: _containers.RepeatedCompositeFieldContainer[JobRecord]
+    def __init__(self, records: _Optional[_Iterable[_Union[JobRecord, _Mapping]]] = ...) -> None: ...
+
+class TaskRecord(_message.Message):
+    __slots__ = ["array_index", "array_step", "count", "cpu_micros", "end_micros", "nodes", "number", "peak_memory_bytes", "phase", "position", "priority", "reason", "restart_count", "start_micros", "state", "status", "suspended_micros"]
+    ARRAY_INDEX_FIELD_NUMBER: _ClassVar[int]
+    ARRAY_STEP_FIELD_NUMBER: _ClassVar[int]
+    COUNT_FIELD_NUMBER: _ClassVar[int]
+    CPU_MICROS_FIELD_NUMBER: _ClassVar[int]
+    END_MICROS_FIELD_NUMBER: _ClassVar[int]
+    NODES_FIELD_NUMBER: _ClassVar[int]
+    NUMBER_FIELD_NUMBER: _ClassVar[int]
+    PEAK_MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    PHASE_FIELD_NUMBER: _ClassVar[int]
+    POSITION_FIELD_NUMBER: _ClassVar[int]
+    PRIORITY_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    RESTART_COUNT_FIELD_NUMBER: _ClassVar[int]
+    START_MICROS_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    STATUS_FIELD_NUMBER: _ClassVar[int]
+    SUSPENDED_MICROS_FIELD_NUMBER: _ClassVar[int]
+    array_index: int
+    array_step: int
+    count: int
+    cpu_micros: int
+    end_micros: int
+    nodes: str
+    number: int
+    peak_memory_bytes: int
+    phase: RecordPhase
+    position: int
+    priority: int
+    reason: _common_pb2.FailureReason
+    restart_count: int
+    start_micros: int
+    state: _task_pb2.TaskState
+    status: int
+    suspended_micros: int
+    def __init__(self, position: _Optional[int] = ..., count: _Optional[int] = ..., array_index: _Optional[int] = ..., array_step: _Optional[int] = ..., number: _Optional[int] = ..., state: _Optional[_Union[_task_pb2.TaskState, str]] = ..., phase: _Optional[_Union[RecordPhase, str]] = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., status: _Optional[int] = ..., nodes: _Optional[str] = ..., start_micros: _Optional[int] = ..., end_micros: _Optional[int] = ..., cpu_micros: _Optional[int] = ..., peak_memory_bytes: _Optional[int] = ..., priority: _Optional[int] = ..., restart_count: _Optional[int] = ..., suspended_micros: _Optional[int] = ...) -> None: ...
+
 class TaskSelector(_message.Message):
     __slots__ = ["job_id", "label", "state", "task_id", "user"]
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
@@ -210,4 +340,7 @@ class WatchTasksResponse(_message.Message):
     def __init__(self, tasks: _Optional[_Iterable[_Union[_task_pb2.Task, _Mapping]]] = ...) -> None: ...
 
 class LogStream(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class RecordPhase(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

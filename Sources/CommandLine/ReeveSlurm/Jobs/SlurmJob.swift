@@ -1,0 +1,131 @@
+import ReeveAPI
+import ReeveModel
+
+/// One line of a list: a job, an element of an array, or the elements that haven't started.
+///
+/// A job with several different tasks appears as an array, with the positions of its tasks as indices.
+struct SlurmJob: Sendable {
+  let record: Reeve_Api_V1_JobRecord
+  /// The first tasks of the line.
+  private(set) var task: Reeve_Api_V1_TaskRecord
+  private var laterTasks: [Reeve_Api_V1_TaskRecord] = []
+  let state: SlurmState
+  /// Whether the line has its indices in brackets.
+  let isRange: Bool
+
+  init(_ task: Reeve_Api_V1_TaskRecord, of record: Reeve_Api_V1_JobRecord, isRange: Bool) {
+    (self.record, self.task, self.isRange, state) = (record, task, isRange, SlurmState(task))
+  }
+
+  var name: String { record.name.nonEmpty ?? record.jobID }
+  var isElement: Bool { task.arrayStep > 0 || record.partial }
+  var isHeld: Bool { task.phase == .held || task.phase == .heldByOperator }
+  /// The element's own number, or else that of the job.
+  var number: Int64 { isRange || task.number == 0 ? record.number : task.number }
+  var nodes: [String] { task.nodes.split(separator: ",").map(String.init) }
+  var cpusPerNode: Int64 { Int64(record.cpus.rounded(.up)) }
+  var cpus: Int64 { cpusPerNode * Int64(record.nodeCount) }
+
+  var id: String {
+    guard let indexText else { return String(record.number) }
+    return String(record.number) + (isRange ? "_[\(indexText)]" : "_" + indexText)
+  }
+
+  /// A text such as `3` or `2-9%4`. `nil`: the job is one task.
+  var indexText: String? {
+    guard isElement else { return nil }
+    guard isRange else { return String(record.partial ? task.position : task.arrayIndex) }
+    let texts = indices.map { $0.count == 1 ? "\($0.lowerBound)" : "\($0.lowerBound)-\($0.upperBound)" }
+    return texts.joined(separator: ",") + (record.maxParallel > 0 ? "%\(record.maxParallel)" : "")
+  }
+
+  private var indices: [ClosedRange<Int64>] {
+    var ranges: [ClosedRange<Int64>] = []
+    for part in [task] + laterTasks {
+      let (first, count) = (Int64(record.partial ? part.position : part.arrayIndex), Int64(part.count))
+      let (step, length) = record.partial || part.arrayStep == 1 ? (count, count) : (Int64(part.arrayStep), 1)
+      for start in (0..<count / length).lazy.map({ first + $0 * step }) {
+        let low = ranges.last?.upperBound == start - 1 ? ranges.removeLast().lowerBound : start
+        ranges.append(low...start + length - 1)
+      }
+    }
+    return ranges
+  }
+
+  /// Selects exactly the tasks of this line.
+  var selector: Reeve_Api_V1_TaskSelector {
+    var selector = Reeve_Api_V1_TaskSelector()
+    (selector.jobID, selector.taskID) = (record.jobID, record.taskID)
+    guard task.arrayStep > 0 else { return selector }
+    let ranges = ([task] + laterTasks).map { part -> String in
+      let last = part.arrayIndex + (part.count - 1) * part.arrayStep
+      return part.count == 1 ? "\(last)" : "\(part.arrayIndex)-\(last)"
+    }
+    selector.taskID += "." + ranges.joined(separator: ",")
+    return selector
+  }
+
+  /// Whether an ID names tasks of this line.
+  func matches(_ id: SlurmJobID) -> Bool {
+    guard let wanted = id.indices else { return id.number == record.number || ([task] + laterTasks).contains { $0.number > 0 && (0..<Int64($0.count)).contains(id.number - $0.number) } }
+    return id.number == record.number && indices.contains { range in wanted.contains { $0.overlaps(range) } }
+  }
+
+  /// Adds a later range of the same array. `false`: it needs a line of its own.
+  mutating func absorb(_ later: SlurmJob) -> Bool {
+    let other = later.record
+    guard state == later.state, isHeld == later.isHeld, task.endMicros == later.task.endMicros,
+      task.priority == later.task.priority, record.taskID == other.taskID,
+      (record.cpus, record.memoryBytes, record.timeLimitMicros) == (other.cpus, other.memoryBytes, other.timeLimitMicros)
+    else { return false }
+    laterTasks.append(later.task)
+    task.phase = later.task.phase
+    return true
+  }
+
+  /// One word. PSI/J knows no other reasons for failed jobs than these.
+  var reason: String {
+    switch (state, task.phase, task.reason) {
+    case (.pending, .held, _): "JobHeldUser"
+    case (.pending, .heldByOperator, _): "JobHeldAdmin"
+    case (.pending, .blocked, _), (.cancelled, _, .dependencyFailed): "Dependency"
+    case (.pending, .delayed, _): "BeginTime"
+    case (.pending, .throttled, _): "JobArrayTaskLimit"
+    case (.pending, .unschedulable, _): "ReqNodeNotAvail"
+    case (.pending, _, _): "Resources"
+    case (.failed, _, .exitCode), (.failed, _, .signal): "NonZeroExitCode"
+    case (.failed, _, _): "JobLaunchFailure"
+    case (.timeout, _, _): "TimeLimit"
+    case (.outOfMemory, _, _): "SystemFailure"
+    case (.nodeFail, _, _): "NodeDown"
+    default: "None"
+    }
+  }
+
+  /// The code and the signal. A failed job never has `0:0`, because some clients read nothing else.
+  var exitCode: String {
+    switch state {
+    case .failed: task.status < 0 ? "0:\(task.status.magnitude)" : "\(max(1, task.status)):0"
+    case .outOfMemory: "0:125"
+    default: "0:0"
+    }
+  }
+
+  /// The microseconds for which the job has run.
+  func elapsed(at now: Int64) -> Int64 {
+    guard task.startMicros > 0 else { return 0 }
+    return max(0, (state.hasEnded ? task.endMicros : now) - task.startMicros - task.suspendedMicros)
+  }
+
+  /// Replaces the placeholders in the name of an output file, as far as their values are known.
+  func path(_ pattern: String) -> String {
+    let index = task.arrayStep > 0 && !isRange ? UInt32(task.arrayIndex) : nil
+    let name = index.map { "\(record.taskID).\($0)" } ?? record.taskID
+    return Placeholders(job: JobID(record.jobID), task: name, attempt: .none, index: index, value: nil, node: nodes.first)
+      .expand(pattern)
+  }
+}
+
+extension Reeve_Api_V1_JobRecord {
+  var slurmPartition: String { partition.nonEmpty ?? SlurmVariable.defaultPartition }
+}

@@ -1,0 +1,95 @@
+import Glibc
+import ReeveAPI
+import ReeveClient
+import SwiftProtobuf
+
+/// The filters of a command. A job must match all that aren't empty.
+struct SlurmSelection: Sendable {
+  /// The seconds for which `squeue` and `scontrol` know an ended job.
+  static let endedAgeMax = 3_600
+
+  var ids: [SlurmJobID] = []
+  /// Names, or numbers of local accounts.
+  var users: [String] = []
+  var names: [String] = []
+  var partitions: [String] = []
+  var accounts: [String] = []
+  var nodes: [String] = []
+  var states: Set<SlurmState> = []
+  var includesEnded = false
+  /// The earliest end, and the latest submission, in seconds since 1970.
+  var since: Int64 = 0
+  var until: Int64?
+  /// Whether each waiting element gets a line of its own.
+  var splitsArrays = false
+  var needsDetails = false
+
+  /// Includes the jobs that ended within `endedAgeMax`.
+  mutating func includeRecent() { (includesEnded, since) = (true, Int64(time(nil) - Self.endedAgeMax)) }
+
+  /// The lines by job and index. An unknown ID has none.
+  func jobs(in client: ClusterClient) async throws -> [SlurmJob] {
+    var records = try await client.records(request)
+    if !accounts.isEmpty { records.removeAll { !accounts.contains($0.role) } }
+    if !partitions.isEmpty {
+      records.removeAll { Set($0.slurmPartition.split(separator: ",").map(String.init)).isDisjoint(with: partitions) }
+    }
+    let keys = records.map { ($0.number, $0.tasks.first?.position ?? 0) }
+    return lines(of: records.indices.sorted { keys[$0] < keys[$1] }.map { records[$0] })
+  }
+
+  private var request: Reeve_Api_V1_StreamRecordsRequest {
+    var request = Reeve_Api_V1_StreamRecordsRequest()
+    request.numbers = Dictionary(grouping: ids, by: \.number).map { number, ids in
+      let ranges = ids.flatMap { $0.indices ?? [] }.map { "\($0.lowerBound)-\($0.upperBound)" }
+      return ids.contains { $0.indices == nil } ? "\(number)" : "\(number).\(ranges.joined(separator: ","))"
+    }
+    request.users = users.map { uid_t($0).flatMap(getpwuid).map { String(cString: $0.pointee.pw_name) } ?? $0 }
+    (request.names, request.includeDetails) = (names, needsDetails)
+    if includesEnded { request.since.seconds = since }
+    if let until { request.until.seconds = until + 1 }
+    return request
+  }
+
+  private func lines(of records: [Reeve_Api_V1_JobRecord]) -> [SlurmJob] {
+    let (wantedNodes, indexed) = (Set(nodes), Set(ids.filter { $0.indices != nil }.map(\.number)))
+    let numbers = Set(ids.map(\.number))
+var lines: [SlurmJob] = []
+    // The current job, its first position without a line, and its lines in brackets, which come last.
+    var (number, position, ranges) = (Int64(0), Int32(0), [SlurmJob]())
+    for record in records {
+      if record.number != number {
+        lines += ranges
+        (number, position, ranges) = (record.number, 0, [])
+      }
+      // A task arrives twice if the IDs overlap.
+      for task in record.tasks where task.position + task.count > position {
+        position = task.position + task.count
+        let isSingle = task.arrayStep == 0 || task.startMicros > 0 || task.restartCount > 0 || numbers.contains(task.number)
+        let line = SlurmJob(task, of: record, isRange: task.count > 1 || !isSingle && !indexed.contains(number))
+        guard states.isEmpty || states.contains(line.state), nodes.isEmpty || !wantedNodes.isDisjoint(with: line.nodes)
+        else { continue }
+        if !line.isRange {
+          lines.append(line)
+        } else if splitsArrays {
+          lines += (0..<task.count).lazy.map { SlurmJob(task.element($0), of: record, isRange: false) }
+        } else if !ranges.indices.suffix(Self.mergedMax).contains(where: { ranges[$0].absorb(line) }) {
+          ranges.append(line)
+        }
+      }
+    }
+    return lines + ranges
+  }
+
+  /// The latest lines that a range can join. Without a limit, the search would be quadratic.
+  private static let mergedMax = 16
+}
+
+extension Reeve_Api_V1_TaskRecord {
+  fileprivate func element(_ offset: Int32) -> Self {
+    var task = self
+    (task.position, task.arrayIndex, task.count) = (position + offset, arrayIndex + offset * arrayStep, 1)
+    if number > 0 { task.number += Int64(offset) }
+return task
+  }
+}

@@ -1,0 +1,167 @@
+import Glibc
+import ReeveAPI
+import ReeveJobFile
+import ReeveModel
+
+/// A value of a job, with its names in `squeue` and `sacct`. `scontrol` uses the same names.
+struct JobField: Sendable {
+  
+
+  /// The title in `squeue`, followed by the letter for `-o` and the names for `-O`.
+  let queueNames: [String]
+  /// The names in `sacct`, which are also its titles.
+  let accountingNames: [String]
+  /// The width in `sacct`. Negative: aligned left.
+  let width: Int
+  let needsDetails: Bool
+  /// `nil`: the job has no such value.
+  let value: @Sendable (SlurmJob, SlurmStyle) -> String?
+
+  private init(
+    _ squeue: String, _ sacct: String = "", _ width: Int = 10, details: Bool = false,
+    _ value: @escaping @Sendable (SlurmJob, SlurmStyle) -> String?
+  ) {
+    queueNames = squeue.split(separator: " ").map(String.init)
+    accountingNames = sacct.split(separator: " ").map(String.init)
+    (self.width, needsDetails, self.value) = (width, details, value)
+  }
+
+  /// Finds a field by a letter or a name of `squeue`.
+  init(named name: String) throws {
+    guard let field = Self.all.first(where: { $0.queueNames.dropFirst().hasField(name) }) else {
+      throw SlurmError("Invalid job format specification: \(name)")
+    }
+    self = field
+  }
+
+  func text(of job: SlurmJob, _ style: SlurmStyle) -> String {
+    value(job, style) ?? (style.command == .sacct ? "" : "(null)")
+  }
+
+  /// Reeve has no classes of service, so all jobs have Slurm's default.
+  static let qos = "normal"
+
+  static let all = identity + progress + times + resources
+
+  private static let identity: [Self] = [
+    Self("JOBID i JobArrayID", "JobID JobIDRaw", -12) { job, _ in job.id },
+    Self("JOBID A JobID") { job, _ in String(job.number) },
+    Self("ARRAY_JOB_ID F ArrayJobID") { job, _ in String(job.record.number) },
+    Self("ARRAY_TASK_ID K ArrayTaskID") { job, _ in job.indexText ?? "N/A" },
+    Self("NAME j Name", "JobName") { job, _ in job.name },
+    Self("USER u UserName", "User", 9) { job, _ in job.record.user },
+    Self("UID U UserID", "UID", 6) { job, _ in String(getpwnam(job.record.user)?.pointee.pw_uid ?? 65_534) },
+    Self("GROUP g GroupName", "Group", 9) { job, _ in
+      getpwnam(job.record.user).flatMap { getgrgid($0.pointee.pw_gid) }.map { String(cString: $0.pointee.gr_name) }
+    },
+    Self("ACCOUNT a Account", "Account") { job, _ in job.record.role },
+    Self("PARTITION P Partition", "Partition") { job, _ in job.record.slurmPartition },
+    Self("QOS q QOS", "QOS") { _, _ in qos },
+    Self("CLUSTER Cluster", "Cluster") { _, _ in SlurmVariable.clusterName },
+    Self("RESERVATION v Reservation", "Reservation", 20) { _, _ in nil },
+    Self("COMMENT k Comment", "Comment", 14) { job, _ in job.record.comment.nonEmpty },
+    Self("WORK_DIR Z WorkDir", "WorkDir", 20) { job, _ in job.record.directory.nonEmpty },
+    Self("COMMAND o Command", details: true) { job, _ in job.record.details.scriptPath.nonEmpty ?? "(null)" },
+    Self("STDOUT StdOut", "StdOut", 20, details: true) { job, _ in job.path(job.record.details.stdoutPath).nonEmpty },
+    Self("STDERR StdErr", "StdErr", 20, details: true) { job, _ in job.path(job.record.details.stderrPath).nonEmpty },
+  ]
+
+  private static let progress: [Self] = [
+    Self("ST t StateCompact") { job, _ in job.state.shortName },
+    Self("STATE T State", "State") { job, _ in job.state.name },
+    Self("REASON r Reason", "Reason", 22) { job, _ in job.reason },
+    Self("EXIT_CODE exit_code", "ExitCode", 8) { job, _ in job.exitCode },
+    Self("DERIVED_EC DerivedEC", "DerivedExitCode", 15) { _, _ in "0:0" },
+    Self("RESTART_COUNT RestartCnt", "Restarts", 8) { job, _ in String(job.task.restartCount) },
+    // In Slurm, the priority 0 means that a job is held.
+    Self("PRIORITY Q PriorityLong", "Priority") { job, _ in String(job.isHeld ? 0 : 1_000_001 + job.task.priority) },
+    Self("NICE y Nice") { job, _ in String(-job.task.priority) },
+    Self("DEPENDENCY E Dependency", details: true) { job, _ in
+      job.state == .pending ? job.record.details.dependencies.map(\.slurmText).joined(separator: ",").nonEmpty : nil
+    },
+    Self("NODELIST N NodeList", "NodeList", 15) { $0.nodeList.nonEmpty ?? ($1.command == .sacct ? "None assigned" : "") },
+    Self("NODELIST(REASON) R ReasonList") { job, _ in job.reason == "None" ? job.nodeList : "(\(job.reason))" },
+    Self("EXEC_HOST B BatchHost") { $0.nodes.first ?? ($1.command == .squeue ? "n/a" : nil) },
+    Self("SCHEDNODES Y SchedNodes") { _, _ in nil },
+  ]
+
+  private static let times: [Self] = [
+    Self("SUBMIT_TIME V SubmitTime", "Submit", 19) { $1.time($0.record.createMicros) },
+    Self("ELIGIBLE_TIME EligibleTime", "Eligible", 19) { $1.time(max($0.record.createMicros, $0.record.beginMicros)) },
+    Self("START_TIME S StartTime", "Start", 19) { job, style in
+      if job.task.phase == .delayed, style.command != .sacct { return style.time(job.record.beginMicros) }
+      return style.time(job.task.startMicros > 0 ? job.task.startMicros : job.task.endMicros)
+    },
+    Self("END_TIME e EndTime", "End", 19) { job, style in
+      let (task, limit) = (job.task, job.record.timeLimitMicros)
+      guard job.state == .running, style.command != .sacct else { return style.time(task.endMicros) }
+      guard limit > 0 else { return style.command == .squeue ? "NONE" : "Unknown" }
+      return style.time(task.startMicros + task.suspendedMicros + limit)
+    },
+    Self("TIME M TimeUsed", "Elapsed") { $1.duration($0.elapsed(at: $1.now)) },
+    Self("", "ElapsedRaw") { String($0.elapsed(at: $1.now) / 1_000_000) },
+    Self("TIME_LIMIT l TimeLimit", "Timelimit") { $0.limit($1.duration) },
+    Self("", "TimelimitRaw") { job, _ in job.limit { String(($0 + 59_999_999) / 60_000_000) } },
+    Self("TIME_LEFT L TimeLeft") { job, style in job.limit { style.duration(max(0, $0 - job.elapsed(at: style.now))) } },
+    Self("", "TotalCPU") { $1.cpuTime($0.task.cpuMicros) },
+    Self("", "CPUTime") { $1.duration($0.elapsed(at: $1.now) &* $0.cpus) },
+    Self("", "CPUTimeRAW") { String($0.elapsed(at: $1.now) / 1_000_000 * $0.cpus) },
+  ]
+
+  private static let resources: [Self] = [
+    Self("NODES D NumNodes", "NNodes ReqNodes", 8) { job, _ in String(job.record.nodeCount) },
+    Self("CPUS C NumCPUs", "AllocCPUS NCPUS ReqCPUS") { job, _ in String(job.cpus) },
+    Self("", "AllocNodes") { job, _ in String(job.nodes.count) },
+    Self("MIN_CPUS c MinCpus") { job, _ in String(job.cpusPerNode) },
+    Self("TASKS NumTasks", "NTasks", 8, details: true) { job, _ in
+      job.record.hasDetails ? String(job.record.details.processCount) : nil
+    },
+    Self("CPUS_PER_TASK cpus-per-task", details: true) { job, _ in
+      job.record.hasDetails ? String(job.record.details.processCpus) : nil
+    },
+    Self("MIN_MEMORY m MinMemory") { $1.size($0.record.memoryBytes) },
+    Self("", "ReqMem") { $1.size($0.memoryBytes) },
+    Self("", "MaxRSS") { $0.state.hasEnded ? $1.size($0.task.peakMemoryBytes, in: "K") : nil },
+    // Slurm leaves these empty in the line of a job, too.
+    Self("", "AveCPU AveRSS AveVMSize MaxVMSize MaxDiskRead MaxDiskWrite") { _, _ in nil },
+    Self("TRES_PER_NODE b tres-per-node Gres") { $0.gpusPerNode > 0 ? "gres:gpu:\($0.gpusPerNode)" : $1.command == .squeue ? "N/A" : nil },
+    Self("TRES_ALLOC tres-alloc tres", "ReqTRES") { $0.resourceList($1) },
+    Self("", "AllocTRES") { $0.task.startMicros > 0 ? $0.resourceList($1) : nil },
+  ]
+}
+
+extension SlurmJob {
+  fileprivate var nodeList: String { record.nodeCount == 1 ? task.nodes : HostList.compress(nodes) }
+  fileprivate var gpusPerNode: Int64 { Int64(record.gpus.rounded(.up)) }
+  fileprivate var memoryBytes: Int64 { Int64(min(Double(record.memoryBytes) * Double(record.nodeCount), 0x1p62)) }
+
+  fileprivate func limit(_ text: (Int64) -> String) -> String {
+    record.timeLimitMicros > 0 ? text(record.timeLimitMicros) : "UNLIMITED"
+  }
+
+  fileprivate func resourceList(_ style: SlurmStyle) -> String {
+    let gpus = gpusPerNode > 0 ? "gres/gpu=\(gpusPerNode * Int64(record.nodeCount))," : ""
+    return "billing=\(cpus),cpu=\(cpus),\(gpus)mem=\(style.size(memoryBytes)),node=\(record.nodeCount)"
+  }
+}
+
+extension Reeve_Api_V1_Dependency {
+  fileprivate var slurmText: String {
+    let kind =
+      switch condition {
+      case .failed: "afternotok"
+      case .ended: "afterany"
+      default: each ? "aftercorr" : "afterok"
+      }
+    return "\(kind):\(jobID.replacing(".", with: "_"))"
+  }
+}
+
+extension String {
+  var nonEmpty: String? { isEmpty ? nil : self }
+}
+
+extension Sequence<String> {
+  /// Whether these names of a field include one. The case matters only for single letters.
+  func hasField(_ name: String) -> Bool { contains { name.utf8.count == 1 ? $0 == name : strcasecmp($0, name) == 0 } }
+}

@@ -1,0 +1,147 @@
+import ReeveAPI
+import ReeveClient
+import ReeveConsole
+import ReeveJobFile
+import ReeveModel
+
+/// Shows jobs, nodes and settings, and passes changes on.
+enum Scontrol: SlurmCommand {
+  enum Option: String, GetoptOption {
+    case oneLiner = "oneliner|o"
+    // Reeve has one cluster, and one level of detail.
+    case all = "all|a|details|d|hide|local|quiet|Q|verbose|v", clusters = "clusters|M="
+  }
+
+  private static let entities = ["config", "hostlist", "hostlistsorted", "hostnames", "jobs", "jobid", "nodes", "partitions"]
+  private static let verbs = ["show", "ping", "version"] + ScontrolChange.verbs
+  static let usage = "[OPTIONS] \(verbs.joined(separator: "|")) ..."
+
+  static func run(_ arguments: GetoptArguments<Option>, on cluster: SlurmCluster) async throws -> Int32 {
+    let (word, words) = (arguments.operands.first ?? "", Array(arguments.operands.dropFirst()))
+    switch try keyword(word, among: verbs, or: "invalid keyword: \(word)") {
+    case "show": try await show(words, isOneLine: arguments.has(.oneLiner), on: cluster)
+    case "version": StandardOutput.line("slurm \(SlurmProgram.version)")
+    case "ping":
+      _ = try await cluster.call { try await $0.cluster.getVersion(Reeve_Api_V1_GetVersionRequest()) }
+      StandardOutput.line("Slurmctld(primary) at \(SlurmVariable.clusterName) is UP")
+    case let verb: return try await ScontrolChange.run(verb, words, on: cluster)
+    }
+    return 0
+  }
+
+  /// Completes a word of at least three letters in any case. The shortest keyword wins.
+  static func keyword(_ word: String, among keywords: [String], or problem: String) throws -> String {
+    guard word.count >= 3, let match = keywords.filter({ $0.hasPrefix(word.lowercased()) }).min(by: { $0.count < $1.count })
+    else { throw SlurmError(verbatim: "\(problem)\nReeve supports: \(keywords.joined(separator: ", "))") }
+    return match
+  }
+
+  private static func show(_ operands: [String], isOneLine: Bool, on cluster: SlurmCluster) async throws {
+    let words = (operands.first ?? "").split(separator: "=", maxSplits: 1).map(String.init) + operands.dropFirst()
+    guard words.count <= 2 else { throw SlurmError(verbatim: "too many arguments for keyword:show") }
+    let (word, name) = (words.first ?? "", words.dropFirst().first)
+    func write(_ lines: [String]) {
+      StandardOutput.line(isOneLine ? lines.joined(separator: " ") : lines.joined(separator: "\n   ") + "\n")
+    }
+    switch try keyword(word, among: entities, or: "invalid entity:\(word) for keyword:show") {
+    case "config": try showConfiguration()
+    case "hostnames": for host in try hosts(name) { StandardOutput.line(host) }
+    case "hostlist": StandardOutput.line(HostList.compress(try hosts(name ?? "")))
+    case "hostlistsorted":
+      let keys = try hosts(name ?? "").map { ($0.filter { !$0.isNumber }, $0.count, $0) }
+      StandardOutput.line(HostList.compress(keys.sorted { $0 < $1 }.map { $0.2 }))
+    case "nodes": try showNodes(name, of: await PartitionNodes.all(in: cluster.client()), write)
+    case "partitions": try showPartitions(name, of: await PartitionNodes.all(in: cluster.client()), write)
+    default: try await showJobs(name, in: cluster.client(), write)
+    }
+  }
+
+  private static func hosts(_ list: String?) throws -> [String] {
+    let text = try list ?? ProcessEnvironment.value(of: "SLURM_JOB_NODELIST") ?? ""
+    guard !text.isEmpty else { throw SlurmError("host list is empty") }
+    return try HostList.expand(text)
+  }
+
+  /// Needs no master, because Snakemake calls it in each job.
+  private static func showConfiguration() throws {
+    let settings: KeyValuePairs = [
+      "AccountingStorageType": "accounting_storage/slurmdbd", "ClusterName": SlurmVariable.clusterName,
+      "DependencyParameters": "kill_invalid_depend", "GresTypes": "gpu", "JobRequeue": "1", "KillWait": "30 sec",
+      "MaxArraySize": "100001", "MinJobAge": "\(SlurmSelection.endedAgeMax) sec",
+      "ProctrackType": "proctrack/cgroup", "SchedulerType": "sched/backfill", "SelectType": "select/cons_tres",
+      "SelectTypeParameters": "CR_CPU_MEMORY", "SLURM_VERSION": SlurmProgram.version,
+    ]
+    let style = try SlurmStyle(.scontrol)
+    StandardOutput.line("Configuration data as of \(style.time(style.now))")
+    for (key, value) in settings { StandardOutput.line("\(key)\(String(repeating: " ", count: 24 - key.count))= \(value)") }
+  }
+
+  /// The lines of a job after the first. Braces enclose the name of a field. A line is left out if it has no value.
+  private static let jobLines = [
+    "UserId={u}({U})", "Priority={Q} Nice={y} Account={a} QOS={q}", "JobState={T} Reason={r} Dependency={E}",
+    "Restarts={RestartCnt} BatchFlag=1 ExitCode={exit_code}", "RunTime={M} TimeLimit={l} TimeMin=N/A",
+    "SubmitTime={V} EligibleTime={EligibleTime}", "StartTime={S} EndTime={e} Deadline=N/A", "Partition={P}",
+    "NodeList={N}", "BatchHost={B}", "NumNodes={D} NumCPUs={C} NumTasks={NumTasks} CPUs/Task={cpus-per-task}",
+    "TRES={tres}", "MinCPUsNode={c} MinMemoryNode={m}", "Command={o}", "WorkDir={Z}", "Comment={k}",
+    "StdErr={StdErr}", "StdOut={StdOut}", "TresPerNode={b}",
+  ]
+
+  private static func showJobs(_ list: String?, in client: ClusterClient, _ write: ([String]) -> Void) async throws {
+    var selection = SlurmSelection(needsDetails: true)
+    selection.ids = try SlurmJobID.all(in: list.map { [$0] } ?? []) { _ in Squeue.unknownJob }
+    selection.includeRecent()
+    let (jobs, style) = (try await selection.jobs(in: client), try SlurmStyle(.scontrol))
+    if jobs.isEmpty, list != nil { throw Squeue.unknownJob }
+    if jobs.isEmpty { StandardOutput.line("No jobs in the system") }
+    let lines = try jobLines.map { try template($0, JobField.init(named:)) }
+    for job in jobs {
+      var array = job.indexText.map { " ArrayJobId=\(job.record.number) ArrayTaskId=\($0)" } ?? ""
+      if job.record.maxParallel > 0 { array += " ArrayTaskThrottle=\(job.record.maxParallel)" }
+      let texts = lines.filter { $0[0].field?.value(job, style) != nil }.map { parts in
+        parts.map { $0.text + ($0.field?.text(of: job, style) ?? "") }.joined()
+      }
+      write(["JobId=\(job.number)\(array) JobName=\(job.name)"] + texts)
+    }
+  }
+
+  private static func template<Field>(_ line: String, _ field: (String) throws -> Field) rethrows -> [(text: String, field: Field?)] {
+    try line.split(separator: "}").map { part in
+      let words = part.split(separator: "{").map(String.init)
+      return (words[0], try words.dropFirst().first.map(field))
+    }
+  }
+
+  private static func showNodes(_ list: String?, of partitions: [PartitionNodes], _ write: ([String]) -> Void) throws {
+    let members = partitions.flatMap { group in group.nodes.map { PartitionNodes(partition: group.partition, nodes: [$0]) } }
+    let byName = Dictionary(grouping: members) { $0.nodes[0].name }
+    let lines = try [
+      "AvailableFeatures={f}", "ActiveFeatures={b}", "Gres={G}", "NodeAddr={o} NodeHostName={n}",
+      "RealMemory={m} AllocMem={AllocMem} FreeMem={e} Sockets={X} Boards=1", "CfgTRES=cpu={c},mem={m}M,billing={c}",
+    ].map { try template($0, NodeField.init(named:)) }
+    for name in try list.map({ try HostList.expand($0) }) ?? byName.keys.sorted() {
+      guard let groups = byName[name] else { throw SlurmError(verbatim: "Node \(name) not found") }
+      let node = groups[0].nodes[0]
+      let texts = lines.map { parts in parts.map { $0.text + ($0.field?.text(of: groups[0]) ?? "") }.joined() }
+      write([
+        "NodeName=\(name) CoresPerSocket=1", "CPUAlloc=\(node.usedCPUs) CPUEfctv=\(node.cpus) CPUTot=\(node.cpus)",
+        "State=\(node.slurmState.flags.uppercased()) ThreadsPerCore=1",
+        "Partitions=\(groups.map(\.partition).joined(separator: ","))",
+      ] + texts)
+    }
+  }
+
+  private static func showPartitions(_ name: String?, of partitions: [PartitionNodes], _ write: ([String]) -> Void) throws {
+    let groups = partitions.filter { name == nil || $0.partition == name }
+    if groups.isEmpty { throw SlurmError(verbatim: "Partition \(name ?? "") not found") }
+    for group in groups {
+      write([
+        "PartitionName=\(group.partition)", "AllowGroups=ALL AllowAccounts=ALL AllowQos=ALL",
+        "Default=\(group.partition == SlurmVariable.defaultPartition ? "YES" : "NO") QoS=N/A",
+        "DefaultTime=NONE MaxNodes=UNLIMITED MaxTime=UNLIMITED MinNodes=0",
+        "Nodes=\(HostList.compress(group.nodes.map(\.name)).nonEmpty ?? "(null)")",
+        "State=UP TotalCPUs=\(group.nodes.reduce(0) { $0 + $1.cpus }) TotalNodes=\(group.nodes.count)",
+        "DefMemPerNode=UNLIMITED MaxMemPerNode=UNLIMITED",
+      ])
+    }
+  }
+}

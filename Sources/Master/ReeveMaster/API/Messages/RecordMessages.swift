@@ -1,0 +1,80 @@
+import ReeveAPI
+import ReeveModel
+import ReeveReplication
+
+extension [Reeve_Api_V1_JobRecord] {
+  /// Converts spans, and reads their results from the disk. The records aren't redacted.
+  init(_ spans: [TaskSpan], history: FileHistory) throws {
+    self.init()
+    var results: [TaskView] = []
+    for span in spans {
+      guard let first = span.firstResult else { continue }
+      var view = TaskView(number: first, name: "", job: span.entry.job, state: span.state)
+      // Only the details name all nodes of a gang.
+      if span.entry.nodes > 1 { view.details = TaskView.Details(command: [], environment: [], after: [], end: nil) }
+      for _ in span.positions {
+        results.append(view)
+        view.number = TaskNumber(view.number.rawValue + 1)
+      }
+    }
+    try history.fill(&results)
+    var (nextResult, tasks) = (0, [Reeve_Api_V1_TaskRecord]())
+    for (i, span) in spans.enumerated() {
+      let task = Reeve_Api_V1_TaskRecord(span)
+      if span.firstResult == nil {
+        tasks.append(task)
+      } else {
+        for offset in 0..<task.count { tasks.append(task.element(offset, with: results[nextResult + Int(offset)])) }
+        nextResult += span.positions.count
+      }
+      guard i + 1 == spans.count || spans[i + 1].entry != span.entry else { continue }
+      append(Reeve_Api_V1_JobRecord(span.entry, tasks: tasks))
+      tasks = []
+    }
+  }
+}
+
+extension Reeve_Api_V1_JobRecord {
+  fileprivate init(_ entry: TaskSpan.Entry, tasks: [Reeve_Api_V1_TaskRecord]) {
+    self.init()
+    self.tasks = tasks
+    (jobID, number, name) = (entry.job.text, Int64(clamping: entry.serial), entry.jobName)
+    (user, role, comment, directory) = (entry.user, entry.role, entry.comment, entry.directory)
+    (createMicros, beginMicros) = (entry.submitted.microseconds, entry.beginTime.microseconds)
+    (taskID, partial, maxParallel) = (entry.name, entry.isPartial, Int32(clamping: entry.parallel))
+    (nodeCount, partition) = (Int32(clamping: entry.nodes), entry.partition)
+    (cpus, gpus) = (Double(entry.resources.cpuMillis) / 1_000, Double(entry.gpuMillis) / 1_000)
+    (memoryBytes, timeLimitMicros) = (entry.resources.memory, entry.timeLimit?.microseconds ?? 0)
+    guard let source = entry.details else { return }
+    var message = Reeve_Api_V1_RecordDetails()
+    (message.scriptPath, message.processCount, message.processCpus) = (source.scriptPath, source.processes, source.processCPUs)
+    (message.stdoutPath, message.stderrPath) = (source.outputFiles.stdout ?? "", source.outputFiles.stderr ?? "")
+    message.dependencies = source.dependencies.map { Reeve_Api_V1_Dependency(on: $0.task, of: $0.job.text, $0.kind) }
+    details = message
+  }
+}
+
+extension Reeve_Api_V1_TaskRecord {
+  fileprivate init(_ span: TaskSpan) {
+    self.init()
+    (position, count) = (Int32(clamping: span.positions.lowerBound), Int32(clamping: span.positions.count))
+    (arrayIndex, arrayStep) = (Int32(clamping: span.arrayIndex), Int32(clamping: span.arrayStep))
+    (number, priority, restartCount) = (Int64(clamping: span.serial), span.priority, Int32(clamping: span.restarts))
+    state = Reeve_Api_V1_TaskState(span.state)
+    phase = Reeve_Api_V1_RecordPhase(rawValue: span.phase.rawValue) ?? .unspecified
+    (nodes, startMicros, suspendedMicros) = (span.nodes, span.started.microseconds, span.suspended.microseconds)
+    if let end = span.unstartedEnd { (reason, endMicros) = (Reeve_Api_V1_FailureReason(end.reason), end.at.microseconds) }
+  }
+
+  fileprivate func element(_ offset: Int32, with result: TaskView) -> Self {
+    var task = self
+    (task.position, task.arrayIndex, task.count) = (position + offset, arrayIndex + offset * arrayStep, 1)
+    if number > 0 { task.number += Int64(offset) }
+    (task.reason, task.status) = (Reeve_Api_V1_FailureReason(result.reason), result.status)
+    (task.startMicros, task.endMicros) = (result.started.microseconds, result.ended.microseconds)
+    (task.cpuMicros, task.peakMemoryBytes) = (result.usage.cpu.microseconds, result.usage.memoryPeak)
+    task.restartCount += Int32(clamping: max(0, result.attempts - 1))
+    task.nodes = result.details?.members.map(\.node).joined(separator: ",") ?? result.node
+    return task
+  }
+}

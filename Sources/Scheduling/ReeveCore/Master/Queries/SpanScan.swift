@@ -1,0 +1,205 @@
+package import ReeveModel
+
+/// Collects one page of spans.
+struct SpanScan {
+  /// Work is counted like bytes of the response, so that one limit keeps the turn short and the message small.
+  private enum Cost {
+    static let page = 2 << 20
+    static let (skip, result, span, shape) = (100, 400, 2_000, page / 32)
+  }
+  private static let dependenciesMax = 100
+
+  private let state: ClusterState
+  private let queue: SchedulingQueue?
+  private let now: WallTime
+  private let canStart: (Shape) -> Bool
+  private var query: SpanQuery
+  private var page = SpanPage()
+  private var room = Cost.page
+  private var startableShapes: [Shape: Bool] = [:]
+
+  static func page(
+    for query: SpanQuery, in state: ClusterState, queue: SchedulingQueue?, at now: WallTime, canStart: @escaping (Shape) -> Bool
+  ) -> SpanPage {
+    var scan = SpanScan(state: state, queue: queue, now: now, canStart: canStart, query: query)
+    let isComplete = query.keys == nil ? scan.addAllJobs() : scan.addNamedJobs()
+    if !isComplete { scan.page.next = scan.query }
+    return scan.page
+  }
+
+  // Each function that adds jobs returns `false` if the page is full before their end.
+
+  private mutating func addAllJobs() -> Bool {
+    let first = query.job
+    for i in state.jobs.jobs.partitioningIndex(where: { $0.number >= first })..<state.jobs.jobs.count {
+      let number = state.jobs.jobs[i].number
+      if number != query.job { (query.job, query.position) = (number, 0) }
+      room -= Cost.skip
+      guard room > 0, state.jobs.jobs[i].head != number || addJob(number, positions: nil) else { return false }
+    }
+    return true
+  }
+
+  private mutating func addNamedJobs() -> Bool {
+    while let key = query.keys?.first {
+      guard room > 0 else { return false }
+      if let head = state.jobs[JobID(key.name)] {
+        guard addJob(head, positions: key.ranges.isEmpty ? nil : positions(of: key.ranges, in: head)) else { return false }
+      } else if let (part, index) = state.jobs.task(numbered: JobID(key.name)) {
+        let head = state.jobs[part].head
+        let start = state.jobs.parts(of: head).prefix { $0 != part }.reduce(index) { $0 + state.jobs[$1].count }
+        guard !key.ranges.isEmpty || addJob(head, positions: [start..<start + 1]) else { return false }
+      } else {
+        page.unknownKeys.append(key)
+      }
+      room -= Cost.result + Cost.skip * key.ranges.count
+      (query.keys, query.position) = (query.keys?.dropFirst(), 0)
+    }
+    return true
+  }
+
+  private func positions(of indices: [ClosedRange<UInt32>], in head: JobNumber) -> [Range<Int>] {
+    let job = state.jobs[head]
+    if job.hasSeveralEntries { return indices.map { Int($0.lowerBound)..<Int($0.upperBound) + 1 } }
+    return job.spec.arrays.first.map { array in indices.map { array.elements(within: $0) } } ?? []
+  }
+
+  private mutating func addJob(_ head: JobNumber, positions: [Range<Int>]?) -> Bool {
+    let ended = state.jobs.ended(head)
+    guard ended == .none || query.since != nil,
+      query.admits(
+        user: state.jobs[head].spec.user, name: state.jobs[head].spec.name, submitted: state.jobs[head].submitted, ended: ended)
+    else { return true }
+    var (wanted, start) = ((positions ?? [0..<Int.max])[...], 0)
+    for part in state.jobs.parts(of: head) {
+      let end = start + state.jobs[part].count
+      while let range = wanted.first, max(range.lowerBound, query.position) < end {
+        query.position = max(range.lowerBound, query.position)
+        guard addTasks(of: state.jobs[part], from: start, to: min(end, range.upperBound)) else { return false }
+        if range.upperBound <= end { wanted.removeFirst() }
+      }
+      start = end
+    }
+    room -= state.jobs.open(head).map { 10 * $0.parts.count } ?? 0
+    page.listedJobs.append(head)
+    return true
+  }
+
+  /// `start` is the position of the part's first task.
+  private mutating func addTasks(of job: Job, from start: Int, to end: Int) -> Bool {
+    while query.position < end {
+      guard room > 0 else { return false }
+      let rest = query.position - start..<end - start
+      if query.since == nil, job.states[rest.lowerBound].isTerminal {
+        let count = job.states.run(in: rest).indices.count
+        query.position += count
+        room -= Cost.skip + count / 16
+      } else {
+        page.spans.append(firstSpan(in: rest, of: job))
+        query.position = page.spans[page.spans.count - 1].positions.upperBound
+      }
+    }
+    return true
+  }
+
+  private mutating func firstSpan(in indices: Range<Int>, of job: Job) -> TaskSpan {
+    let (first, task) = (indices.lowerBound, job.task(indices.lowerBound))
+    var (span, run) = (TaskSpan(entry(at: first, of: job)), indices.prefix(1))
+    (span.state, span.priority) = (job.states[first], job.priority(at: first))
+    (span.restarts, span.unstartedEnd) = (Int(state.restartCount(of: task)), job.unstartedEnds[first])
+    if span.state.isTerminal, span.unstartedEnd == nil {
+      span.firstResult = job.spec.hasFiles ? job.spec.files.origin(of: first) ?? task : task
+    }
+    let taskCost = span.firstResult != nil || span.state == .running ? Cost.result * span.entry.nodes : 0
+    if let number = job.layout.array(at: first) {
+      let array = job.spec.arrays[number]
+      let index = array.index(first - job.layout.arrays[number].start)
+      let indexRun = array.runs[array.runs.partitioningIndex { $0.last >= index }]
+      (span.arrayIndex, span.arrayStep, span.entry.parallel) = (index, max(1, indexRun.step), array.parallel)
+      if job.spec.numbersTasks { span.serial = job.serial + 1 + UInt64(first) }
+      if span.state != .running, span.restarts == 0, span.firstResult ?? task == task {
+        run = indices.prefix((Int(indexRun.last) - Int(index)) / Int(span.arrayStep) + 1)
+        run = job.equalTasks(in: taskCost > 0 ? run.prefix(max(1, room / taskCost)) : run)
+      }
+    }
+    span.positions = query.position..<query.position + run.count
+    room -= Cost.span + taskCost * run.count + run.count / 16
+    if span.state == .running {
+      addAttempt(of: task, to: &span)
+    } else if !span.state.isTerminal {
+      span.phase = phase(at: run.upperBound - 1, of: job, beginTime: span.entry.beginTime)
+    }
+    return span
+  }
+
+  private func addAttempt(of task: TaskNumber, to span: inout TaskSpan) {
+    guard let active = state.active[task] else { return }
+    let nodes = state.gangs[task]?.members.map { $0.node } ?? [active.node]
+    span.nodes = nodes.filter { state.registry.has($0) }.map { state.registry[$0].name }.joined(separator: ",")
+    span.started = active.started
+    if active.killReason != .none || state.gangs[task]?.stopCause != nil { span.phase = .stopping }
+  }
+
+  private mutating func phase(at index: Int, of job: Job, beginTime: WallTime) -> TaskSpan.Phase {
+    let task = job.task(index)
+    if job.states.isHeld(index) { return state.limits.operatorHolds.hasTask(task) ? .heldByOperator : .held }
+    guard job.states[index] == .queued else { return job.states[index] == .blocked ? .blocked : .queued }
+    if now < beginTime || queue?.backoffs.contains(task) == true { return .delayed }
+    if let key = state.arrayKey(of: task, job.number), queue?.throttle.isCounted(task, of: key) == false { return .throttled }
+    let shape = state.shape(of: job.template(at: index))
+    if let isStartable = startableShapes[shape] { return isStartable ? .queued : .unschedulable }
+    let isStartable = canStart(shape)
+    startableShapes[shape] = isStartable
+    room -= Cost.shape
+    return isStartable ? .queued : .unschedulable
+  }
+
+  private mutating func entry(at index: Int, of job: Job) -> TaskSpan.Entry {
+    let (template, number, head) = (state.templates[job.template(at: index).index], job.layout.entry(at: index), job.head)
+    var entry = TaskSpan.Entry()
+    (entry.job, entry.serial, entry.role) = (state.jobs[head].spec.id, state.jobs[head].serial, state.role(ofJob: head))
+    (entry.jobName, entry.user) = (state.jobs[head].spec.name, state.jobs[head].spec.user)
+    (entry.comment, entry.submitted) = (state.jobs[head].spec.notes.comment, job.submitted)
+    (entry.name, entry.isPartial) = (job.spec.taskNames[number], job.hasSeveralEntries)
+    (entry.nodes, entry.resources, entry.timeLimit) = (template.nodes, template.resources, template.timeLimit)
+    (entry.directory, entry.beginTime) = (template.directory ?? "", template.beginTime ?? WallTime.none)
+    entry.gpuMillis = template.placement.units[CustomResourceAmount.gpuName]?.millis ?? 0
+    if let constraint = template.constraints.first(where: { $0.attribute == "partition" && !$0.isNegated }) {
+      entry.partition = constraint.values.joined(separator: ",")
+    }
+    room -= entry.comment.utf8.count + entry.directory.utf8.count + entry.partition.utf8.count
+    guard query.hasDetails else { return entry }
+    var details = TaskSpan.Details()
+    details.scriptPath = job.spec.notes.scriptPath
+    details.outputFiles = template.outputFiles.relative(to: template.directory)
+    details.dependencies = Array(job.spec.externalDependencies[job.spec.outerRange(number).prefix(Self.dependenciesMax)])
+    details.processes = max(template.slurmCount("SLURM_NTASKS"), Int64(template.nodes))
+    details.processCPUs = template.slurmCount("SLURM_CPUS_PER_TASK")
+    room -= Cost.result * details.dependencies.count + 10 * template.environment.count
+    for text in [details.scriptPath, details.outputFiles.stdout, details.outputFiles.stderr] { room -= text?.utf8.count ?? 0 }
+    entry.details = details
+    return entry
+  }
+}
+
+extension Job {
+  fileprivate var hasSeveralEntries: Bool { isOfOpenJob || spec.entryCount != 1 }
+
+  /// The first tasks of a range that differ only in their indices and results.
+  fileprivate func equalTasks(in indices: Range<Int>) -> Range<Int> {
+    var run = unstartedEnds.run(in: resized.run(in: priorities.run(in: indices).indices).indices).indices
+    if spec.hasFiles { run = spec.files.reused.run(in: run).indices }
+    return states.run(in: run).indices
+  }
+}
+
+/// Lists the spans of archived jobs, without a core.
+package struct ArchivedSpans: Sendable {
+  private var state = ClusterState()
+
+  package init(_ job: ArchivedJob) { state.insert(job) }
+
+  package func page(for query: SpanQuery) -> SpanPage {
+    SpanScan.page(for: query, in: state, queue: nil, at: .none) { _ in true }
+  }
+}
