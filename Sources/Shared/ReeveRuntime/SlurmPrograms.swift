@@ -2,7 +2,9 @@ import Glibc
 
 /// The programs of Slurm that Reeve replaces by links to its own.
 package enum SlurmPrograms {
-  package static let names = ["sacct", "sacctmgr", "salloc", "sbatch", "scancel", "scontrol", "sinfo", "squeue", "srun", "sshare"]
+  package static let names = [
+    "sacct", "sacctmgr", "salloc", "sbatch", "scancel", "scontrol", "sinfo", "squeue", "srun", "sshare",
+  ]
 
   /// Finds a program of Slurm itself in a list such as `PATH`. `nil`: the list has only links to Reeve, or nothing.
   package static func original(_ name: String, in searchPath: String) -> String? {

@@ -53,6 +53,7 @@ CALLS = {
     "GetTask": (VIEWER, DONE_TASK, ""),
     "ListTasks": (VIEWER, DONE, ""),
     "StreamTasks": (VIEWER, DONE, ""),
+    "StreamRecords": (VIEWER, {"since": "2020-01-01T00:00:00Z"}, ""),
     "WatchTasks": (VIEWER, DONE, ""),
     "StreamLogs": (OWNER, DONE_TASK, ""),
     "ExplainTask": (VIEWER, DONE_TASK, ""),

@@ -35,7 +35,9 @@ extension ClusterClient {
 
   /// Returns short records of the tasks of many jobs, including archived ones.
   /// - Throws: `invalid` with the wrong field of the filter.
-  @concurrent public func records(_ filter: Reeve_Api_V1_StreamRecordsRequest) async throws -> [Reeve_Api_V1_JobRecord] {
+  @concurrent public func records(_ filter: Reeve_Api_V1_StreamRecordsRequest) async throws
+    -> [Reeve_Api_V1_JobRecord]
+  {
     try await call { services in
       try await services.tasks.streamRecords(filter, options: services.options) { response in
         var records: [Reeve_Api_V1_JobRecord] = []

@@ -67,7 +67,12 @@ struct SlurmJob: Sendable {
 
   /// Whether an ID names tasks of this line.
   func matches(_ id: SlurmJobID) -> Bool {
-    guard let wanted = id.indices else { return id.number == record.number || ([task] + laterTasks).contains { $0.number > 0 && (0..<Int64($0.count)).contains(id.number - $0.number) } }
+    guard let wanted = id.indices else {
+      return id.number == record.number
+        || ([task] + laterTasks).contains {
+          $0.number > 0 && (0..<Int64($0.count)).contains(id.number - $0.number)
+        }
+    }
     return id.number == record.number && indices.contains { range in wanted.contains { $0.overlaps(range) } }
   }
 
@@ -76,7 +81,9 @@ struct SlurmJob: Sendable {
     let other = later.record
     guard state == later.state, isHeld == later.isHeld, task.endMicros == later.task.endMicros,
       task.priority == later.task.priority, record.taskID == other.taskID,
-      (record.cpus, record.memoryBytes, record.timeLimitMicros) == (other.cpus, other.memoryBytes, other.timeLimitMicros)
+      (record.cpus, record.memoryBytes, record.timeLimitMicros) == (
+        other.cpus, other.memoryBytes, other.timeLimitMicros
+      )
     else { return false }
     laterTasks.append(later.task)
     task.phase = later.task.phase
@@ -121,8 +128,16 @@ struct SlurmJob: Sendable {
   func path(_ pattern: String) -> String {
     let index = task.arrayStep > 0 && !isRange ? UInt32(task.arrayIndex) : nil
     let name = index.map { "\(record.taskID).\($0)" } ?? record.taskID
-    return Placeholders(job: JobID(record.jobID), task: name, attempt: .none, index: index, value: nil, node: nodes.first)
-      .expand(pattern)
+    return Placeholders(
+      job: JobID(record.jobID),
+      task: name,
+      attempt: .none,
+      index: index,
+      value: nil,
+      node: nodes.first,
+      outputs: SlurmVariable.numbers(job: UInt64(record.number), task: UInt64(number))
+    )
+    .expand(pattern)
   }
 }
 

@@ -18,7 +18,9 @@ struct SlurmJobID: Hashable, Sendable {
     guard let number = Self.number(parts[0]), number > 0 else { return nil }
     self.number = number
     if jobAndStep.count == 2 {
-      guard Self.number(jobAndStep[1]) != nil || ["batch", "extern"].contains(jobAndStep[1]) else { return nil }
+      guard Self.number(jobAndStep[1]) != nil || ["batch", "extern"].contains(jobAndStep[1]) else {
+        return nil
+      }
       step = String(jobAndStep[1])
     }
     guard parts.count == 2, parts[1] != "*" else { return }

@@ -32,7 +32,9 @@ struct SlurmSelection: Sendable {
     var records = try await client.records(request)
     if !accounts.isEmpty { records.removeAll { !accounts.contains($0.role) } }
     if !partitions.isEmpty {
-      records.removeAll { Set($0.slurmPartition.split(separator: ",").map(String.init)).isDisjoint(with: partitions) }
+      records.removeAll {
+        Set($0.slurmPartition.split(separator: ",").map(String.init)).isDisjoint(with: partitions)
+      }
     }
     let keys = records.map { ($0.number, $0.tasks.first?.position ?? 0) }
     return lines(of: records.indices.sorted { keys[$0] < keys[$1] }.map { records[$0] })
@@ -44,7 +46,9 @@ struct SlurmSelection: Sendable {
       let ranges = ids.flatMap { $0.indices ?? [] }.map { "\($0.lowerBound)-\($0.upperBound)" }
       return ids.contains { $0.indices == nil } ? "\(number)" : "\(number).\(ranges.joined(separator: ","))"
     }
-    request.users = users.map { uid_t($0).flatMap(getpwuid).map { String(cString: $0.pointee.pw_name) } ?? $0 }
+    request.users = users.map {
+      uid_t($0).flatMap(getpwuid).map { String(cString: $0.pointee.pw_name) } ?? $0
+    }
     (request.names, request.includeDetails) = (names, needsDetails)
     if includesEnded { request.since.seconds = since }
     if let until { request.until.seconds = until + 1 }
@@ -54,7 +58,7 @@ struct SlurmSelection: Sendable {
   private func lines(of records: [Reeve_Api_V1_JobRecord]) -> [SlurmJob] {
     let (wantedNodes, indexed) = (Set(nodes), Set(ids.filter { $0.indices != nil }.map(\.number)))
     let numbers = Set(ids.map(\.number))
-var lines: [SlurmJob] = []
+    var lines: [SlurmJob] = []
     // The current job, its first position without a line, and its lines in brackets, which come last.
     var (number, position, ranges) = (Int64(0), Int32(0), [SlurmJob]())
     for record in records {
@@ -65,9 +69,16 @@ var lines: [SlurmJob] = []
       // A task arrives twice if the IDs overlap.
       for task in record.tasks where task.position + task.count > position {
         position = task.position + task.count
-        let isSingle = task.arrayStep == 0 || task.startMicros > 0 || task.restartCount > 0 || numbers.contains(task.number)
-        let line = SlurmJob(task, of: record, isRange: task.count > 1 || !isSingle && !indexed.contains(number))
-        guard states.isEmpty || states.contains(line.state), nodes.isEmpty || !wantedNodes.isDisjoint(with: line.nodes)
+        let isSingle =
+          task.arrayStep == 0 || task.startMicros > 0 || task.restartCount > 0
+          || numbers.contains(task.number)
+        let line = SlurmJob(
+          task,
+          of: record,
+          isRange: task.count > 1 || !isSingle && !indexed.contains(number)
+        )
+        guard states.isEmpty || states.contains(line.state),
+          nodes.isEmpty || !wantedNodes.isDisjoint(with: line.nodes)
         else { continue }
         if !line.isRange {
           lines.append(line)
@@ -90,6 +101,6 @@ extension Reeve_Api_V1_TaskRecord {
     var task = self
     (task.position, task.arrayIndex, task.count) = (position + offset, arrayIndex + offset * arrayStep, 1)
     if number > 0 { task.number += Int64(offset) }
-return task
+    return task
   }
 }

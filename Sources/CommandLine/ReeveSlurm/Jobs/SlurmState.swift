@@ -2,13 +2,17 @@ import ReeveAPI
 
 /// Slurm's states with their long and short names. Reeve never has those after `timeout`, but filters name them.
 enum SlurmState: String, CaseIterable, Sendable {
-  case cancelled = "CANCELLED CA", completed = "COMPLETED CD", completing = "COMPLETING CG", failed = "FAILED F"
-  case nodeFail = "NODE_FAIL NF", outOfMemory = "OUT_OF_MEMORY OOM", pending = "PENDING PD", running = "RUNNING R"
+  case cancelled = "CANCELLED CA", completed = "COMPLETED CD", completing = "COMPLETING CG", failed =
+    "FAILED F"
+  case nodeFail = "NODE_FAIL NF", outOfMemory = "OUT_OF_MEMORY OOM", pending = "PENDING PD", running =
+    "RUNNING R"
   case suspended = "SUSPENDED S", timeout = "TIMEOUT TO"
-  case bootFail = "BOOT_FAIL BF", configuring = "CONFIGURING CF", deadline = "DEADLINE DL", preempted = "PREEMPTED PR"
+  case bootFail = "BOOT_FAIL BF", configuring = "CONFIGURING CF", deadline = "DEADLINE DL", preempted =
+    "PREEMPTED PR"
   case requeued = "REQUEUED RQ", requeueFed = "REQUEUE_FED RF", requeueHold = "REQUEUE_HOLD RH"
   case reservationHold = "RESV_DEL_HOLD RD", resizing = "RESIZING RS", revoked = "REVOKED RV"
-  case signaling = "SIGNALING SI", specialExit = "SPECIAL_EXIT SE", stageOut = "STAGE_OUT SO", stopped = "STOPPED ST"
+  case signaling = "SIGNALING SI", specialExit = "SPECIAL_EXIT SE", stageOut = "STAGE_OUT SO", stopped =
+    "STOPPED ST"
 
   private static let names = Dictionary(
     uniqueKeysWithValues: allCases.map { ($0, $0.rawValue.split(separator: " ").map(String.init)) }
@@ -26,14 +30,17 @@ enum SlurmState: String, CaseIterable, Sendable {
 
   /// Reads a long or short name in any case.
   init?(name: String) {
-    guard let state = Self.names.first(where: { $0.value.contains(name.uppercased()) })?.key else { return nil }
+    guard let state = Self.names.first(where: { $0.value.contains(name.uppercased()) })?.key else {
+      return nil
+    }
     self = state
   }
 
   init(_ task: Reeve_Api_V1_TaskRecord) {
     self =
       switch (task.state, task.reason) {
-      case (.running, _): task.phase == .stopping ? .completing : task.phase == .suspended ? .suspended : .running
+      case (.running, _):
+        task.phase == .stopping ? .completing : task.phase == .suspended ? .suspended : .running
       case (.completed, _): .completed
       case (.cancelled, _), (.failed, .dependencyFailed): .cancelled
       case (.failed, .timedOut): .timeout

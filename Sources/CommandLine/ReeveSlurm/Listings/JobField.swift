@@ -5,7 +5,6 @@ import ReeveModel
 
 /// A value of a job, with its names in `squeue` and `sacct`. `scontrol` uses the same names.
 struct JobField: Sendable {
-  
 
   /// The title in `squeue`, followed by the letter for `-o` and the names for `-O`.
   let queueNames: [String]
@@ -18,7 +17,10 @@ struct JobField: Sendable {
   let value: @Sendable (SlurmJob, SlurmStyle) -> String?
 
   private init(
-    _ squeue: String, _ sacct: String = "", _ width: Int = 10, details: Bool = false,
+    _ squeue: String,
+    _ sacct: String = "",
+    _ width: Int = 10,
+    details: Bool = false,
     _ value: @escaping @Sendable (SlurmJob, SlurmStyle) -> String?
   ) {
     queueNames = squeue.split(separator: " ").map(String.init)
@@ -52,7 +54,9 @@ struct JobField: Sendable {
     Self("USER u UserName", "User", 9) { job, _ in job.record.user },
     Self("UID U UserID", "UID", 6) { job, _ in String(getpwnam(job.record.user)?.pointee.pw_uid ?? 65_534) },
     Self("GROUP g GroupName", "Group", 9) { job, _ in
-      getpwnam(job.record.user).flatMap { getgrgid($0.pointee.pw_gid) }.map { String(cString: $0.pointee.gr_name) }
+      getpwnam(job.record.user).flatMap { getgrgid($0.pointee.pw_gid) }.map {
+        String(cString: $0.pointee.gr_name)
+      }
     },
     Self("ACCOUNT a Account", "Account") { job, _ in job.record.role },
     Self("PARTITION P Partition", "Partition") { job, _ in job.record.slurmPartition },
@@ -62,8 +66,12 @@ struct JobField: Sendable {
     Self("COMMENT k Comment", "Comment", 14) { job, _ in job.record.comment.nonEmpty },
     Self("WORK_DIR Z WorkDir", "WorkDir", 20) { job, _ in job.record.directory.nonEmpty },
     Self("COMMAND o Command", details: true) { job, _ in job.record.details.scriptPath.nonEmpty ?? "(null)" },
-    Self("STDOUT StdOut", "StdOut", 20, details: true) { job, _ in job.path(job.record.details.stdoutPath).nonEmpty },
-    Self("STDERR StdErr", "StdErr", 20, details: true) { job, _ in job.path(job.record.details.stderrPath).nonEmpty },
+    Self("STDOUT StdOut", "StdOut", 20, details: true) { job, _ in
+      job.path(job.record.details.stdoutPath).nonEmpty
+    },
+    Self("STDERR StdErr", "StdErr", 20, details: true) { job, _ in
+      job.path(job.record.details.stderrPath).nonEmpty
+    },
   ]
 
   private static let progress: [Self] = [
@@ -74,20 +82,28 @@ struct JobField: Sendable {
     Self("DERIVED_EC DerivedEC", "DerivedExitCode", 15) { _, _ in "0:0" },
     Self("RESTART_COUNT RestartCnt", "Restarts", 8) { job, _ in String(job.task.restartCount) },
     // In Slurm, the priority 0 means that a job is held.
-    Self("PRIORITY Q PriorityLong", "Priority") { job, _ in String(job.isHeld ? 0 : 1_000_001 + job.task.priority) },
+    Self("PRIORITY Q PriorityLong", "Priority") { job, _ in
+      String(job.isHeld ? 0 : 1_000_001 + job.task.priority)
+    },
     Self("NICE y Nice") { job, _ in String(-job.task.priority) },
     Self("DEPENDENCY E Dependency", details: true) { job, _ in
-      job.state == .pending ? job.record.details.dependencies.map(\.slurmText).joined(separator: ",").nonEmpty : nil
+      let all = job.state == .pending ? job.record.details.dependencies : []
+      return all.map(\.slurmText).joined(separator: all.contains(where: \.alternative) ? "?" : ",").nonEmpty
     },
-    Self("NODELIST N NodeList", "NodeList", 15) { $0.nodeList.nonEmpty ?? ($1.command == .sacct ? "None assigned" : "") },
-    Self("NODELIST(REASON) R ReasonList") { job, _ in job.reason == "None" ? job.nodeList : "(\(job.reason))" },
+    Self("NODELIST N NodeList", "NodeList", 15) {
+      $0.nodeList.nonEmpty ?? ($1.command == .sacct ? "None assigned" : "")
+    },
+    Self("NODELIST(REASON) R ReasonList") { job, _ in job.reason == "None" ? job.nodeList : "(\(job.reason))"
+    },
     Self("EXEC_HOST B BatchHost") { $0.nodes.first ?? ($1.command == .squeue ? "n/a" : nil) },
     Self("SCHEDNODES Y SchedNodes") { _, _ in nil },
   ]
 
   private static let times: [Self] = [
     Self("SUBMIT_TIME V SubmitTime", "Submit", 19) { $1.time($0.record.createMicros) },
-    Self("ELIGIBLE_TIME EligibleTime", "Eligible", 19) { $1.time(max($0.record.createMicros, $0.record.beginMicros)) },
+    Self("ELIGIBLE_TIME EligibleTime", "Eligible", 19) {
+      $1.time(max($0.record.createMicros, $0.record.beginMicros))
+    },
     Self("START_TIME S StartTime", "Start", 19) { job, style in
       if job.task.phase == .delayed, style.command != .sacct { return style.time(job.record.beginMicros) }
       return style.time(job.task.startMicros > 0 ? job.task.startMicros : job.task.endMicros)
@@ -102,7 +118,9 @@ struct JobField: Sendable {
     Self("", "ElapsedRaw") { String($0.elapsed(at: $1.now) / 1_000_000) },
     Self("TIME_LIMIT l TimeLimit", "Timelimit") { $0.limit($1.duration) },
     Self("", "TimelimitRaw") { job, _ in job.limit { String(($0 + 59_999_999) / 60_000_000) } },
-    Self("TIME_LEFT L TimeLeft") { job, style in job.limit { style.duration(max(0, $0 - job.elapsed(at: style.now))) } },
+    Self("TIME_LEFT L TimeLeft") { job, style in
+      job.limit { style.duration(max(0, $0 - job.elapsed(at: style.now))) }
+    },
     Self("", "TotalCPU") { $1.cpuTime($0.task.cpuMicros) },
     Self("", "CPUTime") { $1.duration($0.elapsed(at: $1.now) &* $0.cpus) },
     Self("", "CPUTimeRAW") { String($0.elapsed(at: $1.now) / 1_000_000 * $0.cpus) },
@@ -124,7 +142,9 @@ struct JobField: Sendable {
     Self("", "MaxRSS") { $0.state.hasEnded ? $1.size($0.task.peakMemoryBytes, in: "K") : nil },
     // Slurm leaves these empty in the line of a job, too.
     Self("", "AveCPU AveRSS AveVMSize MaxVMSize MaxDiskRead MaxDiskWrite") { _, _ in nil },
-    Self("TRES_PER_NODE b tres-per-node Gres") { $0.gpusPerNode > 0 ? "gres:gpu:\($0.gpusPerNode)" : $1.command == .squeue ? "N/A" : nil },
+    Self("TRES_PER_NODE b tres-per-node Gres") {
+      $0.gpusPerNode > 0 ? "gres:gpu:\($0.gpusPerNode)" : $1.command == .squeue ? "N/A" : nil
+    },
     Self("TRES_ALLOC tres-alloc tres", "ReqTRES") { $0.resourceList($1) },
     Self("", "AllocTRES") { $0.task.startMicros > 0 ? $0.resourceList($1) : nil },
   ]
@@ -133,7 +153,9 @@ struct JobField: Sendable {
 extension SlurmJob {
   fileprivate var nodeList: String { record.nodeCount == 1 ? task.nodes : HostList.compress(nodes) }
   fileprivate var gpusPerNode: Int64 { Int64(record.gpus.rounded(.up)) }
-  fileprivate var memoryBytes: Int64 { Int64(min(Double(record.memoryBytes) * Double(record.nodeCount), 0x1p62)) }
+  fileprivate var memoryBytes: Int64 {
+    Int64(min(Double(record.memoryBytes) * Double(record.nodeCount), 0x1p62))
+  }
 
   fileprivate func limit(_ text: (Int64) -> String) -> String {
     record.timeLimitMicros > 0 ? text(record.timeLimitMicros) : "UNLIMITED"
@@ -149,7 +171,8 @@ extension Reeve_Api_V1_Dependency {
   fileprivate var slurmText: String {
     let kind =
       switch condition {
-      case .failed: "afternotok"
+      case .started: "after"
+      case .failed, .unsuccessful: "afternotok"
       case .ended: "afterany"
       default: each ? "aftercorr" : "afterok"
       }
@@ -163,5 +186,7 @@ extension String {
 
 extension Sequence<String> {
   /// Whether these names of a field include one. The case matters only for single letters.
-  func hasField(_ name: String) -> Bool { contains { name.utf8.count == 1 ? $0 == name : strcasecmp($0, name) == 0 } }
+  func hasField(_ name: String) -> Bool {
+    contains { name.utf8.count == 1 ? $0 == name : strcasecmp($0, name) == 0 }
+  }
 }

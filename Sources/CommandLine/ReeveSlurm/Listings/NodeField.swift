@@ -1,7 +1,9 @@
+import GRPCCore
 import ReeveAPI
 import ReeveClient
 import ReeveJobFile
 import ReeveModel
+import SwiftProtobuf
 
 /// Nodes of one partition that share a line.
 struct PartitionNodes: Sendable {
@@ -10,19 +12,27 @@ struct PartitionNodes: Sendable {
 
   /// All partitions. The default one has all nodes, unless some name it.
   static func all(in client: ClusterClient) async throws -> [Self] {
+    async let pools = client.call { try await $0.cluster.listPools(.init(), options: $0.options).pools }
     let nodes = try await client.nodes()
-    var members: [String: [Reeve_Api_V1_Node]] = [:]
-    for node in nodes {
-      for name in node.attributes["partition", default: ""].split(separator: ",") {
-        members[String(name), default: []].append(node)
-      }
+    func names(_ attributes: [String: String]) -> [String] {
+      attributes["partition", default: ""].split(separator: ",").map(String.init)
     }
-    let standard = Self(partition: SlurmVariable.defaultPartition, nodes: members.removeValue(forKey: SlurmVariable.defaultPartition) ?? nodes)
+    var members: [String: [Reeve_Api_V1_Node]] = [:]
+    for name in try await pools.filter({ !$0.removed }).flatMap({ names($0.spec.attributes) }) {
+      members[name] = []
+    }
+    for node in nodes {
+      for name in names(node.attributes) { members[name, default: []].append(node) }
+    }
+    let name = SlurmVariable.defaultPartition
+    let named = members.removeValue(forKey: name).map { $0 + nodes.filter { names($0.attributes).isEmpty } }
+    let standard = Self(partition: name, nodes: named ?? nodes)
     return [standard] + members.sorted { $0.key < $1.key }.map { Self(partition: $0.key, nodes: $0.value) }
   }
 
   /// The allocated, idle, other and total amounts, separated by slashes.
-  fileprivate func counts(_ length: Int, _ amounts: (Reeve_Api_V1_Node) -> (used: Int, total: Int)) -> String {
+  fileprivate func counts(_ length: Int, _ amounts: (Reeve_Api_V1_Node) -> (used: Int, total: Int)) -> String
+  {
     var counts = [0, 0, 0, 0]
     for node in nodes {
       let (used, total) = amounts(node)
@@ -72,7 +82,10 @@ struct NodeField: Sendable {
   }
 
   private static let all: [Self] = [
-    Self("PARTITION P Partition", .summary { $0.partition + ($0.partition == SlurmVariable.defaultPartition ? "*" : "") }),
+    Self(
+      "PARTITION P Partition",
+      .summary { $0.partition + ($0.partition == SlurmVariable.defaultPartition ? "*" : "") }
+    ),
     Self("PARTITION R PartitionName", .summary { $0.partition }),
     Self("NODES D Nodes", .summary { String($0.nodes.count) }),
     Self("NODELIST N NodeList", .summary { HostList.compress($0.nodes.map(\.name)) }),
@@ -80,13 +93,19 @@ struct NodeField: Sendable {
     Self("NODES(A/I/O/T) F NodeAIOT", .summary { $0.counts(4) { ($0.usedCPUs.signum(), 1) } }),
     Self("CPUS(A/I/O/T) C CPUsState", .summary { $0.counts(4) { ($0.usedCPUs, $0.cpus) } }),
     Self("HOSTNAMES n NodeHost", .text { $0.name }),
-    Self("NODE_ADDR o NodeAddr", .text { $0.address.split(separator: ":").dropLast().joined(separator: ":") }),
+    Self(
+      "NODE_ADDR o NodeAddr",
+      .text { $0.address.split(separator: ":").dropLast().joined(separator: ":") }
+    ),
     Self("STATE t StateCompact", .text { $0.slurmState.short }),
     Self("STATE T StateLong", .text { $0.slurmState.long }),
     Self("STATECOMPLETE StateComplete", .text { $0.slurmState.flags }),
     Self("REASON E Reason", .text { $0.problem.nonEmpty ?? ($0.drained ? "drained" : "none") }),
     Self("GRES G Gres", .text { $0.genericResources($0.customResources) }),
-    Self("GRES_USED GresUsed", .text { $0.genericResources($0.customResources.merging($0.freeCustomResources) { $0 - $1 }) }),
+    Self(
+      "GRES_USED GresUsed",
+      .text { $0.genericResources($0.customResources.merging($0.freeCustomResources) { $0 - $1 }) }
+    ),
     Self("AVAIL_FEATURES f Features", .text { $0.features }),
     Self("ACTIVE_FEATURES b features_act", .text { $0.features }),
     Self("S:C:T z SocketCoreThread", .text { "\($0.cpus):1:1" }),
@@ -111,7 +130,8 @@ extension Reeve_Api_V1_Node {
   var usedCPUs: Int { runningTaskCount == 0 ? 0 : min(cpus, Int((total.cpus - free.cpus).rounded(.up))) }
 
   var slurmState: (short: String, long: String, flags: String) {
-    let (short, long) = usedCPUs == 0 ? ("idle", "idle") : usedCPUs < cpus ? ("mix", "mixed") : ("alloc", "allocated")
+    let (short, long) =
+      usedCPUs == 0 ? ("idle", "idle") : usedCPUs < cpus ? ("mix", "mixed") : ("alloc", "allocated")
     return switch state {
     case .up: (short, long, long)
     case .lost: ("down*", "down*", "down+not_responding")
@@ -121,7 +141,9 @@ extension Reeve_Api_V1_Node {
   }
 
   /// `--constraint=NAME` requires the attribute `NAME=yes`.
-  fileprivate var features: String { attributes.filter { $0.value == "yes" }.keys.sorted().joined(separator: ",").nonEmpty ?? "(null)" }
+  fileprivate var features: String {
+    attributes.filter { $0.value == "yes" }.keys.sorted().joined(separator: ",").nonEmpty ?? "(null)"
+  }
 
   fileprivate func genericResources(_ counts: [String: Int64]) -> String {
     counts.map { "\($0.key):\($0.value)" }.sorted().joined(separator: ",").nonEmpty ?? "(null)"

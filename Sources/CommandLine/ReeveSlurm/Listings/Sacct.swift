@@ -9,11 +9,14 @@ enum Sacct: SlurmCommand {
   enum Option: String, GetoptOption {
     case accounts = "accounts|A=", allUsers = "allusers|a", array, brief = "brief|b", delimiter = "delimiter="
     case end = "endtime|E=", format = "format|fields|o=", helpFormat = "helpformat|e", jobs = "jobs|j="
-    case long = "long|l", name = "name=", noConvert = "noconvert", nodes = "nodelist|N=", noHeader = "noheader|n"
-    case parsable = "parsable|p", parsable2 = "parsable2|P", partition = "partition|r=", start = "starttime|S="
+    case long = "long|l", name = "name=", noConvert = "noconvert", nodes = "nodelist|N=", noHeader =
+      "noheader|n"
+    case parsable = "parsable|p", parsable2 = "parsable2|P", partition = "partition|r=", start =
+      "starttime|S="
     case states = "state|s=", units = "units=", users = "user|uid|u="
     // These change nothing with one cluster and without steps.
-    case allocations = "allocations|X", allClusters = "allclusters|L|local|federation", clusters = "clusters|M="
+    case allocations = "allocations|X", allClusters = "allclusters|L|local|federation", clusters =
+      "clusters|M="
     case expandPatterns = "expand-patterns"
   }
 
@@ -22,7 +25,9 @@ enum Sacct: SlurmCommand {
   static func run(_ arguments: GetoptArguments<Option>, on cluster: SlurmCluster) async throws -> Int32 {
     guard !arguments.has(.helpFormat) else {
       for (i, name) in JobField.all.flatMap(\.accountingNames).sorted().enumerated() {
-        StandardOutput.write((i == 0 ? "" : i % 4 == 0 ? "\n" : " ") + name + repeatElement(" ", count: 19 - name.count))
+        StandardOutput.write(
+          (i == 0 ? "" : i % 4 == 0 ? "\n" : " ") + name + repeatElement(" ", count: 19 - name.count)
+        )
       }
       StandardOutput.line("")
       return 0
@@ -56,11 +61,15 @@ enum Sacct: SlurmCommand {
     (selection.partitions, selection.accounts) = (arguments.list(.partition), arguments.list(.accounts))
     selection.nodes = try arguments[.nodes].map { try HostList.expand($0) } ?? []
     selection.states = try SlurmState.all(named: arguments.list(.states))
-    if let start = arguments[.start] ?? (arguments.has(.jobs) ? nil : "today") { selection.since = try seconds(at: start) }
+    if let start = arguments[.start] ?? (arguments.has(.jobs) ? nil : "today") {
+      selection.since = try seconds(at: start)
+    }
     // With `now`, a job must be listed even if the master's clock is ahead.
     if let end = arguments[.end], end.lowercased() != "now" { selection.until = try seconds(at: end) }
     guard selection.since <= selection.until ?? .max else {
-      throw SlurmError("Start time (\(arguments[.start] ?? "today")) requested is after end time (\(arguments[.end] ?? ""))")
+      throw SlurmError(
+        "Start time (\(arguments[.start] ?? "today")) requested is after end time (\(arguments[.end] ?? ""))"
+      )
     }
     return selection
   }
@@ -77,10 +86,15 @@ enum Sacct: SlurmCommand {
       var fields = tm()
       localtime_r(&now, &fields)
       (fields.tm_hour, fields.tm_min, fields.tm_sec, fields.tm_isdst) = (0, 0, 0, -1)
-      if text.withCString({ strptime($0, format, &fields)?.pointee == 0 }) { return Int64(max(0, mktime(&fields))) }
+      if text.withCString({ strptime($0, format, &fields)?.pointee == 0 }) {
+        return Int64(max(0, mktime(&fields)))
+      }
     }
-    let (isPast, clock) = (text.lowercased().hasPrefix("now-"), WallTime(microseconds: Int64(now) * 1_000_000))
-    guard let later = try? BeginTime.parse(isPast ? "now+" + text.dropFirst(4) : text, field: "", now: clock) else {
+    let (isPast, clock) = (
+      text.lowercased().hasPrefix("now-"), WallTime(microseconds: Int64(now) * 1_000_000)
+    )
+    guard let later = try? BeginTime.parse(isPast ? "now+" + text.dropFirst(4) : text, field: "", now: clock)
+    else {
       throw SlurmError(verbatim: "Invalid time specification (pos=0): \(text)")
     }
     return (isPast ? 2 * clock.microseconds - later.microseconds : later.microseconds) / 1_000_000
@@ -92,7 +106,9 @@ enum Sacct: SlurmCommand {
     if arguments.has(.long) || fields.hasField("all") { fields = known.map(\.name) }
     if fields.isEmpty {
       let format = try ProcessEnvironment.value(of: "SACCT_FORMAT")
-      fields = [format?.replacing(",", with: " ") ?? "JobID JobName Partition Account AllocCPUS State ExitCode"]
+      fields = [
+        format?.replacing(",", with: " ") ?? "JobID JobName Partition Account AllocCPUS State ExitCode"
+      ]
     }
     let delimiter = arguments[.delimiter] ?? "|"
     let last = arguments.has(.parsable2) ? "" : arguments.has(.parsable) ? delimiter : nil

@@ -1,3 +1,4 @@
+import GRPCCore
 import ReeveAPI
 import ReeveClient
 import ReeveJobFile
@@ -21,19 +22,35 @@ enum Sacctmgr: SlurmCommand {
   static func run(_ arguments: GetoptArguments<Option>, on cluster: SlurmCluster) async throws -> Int32 {
     let (verb, word) = (arguments.operands.first ?? "", arguments.operands.dropFirst().first ?? "")
     _ = try Scontrol.keyword(verb, among: ["list", "show"], or: "invalid keyword: \(verb)")
-    let entity = try Scontrol.keyword(word, among: formats.keys.sorted(), or: "No valid entity in list command")
+    let entity = try Scontrol.keyword(
+      word,
+      among: formats.keys.sorted(),
+      or: "No valid entity in list command"
+    )
     var lists: [String: [String]] = [:]
     for word in arguments.operands.dropFirst(2) where !["where", "withassoc"].hasField(word) {
       let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
       let name = parts.count == 1 || ["name", "names"].hasField(parts[0]) ? entity : parts[0]
-      let key = try Scontrol.keyword(name, among: ["accounts", "format", "users"], or: "Unknown condition: \(word)")
+      let key = try Scontrol.keyword(
+        name,
+        among: ["accounts", "format", "users"],
+        or: "Unknown condition: \(word)"
+      )
       lists[key, default: []] += parts[parts.count - 1].split(separator: ",").map(String.init)
     }
     let last = arguments.has(.parsable2) ? "" : arguments.has(.parsable) ? "|" : nil
-    let list = try AssociationList(fields: lists["format"] ?? [formats[entity, default: ""]], lastSeparator: last)
+    let list = try AssociationList(
+      fields: lists["format"] ?? [formats[entity, default: ""]],
+      lastSeparator: last
+    )
     let rows =
       ["clusters", "qos"].contains(entity)
-      ? [[:]] : try await AssociationList.rows(users: lists["users"] ?? [], accounts: lists["accounts"] ?? [], on: cluster)
+      ? [[:]]
+      : try await AssociationList.rows(
+        users: lists["users"] ?? [],
+        accounts: lists["accounts"] ?? [],
+        on: cluster
+      )
     list.write(rows, hasHeader: !arguments.has(.noHeader))
     return 0
   }
@@ -52,7 +69,8 @@ enum Sshare: SlurmCommand {
     if let word = arguments.operands.first { throw SlurmError("Unrecognized option: \(word)") }
     let list = try AssociationList(
       fields: arguments.has(.format) ? arguments.list(.format) : ["Account%-20 User"],
-      lastSeparator: arguments.has(.parsable2) ? "" : arguments.has(.parsable) ? "|" : nil)
+      lastSeparator: arguments.has(.parsable2) ? "" : arguments.has(.parsable) ? "|" : nil
+    )
     let users = arguments.has(.users) ? arguments.list(.users) : [try await cluster.client().connection.user]
     let rows = try await AssociationList.rows(users: users, accounts: arguments.list(.accounts), on: cluster)
     list.write(rows, hasHeader: !arguments.has(.noHeader))
@@ -63,7 +81,8 @@ enum Sshare: SlurmCommand {
 /// A table of users with the roles that they may have.
 private struct AssociationList {
   private static let defaults = [
-    "Account": "", "Cluster": SlurmVariable.clusterName, "DefaultAccount": "", "Name": JobField.qos, "Partition": "",
+    "Account": "", "Cluster": SlurmVariable.clusterName, "DefaultAccount": "", "Name": JobField.qos,
+    "Partition": "",
     "QOS": JobField.qos, "User": "",
   ]
   private let table: SlurmTable<String>
@@ -78,18 +97,22 @@ private struct AssociationList {
   }
 
   /// A cluster that ignores accounts has no rows. Snakemake then accepts each account, as `sbatch` does.
-  static func rows(users: [String], accounts: [String], on cluster: SlurmCluster) async throws -> [[String: String]] {
+  static func rows(users: [String], accounts: [String], on cluster: SlurmCluster) async throws -> [[String:
+    String]]
+  {
     let client = try await cluster.client()
-    let roles: [String] = try await client.allPages { token, services in
-      let page = try await services.cluster.listRoles(.with { $0.pageToken = token }, options: services.options)
-      return (page.roles.map(\.name), page.nextPageToken)
-    }
+    let roles = try await ClusterInventory.roles(client)
     guard roles.contains(where: { $0 != "batch" && $0 != "default" }) else { return [] }
     var known: [Reeve_Api_V1_User] = []
-    for name in users { known.append(try await client.call { try await $0.cluster.getUser(.with { $0.name = name }) }) }
+    for name in users {
+      known.append(try await client.call { try await $0.cluster.getUser(.with { $0.name = name }) })
+    }
     if users.isEmpty {
       known = try await client.allPages { token, services in
-        let page = try await services.cluster.listUsers(.with { $0.pageToken = token }, options: services.options)
+        let page = try await services.cluster.listUsers(
+          .with { $0.pageToken = token },
+          options: services.options
+        )
         return (page.users, page.nextPageToken)
       }
     }

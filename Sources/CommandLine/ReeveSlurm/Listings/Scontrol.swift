@@ -1,3 +1,4 @@
+import GRPCCore
 import ReeveAPI
 import ReeveClient
 import ReeveConsole
@@ -12,7 +13,9 @@ enum Scontrol: SlurmCommand {
     case all = "all|a|details|d|hide|local|quiet|Q|verbose|v", clusters = "clusters|M="
   }
 
-  private static let entities = ["config", "hostlist", "hostlistsorted", "hostnames", "jobs", "jobid", "nodes", "partitions"]
+  private static let entities = [
+    "config", "hostlist", "hostlistsorted", "hostnames", "jobs", "jobid", "nodes", "partitions",
+  ]
   private static let verbs = ["show", "ping", "version"] + ScontrolChange.verbs
   static let usage = "[OPTIONS] \(verbs.joined(separator: "|")) ..."
 
@@ -31,13 +34,15 @@ enum Scontrol: SlurmCommand {
 
   /// Completes a word of at least three letters in any case. The shortest keyword wins.
   static func keyword(_ word: String, among keywords: [String], or problem: String) throws -> String {
-    guard word.count >= 3, let match = keywords.filter({ $0.hasPrefix(word.lowercased()) }).min(by: { $0.count < $1.count })
+    guard word.count >= 3,
+      let match = keywords.filter({ $0.hasPrefix(word.lowercased()) }).min(by: { $0.count < $1.count })
     else { throw SlurmError(verbatim: "\(problem)\nReeve supports: \(keywords.joined(separator: ", "))") }
     return match
   }
 
   private static func show(_ operands: [String], isOneLine: Bool, on cluster: SlurmCluster) async throws {
-    let words = (operands.first ?? "").split(separator: "=", maxSplits: 1).map(String.init) + operands.dropFirst()
+    let words =
+      (operands.first ?? "").split(separator: "=", maxSplits: 1).map(String.init) + operands.dropFirst()
     guard words.count <= 2 else { throw SlurmError(verbatim: "too many arguments for keyword:show") }
     let (word, name) = (words.first ?? "", words.dropFirst().first)
     func write(_ lines: [String]) {
@@ -66,14 +71,18 @@ enum Scontrol: SlurmCommand {
   private static func showConfiguration() throws {
     let settings: KeyValuePairs = [
       "AccountingStorageType": "accounting_storage/slurmdbd", "ClusterName": SlurmVariable.clusterName,
-      "DependencyParameters": "kill_invalid_depend", "GresTypes": "gpu", "JobRequeue": "1", "KillWait": "30 sec",
+      "DependencyParameters": "kill_invalid_depend", "GresTypes": "gpu", "JobRequeue": "1",
+      "KillWait": "30 sec",
       "MaxArraySize": "100001", "MinJobAge": "\(SlurmSelection.endedAgeMax) sec",
-      "ProctrackType": "proctrack/cgroup", "SchedulerType": "sched/backfill", "SelectType": "select/cons_tres",
+      "ProctrackType": "proctrack/cgroup", "SchedulerType": "sched/backfill",
+      "SelectType": "select/cons_tres",
       "SelectTypeParameters": "CR_CPU_MEMORY", "SLURM_VERSION": SlurmProgram.version,
     ]
     let style = try SlurmStyle(.scontrol)
     StandardOutput.line("Configuration data as of \(style.time(style.now))")
-    for (key, value) in settings { StandardOutput.line("\(key)\(String(repeating: " ", count: 24 - key.count))= \(value)") }
+    for (key, value) in settings {
+      StandardOutput.line("\(key)\(String(repeating: " ", count: 24 - key.count))= \(value)")
+    }
   }
 
   /// The lines of a job after the first. Braces enclose the name of a field. A line is left out if it has no value.
@@ -86,7 +95,9 @@ enum Scontrol: SlurmCommand {
     "StdErr={StdErr}", "StdOut={StdOut}", "TresPerNode={b}",
   ]
 
-  private static func showJobs(_ list: String?, in client: ClusterClient, _ write: ([String]) -> Void) async throws {
+  private static func showJobs(_ list: String?, in client: ClusterClient, _ write: ([String]) -> Void)
+    async throws
+  {
     var selection = SlurmSelection(needsDetails: true)
     selection.ids = try SlurmJobID.all(in: list.map { [$0] } ?? []) { _ in Squeue.unknownJob }
     selection.includeRecent()
@@ -104,33 +115,48 @@ enum Scontrol: SlurmCommand {
     }
   }
 
-  private static func template<Field>(_ line: String, _ field: (String) throws -> Field) rethrows -> [(text: String, field: Field?)] {
+  private static func template<Field>(_ line: String, _ field: (String) throws -> Field) rethrows -> [(
+    text: String, field: Field?
+  )] {
     try line.split(separator: "}").map { part in
       let words = part.split(separator: "{").map(String.init)
       return (words[0], try words.dropFirst().first.map(field))
     }
   }
 
-  private static func showNodes(_ list: String?, of partitions: [PartitionNodes], _ write: ([String]) -> Void) throws {
-    let members = partitions.flatMap { group in group.nodes.map { PartitionNodes(partition: group.partition, nodes: [$0]) } }
+  private static func showNodes(_ list: String?, of partitions: [PartitionNodes], _ write: ([String]) -> Void)
+    throws
+  {
+    let members = partitions.flatMap { group in
+      group.nodes.map { PartitionNodes(partition: group.partition, nodes: [$0]) }
+    }
     let byName = Dictionary(grouping: members) { $0.nodes[0].name }
     let lines = try [
       "AvailableFeatures={f}", "ActiveFeatures={b}", "Gres={G}", "NodeAddr={o} NodeHostName={n}",
-      "RealMemory={m} AllocMem={AllocMem} FreeMem={e} Sockets={X} Boards=1", "CfgTRES=cpu={c},mem={m}M,billing={c}",
+      "RealMemory={m} AllocMem={AllocMem} FreeMem={e} Sockets={X} Boards=1",
+      "CfgTRES=cpu={c},mem={m}M,billing={c}",
     ].map { try template($0, NodeField.init(named:)) }
     for name in try list.map({ try HostList.expand($0) }) ?? byName.keys.sorted() {
       guard let groups = byName[name] else { throw SlurmError(verbatim: "Node \(name) not found") }
       let node = groups[0].nodes[0]
-      let texts = lines.map { parts in parts.map { $0.text + ($0.field?.text(of: groups[0]) ?? "") }.joined() }
-      write([
-        "NodeName=\(name) CoresPerSocket=1", "CPUAlloc=\(node.usedCPUs) CPUEfctv=\(node.cpus) CPUTot=\(node.cpus)",
-        "State=\(node.slurmState.flags.uppercased()) ThreadsPerCore=1",
-        "Partitions=\(groups.map(\.partition).joined(separator: ","))",
-      ] + texts)
+      let texts = lines.map { parts in parts.map { $0.text + ($0.field?.text(of: groups[0]) ?? "") }.joined()
+      }
+      write(
+        [
+          "NodeName=\(name) CoresPerSocket=1",
+          "CPUAlloc=\(node.usedCPUs) CPUEfctv=\(node.cpus) CPUTot=\(node.cpus)",
+          "State=\(node.slurmState.flags.uppercased()) ThreadsPerCore=1",
+          "Partitions=\(groups.map(\.partition).joined(separator: ","))",
+        ] + texts
+      )
     }
   }
 
-  private static func showPartitions(_ name: String?, of partitions: [PartitionNodes], _ write: ([String]) -> Void) throws {
+  private static func showPartitions(
+    _ name: String?,
+    of partitions: [PartitionNodes],
+    _ write: ([String]) -> Void
+  ) throws {
     let groups = partitions.filter { name == nil || $0.partition == name }
     if groups.isEmpty { throw SlurmError(verbatim: "Partition \(name ?? "") not found") }
     for group in groups {

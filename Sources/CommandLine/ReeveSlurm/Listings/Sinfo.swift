@@ -82,7 +82,8 @@ enum Sinfo: SlurmCommand {
       case (true, true): "%\(node)N %.6D %.\(partition)P %.11T %4c %.8z %.6m %.8d %.6w %.8f %20E"
       case (true, false): "%\(node)N %.6D %.\(partition)P %6t"
       case (false, true): "%\(partition)P %.5a %.10l %.10s %.4r %.8h %.10g %.6D %.11T %N"
-      case (false, false): try ProcessEnvironment.value(of: "SINFO_FORMAT") ?? "%\(partition)P %.5a %.10l %.6D %.6t %N"
+      case (false, false):
+        try ProcessEnvironment.value(of: "SINFO_FORMAT") ?? "%\(partition)P %.5a %.10l %.6D %.6t %N"
       }
     return try SlurmTable(letters: arguments[.format] ?? usual, column: column)
   }

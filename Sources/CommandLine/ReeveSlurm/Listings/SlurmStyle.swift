@@ -19,7 +19,9 @@ struct SlurmStyle: Sendable {
     var clock = timeval()
     gettimeofday(&clock, nil)
     (self.command, now) = (command, Int64(clock.tv_sec * 1_000_000 + clock.tv_usec))
-    if let format = try ProcessEnvironment.value(of: "SLURM_TIME_FORMAT"), format.contains("%") { timeFormat = format }
+    if let format = try ProcessEnvironment.value(of: "SLURM_TIME_FORMAT"), format.contains("%") {
+      timeFormat = format
+    }
   }
 
   /// The line before a long list.
@@ -33,7 +35,9 @@ struct SlurmStyle: Sendable {
   func duration(_ span: Int64) -> String {
     func padded(_ number: Int64) -> String { number < 10 ? "0" + String(number) : String(number) }
     let total = span / 1_000_000
-    let (days, hours, minutes, seconds) = (total / 86_400, total / 3_600 % 24, total / 60 % 60, padded(total % 60))
+    let (days, hours, minutes, seconds) = (
+      total / 86_400, total / 3_600 % 24, total / 60 % 60, padded(total % 60)
+    )
     if days > 0 { return "\(days)-\(padded(hours)):\(padded(minutes)):\(seconds)" }
     if command != .squeue { return "\(padded(hours)):\(padded(minutes)):\(seconds)" }
     return hours > 0 ? "\(hours):\(padded(minutes)):\(seconds)" : String(minutes) + ":" + seconds
@@ -49,7 +53,9 @@ struct SlurmStyle: Sendable {
   func size(_ bytes: Int64, in usualUnit: Character? = nil) -> String {
     guard bytes > 0 else { return "0" }
     let kibibytes = (bytes + 1_023) >> 10
-    let power = (unit ?? usualUnit).flatMap(Self.units.firstIndex) ?? min(keepsUnits ? 1 : 4, kibibytes.trailingZeroBitCount / 10)
+    let power =
+      (unit ?? usualUnit).flatMap(Self.units.firstIndex)
+      ?? min(keepsUnits ? 1 : 4, kibibytes.trailingZeroBitCount / 10)
     let scale = Int64(1) << (10 * power)
     guard kibibytes % scale != 0 else { return "\(kibibytes / scale)\(Self.units[power])" }
     let hundredths = (kibibytes * 100 + scale / 2) / scale

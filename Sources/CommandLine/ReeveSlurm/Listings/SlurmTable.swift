@@ -57,7 +57,9 @@ struct SlurmTable<Field> {
   ///   - separators: the texts between the fields and after the last one. `nil`: the fields are aligned.
   ///   - column: returns the column of a name, with its usual width.
   /// - Throws: if a name or a width is invalid.
-  init(fields: [String], separators: (between: String, last: String)?, column: (String) throws -> Column) throws {
+  init(fields: [String], separators: (between: String, last: String)?, column: (String) throws -> Column)
+    throws
+  {
     for item in fields.flatMap({ $0.split(whereSeparator: \.isWhitespace) }) {
       let parts = item.split(separator: "%", maxSplits: 1)
       var next = try column(String(parts.first ?? item))
@@ -115,7 +117,9 @@ extension Array {
     var sorted = [Int](indices)
     for key in order.split(separator: ",").reversed() {
       let texts = map(try field(String(key.drop { $0 == "-" || $0 == "+" })))
-      let (values, isDescending) = (texts.map { ($0.first?.isNumber == true ? $0.utf8.count : Int.max, $0) }, key.first == "-")
+      let (values, isDescending) = (
+        texts.map { ($0.first?.isNumber == true ? $0.utf8.count : Int.max, $0) }, key.first == "-"
+      )
       sorted.sort { isDescending ? values[$0] > values[$1] : values[$0] < values[$1] }
     }
     return sorted.map { self[$0] }

@@ -7,7 +7,8 @@ import ReeveJobFile
 enum Squeue: SlurmCommand {
   enum Option: String, GetoptOption {
     case account = "account|A=", array = "array|r", format = "format|o=", longFormat = "Format|O="
-    case iterate = "iterate|i=", jobs = "jobs|j?", long = "long|l", me, name = "name|n=", noConvert = "noconvert"
+    case iterate = "iterate|i=", jobs = "jobs|j?", long = "long|l", me, name = "name|n=", noConvert =
+      "noconvert"
     case nodes = "nodelist|nodes|w=", noHeader = "noheader|h", partition = "partitions|p=", qos = "qos|q="
     case sort = "sort|S=", start, states = "states|t=", users = "users|u="
     // Reeve has one cluster, and hides no partitions.
@@ -21,7 +22,9 @@ enum Squeue: SlurmCommand {
     let table = try table(for: arguments)
     var selection = try selection(for: arguments)
     let interval = arguments[.iterate].map { UInt32($0) ?? 0 }
-    guard interval != 0 else { throw SlurmError("invalid --iterate=\(arguments[.iterate] ?? ""): use seconds") }
+    guard interval != 0 else {
+      throw SlurmError("invalid --iterate=\(arguments[.iterate] ?? ""): use seconds")
+    }
     selection.needsDetails = table.columns.contains(where: \.field.needsDetails)
     let client = try await cluster.client()
     if arguments.has(.me) { selection.users = [client.connection.user] }
@@ -35,7 +38,8 @@ enum Squeue: SlurmCommand {
         if try await known.jobs(in: client).isEmpty { throw unknownJob }
       }
       if arguments.has(.qos), !arguments.list(.qos).contains(JobField.qos) { jobs = [] }
-      jobs = try jobs.sorted(byLetters: arguments[.sort] ?? (arguments.has(.start) ? "S" : "P,t,-p")) { letter in
+      jobs = try jobs.sorted(byLetters: arguments[.sort] ?? (arguments.has(.start) ? "S" : "P,t,-p")) {
+        letter in
         let field = try JobField(named: ["p": "Q", "i": "F"][letter] ?? letter)
         var exact = style
         exact.unit = "K"
@@ -54,7 +58,9 @@ enum Squeue: SlurmCommand {
 
   private static func selection(for arguments: GetoptArguments<Option>) throws -> SlurmSelection {
     // The list after `--jobs` is optional, so it can be an operand.
-    if let word = arguments.operands.first, !arguments.has(.jobs) { throw SlurmError("Unrecognized option: \(word)") }
+    if let word = arguments.operands.first, !arguments.has(.jobs) {
+      throw SlurmError("Unrecognized option: \(word)")
+    }
     var selection = SlurmSelection()
     let lists = arguments.entries.filter { $0.option == .jobs && !$0.value.isEmpty }.map(\.value)
     selection.ids = try SlurmJobID.all(in: lists + arguments.operands) { SlurmError("Invalid job id: \($0)") }
@@ -72,11 +78,16 @@ enum Squeue: SlurmCommand {
     func column(_ name: String) throws -> SlurmTable<JobField>.Column {
       let field = try JobField(named: name)
       // A duration without its end would be another duration.
-      return .init(field: field, title: field.queueNames[0], cutMark: field.queueNames[0].hasPrefix("TIME") ? nil : "")
+      return .init(
+        field: field,
+        title: field.queueNames[0],
+        cutMark: field.queueNames[0].hasPrefix("TIME") ? nil : ""
+      )
     }
     if let format = arguments[.format] { return try SlurmTable(letters: format, column: column) }
     if let format = arguments[.longFormat] { return try SlurmTable(names: format, column: column) }
-    let rest = arguments.has(.start) ? "%.2t %.19S %.6D %20Y" : arguments.has(.long) ? "%.8T %.10M %.9l %.6D" : nil
+    let rest =
+      arguments.has(.start) ? "%.2t %.19S %.6D %20Y" : arguments.has(.long) ? "%.8T %.10M %.9l %.6D" : nil
     if rest == nil, let format = try ProcessEnvironment.value(of: "SQUEUE_FORMAT") {
       return try SlurmTable(letters: format, column: column)
     }

@@ -22,7 +22,7 @@ package struct ClusterInventory: Sendable {
     self.pools = try await pools.filter { !$0.removed }.map(\.spec)
   }
 
-  private static func roles(_ client: ClusterClient) async throws -> [String] {
+  static func roles(_ client: ClusterClient) async throws -> [String] {
     try await client.allPages { token, services in
       let page = try await services.cluster.listRoles(
         .with { $0.pageToken = token },

@@ -26,7 +26,7 @@ final class ArchiveFile: Sendable {
   private static let owners = Mutex<[String: ObjectIdentifier]>([:])
 
   /// Raise the first number if the tables change.
-  private static let version = 4_000 + Int64(snapshotContentVersion)
+  private static let version = 5_000 + Int64(snapshotContentVersion)
   /// Each connection has a cache of 2 MB.
   private static let idleReadersMax = 2
 
@@ -38,7 +38,7 @@ final class ArchiveFile: Sendable {
     CREATE TABLE jobs(
       number INTEGER PRIMARY KEY, user TEXT, id TEXT, name TEXT, state TEXT, submitted INTEGER, ended INTEGER,
       reasons INTEGER, file_id TEXT, last_use INTEGER, is_current INTEGER, progress BLOB, bytes INTEGER,
-      checksum INTEGER);
+      checksum INTEGER, summary_checksum INTEGER, summary BLOB);
     CREATE INDEX jobs_bytes ON jobs(user, last_use, bytes);
     CREATE INDEX jobs_user ON jobs(user);
     CREATE INDEX jobs_id ON jobs(id);

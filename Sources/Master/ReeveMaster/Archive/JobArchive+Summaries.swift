@@ -12,15 +12,15 @@ extension JobArchive {
   private static let summaryBytesMax = 8 << 10
   private static let summaryBatch = 400
 
-  /// `nil`: the job is too large.
-  static func summary(of row: ArchiveRow, history: FileHistory) throws -> [UInt8]? {
-    guard row.progress.counts.total <= summaryTasksMax else { return nil }
+  /// Empty: the job is too large.
+  static func summary(of row: ArchiveRow, history: FileHistory) throws -> [UInt8] {
+    guard row.progress.counts.total <= summaryTasksMax else { return [] }
     var (query, message) = (SpanQuery(), Reeve_Api_V1_StreamRecordsResponse())
     query.since = WallTime.none
     let page = ArchivedSpans(row.job).page(for: query)
     message.records = try .init(page.spans, history: history)
     let bytes: [UInt8] = try message.serializedBytes()
-    return page.next == nil && bytes.count <= summaryBytesMax ? bytes : nil
+    return page.next == nil && bytes.count <= summaryBytesMax ? bytes : []
   }
 
   /// The lowest number of the jobs that may have ended at a time or later. `nil`: none has.
@@ -48,14 +48,26 @@ extension JobArchive {
     return try read { database in
       var jobs: [(JobNumber, [UInt8]?)] = []
       let numbers: [Int64] = try database.rows(sql, values) { row in
-        let (number, submitted, ended) = (row.integer(0), WallTime(microseconds: row.integer(3)), WallTime(microseconds: row.integer(4)))
-        if !forgotten.contains(number), query.admits(user: row.text(1), name: row.text(2), submitted: submitted, ended: ended) {
+        let (number, submitted, ended) = (
+          row.integer(0), WallTime(microseconds: row.integer(3)), WallTime(microseconds: row.integer(4))
+        )
+        if !forgotten.contains(number),
+          query.admits(user: row.text(1), name: row.text(2), submitted: submitted, ended: ended)
+        {
           let bytes = row.blob(5)
-          jobs.append((JobNumber(.init(clamping: number)), !bytes.isEmpty && Self.checksum(bytes) == row.integer(6) ? bytes : nil))
+          jobs.append(
+            (
+              JobNumber(.init(clamping: number)),
+              !bytes.isEmpty && Self.checksum(bytes) == row.integer(6) ? bytes : nil
+            )
+          )
         }
         return number
       }
-      return (jobs, numbers.count < Self.summaryBatch ? nil : numbers.last.map { JobNumber(.init(clamping: $0 + 1)) })
+      return (
+        jobs,
+        numbers.count < Self.summaryBatch ? nil : numbers.last.map { JobNumber(.init(clamping: $0 + 1)) }
+      )
     }
   }
 }

@@ -204,7 +204,7 @@ final class JobArchive: Sendable {
     for row in rows {
       let position = UInt64(row.job.number.rawValue)
       let number = Value(position)
-      try Self.describe(row) { try statements.add($0, $1) }
+      try Self.describe(row, summary: Self.summary(of: row, history: history)) { try statements.add($0, $1) }
       let record = try codec.encode(encodeArchivedJob(row.job), position: position)
       try statements.add("INSERT INTO records VALUES(?, ?)", [number], blobs: [record])
       for range in row.tasks {
@@ -232,7 +232,8 @@ final class JobArchive: Sendable {
   }
 
   /// Passes the statements for the rows that find and list a job to `run`. They replace all rows of the job.
-  static func describe(_ row: ArchiveRow, run: (String, [Value]) throws -> Void) throws {
+  static func describe(_ row: ArchiveRow, summary: [UInt8] = [], run: (String, [Value]) throws -> Void) throws
+  {
     var job = row.progress
     if !row.job.parts[0].job.spec.files.isDeleted { job.keptUntil = job.ended }
     let (number, progress): (Value, [UInt8]) = (
@@ -243,14 +244,15 @@ final class JobArchive: Sendable {
       number, .text(job.user), .text(job.id.text), .text(job.name), .text(job.shown),
       .integer(job.submitted.microseconds), .integer(job.ended.microseconds), Value(job.reasons.rawValue),
       .text(row.fileID.text), .integer(row.lastUse.microseconds), .blob(progress),
-      .integer(checksum(progress + texts.utf8)),
+      .integer(checksum(progress + texts.utf8)), .integer(checksum(summary)), .blob(summary),
     ]
-    try run("REPLACE INTO jobs VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 1, ?, 0, ?)", columns)
+    try run("REPLACE INTO jobs VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 1, ?, 0, ?, ?, ?)", columns)
     for name in row.names { try run("REPLACE INTO names VALUES(?, ?)", [number, .text(name)]) }
   }
 
   static let measureJob = """
-    UPDATE jobs SET bytes = \(rowBytes) + length(progress) + (SELECT length(frame) FROM records WHERE job = ?1)
+    UPDATE jobs SET bytes = \(rowBytes) + length(progress) + coalesce(length(summary), 0)
+      + (SELECT length(frame) FROM records WHERE job = ?1)
       + (SELECT coalesce(sum(\(rowBytes) + length(frame) + coalesce(length(frame_with_files), 0)), 0)
         FROM results WHERE job = ?1) WHERE number = ?1
     """

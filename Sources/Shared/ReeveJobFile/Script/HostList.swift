@@ -5,7 +5,10 @@ package enum HostList {
   /// Lists the names in their order. `limit` keeps a short text from filling the memory.
   package static func expand(_ text: String, limit: Int = 1_000_000) throws(Refusal) -> [String] {
     let invalid = Refusal(
-      .invalid, "invalid node list \(text.quoted)", hint: "use a form such as n1,n[3-5], with at most \(limit) nodes")
+      .invalid,
+      "invalid node list \(text.quoted)",
+      hint: "use a form such as n1,n[3-5], with at most \(limit) nodes"
+    )
     var (names, beginnings, unparsed) = ([String](), [""], (text + ",")[...])
     while let character = unparsed.popFirst() {
       if character == "," || character.isWhitespace {
@@ -31,15 +34,20 @@ package enum HostList {
     for name in names {
       let digits = String(name.reversed().prefix(9).prefix { $0.isASCII && $0.isNumber }.reversed())
       let (stem, i) = (name.dropLast(digits.count), groups.count - 1)
-      guard !digits.isEmpty, groups.last?.stem == stem, let range = groups[i].ranges.last, let last = Int(range.last) else {
+      guard !digits.isEmpty, groups.last?.stem == stem, let range = groups[i].ranges.last,
+        let last = Int(range.last)
+      else {
         groups.append((stem, [(digits, digits)]))
         continue
       }
-      let first = padded(last + 1, to: range.first.count) == digits ? groups[i].ranges.removeLast().first : digits
+      let first =
+        padded(last + 1, to: range.first.count) == digits ? groups[i].ranges.removeLast().first : digits
       groups[i].ranges.append((first, digits))
     }
     return groups.map { stem, ranges -> String in
-      let list = ranges.map { $0.first == $0.last ? $0.first : "\($0.first)-\($0.last)" }.joined(separator: ",")
+      let list = ranges.map { $0.first == $0.last ? $0.first : "\($0.first)-\($0.last)" }.joined(
+        separator: ","
+      )
       return list.allSatisfy(\.isNumber) ? "\(stem)\(list)" : "\(stem)[\(list)]"
     }.joined(separator: ",")
   }

@@ -32,7 +32,11 @@ extension PublicMethod {
         } while !token.isEmpty
       },
       .serverStream(TaskRPC.StreamRecords.descriptor, .view) {
-        (request: Reeve_Api_V1_StreamRecordsRequest, call, writer: ResponseWriter<Reeve_Api_V1_StreamRecordsResponse>) in
+        (
+          request: Reeve_Api_V1_StreamRecordsRequest,
+          call,
+          writer: ResponseWriter<Reeve_Api_V1_StreamRecordsResponse>
+        ) in
         try await RecordStream(request, for: call, to: writer).run()
       },
       .serverStream(TaskRPC.WatchTasks.descriptor, .view) {

@@ -17,7 +17,8 @@ struct RecordStream: Sendable {
 
   /// Validates the request.
   init(
-    _ request: Reeve_Api_V1_StreamRecordsRequest, for call: UserCall,
+    _ request: Reeve_Api_V1_StreamRecordsRequest,
+    for call: UserCall,
     to writer: ResponseWriter<Reeve_Api_V1_StreamRecordsResponse>
   ) throws(Refusal) {
     (self.call, self.writer) = (call, writer)
@@ -27,10 +28,17 @@ struct RecordStream: Sendable {
       ("names", request.names.count, Self.namesMax),
     ]
     for (field, count, limit) in lists where count > limit {
-      throw Refusal(.tooLarge, field: field, "the list has \(count) items, but the limit is \(limit)", hint: "make several calls")
+      throw Refusal(
+        .tooLarge,
+        field: field,
+        "the list has \(count) items, but the limit is \(limit)",
+        hint: "make several calls"
+      )
     }
     if numbers > 0 { query.keys = try Set(request.numbers).sorted().map(Self.key)[...] }
-    (query.users, query.names, query.hasDetails) = (Set(request.users), Set(request.names), request.includeDetails)
+    (query.users, query.names, query.hasDetails) = (
+      Set(request.users), Set(request.names), request.includeDetails
+    )
     if request.hasSince { query.since = try WallTime(request.since, field: "since") }
     if request.hasUntil { query.until = try WallTime(request.until, field: "until") }
   }
@@ -38,7 +46,12 @@ struct RecordStream: Sendable {
   private static func key(_ text: String) throws(Refusal) -> TaskSelector.Indexed {
     var key = TaskSelector.indexed(text) ?? TaskSelector.Indexed(name: text, ranges: [])
     guard let number = UInt64(key.name) else {
-      throw Refusal(.invalid, field: "numbers", "invalid number \(text.quoted)", hint: "use a form such as 7 or 7.1-3")
+      throw Refusal(
+        .invalid,
+        field: "numbers",
+        "invalid number \(text.quoted)",
+        hint: "use a form such as 7 or 7.1-3"
+      )
     }
     key.name = String(number)
     key.ranges.sort { $0.lowerBound < $1.lowerBound }
@@ -49,7 +62,9 @@ struct RecordStream: Sendable {
     var (next, listedJobs, unknownKeys) = (SpanQuery?.some(query), [JobNumber](), [TaskSelector.Indexed]())
     while let current = next {
       try await send {
-        guard case .spans(let page) = await call.runtime.answer(.spans(current)) else { throw Refusal.unexpectedAnswer }
+        guard case .spans(let page) = await call.runtime.answer(.spans(current)) else {
+          throw Refusal.unexpectedAnswer
+        }
         next = page.next
         listedJobs += page.listedJobs
         unknownKeys += page.unknownKeys
@@ -86,8 +101,11 @@ struct RecordStream: Sendable {
     let (jobs, isComplete) = try await read { try $0.jobs(matching: [key]) }
     if jobs.isEmpty, !isComplete, let name = keys?.first?.name {
       throw Refusal(
-        .unavailable, field: "archive", "the leader's archive is incomplete, so it can't tell whether job \(name) exists",
-        hint: "try again when a healthy master leads")
+        .unavailable,
+        field: "archive",
+        "the leader's archive is incomplete, so it can't tell whether job \(name) exists",
+        hint: "try again when a healthy master leads"
+      )
     }
     for spans in jobs.map(ArchivedSpans.init) {
       var next = SpanQuery?.some(query)
@@ -102,7 +120,9 @@ struct RecordStream: Sendable {
     }
   }
 
-  private func read<Value: Sendable>(_ body: @escaping @Sendable (JobArchive) throws -> Value) async throws -> Value {
+  private func read<Value: Sendable>(_ body: @escaping @Sendable (JobArchive) throws -> Value) async throws
+    -> Value
+  {
     try Task.checkCancellation()
     return try await onThread { Result { try body(call.runtime.archive) } }.get()
   }

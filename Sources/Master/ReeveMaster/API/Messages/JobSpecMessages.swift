@@ -97,18 +97,7 @@ extension Reeve_Api_V1_TaskSpec {
   }
 
   private mutating func addDependency(on task: String, of job: String, _ kind: DependencyKind) {
-    var message = Reeve_Api_V1_Dependency()
-    (message.taskID, message.jobID, message.each) = (task, job, kind.isEach)
-    (message.alternative, message.lenient) = (kind.isAlternative, kind.isLenient)
-    message.condition =
-      switch kind.condition {
-      case .succeeded: .unspecified
-      case .failed: .failed
-      case .ended: .ended
-      case .started: .started
-      case .unsuccessful: .unsuccessful
-      }
-    dependencies.append(message)
+    dependencies.append(Reeve_Api_V1_Dependency(on: task, of: job, kind))
   }
 
   private mutating func addRequest(of template: TaskTemplate) {
@@ -182,5 +171,21 @@ extension Reeve_Api_V1_SignalWarning {
   fileprivate init(_ warning: TimeWarning) {
     self.init()
     (signal, leadTime) = (warning.signalName, Google_Protobuf_Duration(warning.before))
+  }
+}
+
+extension Reeve_Api_V1_Dependency {
+  package init(on task: String, of job: String, _ kind: DependencyKind) {
+    self.init()
+    (taskID, jobID, each) = (task, job, kind.isEach)
+    (alternative, lenient) = (kind.isAlternative, kind.isLenient)
+    condition =
+      switch kind.condition {
+      case .succeeded: .unspecified
+      case .failed: .failed
+      case .ended: .ended
+      case .started: .started
+      case .unsuccessful: .unsuccessful
+      }
   }
 }

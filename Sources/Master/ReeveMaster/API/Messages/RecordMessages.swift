@@ -11,7 +11,9 @@ extension [Reeve_Api_V1_JobRecord] {
       guard let first = span.firstResult else { continue }
       var view = TaskView(number: first, name: "", job: span.entry.job, state: span.state)
       // Only the details name all nodes of a gang.
-      if span.entry.nodes > 1 { view.details = TaskView.Details(command: [], environment: [], after: [], end: nil) }
+      if span.entry.nodes > 1 {
+        view.details = TaskView.Details(command: [], environment: [], after: [], end: nil)
+      }
       for _ in span.positions {
         results.append(view)
         view.number = TaskNumber(view.number.rawValue + 1)
@@ -24,7 +26,9 @@ extension [Reeve_Api_V1_JobRecord] {
       if span.firstResult == nil {
         tasks.append(task)
       } else {
-        for offset in 0..<task.count { tasks.append(task.element(offset, with: results[nextResult + Int(offset)])) }
+        for offset in 0..<task.count {
+          tasks.append(task.element(offset, with: results[nextResult + Int(offset)]))
+        }
         nextResult += span.positions.count
       }
       guard i + 1 == spans.count || spans[i + 1].entry != span.entry else { continue }
@@ -47,9 +51,15 @@ extension Reeve_Api_V1_JobRecord {
     (memoryBytes, timeLimitMicros) = (entry.resources.memory, entry.timeLimit?.microseconds ?? 0)
     guard let source = entry.details else { return }
     var message = Reeve_Api_V1_RecordDetails()
-    (message.scriptPath, message.processCount, message.processCpus) = (source.scriptPath, source.processes, source.processCPUs)
-    (message.stdoutPath, message.stderrPath) = (source.outputFiles.stdout ?? "", source.outputFiles.stderr ?? "")
-    message.dependencies = source.dependencies.map { Reeve_Api_V1_Dependency(on: $0.task, of: $0.job.text, $0.kind) }
+    (message.scriptPath, message.processCount, message.processCpus) = (
+      source.scriptPath, source.processes, source.processCPUs
+    )
+    (message.stdoutPath, message.stderrPath) = (
+      source.outputFiles.stdout ?? "", source.outputFiles.stderr ?? ""
+    )
+    message.dependencies = source.dependencies.map {
+      Reeve_Api_V1_Dependency(on: $0.task, of: $0.job.text, $0.kind)
+    }
     details = message
   }
 }
@@ -59,11 +69,17 @@ extension Reeve_Api_V1_TaskRecord {
     self.init()
     (position, count) = (Int32(clamping: span.positions.lowerBound), Int32(clamping: span.positions.count))
     (arrayIndex, arrayStep) = (Int32(clamping: span.arrayIndex), Int32(clamping: span.arrayStep))
-    (number, priority, restartCount) = (Int64(clamping: span.serial), span.priority, Int32(clamping: span.restarts))
+    (number, priority, restartCount) = (
+      Int64(clamping: span.serial), span.priority, Int32(clamping: span.restarts)
+    )
     state = Reeve_Api_V1_TaskState(span.state)
     phase = Reeve_Api_V1_RecordPhase(rawValue: span.phase.rawValue) ?? .unspecified
-    (nodes, startMicros, suspendedMicros) = (span.nodes, span.started.microseconds, span.suspended.microseconds)
-    if let end = span.unstartedEnd { (reason, endMicros) = (Reeve_Api_V1_FailureReason(end.reason), end.at.microseconds) }
+    (nodes, startMicros, suspendedMicros) = (
+      span.nodes, span.started.microseconds, span.suspended.microseconds
+    )
+    if let end = span.unstartedEnd {
+      (reason, endMicros) = (Reeve_Api_V1_FailureReason(end.reason), end.at.microseconds)
+    }
   }
 
   fileprivate func element(_ offset: Int32, with result: TaskView) -> Self {
@@ -73,7 +89,7 @@ extension Reeve_Api_V1_TaskRecord {
     (task.reason, task.status) = (Reeve_Api_V1_FailureReason(result.reason), result.status)
     (task.startMicros, task.endMicros) = (result.started.microseconds, result.ended.microseconds)
     (task.cpuMicros, task.peakMemoryBytes) = (result.usage.cpu.microseconds, result.usage.memoryPeak)
-    task.restartCount += Int32(clamping: max(0, result.attempts - 1))
+    task.restartCount = max(restartCount, Int32(clamping: result.attempts - 1))
     task.nodes = result.details?.members.map(\.node).joined(separator: ",") ?? result.node
     return task
   }

@@ -11,7 +11,7 @@ struct SpanScan {
 
   private let state: ClusterState
   private let queue: SchedulingQueue?
-  private let now: WallTime
+  private let now: (wall: WallTime, machine: WallTime)
   private let canStart: (Shape) -> Bool
   private var query: SpanQuery
   private var page = SpanPage()
@@ -19,7 +19,11 @@ struct SpanScan {
   private var startableShapes: [Shape: Bool] = [:]
 
   static func page(
-    for query: SpanQuery, in state: ClusterState, queue: SchedulingQueue?, at now: WallTime, canStart: @escaping (Shape) -> Bool
+    for query: SpanQuery,
+    in state: ClusterState,
+    queue: SchedulingQueue?,
+    at now: (wall: WallTime, machine: WallTime),
+    canStart: @escaping (Shape) -> Bool
   ) -> SpanPage {
     var scan = SpanScan(state: state, queue: queue, now: now, canStart: canStart, query: query)
     let isComplete = query.keys == nil ? scan.addAllJobs() : scan.addNamedJobs()
@@ -35,7 +39,9 @@ struct SpanScan {
       let number = state.jobs.jobs[i].number
       if number != query.job { (query.job, query.position) = (number, 0) }
       room -= Cost.skip
-      guard room > 0, state.jobs.jobs[i].head != number || addJob(number, positions: nil) else { return false }
+      guard room > 0, state.jobs.jobs[i].head != number || addJob(number, positions: nil) else {
+        return false
+      }
     }
     return true
   }
@@ -44,10 +50,14 @@ struct SpanScan {
     while let key = query.keys?.first {
       guard room > 0 else { return false }
       if let head = state.jobs[JobID(key.name)] {
-        guard addJob(head, positions: key.ranges.isEmpty ? nil : positions(of: key.ranges, in: head)) else { return false }
+        guard addJob(head, positions: key.ranges.isEmpty ? nil : positions(of: key.ranges, in: head)) else {
+          return false
+        }
       } else if let (part, index) = state.jobs.task(numbered: JobID(key.name)) {
         let head = state.jobs[part].head
-        let start = state.jobs.parts(of: head).prefix { $0 != part }.reduce(index) { $0 + state.jobs[$1].count }
+        let start = state.jobs.parts(of: head).prefix { $0 != part }.reduce(index) {
+          $0 + state.jobs[$1].count
+        }
         guard !key.ranges.isEmpty || addJob(head, positions: [start..<start + 1]) else { return false }
       } else {
         page.unknownKeys.append(key)
@@ -68,14 +78,20 @@ struct SpanScan {
     let ended = state.jobs.ended(head)
     guard ended == .none || query.since != nil,
       query.admits(
-        user: state.jobs[head].spec.user, name: state.jobs[head].spec.name, submitted: state.jobs[head].submitted, ended: ended)
+        user: state.jobs[head].spec.user,
+        name: state.jobs[head].spec.name,
+        submitted: state.jobs[head].submitted,
+        ended: ended
+      )
     else { return true }
     var (wanted, start) = ((positions ?? [0..<Int.max])[...], 0)
     for part in state.jobs.parts(of: head) {
       let end = start + state.jobs[part].count
       while let range = wanted.first, max(range.lowerBound, query.position) < end {
         query.position = max(range.lowerBound, query.position)
-        guard addTasks(of: state.jobs[part], from: start, to: min(end, range.upperBound)) else { return false }
+        guard addTasks(of: state.jobs[part], from: start, to: min(end, range.upperBound)) else {
+          return false
+        }
         if range.upperBound <= end { wanted.removeFirst() }
       }
       start = end
@@ -106,7 +122,7 @@ struct SpanScan {
     let (first, task) = (indices.lowerBound, job.task(indices.lowerBound))
     var (span, run) = (TaskSpan(entry(at: first, of: job)), indices.prefix(1))
     (span.state, span.priority) = (job.states[first], job.priority(at: first))
-    (span.restarts, span.unstartedEnd) = (Int(state.restartCount(of: task)), job.unstartedEnds[first])
+    (span.restarts, span.unstartedEnd) = (state.restartCount(of: task), job.unstartedEnds[first])
     if span.state.isTerminal, span.unstartedEnd == nil {
       span.firstResult = job.spec.hasFiles ? job.spec.files.origin(of: first) ?? task : task
     }
@@ -116,7 +132,7 @@ struct SpanScan {
       let index = array.index(first - job.layout.arrays[number].start)
       let indexRun = array.runs[array.runs.partitioningIndex { $0.last >= index }]
       (span.arrayIndex, span.arrayStep, span.entry.parallel) = (index, max(1, indexRun.step), array.parallel)
-      if job.spec.numbersTasks { span.serial = job.serial + 1 + UInt64(first) }
+      if job.numbersTasks { span.serial = job.serial(at: first) }
       if span.state != .running, span.restarts == 0, span.firstResult ?? task == task {
         run = indices.prefix((Int(indexRun.last) - Int(index)) / Int(span.arrayStep) + 1)
         run = job.equalTasks(in: taskCost > 0 ? run.prefix(max(1, room / taskCost)) : run)
@@ -135,8 +151,15 @@ struct SpanScan {
   private func addAttempt(of task: TaskNumber, to span: inout TaskSpan) {
     guard let active = state.active[task] else { return }
     let nodes = state.gangs[task]?.members.map { $0.node } ?? [active.node]
-    span.nodes = nodes.filter { state.registry.has($0) }.map { state.registry[$0].name }.joined(separator: ",")
+    span.nodes = nodes.filter { state.registry.has($0) }.map { state.registry[$0].name }.joined(
+      separator: ","
+    )
     span.started = active.started
+    if let suspension = state.suspension(of: task) {
+      (span.phase, span.suspended) = (
+        suspension.isSuspended ? .suspended : .plain, suspension.total(at: now.wall)
+      )
+    }
     if active.killReason != .none || state.gangs[task]?.stopCause != nil { span.phase = .stopping }
   }
 
@@ -144,8 +167,10 @@ struct SpanScan {
     let task = job.task(index)
     if job.states.isHeld(index) { return state.limits.operatorHolds.hasTask(task) ? .heldByOperator : .held }
     guard job.states[index] == .queued else { return job.states[index] == .blocked ? .blocked : .queued }
-    if now < beginTime || queue?.backoffs.contains(task) == true { return .delayed }
-    if let key = state.arrayKey(of: task, job.number), queue?.throttle.isCounted(task, of: key) == false { return .throttled }
+    if now.machine < beginTime || queue?.backoffs.contains(task) == true { return .delayed }
+    if let key = state.arrayKey(of: task, job.number), queue?.throttle.isCounted(task, of: key) == false {
+      return .throttled
+    }
     let shape = state.shape(of: job.template(at: index))
     if let isStartable = startableShapes[shape] { return isStartable ? .queued : .unschedulable }
     let isStartable = canStart(shape)
@@ -155,9 +180,13 @@ struct SpanScan {
   }
 
   private mutating func entry(at index: Int, of job: Job) -> TaskSpan.Entry {
-    let (template, number, head) = (state.templates[job.template(at: index).index], job.layout.entry(at: index), job.head)
+    let (template, number, head) = (
+      state.templates[job.template(at: index).index], job.layout.entry(at: index), job.head
+    )
     var entry = TaskSpan.Entry()
-    (entry.job, entry.serial, entry.role) = (state.jobs[head].spec.id, state.jobs[head].serial, state.role(ofJob: head))
+    (entry.job, entry.serial, entry.role) = (
+      state.jobs[head].spec.id, state.jobs[head].serial, state.role(ofJob: head)
+    )
     (entry.jobName, entry.user) = (state.jobs[head].spec.name, state.jobs[head].spec.user)
     (entry.comment, entry.submitted) = (state.jobs[head].spec.notes.comment, job.submitted)
     (entry.name, entry.isPartial) = (job.spec.taskNames[number], job.hasSeveralEntries)
@@ -172,11 +201,15 @@ struct SpanScan {
     var details = TaskSpan.Details()
     details.scriptPath = job.spec.notes.scriptPath
     details.outputFiles = template.outputFiles.relative(to: template.directory)
-    details.dependencies = Array(job.spec.externalDependencies[job.spec.outerRange(number).prefix(Self.dependenciesMax)])
+    details.dependencies = Array(
+      job.spec.externalDependencies[job.spec.outerRange(number).prefix(Self.dependenciesMax)]
+    )
     details.processes = max(template.slurmCount("SLURM_NTASKS"), Int64(template.nodes))
     details.processCPUs = template.slurmCount("SLURM_CPUS_PER_TASK")
     room -= Cost.result * details.dependencies.count + 10 * template.environment.count
-    for text in [details.scriptPath, details.outputFiles.stdout, details.outputFiles.stderr] { room -= text?.utf8.count ?? 0 }
+    for text in [details.scriptPath, details.outputFiles.stdout, details.outputFiles.stderr] {
+      room -= text?.utf8.count ?? 0
+    }
     entry.details = details
     return entry
   }
@@ -200,6 +233,6 @@ package struct ArchivedSpans: Sendable {
   package init(_ job: ArchivedJob) { state.insert(job) }
 
   package func page(for query: SpanQuery) -> SpanPage {
-    SpanScan.page(for: query, in: state, queue: nil, at: .none) { _ in true }
+    SpanScan.page(for: query, in: state, queue: nil, at: (.none, .none)) { _ in true }
   }
 }
