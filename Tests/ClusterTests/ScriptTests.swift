@@ -80,7 +80,7 @@ extension ClusterTests.ParallelTests {
         let shown = try await cluster.reeve("show", "t-1").stdout
         #expect(shown.contains(/\ncommand +train.sh 'a b'\n/), "\(shown)")
         let lines = try await cluster.reeve("logs", "t-1").stdout.split(separator: "\n")
-        #expect(lines.count == 4 && lines[0] == "t-1 train 1 64 fast", "\(lines)")
+        #expect(lines.count == 4 && lines[0] == "1 train 1 64 fast", "\(lines)")
         #expect(lines.suffix(2) == ["0: 0 of 2", "1: 1 of 2"], "\(lines)")
       }
     }

@@ -58,6 +58,23 @@ def test_commands_find_an_archived_job():
     cluster.close()
 
 
+def test_numbers_find_an_archived_job_and_its_tasks():
+    cluster = started(*FAILING_NODE)
+    (cluster.directory / "job.sh").write_text("#!/bin/sh\n#SBATCH --hold --array=1-1234\n")
+    cluster.do("submit", "--id", "sweep", "job.sh")
+    cluster.do("cancel", "1")
+    cluster.await_move()
+    cluster.await_snapshots()
+    cluster.stop()
+    cluster.start_master()
+    assert json.loads(cluster.do("show", "1", "--json"))["id"] == "sweep"
+    for number in [2, 567, 1235]:
+        assert cluster.do("ps", str(number), "-o", "name") == f"sweep/job.sh.{number - 1}\n"
+    assert "not found" in cluster.rejection("show", "1236")
+    assert cluster.do("submit", "-q", "--after", "567:ended", "--", "true") == "1236\n"
+    cluster.close()
+
+
 def test_each_fault_of_the_file_is_named_and_a_backup_repairs_it():
     cluster = started(*FAILING_NODE)
     cluster.fail("old")

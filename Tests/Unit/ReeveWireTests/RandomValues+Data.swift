@@ -24,6 +24,7 @@ extension RandomValues {
       word(), UInt8(bits(8)), UInt8(bits(8)), bits(30)
     )
     (record.lastChange, record.firstValidCheckpoint) = (attempt(), attempt())
+    record.earlierRuns = u32()
     return record
   }
 

@@ -137,7 +137,8 @@ extension RandomValues {
       externalTargets: list { ExternalTarget(job: JobNumber($0.u32()), first: $0.u32(), count: $0.u32()) },
       constraints: list { $0.constraint() },
       needsTimeLeft: bool(),
-      term: term()
+      term: term(),
+      serial: bits(40)
     )
   }
 }

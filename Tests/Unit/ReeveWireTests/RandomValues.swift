@@ -187,6 +187,8 @@ extension RandomValues {
       return LocalFiles.Stamp(name: $0.word(), bytes: Int64($0.u32()), modified: time, isParameter: $0.bool())
     }
     spec.isOpen = bool()
+    spec.isSingleton = spec.isHeld
+    spec.notes = JobNotes(comment: spec.role, submitDirectory: spec.name, scriptPath: spec.user)
     spec.addition = word()
     spec.key = word()
     guard spec.entryCount > 0 else { return }

@@ -102,10 +102,10 @@ import Testing
   @Test func `arrays and dependencies are read`() throws {
     #expect(try slurm("--array=0-9,15,20-40:7%4").array == "0-9,15,20-40:7%4")
     #expect(try slurm("--array=[1-10]%2").array == "1-10%2")
-    let all = try slurm("-d afterok:a:b,afterany:c,afternotok:d,aftercorr:e").dependencies.map(\.value)
+    let all = try slurm("-d afterok:a:b,afterany:c,afternotok:d,aftercorr:e").dependencies.targets
     #expect(
       all.map { "\($0.kind.words) \($0.job)" } == [
-        "succeeded a", "succeeded b", "ended c", "failed d", "each e",
+        "succeeded a", "succeeded b", "ended c", "unsuccessful d", "each e",
       ]
     )
   }
@@ -135,8 +135,11 @@ import Testing
 
   @Test(
     arguments: [
-      ("out.txt", "out.txt", "out.txt"), ("%j.out", "%{job}.out", "%{job}.%{index}.out"),
-      ("/l/%x_%A_%a", "/l/train_%{job}_4294967294", "/l/train_%{job}_%{index}"),
+      ("out.txt", "out.txt", "out.txt"), ("%j.out", "%{SLURM_JOB_ID}.out", "%{SLURM_JOB_ID}.out"),
+      (
+        "/l/%x_%A_%4a", "/l/train_%{SLURM_ARRAY_JOB_ID}_4294967294",
+        "/l/train_%{SLURM_ARRAY_JOB_ID}_%{index:4}"
+      ),
       ("%u-%N-%t-%%", "ann-%{node}-0-%", "ann-%{node}-0-%"),
     ] as [(String, String, String)]
   )
@@ -145,7 +148,7 @@ import Testing
       let file = try #require(try slurm(option).output)
       #expect(file.path(jobName: "train", user: "ann", isArray: false) == alone)
       #expect(file.path(jobName: "train", user: "ann", isArray: true) == inArray)
-      #expect(file.isSharedByArray == (alone == inArray))
+      #expect(file.isSharedByArray == (alone == inArray && !name.contains("%j")))
     }
     #expect(try slurm("-e \(name)").error != nil && slurm("-e \(name)").output == nil)
   }
@@ -203,10 +206,6 @@ import Testing
         "--signal=KILL@60",
         #"line 2: #SBATCH --signal: invalid signal "KILL@60"; use a form such as USR1@60; signals: HUP, INT, QUIT, USR1, USR2, ALRM, TERM, CONT, URG, WINCH"#
       ),
-      (
-        "-o %4a",
-        #"line 2: #SBATCH -o: padded numbers in "%4a" aren't supported; use %a instead of %4a, for example"#
-      ),
       ("-o %q", #"line 2: #SBATCH -o: unknown pattern %q in "%q"; use %j, %A, %a, %x, %u or %N"#),
       ("--open-mode=w", #"line 2: #SBATCH --open-mode: invalid mode "w"; use append or truncate"#),
       ("--nice=9999999", #"line 2: #SBATCH --nice: "9999999" is out of range; use -1000000 to 1000000"#),
@@ -235,7 +234,7 @@ import Testing
   }
 
   @Test(arguments: [
-    "", "afterok", "singleton", "after:1", "afterok:", "afterok:a/b", "afterok:1?afterok:2", "afterok:1,",
+    "afterok", "singleton?after:1", "after:1+5", "afterok:", "afterok:a/b", "afterok:1?afterok:2,afterok:3",
   ])
   func `an invalid dependency is refused`(text: String) throws {
     #expect(try refusal("--dependency=\(text)").hasPrefix("line 2: #SBATCH --dependency: "))

@@ -135,7 +135,7 @@ import Testing
 
   @Test func `variables of Slurm have the values of Reeve`() throws {
     let told = try variables("-c 3")
-    #expect(told["SLURM_JOB_ID"] == "%{job}" && told["SLURM_JOB_NAME"] == "train")
+    #expect(told["SLURM_JOB_ID"] == "%{SLURM_JOB_ID}" && told["SLURM_JOB_NAME"] == "train")
     #expect(told["SLURM_CPUS_ON_NODE"] == "3" && told["SLURM_CPUS_PER_TASK"] == "3")
     #expect(told["SLURM_MEM_PER_NODE"] == "4096" && told["SLURM_SUBMIT_DIR"] == "/home/ann")
     // The node knows how many it has.
@@ -156,11 +156,6 @@ import Testing
     let grown = told(after: ResourceChange(memory: .by(1 << 30)))
     #expect(grown["SLURM_MEM_PER_NODE"] == "5120" && grown["SLURM_CPUS_PER_TASK"] == nil)
     #expect(told(after: ResourceChange(memory: .to(0)))["SLURM_MEM_PER_NODE"] == nil)
-  }
-
-  @Test func `each task of an array has its own job ID`() throws {
-    let told = try variables("-c 1", array: "1-3")
-    #expect(told["SLURM_JOB_ID"] == "%{job}.%{index}" && told["SLURM_ARRAY_JOB_ID"] == "%{job}")
   }
 
   @Test func `the number of processes is only set if the script requests it`() throws {
