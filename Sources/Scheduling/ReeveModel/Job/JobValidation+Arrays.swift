@@ -116,11 +116,10 @@ extension JobSpec {
     }
   }
 
-  /// Each change of one target evaluates all such dependencies again.
+  /// Each change of one target visits all dependencies of such a job.
   private static let reevaluatedMax = 1_000
 
   func validateOuterKinds() throws(Refusal) {
-    var reevaluatedCount = 0
     for external in externalDependencies where external.kind.needsOtherJob {
       let (kind, field) = (external.kind, "tasks[\(external.entry)].after")
       let subject = "the dependency on \(external.description.quoted)"
@@ -141,12 +140,11 @@ extension JobSpec {
           hint: "wait for the whole job"
         )
       }
-      reevaluatedCount += 1
-      if reevaluatedCount > Self.reevaluatedMax {
+      if externalDependencies.count > Self.reevaluatedMax {
         throw Refusal(
           .tooLarge,
           field: field,
-          "more than \(Self.reevaluatedMax) dependencies are alternatives or wait for a start",
+          "with alternatives or starts, a job can depend on at most \(Self.reevaluatedMax) others",
           hint: "use fewer of them"
         )
       }

@@ -114,15 +114,13 @@ import Testing
 
   private func variables(
     _ options: String,
-    cpuMillis: Int64? = nil,
-    array: String? = nil
+    cpuMillis: Int64? = nil
   ) throws -> [String: String] {
     let allocation = try allocation(options)
     var job = JobSpec(id: JobID("n-2"), name: "train", user: "ann")
     job.templates = [TaskTemplate(resources: Resources(cpuMillis: cpuMillis ?? 2_500, memory: 4 << 30))]
     job.templates[0].memoryLimit = 4 << 30
     job.templates[0].placement.isExclusive = allocation.needsWholeNode
-    if let array { job.arrays = [TaskArray(entry: 0, runs: try TaskArray.parse(array, field: "").runs)] }
     let variables = slurmVariables(
       of: job,
       allocation,

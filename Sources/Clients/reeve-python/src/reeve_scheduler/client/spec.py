@@ -34,7 +34,7 @@ class After:
     """A dependency with a condition. With `each`, a task of an array waits only for the same position of the other array."""
 
     target: Target
-    condition: Literal["succeeded", "failed", "ended"] = "succeeded"
+    condition: Literal["succeeded", "failed", "ended", "started", "unsuccessful"] = "succeeded"
     each: bool = False
 
 
