@@ -61,8 +61,7 @@ extension ClusterState {
   }
 
   /// The tasks among some of one entry that have a state, and whose dependencies are all met.
-  private func readyTasks(in taskIndices: Range<Int>, of job: JobNumber, _ wanted: TaskState) -> [Range<Int>]
-  {
+  func readyTasks(in taskIndices: Range<Int>, of job: JobNumber, _ wanted: TaskState) -> [Range<Int>] {
     let entry = jobs[job].layout.entry(at: taskIndices.lowerBound)
     guard isReady(entry: entry, of: job) else { return [] }
     var ready: [Range<Int>] = []
