@@ -180,6 +180,13 @@ class AccessTests(unittest.TestCase):
             found = self.clients[rank].ListTasks(text="hunter2")
             self.assertEqual(bool(found.get("tasks")), rank >= OWNER, rank)
 
+    def test_only_the_owner_and_operators_see_the_paths_in_records(self):
+        task = {"command": ["true"], "directory": "/private", "stdout_path": "out"}
+        job = self.clients[OWNER].CreateJob(spec={"hold": True, "tasks": [task]})
+        for rank in [VIEWER, OTHER, OWNER, OPERATOR]:
+            found = self.clients[rank].call("StreamRecords", numbers=[job["job_id"]], include_details=True)
+            self.assertEqual(str(found).count("/private"), 2 if rank >= OWNER else 0, rank)
+
     def test_only_operators_see_the_options_of_pools(self):
         secrets = {"options_json": '{"a": "hunter2"}', "package_url": "https://hunter2", "agent_arguments": ["hunter2"]}
         self.clients[OPERATOR].SetPools(pools=[{**POOL, **secrets, "package_sha256": "0" * 64}])

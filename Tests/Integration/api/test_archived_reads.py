@@ -58,6 +58,14 @@ def read_all(cluster, client):
         ended = cluster.try_reeve(*words)
         results[" ".join(words)] = ended.returncode, ended.stdout, ended.stderr
 
+    def records(**fields):
+        messages = client.stream("StreamRecords", [{"since": "2020-01-01T00:00:00Z", **fields}])
+        found = [record for message in messages for record in message.get("records", []) if record["job_id"] in TASKS]
+        return sorted(found, key=lambda record: int(record["number"]))
+
+    results["records"], results["details"] = records(), records(include_details=True)
+    assert {record["job_id"] for record in results["records"]} == set(TASKS)
+    assert records(numbers=[str(record["number"]) for record in results["records"]] + ["999"]) == results["records"]
     call("BatchGetJobs", job_ids=list(TASKS))
     for job, task in TASKS.items():
         for method in JOB_METHODS.split():

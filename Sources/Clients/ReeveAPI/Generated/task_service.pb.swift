@@ -734,7 +734,7 @@ public nonisolated struct Reeve_Api_V1_StreamRecordsResponse: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// The next records, in no particular order.
+  /// The next records, in no particular order. A message can have none.
   public var records: [Reeve_Api_V1_JobRecord] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()

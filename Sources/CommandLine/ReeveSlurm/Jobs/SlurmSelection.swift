@@ -1,12 +1,15 @@
 import Glibc
 import ReeveAPI
 import ReeveClient
+import ReeveConsole
 import SwiftProtobuf
 
 /// The filters of a command. A job must match all that aren't empty.
 struct SlurmSelection: Sendable {
   /// The seconds for which `squeue` and `scontrol` know an ended job.
   static let endedAgeMax = 3_600
+  /// The report of a start usually takes milliseconds.
+  private static let startDelayMax = Duration.seconds(2)
 
   var ids: [SlurmJobID] = []
   /// Names, or numbers of local accounts.
@@ -29,6 +32,19 @@ struct SlurmSelection: Sendable {
 
   /// The lines by job and index. An unknown ID has none.
   func jobs(in client: ClusterClient) async throws -> [SlurmJob] {
+    // A script can ask for its own job before the master has heard of the start.
+    let own = try ProcessEnvironment.value(of: "SLURM_JOB_ID").flatMap { Int64($0) }
+    let deadline = ContinuousClock.now + Self.startDelayMax
+    while true {
+      let jobs = try await currentJobs(in: client)
+      guard .now < deadline,
+        jobs.contains(where: { $0.task.phase == .queued && !$0.isRange && $0.number == own })
+      else { return jobs }
+      try await Task.sleep(for: .milliseconds(20))
+    }
+  }
+
+  private func currentJobs(in client: ClusterClient) async throws -> [SlurmJob] {
     var records = try await client.records(request)
     if !accounts.isEmpty { records.removeAll { !accounts.contains($0.role) } }
     if !partitions.isEmpty {

@@ -147,7 +147,7 @@ struct RecordStream: Sendable {
         }
         return record.tasks.isEmpty ? nil : record
       }
-      return response.records.isEmpty ? nil : response
+      return response
     }
   }
 }
