@@ -8,6 +8,11 @@ from pathlib import Path
 from support import BASE, SYSTEM_PATH, TOOLS, Cluster, output_of, overlay, processes, start_daemon, wait_for
 
 OWNER, OTHER = 47011, 47012
+ONE_NODE = """
+    NodeName=n1 NodeHostname=localhost NodeAddr=127.0.0.1 Port=21002 CPUs=4 RealMemory=4096 Gres=gpu:4
+    PartitionName=batch Nodes=ALL Default=YES MaxTime=2:00:00
+    PartitionName=staff Nodes=ALL AllowGroups=root
+"""
 
 
 def prepare():
@@ -31,6 +36,36 @@ def prepare():
     output_of("munged", "--force", f"--socket={BASE}/munge.socket", *files)
 
 
+def configure(directory, settings):
+    """Writes slurm.conf. `settings` has the partitions, and nodes with four GPUs each."""
+    # Slurm takes any device for a GPU.
+    (directory / "gres.conf").write_text("".join(f"Name=gpu File=/dev/{name}\n" for name in ["null", "zero", "full", "random"]))
+    (directory / "slurm.conf").write_text(f"""
+        ClusterName=tests
+        SlurmctldHost=localhost(127.0.0.1)
+        SlurmctldPort=21001
+        SlurmUser=root
+        # A requeued job waits until its credential has expired.
+        AuthInfo=socket={BASE}/munge.socket,cred_expire=20
+        StateSaveLocation={directory}/state
+        SlurmdSpoolDir={directory}/spool-%n
+        SlurmctldPidFile={directory}/slurmctld.pid
+        SlurmdPidFile={directory}/slurmd-%n.pid
+        SlurmctldLogFile={directory}/slurmctld.log
+        SlurmdLogFile={directory}/slurmd-%n.log
+        ProctrackType=proctrack/linuxproc
+        TaskPlugin=task/none
+        SelectType=select/cons_tres
+        SelectTypeParameters=CR_CPU_Memory
+        SchedulerParameters=batch_sched_delay=0,sched_interval=1
+        SlurmdParameters=config_overrides
+        EnforcePartLimits=ALL
+        MessageTimeout=5
+        GresTypes=gpu
+        {settings}
+    """)
+
+
 def account(user):
     return {"user": user, "group": user, "extra_groups": []}
 
@@ -49,42 +84,11 @@ class LoginNode(Cluster):
             directory.mkdir(parents=True)
             os.chown(directory, OWNER, OWNER)
         self.slurm.mkdir()
-        self.configure()
+        configure(self.slurm, ONE_NODE)
         self.start_controller()
         start_daemon("slurmd", "-D", "-N", "n1", env=self.environment)
         self.start_reeve()
         wait_for("Slurm's node", lambda: self.run("sinfo", "-h", "-p", "batch", "-o", "%t").stdout == "idle\n")
-
-    def configure(self):
-        # Slurm takes any device for a GPU.
-        (self.slurm / "gres.conf").write_text(
-            "".join(f"Name=gpu File=/dev/{name}\n" for name in ["null", "zero", "full", "random"])
-        )
-        (self.slurm / "slurm.conf").write_text(f"""
-            ClusterName=tests
-            SlurmctldHost=localhost(127.0.0.1)
-            SlurmctldPort=21001
-            SlurmUser=root
-            AuthInfo=socket={BASE}/munge.socket
-            StateSaveLocation={self.slurm}/state
-            SlurmdSpoolDir={self.slurm}/spool
-            SlurmctldPidFile={self.slurm}/slurmctld.pid
-            SlurmdPidFile={self.slurm}/slurmd.pid
-            SlurmctldLogFile={self.slurm}/slurmctld.log
-            SlurmdLogFile={self.slurm}/slurmd.log
-            ProctrackType=proctrack/linuxproc
-            TaskPlugin=task/none
-            SelectType=select/cons_tres
-            SelectTypeParameters=CR_CPU_Memory
-            SchedulerParameters=batch_sched_delay=0,sched_interval=1
-            SlurmdParameters=config_overrides
-            EnforcePartLimits=ALL
-            MessageTimeout=5
-            GresTypes=gpu
-            NodeName=n1 NodeHostname=localhost NodeAddr=127.0.0.1 Port=21002 CPUs=4 RealMemory=4096 Gres=gpu:4
-            PartitionName=batch Nodes=ALL Default=YES MaxTime=2:00:00
-            PartitionName=staff Nodes=ALL AllowGroups=root
-        """)
 
     def start_controller(self):
         self.controller = start_daemon("slurmctld", "-D", env=self.environment)
