@@ -7,7 +7,8 @@ import SwiftProtobuf
 
 /// A change of selected tasks.
 package enum TaskChange: Sendable {
-  case cancel, hold, release
+  case cancel, hold, release, requeue, suspend, resume
+  case signal(String, Reeve_Api_V1_SignalTarget)
   case priority(Int32)
   case retry(alsoCancelled: Bool, alsoCompleted: Bool, change: ResourceChange)
 }
@@ -86,6 +87,14 @@ extension ClusterClient {
       case .cancel: return try await tasks.cancelTasks(.with { $0.selectors = messages }, options: options)
       case .hold: return try await tasks.holdTasks(.with { $0.selectors = messages }, options: options)
       case .release: return try await tasks.releaseTasks(.with { $0.selectors = messages }, options: options)
+      case .requeue: return try await tasks.requeueTasks(.with { $0.selectors = messages }, options: options)
+      case .suspend: return try await tasks.suspendTasks(.with { $0.selectors = messages }, options: options)
+      case .resume: return try await tasks.resumeTasks(.with { $0.selectors = messages }, options: options)
+      case .signal(let signal, let target):
+        return try await tasks.signalTasks(
+          .with { ($0.selectors, $0.signal, $0.target) = (messages, signal, target) },
+          options: options
+        )
       case .priority(let priority):
         return try await tasks.updateTasks(
           .with { ($0.selectors, $0.priority) = (messages, priority) },

@@ -9,7 +9,11 @@ protocol Executor: Sendable {
   /// Sends SIGTERM now, and SIGKILL to all processes after the grace period.
   func kill(_ attempt: AttemptID, _ reason: FailureReason, grace: TimeSpan)
   /// Sends a signal that informs an attempt, and doesn't stop it.
-  func signal(_ attempt: AttemptID, _ number: Int32)
+  func warn(_ attempt: AttemptID, _ number: Int32)
+  /// Sends a user's signal, whether the processes handle it or not.
+  func signal(_ attempt: AttemptID, _ signal: TaskSignal)
+  /// Pauses or continues all processes of an attempt.
+  func setSuspension(of attempt: AttemptID, to suspension: Suspension)
   /// Changes the resources of an attempt.
   func resize(_ attempt: AttemptID, to resources: Resources, timeLimit: TimeSpan?)
   /// Answers the request with this ticket. The result contains the attempt's current resources, or the reason

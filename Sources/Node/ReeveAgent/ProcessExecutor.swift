@@ -29,12 +29,13 @@ final class ProcessExecutor: Executor {
 
   /// The time after which the supervisor enforces a time limit. It acts only if there is no agent,
   /// which otherwise does so earlier.
-  private static func supervisorLimit(_ limit: TimeSpan, checkpoint: CheckpointRule?) -> (
-    after: Duration, reason: UInt8
-  ) {
+  private static func supervisorLimit(of tag: AttemptMetadata) -> (after: Duration, reason: UInt8)? {
+    guard let limit = tag.timeLimit else { return nil }
     let lastSave: TimeSpan =
-      checkpoint.map { ($0.warning?.before ?? .zero) + CheckpointSchedule.lastSaveMax } ?? .zero
-    return (.microseconds((limit + lastSave).microseconds) + .seconds(1), FailureReason.timedOut.rawValue)
+      tag.checkpoint.map { ($0.warning?.before ?? .zero) + CheckpointSchedule.lastSaveMax } ?? .zero
+    let pause: TimeSpan = tag.suspension.isSuspended ? Limits.timeLimit : tag.suspension.earlier
+    let end: TimeSpan = limit + pause + lastSave
+    return (.microseconds(end.microseconds) + .seconds(1), FailureReason.timedOut.rawValue)
   }
 
   init(
@@ -175,7 +176,7 @@ final class ProcessExecutor: Executor {
     guard let new = live.resize(attempt, to: resources, timeLimit: timeLimit, limits: options.limits) else {
       return
     }
-    let limit = timeLimit.map { Self.supervisorLimit($0, checkpoint: new.metadata.checkpoint) }
+    let limit = Self.supervisorLimit(of: new.metadata)
     supervisor.change(attempt.rawValue, new.limits, timeLimit: limit, tag: new.metadata.bytes)
   }
 
@@ -215,8 +216,20 @@ final class ProcessExecutor: Executor {
     } catch { return "\(error)" }
   }
 
-  func signal(_ attempt: AttemptID, _ number: Int32) {
+  func warn(_ attempt: AttemptID, _ number: Int32) {
     supervisor.signal(attempt.rawValue, UInt8(clamping: number))
+  }
+
+  func signal(_ attempt: AttemptID, _ signal: TaskSignal) {
+    supervisor.signal(attempt.rawValue, signal.number, target: signal.target.rawValue)
+  }
+
+  func setSuspension(of attempt: AttemptID, to suspension: Suspension) {
+    guard let tag = live.running.change(attempt, { $0.suspension = suspension }) else { return }
+    // In this order, the next agent never finds stopped processes whose tag says that they run.
+    if !suspension.isSuspended { supervisor.signal(attempt.rawValue, UInt8(SIGCONT)) }
+    supervisor.change(attempt.rawValue, ProcessLimits(), timeLimit: Self.supervisorLimit(of: tag), tag: tag.bytes)
+    if suspension.isSuspended { supervisor.signal(attempt.rawValue, UInt8(SIGSTOP)) }
   }
 
   func notify(_ messages: [TaskMessage]) {
@@ -302,7 +315,7 @@ final class ProcessExecutor: Executor {
       environment: environment.variables(of: spawn, placeholders, in: slot, as: account),
       tag: tag.bytes,
       limits: options.limits.limits(of: template, output: UInt64(clamping: options.keptOutput)),
-      timeLimit: template.timeLimit.map { Self.supervisorLimit($0, checkpoint: template.checkpoint) }
+      timeLimit: Self.supervisorLimit(of: tag)
     )
     request.grace = .microseconds(template.grace.microseconds)
     request.limits.userProcesses = UInt64(options.userProcesses)

@@ -313,6 +313,7 @@ private struct Recovered {
           isExclusive: tag.isExclusive,
           antiAffinity: tag.antiAffinity,
           timeLimit: tag.timeLimit,
+          suspension: tag.suspension,
           grace: tag.grace,
           warning: tag.warning,
           checkpoint: tag.checkpoint,

@@ -168,6 +168,8 @@ static void take_signal(int signals) {
   int number = (int)received.ssi_signo;
   if (number == SIGTERM || number == SIGINT || number == SIGHUP) {
     is_stopped = true;
+  } else if (number >= SIGRTMIN) {
+    dprintf(STDERR_FILENO, "reeve: the pod doesn't get your signal, because Kubernetes sends only SIGTERM\n");
   } else if (number != SIGCHLD && number != SIGCONT) {
     dprintf(STDERR_FILENO, "reeve: the pod doesn't get SIG%s, because Kubernetes sends only SIGTERM\n", sigabbrev_np(number));
   }

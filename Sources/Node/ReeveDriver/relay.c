@@ -6,21 +6,26 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 
-#include "../ReeveSpawn/process_tree.h"
 #include "../ReeveSpawn/unix_sockets.h"
+#include "../ReeveSpawn/user_signals.h"
 #include "command.h"
 #include "exec.h"
 
 struct relayed_signal {
   int number;
   enum signal_purpose purpose;
+  enum signal_target target;
 };
 
 // MARK: In the driver
 
 void relay_send(int channel, const struct signalfd_siginfo *received) {
-  struct relayed_signal relayed = {(int)received->ssi_signo, PURPOSE_NONE};
-  if (received->ssi_code == SI_QUEUE) relayed.purpose = (enum signal_purpose)received->ssi_int;
+  struct relayed_signal relayed = {(int)received->ssi_signo, PURPOSE_NONE, TARGET_NONE};
+  if (received->ssi_code == SI_QUEUE) relayed.purpose = (enum signal_purpose)(received->ssi_int & 0xFF);
+  if (relayed.purpose == PURPOSE_USER) {
+    relayed.number = received->ssi_int >> 8 & 0xFF;
+    relayed.target = (enum signal_target)(received->ssi_int >> 16);
+  }
   send(channel, &relayed, sizeof relayed, MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
@@ -74,7 +79,9 @@ static void signal_descendants(struct relayed_signal relayed, pid_t command) {
   if (relayed.purpose == PURPOSE_STOP) kill_guests();
   for (int i = 0; i < guest_count; i++) tree_deselect(&tree, guests[i].pid, 0);
   if (relayed.purpose == PURPOSE_STOP) has_wrapped_handler |= tree_has_wrapped_handler(&tree, command);
+  if (relayed.purpose == PURPOSE_STOP) tree_continue(&tree);
   if (relayed.purpose == PURPOSE_WARNING) tree_warn(&tree, relayed.number);
+  else if (relayed.purpose == PURPOSE_USER) tree_signal_target(&tree, command, relayed.number, relayed.target);
   else if (relayed.purpose != PURPOSE_STOP || !process_delegate_stop(command)) tree_signal_groups(&tree, relayed.number, 0);
 }
 

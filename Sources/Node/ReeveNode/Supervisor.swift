@@ -141,12 +141,13 @@ package final class Supervisor: Sendable {
     connection.send(writer.bytes)
   }
 
-  /// Sends a signal to all processes of an attempt. Ignored if the attempt isn't running.
-  package func signal(_ attempt: UInt64, _ number: UInt8) {
+  /// Signals an attempt, if it is running. `target`: a `TaskSignal.Target`, or 0 for a warning.
+  package func signal(_ attempt: UInt64, _ number: UInt8, target: UInt8 = 0) {
     var writer = SupervisorFrameWriter()
     writer.frame(.signal) { frame in
       frame.put(attempt)
       frame.put(number)
+      frame.put(target)
     }
     connection.send(writer.bytes)
   }

@@ -162,8 +162,9 @@ static bool order_kill(struct reader *r) {
 static bool send_signal(struct reader *r) {
   uint64_t attempt = take_u64(r);
   uint8_t number = take_u8(r);
+  uint8_t target = r->at < r->end ? take_u8(r) : 0;
   if (r->bad) return false;
-  tasks_signal(attempt, number);
+  tasks_signal(attempt, number, target);
   return true;
 }
 

@@ -15,7 +15,13 @@
 #include <unistd.h>
 
 /// The purpose of a signal. The supervisor attaches it to signals for reeve-driver and reeve-step, with sigqueue(3).
-enum signal_purpose { PURPOSE_NONE, PURPOSE_STOP, PURPOSE_WARNING };
+enum signal_purpose { PURPOSE_NONE, PURPOSE_STOP, PURPOSE_WARNING, PURPOSE_USER };
+
+/// The processes that get a user's signal.
+enum signal_target { TARGET_NONE, TARGET_COMMAND, TARGET_STEPS, TARGET_ALL };
+
+// A driver can't catch every signal of a user. It gets this one instead, with the purpose, number and target as bytes.
+#define USER_SIGNAL_CARRIER SIGRTMAX
 
 // The names of the step server's processes. The second one is that of a member, once it passes signals on.
 #define STEP_NAME "reeve-step"
@@ -32,7 +38,9 @@ enum reaction {
 struct tree_process {
   pid_t pid, parent, group, session;
   bool is_selected;
+  bool is_target;  // see user_signals.h
   bool is_busy;  // it runs, or waits for a CPU or a disk
+  bool is_stopped;
   enum reaction reaction;
 };
 
@@ -86,6 +94,7 @@ static inline bool process_describe(pid_t pid, struct tree_process *process) {
   int count = sscanf(fields, ") %c %d %d %d %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %d", &state,
                      &process->parent, &process->group, &process->session, &threads);
   process->is_busy = count == 5 && (state == 'R' || state == 'D');
+  process->is_stopped = count == 5 && state == 'T';
   // A process looks like a zombie as soon as its first thread has exited.
   return count == 5 && (state != 'Z' || threads > 1);
 }
@@ -152,6 +161,13 @@ static inline void tree_signal_groups(struct process_tree *tree, int number, pid
     pid_t group = process->group;
     if (group > 1 && group != skipped && group != getpgrp()) kill(-group, number);
     TREE_EACH(other, tree) other->is_selected &= other->group != group;
+  }
+}
+
+/// Lets the stopped processes of the selection continue. Otherwise they couldn't use their grace period.
+static inline void tree_continue(const struct process_tree *tree) {
+  TREE_EACH(process, tree) {
+    if (process->is_selected && process->is_stopped) kill(process->pid, SIGCONT);
   }
 }
 

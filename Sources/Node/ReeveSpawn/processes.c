@@ -7,7 +7,7 @@
 #include "guests.h"
 #include "log.h"
 #include "members.h"
-#include "process_tree.h"
+#include "user_signals.h"
 
 // A task in its grace period forgets its empty sessions at this interval, because their ids can be reused.
 #define SESSIONS_CHECK_MS 500
@@ -74,14 +74,15 @@ static void signal_selection(const struct task *task, int number) {
 }
 
 static bool runs_driver(const struct task *task) {
-  char name[32];
-  process_read(task->pid, "comm", name, sizeof name);
-  return task->state == TASK_RUNNING && strcmp(name, "reeve-driver\n") == 0;
+  return task->state == TASK_RUNNING && process_is_called(task->pid, "reeve-driver\n");
 }
 
 void processes_stop(struct task *task) {
   processes_kill_guests(task);
   track_processes(task);
+  const struct tree_process *first = tree_find(&tree, task->pid);
+  if (first != NULL && first->is_stopped && runs_driver(task)) processes_signal(task, SIGCONT);
+  else tree_continue(&tree);
   task->is_stopped_by_driver = runs_driver(task) && sigqueue(task->pid, SIGTERM, (union sigval){.sival_int = PURPOSE_STOP}) == 0;
   if (task->is_stopped_by_driver) return;
   task->has_wrapped_handler |= tree_has_wrapped_handler(&tree, task->pid);
@@ -90,18 +91,23 @@ void processes_stop(struct task *task) {
   else if (task->state != TASK_RUNNING || !process_delegate_stop(task->pid)) signal_selection(task, SIGTERM);
 }
 
-void processes_warn(struct task *task, int number) {
-  if (!launch_has_left(task->launch)) return;
-  if (!runs_driver(task)) {
-    select_processes(task);
-    tree_warn(&tree, number);
-    return;
-  }
+static void signal_driver(const struct task *task, int number, int value) {
   char status[8192];
   process_read(task->pid, "status", status, sizeof status);
   // The driver blocks signals before it starts the command. Until then, it would die.
-  if (!status_has_signals(status, "\nSigBlk:", SIGNAL_BIT(number))) return;
-  sigqueue(task->pid, number, (union sigval){.sival_int = PURPOSE_WARNING});
+  if (status_has_signals(status, "\nSigBlk:", SIGNAL_BIT(number))) sigqueue(task->pid, number, (union sigval){.sival_int = value});
+}
+
+void processes_notify(struct task *task, int number, uint8_t target) {
+  if (!launch_has_left(task->launch)) return;
+  if (runs_driver(task)) {
+    if (target == TARGET_NONE) signal_driver(task, number, PURPOSE_WARNING);
+    else signal_driver(task, USER_SIGNAL_CARRIER, PURPOSE_USER | number << 8 | target << 16);
+    return;
+  }
+  select_processes(task);
+  if (target == TARGET_NONE) tree_warn(&tree, number);
+  else tree_signal_target(&tree, task->pid, number, target);
 }
 
 static void signal_unselected(pid_t pid, void *number) {

@@ -15,8 +15,8 @@ void processes_kill_guests(struct task *task);
 /// Kills the guests, and sends SIGTERM to all other processes.
 void processes_stop(struct task *task);
 
-/// Signals the processes that handle the signal.
-void processes_warn(struct task *task, int number);
+/// Signals a `signal_target`. Without one, it signals the processes that handle the signal.
+void processes_notify(struct task *task, int number, uint8_t target);
 
 /// Sends a signal that a driver can't pass on, such as SIGKILL, to all processes.
 void processes_signal(struct task *task, int number);

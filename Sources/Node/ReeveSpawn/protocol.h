@@ -21,7 +21,7 @@
 //             The first nonzero reason is kept. It is written to disk before the signal and reported in ENDED.
 //   FORGET    list of u64 attempt. Acknowledges their results.
 //   SIGNAL    u64 attempt, u8 number. Signals the processes that handle the signal, but doesn't count as a kill command.
-//             STOP, CONT and KILL reach all processes.
+//             STOP, CONT and KILL reach all processes. An optional u8 `signal_target` chooses the processes instead.
 //   MEASURE   Requests USAGE.
 //   PING      Requests PONG.
 //   CHANGE    u64 attempt, string tag, list of limits as in SPAWN. Replaces the tag of a running attempt.
@@ -65,7 +65,7 @@
 
 #define PROTOCOL_VERSION 2u
 // Rises with each release that changes the supervisor. An agent replaces an idle supervisor with a lower revision.
-#define SUPERVISOR_REVISION 5u
+#define SUPERVISOR_REVISION 6u
 
 enum frame_kind {
   FRAME_HELLO = 1,

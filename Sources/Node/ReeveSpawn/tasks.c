@@ -218,12 +218,12 @@ void tasks_order_kill(uint64_t attempt, uint8_t reason, uint32_t grace_ms) {
   ledger_order(task);
 }
 
-void tasks_signal(uint64_t attempt, uint8_t number) {
+void tasks_signal(uint64_t attempt, uint8_t number, uint8_t target) {
   struct task *task = table_find(attempt);
   if (task == NULL || !takes_signals(task) || number == 0 || number >= NSIG) return;
   processes_expire();
-  if (number == SIGSTOP || number == SIGCONT || number == SIGKILL) processes_signal(task, number);
-  else processes_warn(task, number);
+  if (target == 0 && (number == SIGSTOP || number == SIGCONT || number == SIGKILL)) processes_signal(task, number);
+  else processes_notify(task, number, target);
 }
 
 static void watch_grace(const struct task *task, uint64_t now) {

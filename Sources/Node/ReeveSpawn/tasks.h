@@ -18,7 +18,7 @@ void tasks_spawn(const struct command *command, const uint8_t *kill_reason, stru
 void tasks_change(const struct command *command);
 
 /// Sends a signal as SIGNAL in protocol.h describes. This is not a kill command, so a resulting exit has no reason.
-void tasks_signal(uint64_t attempt, uint8_t number);
+void tasks_signal(uint64_t attempt, uint8_t number, uint8_t target);
 
 /// Closes the pipe that is a task's standard input.
 void tasks_end_input(uint64_t attempt);

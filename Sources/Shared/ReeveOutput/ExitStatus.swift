@@ -45,7 +45,7 @@ package enum ExitStatus {
       // These codes are used like in shells. 127: the program is missing. 126: it isn't executable.
       return [126, 127].contains(status) ? status : reeveFailed
     case .none, .nodeLost, .dependencyFailed, .exitUnknown, .jobStopped, .notNeeded, .preempted, .interrupted,
-      .gangStopped,
+      .gangStopped, .requeued,
       .dataMissing,
       .dataUnavailable, .inputChanged, .imageMissing, .driverFailed:
       return reeveFailed

@@ -33,6 +33,32 @@ const orders = {
     method: 'RetryTasks',
     consequence: 'Failed tasks run again. The tasks that were skipped because of them run afterwards.',
     did: 'retrying',
+    ask: limitFields,
+  },
+  requeue: {
+    label: 'Requeue',
+    method: 'RequeueTasks',
+    consequence: 'Running tasks are stopped and queued again. This uses no retry.',
+    did: 'requeuing',
+  },
+  signal: {
+    label: 'Signal',
+    method: 'SignalTasks',
+    consequence: 'The commands of running tasks get the signal. Without a handler, they die of most signals.',
+    did: 'signalling',
+    ask: signalField,
+  },
+  suspend: {
+    label: 'Suspend',
+    method: 'SuspendTasks',
+    consequence: 'Running tasks pause. They keep their resources, and their time limits stand still.',
+    did: 'suspending',
+  },
+  unsuspend: {
+    label: 'Resume',
+    method: 'ResumeTasks',
+    consequence: 'Suspended tasks continue.',
+    did: 'resuming',
   },
   drain: {
     label: 'Drain',
@@ -60,7 +86,7 @@ export function orderButtons(verbs, targets, done = () => {}) {
 }
 
 function orderButton(verb, targets, done, isMain) {
-  const { label, method, consequence, did } = orders[verb];
+  const { label, method, consequence, did, ask } = orders[verb];
   const [{ name: node, jobId, taskId }] = targets;
   const noun = taskId ? 'task' : jobId ? 'job' : 'node';
   const several = targets.length > 1 && count(targets.length, noun);
@@ -68,10 +94,10 @@ function orderButton(verb, targets, done, isMain) {
   const name = several || { node, task: `${jobId}/${taskId}`, job: `job ${jobId}` }[noun];
   const button = `${label} ${verb === 'retry' && noun === 'job' ? failedOf(targets) : several || noun}`;
   const onclick = async () => {
-    const fields = verb === 'retry' && limitFields();
+    const fields = ask !== undefined && ask();
     if (!(await confirmed([`${label} `, named(name), '?'], consequence, button, fields.element))) return;
     const request = jobId
-      ? { selectors: targets.map(({ jobId, taskId }) => ({ jobId, taskId })), change: fields.change?.() }
+      ? { selectors: targets.map(({ jobId, taskId }) => ({ jobId, taskId })), ...fields.read?.() }
       : { nodes: targets.map(({ name }) => name) };
     try {
       const { changedCount } = await call(method, request);
@@ -90,7 +116,7 @@ function failedOf(jobs) {
   return failed ? `${count(failed)} failed` : 'tasks';
 }
 
-// The fields for the new limits of retried tasks. `change()` returns a ResourceChange, unless both are empty.
+// The fields for the new limits of retried tasks. `read()` returns them as a part of the request.
 function limitFields() {
   const amount = (name, label, parse, example) => {
     const input = h('input', { id: name, name, autocomplete: 'off', placeholder: 'unchanged' });
@@ -105,7 +131,13 @@ function limitFields() {
     const [memoryBytes, seconds] = [memory.read(), time.read()];
     return (memoryBytes || seconds) && { memoryBytes, timeLimit: seconds && `${seconds}s` };
   };
-  return { element: h('div.raise', memory.parts, time.parts), change };
+  return { element: h('div.raise', memory.parts, time.parts), read: () => ({ change: change() }) };
+}
+
+function signalField() {
+  const input = h('input', { id: 'signal', name: 'signal', autocomplete: 'off', placeholder: 'USR1' });
+  const read = () => ({ signal: input.value.trim() || input.placeholder });
+  return { element: h('div.raise', h('label', { for: 'signal' }, 'Signal'), input), read };
 }
 
 export function confirmed(question, consequence, yes, fields) {

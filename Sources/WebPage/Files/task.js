@@ -189,7 +189,8 @@ function outcomeOf({ ended, startTime, reason }) {
   if (!ended) return startTime ? 'running' : 'assigned';
   if (['gang-stopped', 'input-changed'].includes(reason)) return 'stopped';
   if (cancellations.includes(reason)) return 'cancelled';
-  return { '': 'completed', 'node-lost': 'lost', preempted: reason, interrupted: reason }[reason] ?? 'failed';
+  if (['preempted', 'interrupted', 'requeued'].includes(reason)) return reason;
+  return { '': 'completed', 'node-lost': 'lost' }[reason] ?? 'failed';
 }
 
 // The end of a lost attempt is unknown.

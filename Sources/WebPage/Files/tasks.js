@@ -1,5 +1,6 @@
 // The page of the tasks of all jobs. The numbers of the overview link to it.
 
+import { isOperator } from './access.js';
 import { between, count, size } from './amounts.js';
 import { valuesOf } from './api.js';
 import { link } from './dom.js';
@@ -38,15 +39,22 @@ export function taskBadge(task) {
   if (hasEnded(task) && skipReasons.includes(task.reason)) return badge('skipped');
   if (task.reusedFrom) return badge(task.state, 'reused');
   if (task.awaitsNode) return badge(task.state, 'waiting for its node');
+  if (task.suspended) return badge(task.state, 'suspended');
   return badge(task.state, isHeld(task) ? 'held' : phaseWords[task.pendingPhase]);
 }
 
 // The buttons that apply to at least one of the tasks.
 export function taskActions(tasks, done) {
+  const running = tasks.filter(({ state }) => state === 'running');
+  const hasActive = running.some(({ suspended }) => !suspended);
   const verbs = [
     tasks.some(({ state, powerCut }) => state === 'failed' || (state === 'completed' && powerCut)) && 'retry',
     tasks.some(isHeld) && 'release',
     tasks.some((task) => task.state === 'pending' && !task.held) && 'hold',
+    hasActive && 'signal',
+    isOperator() && hasActive && 'suspend',
+    isOperator() && running.some(({ suspended }) => suspended) && 'unsuspend',
+    running.length > 0 && 'requeue',
     !tasks.every(hasEnded) && 'cancel',
   ];
   return orderButtons(verbs, tasks, done);

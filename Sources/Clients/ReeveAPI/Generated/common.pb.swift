@@ -117,6 +117,9 @@ public nonisolated enum Reeve_Api_V1_FailureReason: SwiftProtobuf.Enum, Swift.Ca
   /// The member of a task on several nodes was stopped, because another member had ended.
   case gangStopped // = 15
 
+  /// The attempt was stopped because a user has requeued its task. This uses no retry.
+  case requeued // = 16
+
   /// No node has one of the inputs, or the task didn't write one of its outputs.
   case dataMissing // = 20
 
@@ -156,6 +159,7 @@ public nonisolated enum Reeve_Api_V1_FailureReason: SwiftProtobuf.Enum, Swift.Ca
     case 13: self = .preempted
     case 14: self = .interrupted
     case 15: self = .gangStopped
+    case 16: self = .requeued
     case 20: self = .dataMissing
     case 21: self = .dataUnavailable
     case 22: self = .inputChanged
@@ -183,6 +187,7 @@ public nonisolated enum Reeve_Api_V1_FailureReason: SwiftProtobuf.Enum, Swift.Ca
     case .preempted: return 13
     case .interrupted: return 14
     case .gangStopped: return 15
+    case .requeued: return 16
     case .dataMissing: return 20
     case .dataUnavailable: return 21
     case .inputChanged: return 22
@@ -210,6 +215,7 @@ public nonisolated enum Reeve_Api_V1_FailureReason: SwiftProtobuf.Enum, Swift.Ca
     .preempted,
     .interrupted,
     .gangStopped,
+    .requeued,
     .dataMissing,
     .dataUnavailable,
     .inputChanged,
@@ -422,7 +428,7 @@ nonisolated extension Reeve_Api_V1_PlacementRule: SwiftProtobuf._ProtoNameProvid
 }
 
 nonisolated extension Reeve_Api_V1_FailureReason: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FAILURE_REASON_UNSPECIFIED\0\u{1}FAILURE_REASON_EXIT_CODE\0\u{1}FAILURE_REASON_SIGNAL\0\u{1}FAILURE_REASON_TIMED_OUT\0\u{1}FAILURE_REASON_OUT_OF_MEMORY\0\u{1}FAILURE_REASON_OUT_OF_DISK\0\u{1}FAILURE_REASON_COULD_NOT_START\0\u{1}FAILURE_REASON_NODE_LOST\0\u{1}FAILURE_REASON_DEPENDENCY_FAILED\0\u{1}FAILURE_REASON_CANCELLED\0\u{1}FAILURE_REASON_EXIT_UNKNOWN\0\u{1}FAILURE_REASON_JOB_STOPPED\0\u{1}FAILURE_REASON_NOT_NEEDED\0\u{1}FAILURE_REASON_PREEMPTED\0\u{1}FAILURE_REASON_INTERRUPTED\0\u{1}FAILURE_REASON_GANG_STOPPED\0\u{2}\u{5}FAILURE_REASON_DATA_MISSING\0\u{1}FAILURE_REASON_DATA_UNAVAILABLE\0\u{1}FAILURE_REASON_INPUT_CHANGED\0\u{2}\u{8}FAILURE_REASON_IMAGE_MISSING\0\u{1}FAILURE_REASON_DRIVER_FAILED\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FAILURE_REASON_UNSPECIFIED\0\u{1}FAILURE_REASON_EXIT_CODE\0\u{1}FAILURE_REASON_SIGNAL\0\u{1}FAILURE_REASON_TIMED_OUT\0\u{1}FAILURE_REASON_OUT_OF_MEMORY\0\u{1}FAILURE_REASON_OUT_OF_DISK\0\u{1}FAILURE_REASON_COULD_NOT_START\0\u{1}FAILURE_REASON_NODE_LOST\0\u{1}FAILURE_REASON_DEPENDENCY_FAILED\0\u{1}FAILURE_REASON_CANCELLED\0\u{1}FAILURE_REASON_EXIT_UNKNOWN\0\u{1}FAILURE_REASON_JOB_STOPPED\0\u{1}FAILURE_REASON_NOT_NEEDED\0\u{1}FAILURE_REASON_PREEMPTED\0\u{1}FAILURE_REASON_INTERRUPTED\0\u{1}FAILURE_REASON_GANG_STOPPED\0\u{1}FAILURE_REASON_REQUEUED\0\u{2}\u{4}FAILURE_REASON_DATA_MISSING\0\u{1}FAILURE_REASON_DATA_UNAVAILABLE\0\u{1}FAILURE_REASON_INPUT_CHANGED\0\u{2}\u{8}FAILURE_REASON_IMAGE_MISSING\0\u{1}FAILURE_REASON_DRIVER_FAILED\0")
 }
 
 nonisolated extension Reeve_Api_V1_NetworkMode: SwiftProtobuf._ProtoNameProviding {

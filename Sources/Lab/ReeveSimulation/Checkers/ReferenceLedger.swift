@@ -189,7 +189,7 @@ struct ReferenceLedger: Sendable {
       .nodeForgotten,
       .frameworkRemoved, .endsAcknowledged,
       .roleSet, .roleForgotten, .accessChanged, .commanded, .receiptIssued, .poolChanged, .writesSettled,
-      .repeatsCounted:
+      .suspensionsSet, .repeatsCounted:
       break
     }
   }

@@ -67,7 +67,12 @@ struct RunningTasks: Sendable {
       copiedTo: copies,
       directory: options.data,
       running: running.filter { $0.value.ownCheckpoint != nil },
-      signal: { supervisor.signal($0.rawValue, UInt8(clamping: $1)) },
+      signal: { attempt, number in
+        // The end of a copy must not resume a suspended attempt. The lock keeps both signals in order.
+        _ = tags.change(attempt) {
+          if !$0.suspension.isSuspended { supervisor.signal(attempt.rawValue, UInt8(clamping: number)) }
+        }
+      },
       log: log
     )
     interruptions = InterruptionWatch(

@@ -37,7 +37,9 @@ final class VirtualExecutor: Sendable {
     func kill(_ attempt: AttemptID, _ reason: FailureReason, grace: TimeSpan) {
       sharedExecutor.kill(attempt, reason, at: index)
     }
-    func signal(_ attempt: AttemptID, _ number: Int32) {}
+    func warn(_ attempt: AttemptID, _ number: Int32) {}
+    func signal(_ attempt: AttemptID, _ signal: TaskSignal) {}
+    func setSuspension(of attempt: AttemptID, to suspension: Suspension) {}
     func resize(_ attempt: AttemptID, to resources: Resources, timeLimit: TimeSpan?) {}
     func answer(_ ticket: UInt64, _ result: Result<Resources, Refusal>) {}
     func save(_ attempt: AttemptID) {

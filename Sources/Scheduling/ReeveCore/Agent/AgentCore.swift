@@ -87,7 +87,9 @@ package struct AgentCore: Core {
     case .rackWelcomed(let session, let generation):
       if session == rack.session { handleWelcome(session, generation, into: &effects) }
     case .rackOrdered(let session, let commands):
-      if session == rack.session, rack.isWelcomed { apply(commands, at: now) }
+      guard session == rack.session, rack.isWelcomed else { return }
+      apply(commands, at: now)
+      for control in commands.controls { apply(control, at: now, into: &effects) }
     case .rackDisconnected(let session):
       if session == rack.session { rack.close() }
     case .started(let attempt, let wall): recordStart(attempt, wall, at: now.boot)
@@ -356,11 +358,6 @@ extension AgentCore {
 
 // Events of the supervisor.
 extension AgentCore {
-  private mutating func scheduleCheckpoints(of attempt: AttemptID, at now: Instant) {
-    guard let rule = attempts[attempt]?.checkpoint else { return }
-    checkpoints.start(attempt, rule, isSavedElsewhere: attempts[attempt]?.isSavedElsewhere == true, at: now)
-  }
-
   private mutating func recordStart(_ attempt: AttemptID, _ wall: WallTime, at now: Instant) {
     endLinking(attempt)
     guard let task = attempts.start(attempt, wall, at: now) else { return }

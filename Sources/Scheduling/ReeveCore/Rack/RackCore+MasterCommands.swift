@@ -79,6 +79,7 @@ extension RackCore {
     for suggestion in commands.suggestions { followSuggestion(suggestion, at: now, into: &effects) }
     for recall in commands.recalls { apply(recall) }
     for message in commands.messages.all { pass(message) }
+    for control in commands.controls { pass(control) }
     if !commands.data.isEmpty { apply(commands.data) }
   }
 
@@ -241,6 +242,13 @@ extension RackCore {
     guard let index = attempts.index(of: message.attempt), attempts[index].phase == .running else { return }
     let node = attempts[index].node
     if nodes[node].isConnected { outbox.send(message, on: node) }
+  }
+
+  private mutating func pass(_ control: AttemptControl) {
+    guard let index = attempts.index(of: control.attempt), attempts[index].holds else { return }
+    let node = attempts[index].node
+    if nodes[node].isConnected { outbox.send(control, on: node) }
+    if !nodes[node].isConnected || !control.action.isSignal { attempts.keep(control) }
   }
 
   /// Drains a node or returns it to service. A drained node returns its unstarted launches and keeps its

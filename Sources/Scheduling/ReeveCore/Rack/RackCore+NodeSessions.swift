@@ -51,6 +51,9 @@ extension RackCore {
     for reportedAttempt in registration.running { reconcile(reportedAttempt, on: node, at: now) }
     for end in registration.ends { receive(end, from: node, at: now) }
     repeatKills(on: node)
+    for reportedAttempt in registration.running {
+      for control in attempts.takeControls(of: reportedAttempt.start.attempt) { outbox.send(control, on: node) }
+    }
     welcome(node, into: &effects)
   }
 

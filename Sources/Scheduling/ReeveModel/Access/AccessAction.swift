@@ -103,9 +103,9 @@ extension OperatorCommand {
   package var action: AccessAction {
     switch self {
     case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget,
-      .removeFramework:
+      .removeFramework, .requeue, .control(.signal):
       .manageJob
-    case .policy, .placement, .role, .forgetRole, .user, .drain, .resume, .moveRack, .moveNodes, .pools:
+    case .policy, .placement, .role, .forgetRole, .user, .drain, .resume, .moveRack, .moveNodes, .pools, .control(.setSuspended):
       .manageCluster
     case .removeNode: .manageAccess
     }
@@ -120,6 +120,8 @@ extension OperatorCommand {
     case .release: ("release", tasks)
     case .priority: ("set-priority", tasks)
     case .retry: ("retry", tasks)
+    case .requeue, .control(.signal): (journalName, tasks)
+    case .control(.setSuspended): ("\(journalName)-tasks", tasks)
     case .resize: ("resize", tasks)
     case .timeLimit: ("set-time-limit", tasks)
     case .close: ("close", tasks)

@@ -157,6 +157,7 @@ package struct NodeCommands: Hashable, Sendable {
   /// Launches that the node must return if they haven't started.
   package var recalled: [AttemptID] = []
   package var messages: TaskMessages
+  package var controls: [AttemptControl] = []
   package var data = NodeDataCommands()
   /// The last lost epoch of a power cut that the master has journaled. `.none`: no news.
   package var recordedPowerCut = WriteEpoch.none
@@ -170,6 +171,6 @@ package struct NodeCommands: Hashable, Sendable {
 
   package var isEmpty: Bool {
     launches.isEmpty && kills.isEmpty && acknowledged.isEmpty && recalled.isEmpty && messages.isEmpty
-      && data.isEmpty && recordedPowerCut == .none
+      && data.isEmpty && recordedPowerCut == .none && controls.isEmpty
   }
 }

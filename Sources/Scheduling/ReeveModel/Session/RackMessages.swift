@@ -258,6 +258,7 @@ package struct RackCommands: Hashable, Sendable {
   /// New placement rule for tasks that don't set one. `nil`: unchanged.
   package var placement: PlacementRule?
   package var messages: TaskMessages
+  package var controls: [AttemptControl] = []
   package var data = DataExchange()
 
   package init() {
@@ -286,7 +287,7 @@ package struct RackCommands: Hashable, Sendable {
       && attemptFacts.isEmpty && services.isEmpty && arrivals.isEmpty && departures.isEmpty
       && placement == nil
       && messages.isEmpty && reservationClaims.isEmpty && data.isEmpty && removals.isEmpty
-      && recordedPowerCuts.isEmpty && droppedShapes.isEmpty
+      && recordedPowerCuts.isEmpty && droppedShapes.isEmpty && controls.isEmpty
   }
 }
 

@@ -22,6 +22,8 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
   case interrupted = 14
   /// The member of a gang was stopped because another one ended. No task has this reason.
   case gangStopped = 15
+  /// The attempt was stopped because a user has requeued its task. This uses no retry.
+  case requeued = 16
   /// No node has one of the inputs, or the task succeeded without writing a declared output. Or a power cut
   /// has hit one of its dependencies.
   case dataMissing = 20
@@ -54,6 +56,7 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
     case .preempted: "preempted"
     case .interrupted: "interrupted"
     case .gangStopped: "gang-stopped"
+    case .requeued: "requeued"
     case .dataMissing: "data-missing"
     case .dataUnavailable: "data-unavailable"
     case .inputChanged: "input-changed"
@@ -72,7 +75,7 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
   package var mayBeRetried: Bool {
     switch self {
     case .none, .dependencyFailed, .cancelled, .jobStopped, .notNeeded, .interrupted, .gangStopped,
-      .inputChanged:
+      .inputChanged, .requeued:
       false
     case .exitCode, .signal, .timedOut, .outOfMemory, .outOfDisk, .couldNotStart, .nodeLost, .exitUnknown,
       .preempted, .dataMissing, .dataUnavailable, .imageMissing, .driverFailed:
@@ -95,7 +98,10 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
   package var leavesUnfinished: Bool { isEviction || self == .timedOut || self == .outOfMemory }
 
   /// Whether the attempt had to leave its node without a fault of its own. Its task is always requeued.
-  package var isEviction: Bool { self == .preempted || self == .interrupted }
+  package var isEviction: Bool { self == .preempted || self == .interrupted || self == .requeued }
+
+  /// Whether the master has stopped the attempt in order to run its task again. A cancel replaces this reason.
+  package var isRestart: Bool { self == .requeued || self == .inputChanged }
 
   /// The final state of a task that ended for this reason.
   package var outcome: TaskState {

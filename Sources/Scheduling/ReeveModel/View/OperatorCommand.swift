@@ -8,6 +8,10 @@ package enum OperatorCommand: Hashable, Sendable {
   case priority(Int32)
   /// Starts a new round of failed tasks, and optionally of cancelled and completed ones.
   case retry(alsoCancelled: Bool, alsoCompleted: Bool = false, change: ResourceChange = ResourceChange())
+  /// Stops the attempts of tasks, and queues them again. Optionally, ended tasks start a new round.
+  case requeue(alsoEnded: Bool)
+  /// Signals, suspends or resumes running tasks.
+  case control(AttemptControl.Action)
   /// Changes the request of pending tasks.
   case resize(ResourceChange)
   /// Records the time limit that the nodes of running tasks have accepted.
@@ -42,6 +46,9 @@ package enum OperatorCommand: Hashable, Sendable {
   case removeNode(String)
   case pools(PoolCommand)
 
+  /// Whether the command can run ended tasks again.
+  package var startsRound: Bool { if case .retry = self { true } else { self == .requeue(alsoEnded: true) } }
+
   /// Whether the command applies to the whole cluster and selects no tasks.
   package var isOfCluster: Bool {
     switch self {
@@ -49,7 +56,7 @@ package enum OperatorCommand: Hashable, Sendable {
       .moveNodes,
       .removeNode, .pools:
       true
-    case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget:
+    case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget, .requeue, .control:
       false
     }
   }

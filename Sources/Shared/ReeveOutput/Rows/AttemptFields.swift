@@ -46,7 +46,7 @@ enum AttemptFields {
     case .unspecified: "completed"
     case .nodeLost: "lost"
     case .gangStopped, .inputChanged: "stopped"
-    case .preempted, .interrupted: attempt.failure.code
+    case .preempted, .interrupted, .requeued: attempt.failure.code
     case .cancelled, .jobStopped: "cancelled"
     default: "failed"
     }

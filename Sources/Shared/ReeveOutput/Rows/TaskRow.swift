@@ -147,6 +147,7 @@ package struct TaskRow: Row {
   /// Uses literals. Getting the name of a case by reflection costs a microsecond per row.
   var phase: String {
     if task.awaitsNode { return "waiting for its node" }
+    if task.suspended { return "suspended" }
     if task.held, task.state == .pending, !task.isAssigned { return "held" }
     if task.state == .completed { return "succeeded" }
     if task.reason == .notNeeded { return "skipped" }

@@ -25,6 +25,7 @@ extension Reeve_V1_Fact {
       (calledOff.reason, calledOff.wallMicros) = (UInt32(reason.rawValue), wall.microseconds)
     case .endOrdered(let tasks, let reason):
       (endOrdered.tasks, endOrdered.reason) = (tasks.map { $0.rawValue }, UInt32(reason.rawValue))
+    case .suspensionsSet(let rows): suspensionsSet = Reeve_V1_TaskSuspensions(rows)
     case .held(let runs): held = Reeve_V1_TaskRuns(runs)
     case .released(let runs): released = Reeve_V1_TaskRuns(runs)
     case .prioritySet(let runs, let priority):
@@ -96,6 +97,7 @@ extension JournalEntry {
     case .endOrdered(let ordered):
       let tasks = try [TaskNumber]("end_ordered.tasks", wire: ordered.tasks)
       self = .endOrdered(tasks, try FailureReason("end_ordered.reason", number: ordered.reason))
+    case .suspensionsSet(let set): self = .suspensionsSet(try parts("suspensions_set", set.rows, TaskSuspension.init(wire:)))
     case .held(let runs): self = .held(try [TaskRange]("held", wire: runs))
     case .released(let runs): self = .released(try [TaskRange]("released", wire: runs))
     case .prioritySet(let set):

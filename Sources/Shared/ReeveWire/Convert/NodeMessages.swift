@@ -93,6 +93,7 @@ extension Reeve_V1_NodeOrders {
     acknowledged = commands.acknowledged.map { $0.rawValue }
     recalled = commands.recalled.map { $0.rawValue }
     recordedPowerCut = commands.recordedPowerCut.rawValue
+    controls = commands.controls.map { Reeve_V1_AttemptControl($0) }
     if !commands.messages.isEmpty { messages = Reeve_V1_MessageColumns(commands.messages) }
     if !commands.data.isEmpty { data = Reeve_V1_NodeDataOrders(commands.data) }
   }
@@ -106,6 +107,7 @@ extension NodeCommands {
     acknowledged = wire.acknowledged.map { AttemptID($0) }
     recalled = wire.recalled.map { AttemptID($0) }
     recordedPowerCut = WriteEpoch(wire.recordedPowerCut)
+    controls = try parts("controls", wire.controls, AttemptControl.init(wire:))
     messages = try TaskMessages("messages", wire: wire.messages)
     if wire.hasData { data = try NodeDataCommands("data", wire: wire.data) }
   }

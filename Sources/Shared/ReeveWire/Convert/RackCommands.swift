@@ -27,6 +27,7 @@ extension Reeve_V1_RackOrders {
       return wire
     }
     placement = commands.placement.number
+    controls = commands.controls.map { Reeve_V1_AttemptControl($0) }
     if !commands.messages.isEmpty { messages = Reeve_V1_MessageColumns(commands.messages) }
     if !commands.data.isEmpty { data = Reeve_V1_DataExchange(commands.data) }
   }
@@ -56,6 +57,7 @@ extension RackCommands {
       RecordedPowerCut(node: NodeNumber($0.node), epoch: WriteEpoch($0.epoch))
     }
     placement = try PlacementRule.numbered("placement", wire.placement)
+    controls = try parts("controls", wire.controls, AttemptControl.init(wire:))
     messages = try TaskMessages("messages", wire: wire.messages)
     if wire.hasData { data = try DataExchange("data", wire: wire.data) }
     shapes = try parts("shapes", wire.shapes, NumberedShape.init(wire:))

@@ -671,6 +671,11 @@ package nonisolated struct Reeve_V1_NodeOrders: @unchecked Sendable {
   /// Clears the value of `messages`. Subsequent reads from it will return its default value.
   package mutating func clearMessages() {_uniqueStorage()._messages = nil}
 
+  package var controls: [Reeve_V1_AttemptControl] {
+    get {_storage._controls}
+    set {_uniqueStorage()._controls = newValue}
+  }
+
   package var data: Reeve_V1_NodeDataOrders {
     get {_storage._data ?? Reeve_V1_NodeDataOrders()}
     set {_uniqueStorage()._data = newValue}
@@ -2358,7 +2363,7 @@ nonisolated extension Reeve_V1_NodeWelcome: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeOrders"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalled\0\u{2}\u{b}messages\0\u{2}\u{5}data\0\u{3}recorded_power_cut\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalled\0\u{2}\u{b}messages\0\u{2}\u{5}data\0\u{3}recorded_power_cut\0\u{2}1controls\0")
 
   fileprivate class _StorageClass {
     var _launches: Reeve_V1_LaunchColumns? = nil
@@ -2366,6 +2371,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
     var _acknowledged: [UInt64] = []
     var _recalled: [UInt64] = []
     var _messages: Reeve_V1_MessageColumns? = nil
+    var _controls: [Reeve_V1_AttemptControl] = []
     var _data: Reeve_V1_NodeDataOrders? = nil
     var _recordedPowerCut: UInt32 = 0
 
@@ -2383,6 +2389,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
       _acknowledged = source._acknowledged
       _recalled = source._recalled
       _messages = source._messages
+      _controls = source._controls
       _data = source._data
       _recordedPowerCut = source._recordedPowerCut
     }
@@ -2410,6 +2417,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._messages) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._data) }()
         case 21: try { try decoder.decodeSingularUInt32Field(value: &_storage._recordedPowerCut) }()
+        case 70: try { try decoder.decodeRepeatedMessageField(value: &_storage._controls) }()
         default: break
         }
       }
@@ -2443,6 +2451,9 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
       if _storage._recordedPowerCut != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._recordedPowerCut, fieldNumber: 21)
       }
+      if !_storage._controls.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._controls, fieldNumber: 70)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2457,6 +2468,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._acknowledged != rhs_storage._acknowledged {return false}
         if _storage._recalled != rhs_storage._recalled {return false}
         if _storage._messages != rhs_storage._messages {return false}
+        if _storage._controls != rhs_storage._controls {return false}
         if _storage._data != rhs_storage._data {return false}
         if _storage._recordedPowerCut != rhs_storage._recordedPowerCut {return false}
         return true

@@ -139,6 +139,14 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     set {part = .unitGrants(newValue)}
   }
 
+  package var suspensions: Reeve_V1_TaskSuspensions {
+    get {
+      if case .suspensions(let v)? = part {return v}
+      return Reeve_V1_TaskSuspensions()
+    }
+    set {part = .suspensions(newValue)}
+  }
+
   package var sharePins: Reeve_V1_SharePins {
     get {
       if case .sharePins(let v)? = part {return v}
@@ -164,6 +172,7 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     case gang(Reeve_V1_SnapshotGang)
     case receipts(Reeve_V1_SnapshotReceipts)
     case unitGrants(Reeve_V1_StartColumns)
+    case suspensions(Reeve_V1_TaskSuspensions)
     case sharePins(Reeve_V1_SharePins)
 
   }
@@ -1078,7 +1087,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotPart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0\u{1}gang\0\u{1}receipts\0\u{4}\u{3}unit_grants\0\u{4}\u{2}share_pins\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0\u{1}gang\0\u{1}receipts\0\u{4}\u{3}unit_grants\0\u{4}\u{2}share_pins\0\u{2}5suspensions\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1268,6 +1277,19 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
           self.part = .sharePins(v)
         }
       }()
+      case 70: try {
+        var v: Reeve_V1_TaskSuspensions?
+        var hadOneofValue = false
+        if let current = self.part {
+          hadOneofValue = true
+          if case .suspensions(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.part = .suspensions(v)
+        }
+      }()
       default: break
       }
     }
@@ -1334,6 +1356,10 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
     case .sharePins?: try {
       guard case .sharePins(let v)? = self.part else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
+    }()
+    case .suspensions?: try {
+      guard case .suspensions(let v)? = self.part else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
     }()
     case nil: break
     }

@@ -7,7 +7,7 @@ extension PublicMethod {
   private typealias TaskRPC = Reeve_Api_V1_TaskService.Method
 
   /// The methods of TaskService.
-  static var taskService: [PublicMethod] { taskQueries + taskCommands }
+  static var taskService: [PublicMethod] { taskQueries + taskCommands + attemptCommands }
 
   private static var taskQueries: [PublicMethod] {
     [
@@ -90,5 +90,42 @@ extension PublicMethod {
         try await call.changeTasks(request.selectors, .priority(request.priority, isSet: request.hasPriority))
       },
     ]
+  }
+
+  private static var attemptCommands: [PublicMethod] {
+    [
+      .unary(TaskRPC.RequeueTasks.descriptor, .manageJob) { (request: Reeve_Api_V1_RequeueTasksRequest, call) in
+        try await call.changeTasks(request.selectors, .requeue(alsoEnded: request.includeEnded))
+      },
+      .unary(TaskRPC.SignalTasks.descriptor, .manageJob) { (request: Reeve_Api_V1_SignalTasksRequest, call) in
+        try await call.controlTasks(request.selectors, .signal(try TaskSignal(request)))
+      },
+      .unary(TaskRPC.SuspendTasks.descriptor, .manageCluster) { (request: Reeve_Api_V1_SuspendTasksRequest, call) in
+        try await call.controlTasks(request.selectors, .setSuspended(true))
+      },
+      .unary(TaskRPC.ResumeTasks.descriptor, .manageCluster) { (request: Reeve_Api_V1_ResumeTasksRequest, call) in
+        try await call.changeTasks(request.selectors, .control(.setSuspended(false)))
+      },
+    ]
+  }
+}
+
+extension UserCall {
+  fileprivate func controlTasks(_ selectors: [Reeve_Api_V1_TaskSelector], _ action: AttemptControl.Action)
+    async throws(Refusal) -> Reeve_Api_V1_ChangeTasksResponse
+  {
+    // A caller can see a task run before its start is reported. The command reports wrong selectors.
+    if selectors.count == 1 { _ = try? await activeTasks(TaskSelector(selectors[0])) }
+    return try await changeTasks(selectors, .control(action))
+  }
+}
+
+extension TaskSignal {
+  fileprivate init(_ request: Reeve_Api_V1_SignalTasksRequest) throws(Refusal) {
+    let number = request.target == .unspecified ? Target.command.rawValue : UInt8(clamping: request.target.rawValue)
+    guard let target = Target(rawValue: number) else {
+      throw Refusal(.invalid, field: "target", "unknown target \(request.target.rawValue)", hint: "use a value of SignalTarget")
+    }
+    try self.init(parsing: request.signal, to: target)
   }
 }

@@ -66,7 +66,8 @@ extension UserCall {
     return response
   }
 
-  private func activeTasks(_ selector: TaskSelector) async throws(Refusal) -> [TaskView] {
+  /// The running and starting tasks. A single one gets a moment to start.
+  func activeTasks(_ selector: TaskSelector) async throws(Refusal) -> [TaskView] {
     var filter = Query.TaskFilter(selector: selector, limit: Self.activeMax + 1)
     filter.onlyActive = true
     let views = try await tasks(filter).views

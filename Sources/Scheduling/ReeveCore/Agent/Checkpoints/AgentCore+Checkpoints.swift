@@ -1,8 +1,15 @@
 import ReeveModel
 
 extension AgentCore {
+  mutating func scheduleCheckpoints(of attempt: AttemptID, at now: Instant) {
+    guard let rule = attempts[attempt]?.checkpoint, let row = attempts[attempt], !row.suspension.isSuspended
+    else { return }
+    checkpoints.start(attempt, rule, isSavedElsewhere: row.isSavedElsewhere, at: now)
+  }
+
   /// Stops an attempt. If its task continues elsewhere, a last checkpoint is saved first.
   mutating func end(_ command: KillCommand, at now: Instant, into effects: inout [AgentEffect]) {
+    resume(command.attempt, at: now, into: &effects)
     let shouldContinue = command.reason.leavesUnfinished
     guard let grace = attempts.kill(command.attempt, command.reason) else {
       // The task won't continue, so that its state isn't needed.

@@ -26,6 +26,10 @@ extension RackSessions {
     self[rack].commands.attemptFacts.append(facts)
   }
 
+  mutating func send(_ control: AttemptControl, to rack: RackNumber) {
+    self[rack].commands.controls.append(control)
+  }
+
   /// Sends a message of a framework to its task.
   /// - Returns: `false` if too many messages are on their way to the rack.
   mutating func send(_ message: TaskMessage, to rack: RackNumber) -> Bool {

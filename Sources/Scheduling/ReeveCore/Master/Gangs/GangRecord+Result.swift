@@ -48,9 +48,9 @@ extension GangRecord {
   /// Other members can end in order before the first one has. A kill command would then replace its result.
   var stopCause: TaskEnd? { ends.first { $0.attempt == first || verdict(of: $0) != .stopped } }
 
-  func stopReasons(isCancelled: Bool) -> StopReasons {
-    if isCancelled { return StopReasons(first: .cancelled, others: .cancelled) }
-    guard let cause = stopCause else { return StopReasons() }
+  func stopReasons(ordered: FailureReason) -> StopReasons {
+    if ordered == .cancelled { return StopReasons(first: .cancelled, others: .cancelled) }
+    guard let cause = stopCause else { return StopReasons(first: ordered) }
     // The others continue while the first member saves its checkpoint.
     if cause.reason.isEviction, !members[0].hasEnded { return StopReasons(first: cause.reason) }
     return StopReasons(first: .gangStopped, others: .gangStopped)

@@ -3,8 +3,8 @@ import ReeveModel
 // Stops the members of gangs, and ends their tasks after the last one.
 extension MasterCore {
   func stopReasons(of task: TaskNumber) -> GangRecord.StopReasons {
-    let isCancelled = cluster.state.active[task]?.killReason != FailureReason.none
-    return cluster.state.gangs[task]?.stopReasons(isCancelled: isCancelled) ?? GangRecord.StopReasons()
+    let ordered = cluster.state.active[task]?.reasonOnNode ?? .cancelled
+    return cluster.state.gangs[task]?.stopReasons(ordered: ordered) ?? GangRecord.StopReasons()
   }
 
   /// Sends the kill commands that follow from the journal, except those that were `sent` before.

@@ -77,11 +77,10 @@ extension MasterCore {
   /// Reopens the ended tasks, and stops the attempts of the others.
   private mutating func restart(_ outdated: OutdatedTasks, at now: Now, into effects: inout [MasterEffect]) {
     let stopped = runs(outdated.tasks) { state, _ in !state.isTerminal }.tasks.filter { task in
-      cluster.state.active[task].map { $0.killReason == .none }
+      cluster.state.active[task].map { $0.killReason == .none || $0.killReason == .requeued }
         ?? (cluster.state.retryStates[task] != nil)
     }
-    if !stopped.isEmpty { commit(.endOrdered(stopped, .inputChanged), into: &effects) }
-    for task in stopped { orderKill(of: task) }
+    orderEnd(of: stopped, .inputChanged, into: &effects)
     let reopened = OutdatedTasks.reopened(among: outdated.tasks, in: cluster.state)
     let records = outdated.records(keeping: reopened, in: cluster.state)
     if !reopened.isEmpty { beginRound(of: reopened, at: now.wall, into: &effects) }

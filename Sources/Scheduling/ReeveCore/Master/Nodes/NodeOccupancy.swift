@@ -90,7 +90,11 @@ struct NodeOccupancy: Sendable {
     node.index < nodes.count && nodes[node.index].entries.contains { $0.name.attempt == attempt }
   }
 
-  /// Grows when an attempt is added to the node.
+  mutating func noteChange(on node: NodeNumber) {
+    if node.index < nodes.count { nodes[node.index].revision += 1 }
+  }
+
+  /// Grows when an attempt on the node is added, suspended or resumed.
   func revision(of node: NodeNumber) -> UInt64 { node.index < nodes.count ? nodes[node.index].revision : 0 }
 
   private mutating func prune(_ node: NodeNumber, _ state: borrowing ClusterState) {
@@ -126,7 +130,9 @@ struct NodeOccupancy: Sendable {
         state.runTimes[state.kind(of: template)].map { min($0, Limits.timeLimit) } ?? .zero
       // A user can change the time limit of a running attempt.
       let current = state.jobs[active.job].resized.isEmpty ? template : state.template(of: entry.name.task)
-      let latestEnd = state.templates[current.index].timeLimit.map { entry.since + $0 }
+      let suspension = state.suspension(of: entry.name.task) ?? Suspension()
+      let limit = suspension.isSuspended ? nil : state.templates[current.index].timeLimit
+      let latestEnd = limit.map { entry.since + suspension.earlier + $0 }
       // An attempt about which nothing is known is expected to run as long again as it has.
       let guess =
         entry.since + expectedRunTime > now
@@ -159,7 +165,7 @@ struct NodeOccupant: Sendable {
   var needs: TaskNeeds
   var since: Instant
   var expectedEnd: Instant
-  /// The end of the time limit. `nil`: it has none.
+  /// The end of the time limit. `nil`: it has none, or is suspended.
   var latestEnd: Instant?
   /// The time from which no reservation waits for the attempt. `nil`: it has a time limit.
   var endlessFrom: Instant?

@@ -238,11 +238,12 @@ extension MasterCore {
       if wasAwaited, activeTask.hasStarted { resumedTasks.append(start.task) }
       // Repeat a cancel that couldn't be sent, or that went to the node's old rack.
       if activeTask.killReason != .none, wasAwaited || activeTask.rack != rack {
-        cluster.racks.kill(start.attempt, .cancelled, on: rack)
+        cluster.racks.kill(start.attempt, activeTask.reasonOnNode, on: rack)
       }
       // The rack may lack details of this attempt, because another rack or rack scheduler launched it.
       if activeTask.hasStarted || wasAwaited || activeTask.rack != rack {
         sendKnownAttempts(start.task, activeTask, to: rack)
+        cluster.repeatSuspension(of: start.task, start.attempt, on: rack)
       }
       guard !activeTask.hasStarted, starts.count == 1 || seenTasks.insert(start.task).inserted
       else { continue }
@@ -368,7 +369,7 @@ extension MasterCore {
       guard let activeTask = cluster.state.current(name.task, name.attempt), activeTask.killReason != .none,
         activeTask.rack == rack
       else { continue }
-      cluster.racks.kill(name.attempt, .cancelled, on: rack)
+      cluster.racks.kill(name.attempt, activeTask.reasonOnNode, on: rack)
     }
   }
 

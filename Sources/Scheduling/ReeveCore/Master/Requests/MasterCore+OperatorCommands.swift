@@ -76,6 +76,8 @@ extension MasterCore {
       releaseFiles(of: jobs.flatMap(cluster.state.jobs.deletable(with:)), into: &effects)
       return count
     case .forget: return try forgetJobs(selectors, at: now, into: &effects)
+    case .requeue(let alsoEnded): return try requeue(selectors, alsoEnded, at: now, into: &effects)
+    case .control(let action): return try control(try runs(selectors), action, at: now.wall, into: &effects)
     case .hold: return hold(try runs(selectors), into: &effects)
     case .release: return release(try runs(selectors), into: &effects)
     case .priority(let priority): return prioritise(try runs(selectors), priority, into: &effects)
@@ -97,6 +99,36 @@ extension MasterCore {
         into: &effects
       )
     }
+  }
+
+  private mutating func requeue(
+    _ selectors: [TaskSelector],
+    _ alsoEnded: Bool,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) throws(Refusal) -> Int {
+    let selected = runs(try runs(selectors)) { state, _ in state.hasAttempt || alsoEnded && state.isTerminal }
+    let tasks = try cluster.tasksToRequeue(among: selected)
+    let retry = OperatorCommand.retry(alsoCancelled: true, alsoCompleted: true)
+    let endedCount = alsoEnded ? try apply(retry, selectors, at: now, into: &effects) : 0
+    orderEnd(of: tasks, .requeued, into: &effects)
+    return tasks.count + endedCount
+  }
+
+  private mutating func control(
+    _ selected: [TaskRange],
+    _ action: AttemptControl.Action,
+    at wall: WallTime,
+    into effects: inout [MasterEffect]
+  ) throws(Refusal) -> Int {
+    let tasks = try cluster.tasks(for: action, among: selected)
+    if case .setSuspended(let isSuspended) = action, !tasks.isEmpty {
+      let rows = cluster.suspensions(of: tasks, isSuspended: isSuspended, at: wall)
+      commit(.suspensionsSet(rows), into: &effects)
+      for task in tasks { markChanged(task) }
+    }
+    for task in tasks { cluster.send(action, to: task) }
+    return tasks.count
   }
 
   /// Rejects the ID of a framework that runs as another job. The command would reach only its ended namesake.
@@ -219,22 +251,24 @@ extension MasterCore {
     at wall: WallTime,
     into effects: inout [MasterEffect]
   ) -> Int {
-    let tasksToKill = runs(selectedRanges) { state, _ in state.hasAttempt }.flatMap { run in
-      (run.first.rawValue..<run.end.rawValue).map { TaskNumber($0) }
-    }.filter { [FailureReason.none, .inputChanged].contains(cluster.state.active[$0]?.killReason) }
-    if !tasksToKill.isEmpty {
-      commit(.endOrdered(tasksToKill, reason), into: &effects)
-      for task in tasksToKill { orderKill(of: task) }
+    let tasksToKill = runs(selectedRanges) { state, _ in state.hasAttempt }.tasks.filter { task in
+      cluster.state.active[task].map { $0.killReason == .none || $0.killReason.isRestart } ?? false
     }
+    orderEnd(of: tasksToKill, reason, into: &effects)
     let waiting = runs(selectedRanges) { state, _ in !state.isTerminal && !state.hasAttempt }
     endUnstarted(waiting, reason, at: wall, into: &effects)
     return tasksToKill.count + waiting.taskCount
   }
 
-  mutating func orderKill(of task: TaskNumber) {
-    guard !cluster.state.isActiveGang(task) else { return stopMembers(of: task) }
-    guard let activeTask = cluster.state.active[task] else { return }
-    cluster.racks.kill(activeTask.attempt, .cancelled, on: activeTask.rack)
+  mutating func orderEnd(of tasks: [TaskNumber], _ reason: FailureReason, into effects: inout [MasterEffect]) {
+    if !tasks.isEmpty { commit(.endOrdered(tasks, reason), into: &effects) }
+    for task in tasks {
+      if cluster.state.isActiveGang(task) {
+        stopMembers(of: task)
+      } else if let activeTask = cluster.state.active[task] {
+        cluster.racks.kill(activeTask.attempt, activeTask.reasonOnNode, on: activeTask.rack)
+      }
+    }
   }
 
   mutating func hold(_ selectedRanges: [TaskRange], into effects: inout [MasterEffect]) -> Int {

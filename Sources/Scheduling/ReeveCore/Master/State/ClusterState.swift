@@ -22,6 +22,8 @@ package struct ClusterState: Equatable, Sendable {
   package internal(set) var awaited: [TaskNumber: NodeNumber] = [:]
   /// The starts of the current attempts that have units with IDs. For a gang, that of its first member.
   var unitGrants: [TaskNumber: TaskStart] = [:]
+  /// The attempts that were ever suspended. A lost attempt keeps its row, because it may return with its node.
+  var suspensions: [TaskNumber: TaskSuspension] = [:]
   /// The files of tasks, and the values that other tasks refer to or may refer to later.
   package private(set) var outputs: [TaskNumber: TaskOutputs] = [:]
   package internal(set) var templates = SparseArray<TaskTemplate>()
@@ -110,6 +112,7 @@ package struct ClusterState: Equatable, Sendable {
     case .calledOff(let runs, let reason, let wall):
       callOff(runs, UnstartedEnd(reason, at: wall), queued: &queued)
     case .endOrdered(let tasks, let reason): for task in tasks { orderEnd(of: task, reason) }
+    case .suspensionsSet(let rows): for row in rows { suspensions[row.name.task] = row }
     case .held(let runs): for run in runs { jobs.setHeld(true, run) }
     case .released(let runs):
       limits.endHolds(of: runs)

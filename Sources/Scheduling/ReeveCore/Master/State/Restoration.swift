@@ -23,6 +23,7 @@ package struct Restoration: Sendable {
   private var gangs: [TaskNumber: GangRecord] = [:]
   private var retryStates: [TaskNumber: RetryState] = [:]
   private var unitGrants: [TaskNumber: TaskStart] = [:]
+  private var suspensions: [TaskNumber: TaskSuspension] = [:]
   private var awaited: [TaskNumber: NodeNumber] = [:]
   private var outputs: [TaskNumber: TaskOutputs] = [:]
   private var frameworks = FrameworkTable()
@@ -46,6 +47,7 @@ package struct Restoration: Sendable {
     case .gang(let task, let gang): try restore(gang, of: task)
     case .setbacks(let rows): for row in rows { try restore(row) }
     case .unitGrants(let starts): for start in starts { try restore(start) }
+    case .suspensions(let rows): for row in rows { suspensions[row.name.task] = row }
     case .awaited(let rows): for row in rows { try restore(row) }
     case .unacknowledged(let rows): for row in rows { try restore(row) }
     case .outputs(let rows): for row in rows { try restore(row) }
@@ -96,7 +98,7 @@ package struct Restoration: Sendable {
     state.cancellations = cancellations
     state.receipts = receipts
     state.gangs = gangs
-    state.unitGrants = unitGrants
+    (state.unitGrants, state.suspensions) = (unitGrants, suspensions)
     for pins in sharePins { state.pin(pins) }
     state.pools = pools
     state.writes = writes

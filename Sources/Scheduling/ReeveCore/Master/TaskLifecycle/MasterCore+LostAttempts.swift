@@ -13,7 +13,7 @@ extension MasterCore {
       else {
         continue
       }
-      if activeTask.killReason != .none {
+      if activeTask.reasonOnNode == .cancelled {
         finalEnds.append(end(of: a, activeTask, at: now.wall, activeTask.killReason))
       } else {
         requeued.append(a)
@@ -37,10 +37,10 @@ extension MasterCore {
         seenTasks.insert(a.name.task).inserted
       else { continue }
       let choice = cluster.state.templates[activeTask.template.index].onNodeLoss
-      if activeTask.killReason != .none {
-        finalEnds.append(end(of: a.name, activeTask, at: now.wall, activeTask.killReason))
-      } else if choice == .wait, mayReturn(a) {
+      if choice == .wait, activeTask.reasonOnNode != .cancelled, mayReturn(a) {
         if cluster.state.awaited[a.name.task] != a.node { awaitedAttempts.append(a) }
+      } else if activeTask.killReason != .none {
+        finalEnds.append(end(of: a.name, activeTask, at: now.wall, activeTask.killReason))
       } else if choice == .fail {
         finalEnds.append(end(of: a.name, activeTask, at: now.wall, .nodeLost))
       } else if activeTask.hasStarted, interrupted.contains(activeTask.node) {

@@ -49,7 +49,7 @@ extension MasterCore {
     end.memoryStep = memoryStep(after: end)
     if end.reason == .dataMissing { namePowerCut(in: &end) }
     if end.reason == .exitUnknown { end.exceedsLosses = hasNoLossLeft(end.task) }
-    if end.reason == .inputChanged { return true }
+    if end.reason.isRestart { return true }
     guard isToBeRetried(end) else { return false }
     return end.reason.isEviction || end.reason.isNodeLoss || end.awaitsInputs
       || admit(&end, after: &admittedBytes)
@@ -101,7 +101,7 @@ extension MasterCore {
   /// The result waits for the driver's clean-up, which can take seconds. It stands if the command has ended
   /// before the kill command reached it, and no retry would follow.
   @inline(never) func outranksCancel(_ end: TaskEnd, of activeTask: ActiveTask) -> Bool {
-    guard end.detail?.image != nil, ![.dataMissing, .inputChanged].contains(activeTask.killReason) else {
+    guard end.detail?.image != nil, activeTask.killReason != .dataMissing, !activeTask.killReason.isRestart else {
       return false
     }
     return end.reason == .none

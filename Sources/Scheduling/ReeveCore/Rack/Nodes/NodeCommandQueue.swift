@@ -58,6 +58,11 @@ package struct NodeCommandQueue: Sendable {
     if commands[node].messages.add(message) { hasCommands[node] = true }
   }
 
+  mutating func send(_ control: AttemptControl, on node: Int) {
+    commands[node].controls.append(control)
+    hasCommands[node] = true
+  }
+
   package mutating func locate(_ location: DataLocation, for node: Int) {
     commands[node].data.located.append(location)
     hasCommands[node] = true
@@ -108,7 +113,7 @@ package struct NodeCommandQueue: Sendable {
     guard node < commands.count, hasCommands[node] else { return nil }
     if commands[node].launches.isEmpty, commands[node].kills.isEmpty, commands[node].messages.isEmpty,
       commands[node].data.isEmpty, commands[node].recalled.isEmpty, commands[node].recordedPowerCut == .none,
-      commands[node].acknowledged.count < Self.acknowledgementsMax
+      commands[node].controls.isEmpty, commands[node].acknowledged.count < Self.acknowledgementsMax
     {
       let last = acknowledgementDeadlines[node] ?? now + acknowledgeWithin
       acknowledgementDeadlines[node] = last

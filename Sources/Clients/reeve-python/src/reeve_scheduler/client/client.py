@@ -369,6 +369,23 @@ class Client:
         """Lets held tasks start, and returns their number."""
         return self._change("ReleaseTasks", tasks_pb.ReleaseTasksRequest(), targets)
 
+    def requeue(self, *targets: Target) -> int:
+        """Stops running tasks, queues them again without using a retry, and returns their number."""
+        return self._change("RequeueTasks", tasks_pb.RequeueTasksRequest(), targets)
+
+    def signal(self, signal: str | int, *targets: Target, to: Literal["command", "steps", "all"] = "command") -> int:
+        """Sends a signal such as `"USR1"` to running tasks, and returns their number."""
+        request = tasks_pb.SignalTasksRequest(signal=str(signal), target=encode_word(tasks_pb.SignalTarget, to, "to"))
+        return self._change("SignalTasks", request, targets)
+
+    def suspend(self, *targets: Target) -> int:
+        """Pauses running tasks and their time limits, and returns their number. Only for operators."""
+        return self._change("SuspendTasks", tasks_pb.SuspendTasksRequest(), targets)
+
+    def resume(self, *targets: Target) -> int:
+        """Lets suspended tasks continue, and returns their number. Only for operators."""
+        return self._change("ResumeTasks", tasks_pb.ResumeTasksRequest(), targets)
+
     def set_priority(self, *targets: Target, priority: int) -> int:
         """Changes the priority of tasks that haven't ended, and returns their number."""
         return self._change("UpdateTasks", tasks_pb.UpdateTasksRequest(priority=priority), targets)

@@ -56,6 +56,7 @@ class FailureReason(enum.StrEnum):
     PREEMPTED = "preempted"
     INTERRUPTED = "interrupted"
     GANG_STOPPED = "gang-stopped"
+    REQUEUED = "requeued"
     DATA_MISSING = "data-missing"
     DATA_UNAVAILABLE = "data-unavailable"
     INPUT_CHANGED = "input-changed"
@@ -186,6 +187,7 @@ class TaskStatus:
     """The index in its array. `None`: it isn't in one."""
     state: TaskState
     held: bool
+    suspended: bool
     reason: FailureReason | None
     exit_code: int | None
     """`None`: the command hasn't exited by itself."""
@@ -316,6 +318,7 @@ def decode_task(task: task_pb2.Task) -> TaskStatus:
         index=task.array_index if has("array_index") else None,
         state=decode_word(task_pb2.TaskState, TaskState, task.state),
         held=task.held,
+        suspended=task.suspended,
         reason=decode_word(common_pb2.FailureReason, FailureReason, task.reason) if task.reason else None,
         exit_code=task.exit_code if has("exit_code") else None,
         signal=task.signal if has("signal") else None,
