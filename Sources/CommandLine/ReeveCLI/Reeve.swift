@@ -19,7 +19,8 @@ package struct Reeve: ParsableCommand {
         name: "Run jobs",
         subcommands: [
           Run.self, Submit.self, Wait.self, Cancel.self, Retry.self, Hold.self, Release.self, Priority.self,
-          Resize.self, Requeue.self, SendSignal.self, Suspend.self, Resume.self, Close.self, Delete.self, Secrets.self,
+          Resize.self, Requeue.self, SendSignal.self, Suspend.self, Resume.self, Close.self, Delete.self,
+          Secrets.self,
         ]
       ),
       CommandGroup(

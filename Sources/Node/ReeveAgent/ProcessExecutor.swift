@@ -228,7 +228,12 @@ final class ProcessExecutor: Executor {
     guard let tag = live.running.change(attempt, { $0.suspension = suspension }) else { return }
     // In this order, the next agent never finds stopped processes whose tag says that they run.
     if !suspension.isSuspended { supervisor.signal(attempt.rawValue, UInt8(SIGCONT)) }
-    supervisor.change(attempt.rawValue, ProcessLimits(), timeLimit: Self.supervisorLimit(of: tag), tag: tag.bytes)
+    supervisor.change(
+      attempt.rawValue,
+      ProcessLimits(),
+      timeLimit: Self.supervisorLimit(of: tag),
+      tag: tag.bytes
+    )
     if suspension.isSuspended { supervisor.signal(attempt.rawValue, UInt8(SIGSTOP)) }
   }
 
@@ -277,7 +282,11 @@ final class ProcessExecutor: Executor {
     placeholders.node = options.membership.node
     let directory = template.directory.map(placeholders.expand)
     let directoryOnNode = directory.map { template.container?.pathOnNode(of: $0) ?? $0 }
-    let files = template.outputFiles.map(placeholders.expand)
+    var files = template.outputFiles.map(placeholders.expand)
+    // A restarted script for Slurm keeps its earlier output.
+    if spawn.outputs.contains(where: { $0.name == SlurmVariable.restartCount.rawValue }), files != .none {
+      files.appends = true
+    }
     var tag = AttemptMetadata(
       task: spawn.task,
       node: node,

@@ -21,7 +21,7 @@ enum LimitKey: UInt8 {
 
 let supervisorProtocolVersion: UInt32 = 2
 /// The `SUPERVISOR_REVISION` of `protocol.h`.
-let supervisorRevision: UInt32 = 5
+let supervisorRevision: UInt32 = 6
 let longestFrame = 4 << 20
 
 /// Encodes frames for the supervisor.

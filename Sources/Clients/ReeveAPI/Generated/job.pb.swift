@@ -919,6 +919,7 @@ public nonisolated struct Reeve_Api_V1_SignalWarning: Sendable {
   // methods supported on all messages.
 
   /// Required. One of "HUP", "INT", "QUIT", "USR1", "USR2", "ALRM", "TERM", "CONT", "URG" and "WINCH".
+  /// All processes with a handler get it. With "B:" before the name, only the command does, even without a handler.
   public var signal: String = String()
 
   /// Required. The time from the signal to the event. More than 0, and less than the time limit or interval.

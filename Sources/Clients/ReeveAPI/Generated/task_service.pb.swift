@@ -70,6 +70,57 @@ public nonisolated enum Reeve_Api_V1_LogStream: SwiftProtobuf.Enum, Swift.CaseIt
 
 }
 
+/// The processes of a task that get a signal.
+public nonisolated enum Reeve_Api_V1_SignalTarget: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+
+  /// The same as SIGNAL_TARGET_COMMAND.
+  case unspecified // = 0
+
+  /// The task's command or the shell of its script, without their children.
+  case command // = 1
+
+  /// The processes that `srun` has started on all nodes, without their children.
+  case steps // = 2
+
+  /// All processes on all nodes.
+  case all // = 3
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .unspecified
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .command
+    case 2: self = .steps
+    case 3: self = .all
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .command: return 1
+    case .steps: return 2
+    case .all: return 3
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [Reeve_Api_V1_SignalTarget] = [
+    .unspecified,
+    .command,
+    .steps,
+    .all,
+  ]
+
+}
+
 /// The situation of a task that hasn't ended. Later versions can add more.
 public nonisolated enum Reeve_Api_V1_RecordPhase: SwiftProtobuf.Enum, Swift.CaseIterable {
   public typealias RawValue = Int
@@ -640,6 +691,71 @@ public nonisolated struct Reeve_Api_V1_ReleaseTasksRequest: Sendable {
   public init() {}
 }
 
+/// The request of TaskService.RequeueTasks.
+public nonisolated struct Reeve_Api_V1_RequeueTasksRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. See CancelTasksRequest.selectors.
+  public var selectors: [Reeve_Api_V1_TaskSelector] = []
+
+  /// If true, ended tasks run again, too, as with RetryTasks for all states.
+  public var includeEnded: Bool = false
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The request of TaskService.SignalTasks.
+public nonisolated struct Reeve_Api_V1_SignalTasksRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. See CancelTasksRequest.selectors.
+  public var selectors: [Reeve_Api_V1_TaskSelector] = []
+
+  /// Required. A name such as "USR1" or "SIGUSR1", or a number of Linux from 1 to 64.
+  public var signal: String = String()
+
+  /// The processes that get the signal. Default: the command.
+  public var target: Reeve_Api_V1_SignalTarget = .unspecified
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The request of TaskService.SuspendTasks.
+public nonisolated struct Reeve_Api_V1_SuspendTasksRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. See CancelTasksRequest.selectors.
+  public var selectors: [Reeve_Api_V1_TaskSelector] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The request of TaskService.ResumeTasks.
+public nonisolated struct Reeve_Api_V1_ResumeTasksRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. See CancelTasksRequest.selectors.
+  public var selectors: [Reeve_Api_V1_TaskSelector] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
 /// The request of TaskService.UpdateTasks.
 public nonisolated struct Reeve_Api_V1_UpdateTasksRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -1031,6 +1147,10 @@ fileprivate nonisolated let _protobuf_package = "reeve.api.v1"
 
 nonisolated extension Reeve_Api_V1_LogStream: SwiftProtobuf._ProtoNameProviding {
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0LOG_STREAM_UNSPECIFIED\0\u{1}LOG_STREAM_STDOUT\0\u{1}LOG_STREAM_STDERR\0")
+}
+
+nonisolated extension Reeve_Api_V1_SignalTarget: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0SIGNAL_TARGET_UNSPECIFIED\0\u{1}SIGNAL_TARGET_COMMAND\0\u{1}SIGNAL_TARGET_STEPS\0\u{1}SIGNAL_TARGET_ALL\0")
 }
 
 nonisolated extension Reeve_Api_V1_RecordPhase: SwiftProtobuf._ProtoNameProviding {
@@ -1792,6 +1912,141 @@ nonisolated extension Reeve_Api_V1_ReleaseTasksRequest: SwiftProtobuf.Message, S
   }
 
   public static func ==(lhs: Reeve_Api_V1_ReleaseTasksRequest, rhs: Reeve_Api_V1_ReleaseTasksRequest) -> Bool {
+    if lhs.selectors != rhs.selectors {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_RequeueTasksRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".RequeueTasksRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}selectors\0\u{3}include_ended\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.selectors) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.includeEnded) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.selectors.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.selectors, fieldNumber: 1)
+    }
+    if self.includeEnded != false {
+      try visitor.visitSingularBoolField(value: self.includeEnded, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_RequeueTasksRequest, rhs: Reeve_Api_V1_RequeueTasksRequest) -> Bool {
+    if lhs.selectors != rhs.selectors {return false}
+    if lhs.includeEnded != rhs.includeEnded {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_SignalTasksRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".SignalTasksRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}selectors\0\u{1}signal\0\u{1}target\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.selectors) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.signal) }()
+      case 3: try { try decoder.decodeSingularEnumField(value: &self.target) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.selectors.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.selectors, fieldNumber: 1)
+    }
+    if !self.signal.isEmpty {
+      try visitor.visitSingularStringField(value: self.signal, fieldNumber: 2)
+    }
+    if self.target != .unspecified {
+      try visitor.visitSingularEnumField(value: self.target, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_SignalTasksRequest, rhs: Reeve_Api_V1_SignalTasksRequest) -> Bool {
+    if lhs.selectors != rhs.selectors {return false}
+    if lhs.signal != rhs.signal {return false}
+    if lhs.target != rhs.target {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_SuspendTasksRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".SuspendTasksRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}selectors\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.selectors) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.selectors.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.selectors, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_SuspendTasksRequest, rhs: Reeve_Api_V1_SuspendTasksRequest) -> Bool {
+    if lhs.selectors != rhs.selectors {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ResumeTasksRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ResumeTasksRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}selectors\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.selectors) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.selectors.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.selectors, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ResumeTasksRequest, rhs: Reeve_Api_V1_ResumeTasksRequest) -> Bool {
     if lhs.selectors != rhs.selectors {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true

@@ -15,8 +15,15 @@ extension ClusterClient {
   /// Sends a signal such as `USR1` to running tasks.
   /// - Throws: `not-found` for an unknown job or task, or `denied` if you may not change it.
   @discardableResult
-  @concurrent public func signal(_ job: String, task: String = "", with signal: String, to target: Reeve_Api_V1_SignalTarget = .command) async throws -> Int {
-    let request = Reeve_Api_V1_SignalTasksRequest.with { ($0.selectors, $0.signal, $0.target) = (Self.selectors(job, task), signal, target) }
+  @concurrent public func signal(
+    _ job: String,
+    task: String = "",
+    with signal: String,
+    to target: Reeve_Api_V1_SignalTarget = .command
+  ) async throws -> Int {
+    let request = Reeve_Api_V1_SignalTasksRequest.with {
+      ($0.selectors, $0.signal, $0.target) = (Self.selectors(job, task), signal, target)
+    }
     return Int(try await call { try await $0.tasks.signalTasks(request, options: $0.options) }.changedCount)
   }
 

@@ -21,7 +21,11 @@ struct Requeue: Command {
   @concurrent func perform() async throws -> Int32 {
     // A task that requeues itself can be stopped before the answer arrives.
     if getenv("REEVE_SANDBOX") != nil { signal(SIGTERM, SIG_IGN) }
-    return try await selection.execute(.requeue, output, nothing: "nothing to requeue: no selected task is running") {
+    return try await selection.execute(
+      .requeue,
+      output,
+      nothing: "nothing to requeue: no selected task is running"
+    ) {
       "requeuing \($0)"
     }
   }

@@ -17,7 +17,8 @@ struct Resume: Command {
   @OptionGroup var output: JSONOption
 
   @concurrent func perform() async throws -> Int32 {
-    try await selection.execute(.resume, output, nothing: "nothing to resume: no selected task is suspended") {
+    try await selection.execute(.resume, output, nothing: "nothing to resume: no selected task is suspended")
+    {
       "resuming \($0)"
     }
   }

@@ -28,7 +28,11 @@ struct SendSignal: Command {
 
   @concurrent func perform() async throws -> Int32 {
     let target: Reeve_Api_V1_SignalTarget = to == .all ? .all : to == .steps ? .steps : .command
-    return try await selection.execute(.signal(signal, target), output, nothing: "nothing to signal: no selected task is running") {
+    return try await selection.execute(
+      .signal(signal, target),
+      output,
+      nothing: "nothing to signal: no selected task is running"
+    ) {
       "signalling \($0)"
     }
   }

@@ -18,7 +18,8 @@ struct Suspend: Command {
   @OptionGroup var output: JSONOption
 
   @concurrent func perform() async throws -> Int32 {
-    try await selection.execute(.suspend, output, nothing: "nothing to suspend: no selected task is running") {
+    try await selection.execute(.suspend, output, nothing: "nothing to suspend: no selected task is running")
+    {
       "suspending \($0)"
     }
   }

@@ -46,7 +46,8 @@ struct JobGroup: Sendable {
       guard let first = lines.first else {
         return matches.isEmpty ? JobGroup(names: [id.text], jobs: [], selectors: []) : nil
       }
-      let isWhole = !isFiltered && id.indices == nil && id.number == first.record.number && lines.count == matches.count
+      let isWhole =
+        !isFiltered && id.indices == nil && id.number == first.record.number && lines.count == matches.count
       let whole = Reeve_Api_V1_TaskSelector.with { $0.jobID = first.record.jobID }
       return JobGroup(names: [id.text], jobs: lines, selectors: isWhole ? [whole] : lines.map(\.selector))
     }

@@ -57,7 +57,7 @@ enum Scancel: SlurmCommand {
     selection.ids = try SlurmJobID.all(in: arguments.operands) { SlurmError("Invalid job id \($0)") }
     (selection.users, selection.names) = (arguments.list(.user), arguments[.name].map { [$0] } ?? [])
     (selection.accounts, selection.partitions) = (arguments.list(.account), arguments.list(.partition))
-    selection.nodes = NODES
+    selection.nodes = try arguments[.nodes].map { try HostList.expand($0) } ?? []
     selection.states = try SlurmState.all(named: arguments.list(.state))
     return selection
   }
@@ -90,7 +90,10 @@ enum Scancel: SlurmCommand {
     guard !selectors.isEmpty else { return 0 }
     return try await cluster.call { services -> Reeve_Api_V1_ChangeTasksResponse in
       guard var request = signal else {
-        return try await services.tasks.cancelTasks(.with { $0.selectors = selectors }, options: services.options)
+        return try await services.tasks.cancelTasks(
+          .with { $0.selectors = selectors },
+          options: services.options
+        )
       }
       request.selectors = selectors
       return try await services.tasks.signalTasks(request, options: services.options)

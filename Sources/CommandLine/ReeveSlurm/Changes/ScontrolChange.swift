@@ -12,7 +12,8 @@ enum ScontrolChange: Hashable, Sendable {
   case resize(Reeve_Api_V1_ResourceChange)
 
   private static let byVerb: [String: ScontrolChange] = [
-    "hold": .hold, "uhold": .hold, "release": .release, "requeue": .requeue, "suspend": .suspend, "resume": .resume,
+    "hold": .hold, "uhold": .hold, "release": .release, "requeue": .requeue, "suspend": .suspend,
+    "resume": .resume,
   ]
   static let verbs = byVerb.keys.sorted() + ["update"]
 
@@ -33,7 +34,9 @@ enum ScontrolChange: Hashable, Sendable {
       throw SlurmError(verbatim: "too few arguments for keyword:\(verb)")
     }
     var selection = SlurmSelection()
-    selection.ids = try SlurmJobID.all(in: lists) { SlurmError(verbatim: "Invalid job id specified for job \($0)") }
+    selection.ids = try SlurmJobID.all(in: lists) {
+      SlurmError(verbatim: "Invalid job id specified for job \($0)")
+    }
     if let id = selection.ids.first(where: { $0.step != nil }) {
       throw SlurmError(verbatim: "Invalid job id specified for job \(id.text)")
     }
@@ -86,7 +89,9 @@ enum ScontrolChange: Hashable, Sendable {
 
   /// - Returns: the problem. `nil`: none.
   private func apply(to group: JobGroup, on cluster: SlurmCluster) async throws -> String? {
-    guard group.jobs.contains(where: { self == .requeue || !$0.state.hasEnded }) else { return group.obstacle }
+    guard group.jobs.contains(where: { self == .requeue || !$0.state.hasEnded }) else {
+      return group.obstacle
+    }
     var batches = [group.selectors]
     // This method takes one selector, and rejects ended tasks.
     if case .resize = self, group.selectors.count > 1 {
@@ -99,23 +104,36 @@ enum ScontrolChange: Hashable, Sendable {
       let isDisabled = self == .requeue && refusal.code == .conflict
       return isDisabled ? "Requested operation is presently disabled (\(refusal.text))" : refusal.slurmText
     }
+    if self == .hold, count == 0, group.jobs.contains(where: { $0.state == .pending && !$0.isHeld }) {
+      return "Job is no longer pending execution"
+    }
     if count > 0 || self == .hold || self == .release { return nil }
     return self == .resume ? "Job is not suspended" : group.obstacle
   }
 
   /// - Returns: the number of changed tasks.
-  private func send(_ selectors: [Reeve_Api_V1_TaskSelector], to services: ClusterClient.Services) async throws -> Int32 {
+  private func send(_ selectors: [Reeve_Api_V1_TaskSelector], to services: ClusterClient.Services)
+    async throws -> Int32
+  {
     let (tasks, options) = (services.tasks, services.options)
     switch self {
-    case .hold: return try await tasks.holdTasks(.with { $0.selectors = selectors }, options: options).changedCount
-    case .release: return try await tasks.releaseTasks(.with { $0.selectors = selectors }, options: options).changedCount
-    case .suspend: return try await tasks.suspendTasks(.with { $0.selectors = selectors }, options: options).changedCount
-    case .resume: return try await tasks.resumeTasks(.with { $0.selectors = selectors }, options: options).changedCount
+    case .hold:
+      return try await tasks.holdTasks(.with { $0.selectors = selectors }, options: options).changedCount
+    case .release:
+      return try await tasks.releaseTasks(.with { $0.selectors = selectors }, options: options).changedCount
+    case .suspend:
+      return try await tasks.suspendTasks(.with { $0.selectors = selectors }, options: options).changedCount
+    case .resume:
+      return try await tasks.resumeTasks(.with { $0.selectors = selectors }, options: options).changedCount
     case .requeue:
-      let request = Reeve_Api_V1_RequeueTasksRequest.with { ($0.selectors, $0.includeEnded) = (selectors, true) }
+      let request = Reeve_Api_V1_RequeueTasksRequest.with {
+        ($0.selectors, $0.includeEnded) = (selectors, true)
+      }
       return try await tasks.requeueTasks(request, options: options).changedCount
     case .priority(let priority):
-      let request = Reeve_Api_V1_UpdateTasksRequest.with { ($0.selectors, $0.priority) = (selectors, priority) }
+      let request = Reeve_Api_V1_UpdateTasksRequest.with {
+        ($0.selectors, $0.priority) = (selectors, priority)
+      }
       return try await tasks.updateTasks(request, options: options).changedCount
     case .resize(let change):
       let request = Reeve_Api_V1_ResizeTasksRequest.with { ($0.selector, $0.change) = (selectors[0], change) }

@@ -39,7 +39,8 @@ struct Attempts: Checker {
     case .jobClosed: return []
     case .nodeAwaited(let attempts):
       return attempts.flatMap { mustBeCurrent($0.name.attempt, of: $0.name.task, "awaited", ledger) }
-    case .endOrdered, .held, .released, .prioritySet, .roundBegan, .resized, .suspensionsSet, .repeatsCounted, .policySet,
+    case .endOrdered, .held, .released, .prioritySet, .roundBegan, .resized, .suspensionsSet, .repeatsCounted,
+      .policySet,
       .rackGranted, .nodePlaced,
       .nodeMarked, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted, .filesRecorded, .sharesPinned,
       .jobsArchived,

@@ -16,6 +16,14 @@ extension AgentCore {
     }
   }
 
+  /// The effect for the signal of an attempt's time limit or checkpoint.
+  func warn(_ attempt: AttemptID, with signal: Int32) -> AgentEffect {
+    let warnings = [attempts[attempt]?.warning, attempts[attempt]?.checkpoint?.warning]
+    return warnings.contains { $0?.signal == signal && $0?.isForCommand == true }
+      ? .signal(attempt, TaskSignal(number: UInt8(clamping: signal), to: .command))
+      : .warn(attempt, signal: signal)
+  }
+
   /// Lets an attempt continue if it is suspended.
   mutating func resume(_ attempt: AttemptID, at now: Instant, into effects: inout [AgentEffect]) {
     guard let suspension = attempts.resume(attempt, at: now) else { return }

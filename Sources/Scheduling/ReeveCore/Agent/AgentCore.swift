@@ -141,7 +141,7 @@ package struct AgentCore: Core {
     makeCheckpoints(at: now.boot, into: &effects)
     // Warnings come after kills, because stopped attempts need none.
     for warning in attempts.takeWarnings(at: now.boot) {
-      effects.append(.warn(warning.attempt, signal: warning.signal))
+      effects.append(warn(warning.attempt, with: warning.signal))
     }
     if !turn.forgotten.isEmpty { effects.append(.forget(turn.forgotten)) }
     turn = Turn()

@@ -52,7 +52,9 @@ extension RackCore {
     for end in registration.ends { receive(end, from: node, at: now) }
     repeatKills(on: node)
     for reportedAttempt in registration.running {
-      for control in attempts.takeControls(of: reportedAttempt.start.attempt) { outbox.send(control, on: node) }
+      for control in attempts.takeControls(of: reportedAttempt.start.attempt) {
+        outbox.send(control, on: node)
+      }
     }
     welcome(node, into: &effects)
   }

@@ -105,7 +105,8 @@ extension OperatorCommand {
     case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget,
       .removeFramework, .requeue, .control(.signal):
       .manageJob
-    case .policy, .placement, .role, .forgetRole, .user, .drain, .resume, .moveRack, .moveNodes, .pools, .control(.setSuspended):
+    case .policy, .placement, .role, .forgetRole, .user, .drain, .resume, .moveRack, .moveNodes, .pools,
+      .control(.setSuspended):
       .manageCluster
     case .removeNode: .manageAccess
     }

@@ -44,11 +44,14 @@ package struct RetryRule: Hashable, Sendable {
 /// A signal that a task gets before its time limit.
 package struct TimeWarning: Hashable, Sendable {
   package var signal: Int32
+  /// Whether only the command gets the signal. Otherwise all processes with a handler get it.
+  package var isForCommand: Bool
   /// Time between the signal and the time limit.
   package var before: TimeSpan
 
-  package init(signal: Int32, before: TimeSpan) {
+  package init(signal: Int32, before: TimeSpan, isForCommand: Bool = false) {
     self.signal = signal
+    self.isForCommand = isForCommand
     self.before = before
   }
 
@@ -68,15 +71,23 @@ package struct TimeWarning: Hashable, Sendable {
     )
   }
 
-  package var signalName: String { Self.signals.first { $0.number == signal }?.name ?? "\(signal)" }
+  package var signalName: String {
+    (isForCommand ? "B:" : "") + (Self.signals.first { $0.number == signal }?.name ?? "\(signal)")
+  }
 
-  /// Parses `USR1@60s`. `SIGUSR1`, `usr1` and `10` mean the same signal.
+  /// Reads a signal. As in Slurm, `B:` before it selects the command. `nil`: it can't be a warning.
+  package init?(signalName: String) {
+    let isForCommand = signalName.hasPrefix("B:")
+    guard let signal = try? TaskSignal(parsing: String(signalName.dropFirst(isForCommand ? 2 : 0)), to: .all),
+      Self.signals.contains(where: { $0.number == Int32(signal.number) })
+    else { return nil }
+    self.init(signal: Int32(signal.number), before: .zero, isForCommand: isForCommand)
+  }
+
+  /// Parses `USR1@60s`.
   package static func parse(_ text: String, field: String) throws(Refusal) -> TimeWarning {
     let parts = text.split(separator: "@", maxSplits: 1, omittingEmptySubsequences: false)
-    var name = parts[0].uppercased()
-    if name.hasPrefix("SIG") { name.removeFirst(3) }
-    guard parts.count == 2, let signal = signals.first(where: { $0.name == name || "\($0.number)" == name })
-    else {
+    guard parts.count == 2, var warning = TimeWarning(signalName: String(parts[0])) else {
       throw Refusal(
         .invalid,
         field: field,
@@ -85,6 +96,7 @@ package struct TimeWarning: Hashable, Sendable {
           + "\(signals.map(\.name).joined(separator: ", "))"
       )
     }
-    return TimeWarning(signal: signal.number, before: try Quantity.duration(String(parts[1]), field: field))
+    warning.before = try Quantity.duration(String(parts[1]), field: field)
+    return warning
   }
 }

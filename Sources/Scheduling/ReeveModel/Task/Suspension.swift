@@ -21,5 +21,7 @@ package struct TaskSuspension: Hashable, Sendable {
   package var name: TaskAttempt
   package var suspension: Suspension
 
-  package init(_ suspension: Suspension, of name: TaskAttempt) { (self.name, self.suspension) = (name, suspension) }
+  package init(_ suspension: Suspension, of name: TaskAttempt) {
+    (self.name, self.suspension) = (name, suspension)
+  }
 }

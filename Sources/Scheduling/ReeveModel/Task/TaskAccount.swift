@@ -13,7 +13,9 @@ package struct ActiveTask: Hashable, Sendable {
   package var placement = PlacementReason.unknown
   package var hasStarted: Bool { node.rawValue != 0 }
   /// The reason that the node gets for `killReason`. It keeps the checkpoint only of a requeued task.
-  package var reasonOnNode: FailureReason { killReason == .requeued || killReason == .none ? killReason : .cancelled }
+  package var reasonOnNode: FailureReason {
+    killReason == .requeued || killReason == .none ? killReason : .cancelled
+  }
 
   package init(attempt: AttemptID, job: JobNumber, template: TemplateNumber, rack: RackNumber) {
     self.attempt = attempt

@@ -56,7 +56,8 @@ package enum OperatorCommand: Hashable, Sendable {
       .moveNodes,
       .removeNode, .pools:
       true
-    case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget, .requeue, .control:
+    case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget,
+      .requeue, .control:
       false
     }
   }

@@ -79,7 +79,7 @@ package struct SlurmRequest: Sendable {
   }
 
   /// The signal of the warning, if it is for the steps of the script. `nil`: it is for the shell.
-  package var stepSignal: String? { self[.signal]?.value.contains("B:") == true ? nil : warning?.signalName }
+  package var stepSignal: String? { warning?.isForCommand == true ? nil : warning?.signalName }
 }
 
 /// The value of `--export`: the variables that a script gets from its submitter, and its own.
@@ -112,7 +112,7 @@ extension SlurmArgument {
 
   /// Reads `[{R|B}:]SIGNAL[@SECONDS]`.
   fileprivate func warning() throws(Refusal) -> TimeWarning {
-    let signal = value.hasPrefix("B:") || value.hasPrefix("R:") ? value.dropFirst(2) : value[...]
+    let signal = value.hasPrefix("R:") ? value.dropFirst(2) : value[...]
     // Slurm sends the signal a minute before the time limit if there is no time.
     let warning = signal.contains("@") ? "\(signal)s" : "\(signal)@60s"
     do throws(Refusal) { return try TimeWarning.parse(warning, field: "") } catch {

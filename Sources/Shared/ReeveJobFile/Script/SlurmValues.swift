@@ -4,7 +4,7 @@ extension SlurmArgument {
   /// Reads a time limit. `nil`: no limit.
   ///
   /// The forms are minutes, `MM:SS`, `HH:MM:SS`, `D-HH`, `D-HH:MM` and `D-HH:MM:SS`.
-  func time() throws(Refusal) -> TimeSpan? {
+  package func time() throws(Refusal) -> TimeSpan? {
     if ["-1", "infinite", "unlimited"].contains(value.lowercased()) { return nil }
     let days = value.split(separator: "-", maxSplits: 1, omittingEmptySubsequences: false)
     let clock = (days.last ?? "").split(separator: ":", omittingEmptySubsequences: false)

@@ -184,7 +184,7 @@ package struct TaskRow: Row {
       task.usage.cpuTime.span == .zero ? "-" : Amounts.span(task.usage.cpuTime.span),
       task.usage.peakMemoryBytes == 0 ? "-" : Amounts.size(task.usage.peakMemoryBytes),
       // The reason of a running task belongs to an earlier attempt.
-      task.pendingPhase == .fetchingImage
+      task.pendingPhase == .fetchingImage || task.suspended
         ? phase : Cell.word(task.state == .running ? "" : task.failure.code),
     ]
   }

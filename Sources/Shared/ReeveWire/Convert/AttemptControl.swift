@@ -16,7 +16,8 @@ extension AttemptControl {
     self.init(.setSuspended(wire.suspended), for: AttemptID(wire.attempt))
     guard wire.signal != 0 else { return }
     let number = UInt8(clamping: wire.signal)
-    guard TaskSignal.numbers.contains(number), let target = TaskSignal.Target(rawValue: UInt8(clamping: wire.target))
+    guard TaskSignal.numbers.contains(number),
+      let target = TaskSignal.Target(rawValue: UInt8(clamping: wire.target))
     else { throw WireError("signal", "invalid signal \(wire.signal) or target \(wire.target)") }
     action = .signal(TaskSignal(number: number, to: target))
   }

@@ -97,7 +97,8 @@ extension JournalEntry {
     case .endOrdered(let ordered):
       let tasks = try [TaskNumber]("end_ordered.tasks", wire: ordered.tasks)
       self = .endOrdered(tasks, try FailureReason("end_ordered.reason", number: ordered.reason))
-    case .suspensionsSet(let set): self = .suspensionsSet(try parts("suspensions_set", set.rows, TaskSuspension.init(wire:)))
+    case .suspensionsSet(let set):
+      self = .suspensionsSet(try parts("suspensions_set", set.rows, TaskSuspension.init(wire:)))
     case .held(let runs): self = .held(try [TaskRange]("held", wire: runs))
     case .released(let runs): self = .released(try [TaskRange]("released", wire: runs))
     case .prioritySet(let set):

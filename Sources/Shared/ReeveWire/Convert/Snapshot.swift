@@ -54,7 +54,8 @@ extension SnapshotPart {
       self = .setbacks(
         try part("setbacks") { () throws(WireError) in try [NumberedTask<RetryState>](wire: rows) }
       )
-    case .suspensions(let set): self = .suspensions(try parts("suspensions", set.rows, TaskSuspension.init(wire:)))
+    case .suspensions(let set):
+      self = .suspensions(try parts("suspensions", set.rows, TaskSuspension.init(wire:)))
     case .unitGrants(let rows): self = .unitGrants(try [TaskStart]("unit_grants", wire: rows))
     case .awaited(let rows):
       self = .awaited(

@@ -109,6 +109,7 @@ extension Reeve_V1_TimeWarning {
   init(_ warning: TimeWarning) {
     self.init()
     signal = warning.signal
+    forCommand = warning.isForCommand
     beforeMicros = warning.before.microseconds
   }
 }
@@ -116,6 +117,7 @@ extension Reeve_V1_TimeWarning {
 extension TimeWarning {
   init(wire: Reeve_V1_TimeWarning) throws(WireError) {
     self.init(signal: wire.signal, before: try TimeSpan("before_micros", wire: wire.beforeMicros))
+    isForCommand = wire.forCommand
   }
 }
 

@@ -780,6 +780,8 @@ package nonisolated struct Reeve_V1_TimeWarning: Sendable {
 
   package var beforeMicros: Int64 = 0
 
+  package var forCommand: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2379,7 +2381,7 @@ nonisolated extension Reeve_V1_RetryRule: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_TimeWarning: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TimeWarning"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}signal\0\u{3}before_micros\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}signal\0\u{3}before_micros\0\u{3}for_command\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2389,6 +2391,7 @@ nonisolated extension Reeve_V1_TimeWarning: SwiftProtobuf.Message, SwiftProtobuf
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularInt32Field(value: &self.signal) }()
       case 2: try { try decoder.decodeSingularInt64Field(value: &self.beforeMicros) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.forCommand) }()
       default: break
       }
     }
@@ -2401,12 +2404,16 @@ nonisolated extension Reeve_V1_TimeWarning: SwiftProtobuf.Message, SwiftProtobuf
     if self.beforeMicros != 0 {
       try visitor.visitSingularInt64Field(value: self.beforeMicros, fieldNumber: 2)
     }
+    if self.forCommand != false {
+      try visitor.visitSingularBoolField(value: self.forCommand, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_TimeWarning, rhs: Reeve_V1_TimeWarning) -> Bool {
     if lhs.signal != rhs.signal {return false}
     if lhs.beforeMicros != rhs.beforeMicros {return false}
+    if lhs.forCommand != rhs.forCommand {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

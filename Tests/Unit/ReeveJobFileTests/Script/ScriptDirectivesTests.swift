@@ -119,7 +119,7 @@ import Testing
 
   @Test(
     arguments: [
-      ("B:USR1@55", "USR1@55s", nil), ("USR2@90", "USR2@90s", "USR2"),
+      ("B:USR1@55", "B:USR1@55s", nil), ("USR2@90", "USR2@90s", "USR2"),
       ("R:SIGTERM@120", "SIGTERM@120s", "TERM"), ("10", "10@60s", "USR1"),
     ] as [(String, String, String?)]
   )

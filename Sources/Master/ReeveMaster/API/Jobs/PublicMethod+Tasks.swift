@@ -94,16 +94,19 @@ extension PublicMethod {
 
   private static var attemptCommands: [PublicMethod] {
     [
-      .unary(TaskRPC.RequeueTasks.descriptor, .manageJob) { (request: Reeve_Api_V1_RequeueTasksRequest, call) in
+      .unary(TaskRPC.RequeueTasks.descriptor, .manageJob) {
+        (request: Reeve_Api_V1_RequeueTasksRequest, call) in
         try await call.changeTasks(request.selectors, .requeue(alsoEnded: request.includeEnded))
       },
       .unary(TaskRPC.SignalTasks.descriptor, .manageJob) { (request: Reeve_Api_V1_SignalTasksRequest, call) in
         try await call.controlTasks(request.selectors, .signal(try TaskSignal(request)))
       },
-      .unary(TaskRPC.SuspendTasks.descriptor, .manageCluster) { (request: Reeve_Api_V1_SuspendTasksRequest, call) in
+      .unary(TaskRPC.SuspendTasks.descriptor, .manageCluster) {
+        (request: Reeve_Api_V1_SuspendTasksRequest, call) in
         try await call.controlTasks(request.selectors, .setSuspended(true))
       },
-      .unary(TaskRPC.ResumeTasks.descriptor, .manageCluster) { (request: Reeve_Api_V1_ResumeTasksRequest, call) in
+      .unary(TaskRPC.ResumeTasks.descriptor, .manageCluster) {
+        (request: Reeve_Api_V1_ResumeTasksRequest, call) in
         try await call.changeTasks(request.selectors, .control(.setSuspended(false)))
       },
     ]
@@ -122,9 +125,15 @@ extension UserCall {
 
 extension TaskSignal {
   fileprivate init(_ request: Reeve_Api_V1_SignalTasksRequest) throws(Refusal) {
-    let number = request.target == .unspecified ? Target.command.rawValue : UInt8(clamping: request.target.rawValue)
+    let number =
+      request.target == .unspecified ? Target.command.rawValue : UInt8(clamping: request.target.rawValue)
     guard let target = Target(rawValue: number) else {
-      throw Refusal(.invalid, field: "target", "unknown target \(request.target.rawValue)", hint: "use a value of SignalTarget")
+      throw Refusal(
+        .invalid,
+        field: "target",
+        "unknown target \(request.target.rawValue)",
+        hint: "use a value of SignalTarget"
+      )
     }
     try self.init(parsing: request.signal, to: target)
   }

@@ -154,8 +154,7 @@ extension RetryRule {
 
 extension TimeWarning {
   fileprivate init(_ warning: Reeve_Api_V1_SignalWarning, field: String) throws(Refusal) {
-    guard let signal = Self.signals.first(where: { [$0.name, "SIG\($0.name)"].contains(warning.signal) })
-    else {
+    guard let parsed = TimeWarning(signalName: warning.signal) else {
       throw Refusal(
         .invalid,
         field: "\(field).signal",
@@ -164,7 +163,8 @@ extension TimeWarning {
       )
     }
     guard warning.hasLeadTime else { throw .missing("\(field).lead_time") }
-    self.init(signal: signal.number, before: try TimeSpan(warning.leadTime, field: "\(field).lead_time"))
+    self = parsed
+    before = try TimeSpan(warning.leadTime, field: "\(field).lead_time")
   }
 }
 

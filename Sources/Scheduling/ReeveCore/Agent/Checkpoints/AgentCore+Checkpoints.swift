@@ -22,14 +22,14 @@ extension AgentCore {
       return effects.append(.kill(command.attempt, command.reason, grace: self.grace(grace, at: now)))
     }
     if let signal = checkpoints.close(command.attempt, at: now) {
-      effects.append(.warn(command.attempt, signal: signal))
+      effects.append(warn(command.attempt, with: signal))
     }
   }
 
   mutating func makeCheckpoints(at now: Instant, into effects: inout [AgentEffect]) {
     for (attempt, action) in checkpoints.takeDue(at: now) {
       switch action {
-      case .warn(let signal): effects.append(.warn(attempt, signal: signal))
+      case .warn(let signal): effects.append(warn(attempt, with: signal))
       case .save: effects.append(.save(attempt))
       case .end: end(attempt, for: attempts[attempt]?.kill ?? .none, at: now, &effects)
       }

@@ -43,7 +43,7 @@ extension AgentCore {
   mutating func followInterruption(at now: Instant, into effects: inout [AgentEffect]) {
     guard var schedule = record.interruption, [.draining, .killed].contains(schedule.step) else { return }
     for attempt in schedule.warnings.takeDue(at: now, where: { attempts[$0]?.kill == FailureReason.none }) {
-      if let warning = attempts[attempt]?.warning { effects.append(.warn(attempt, signal: warning.signal)) }
+      if let warning = attempts[attempt]?.warning { effects.append(warn(attempt, with: warning.signal)) }
     }
     for attempt in schedule.stops.takeDue(at: now, where: { attempts[$0] != nil }) {
       end(KillCommand(attempt: attempt, reason: .interrupted), at: now, into: &effects)

@@ -37,7 +37,9 @@ extension Cluster {
     return tasks
   }
 
-  private func check(_ action: AttemptControl.Action, reaches task: TaskNumber, on node: NodeNumber) throws(Refusal) {
+  private func check(_ action: AttemptControl.Action, reaches task: TaskNumber, on node: NodeNumber)
+    throws(Refusal)
+  {
     if action != .setSuspended(false), isPod(task, on: node) {
       throw Refusal(
         .conflict,
@@ -66,7 +68,9 @@ extension Cluster {
     tasks.compactMap { task in
       let earlier = state.suspension(of: task)?.total(at: now) ?? .zero
       let suspension = Suspension(since: isSuspended ? now : .none, earlier: earlier)
-      return state.active[task].map { TaskSuspension(suspension, of: TaskAttempt(attempt: $0.attempt, task: task)) }
+      return state.active[task].map {
+        TaskSuspension(suspension, of: TaskAttempt(attempt: $0.attempt, task: task))
+      }
     }
   }
 
@@ -96,7 +100,9 @@ extension Cluster {
 
   /// The attempt of a running task, or its members that haven't ended.
   private func attempts(of task: TaskNumber) -> [(attempt: AttemptID, node: NodeNumber)] {
-    if let gang = state.gangs[task] { return gang.members.filter { !$0.hasEnded }.map { ($0.attempt, $0.node) } }
+    if let gang = state.gangs[task] {
+      return gang.members.filter { !$0.hasEnded }.map { ($0.attempt, $0.node) }
+    }
     return state.active[task].map { [($0.attempt, $0.node)] } ?? []
   }
 }

@@ -260,7 +260,8 @@ extension MasterCore {
     return tasksToKill.count + waiting.taskCount
   }
 
-  mutating func orderEnd(of tasks: [TaskNumber], _ reason: FailureReason, into effects: inout [MasterEffect]) {
+  mutating func orderEnd(of tasks: [TaskNumber], _ reason: FailureReason, into effects: inout [MasterEffect])
+  {
     if !tasks.isEmpty { commit(.endOrdered(tasks, reason), into: &effects) }
     for task in tasks {
       if cluster.state.isActiveGang(task) {

@@ -185,7 +185,8 @@ extension ClusterState {
 
   /// `nil`: the task has no attempt that was ever suspended, or it is being stopped, for which its node resumes it.
   func suspension(of task: TaskNumber) -> Suspension? {
-    guard let row = suspensions[task], current(task, row.name.attempt)?.killReason == FailureReason.none else {
+    guard let row = suspensions[task], current(task, row.name.attempt)?.killReason == FailureReason.none
+    else {
       return nil
     }
     return row.suspension

@@ -101,7 +101,8 @@ extension MasterCore {
   /// The result waits for the driver's clean-up, which can take seconds. It stands if the command has ended
   /// before the kill command reached it, and no retry would follow.
   @inline(never) func outranksCancel(_ end: TaskEnd, of activeTask: ActiveTask) -> Bool {
-    guard end.detail?.image != nil, activeTask.killReason != .dataMissing, !activeTask.killReason.isRestart else {
+    guard end.detail?.image != nil, activeTask.killReason != .dataMissing, !activeTask.killReason.isRestart
+    else {
       return false
     }
     return end.reason == .none

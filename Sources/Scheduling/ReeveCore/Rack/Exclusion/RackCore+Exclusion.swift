@@ -125,7 +125,8 @@ extension FailureReason {
     switch self {
     case .exitCode, .signal, .couldNotStart, .outOfDisk, .exitUnknown: true
     case .none, .timedOut, .outOfMemory, .nodeLost, .dependencyFailed, .cancelled, .jobStopped, .notNeeded,
-      .preempted, .interrupted, .requeued, .gangStopped, .dataMissing, .dataUnavailable, .inputChanged, .imageMissing,
+      .preempted, .interrupted, .requeued, .gangStopped, .dataMissing, .dataUnavailable, .inputChanged,
+      .imageMissing,
       .driverFailed:
       false
     }

@@ -24,6 +24,10 @@ RECORD_PHASE_SUSPENDED: RecordPhase
 RECORD_PHASE_THROTTLED: RecordPhase
 RECORD_PHASE_UNSCHEDULABLE: RecordPhase
 RECORD_PHASE_UNSPECIFIED: RecordPhase
+SIGNAL_TARGET_ALL: SignalTarget
+SIGNAL_TARGET_COMMAND: SignalTarget
+SIGNAL_TARGET_STEPS: SignalTarget
+SIGNAL_TARGET_UNSPECIFIED: SignalTarget
 
 class CancelTasksRequest(_message.Message):
     __slots__ = ["selectors"]
@@ -169,6 +173,14 @@ class ReleaseTasksRequest(_message.Message):
     selectors: _containers.RepeatedCompositeFieldContainer[TaskSelector]
     def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ...) -> None: ...
 
+class RequeueTasksRequest(_message.Message):
+    __slots__ = ["include_ended", "selectors"]
+    INCLUDE_ENDED_FIELD_NUMBER: _ClassVar[int]
+    SELECTORS_FIELD_NUMBER: _ClassVar[int]
+    include_ended: bool
+    selectors: _containers.RepeatedCompositeFieldContainer[TaskSelector]
+    def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ..., include_ended: bool = ...) -> None: ...
+
 class ResizeTasksRequest(_message.Message):
     __slots__ = ["change", "selector"]
     CHANGE_FIELD_NUMBER: _ClassVar[int]
@@ -187,6 +199,12 @@ class ResizeTasksResponse(_message.Message):
     time_limit: _duration_pb2.Duration
     def __init__(self, changed_count: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ...) -> None: ...
 
+class ResumeTasksRequest(_message.Message):
+    __slots__ = ["selectors"]
+    SELECTORS_FIELD_NUMBER: _ClassVar[int]
+    selectors: _containers.RepeatedCompositeFieldContainer[TaskSelector]
+    def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ...) -> None: ...
+
 class RetryTasksRequest(_message.Message):
     __slots__ = ["change", "include_cancelled", "include_completed", "request_id", "selectors"]
     CHANGE_FIELD_NUMBER: _ClassVar[int]
@@ -200,6 +218,16 @@ class RetryTasksRequest(_message.Message):
     request_id: str
     selectors: _containers.RepeatedCompositeFieldContainer[TaskSelector]
     def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ..., include_cancelled: bool = ..., request_id: _Optional[str] = ..., include_completed: bool = ..., change: _Optional[_Union[_job_pb2.ResourceChange, _Mapping]] = ...) -> None: ...
+
+class SignalTasksRequest(_message.Message):
+    __slots__ = ["selectors", "signal", "target"]
+    SELECTORS_FIELD_NUMBER: _ClassVar[int]
+    SIGNAL_FIELD_NUMBER: _ClassVar[int]
+    TARGET_FIELD_NUMBER: _ClassVar[int]
+    selectors: _containers.RepeatedCompositeFieldContainer[TaskSelector]
+    signal: str
+    target: SignalTarget
+    def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ..., signal: _Optional[str] = ..., target: _Optional[_Union[SignalTarget, str]] = ...) -> None: ...
 
 class StreamLogsRequest(_message.Message):
     __slots__ = ["attempt_id", "follow", "job_id", "stream", "tail_bytes", "tail_lines", "task_id"]
@@ -260,6 +288,12 @@ class StreamRecordsResponse(_message.Message):
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     records: _containers.RepeatedCompositeFieldContainer[JobRecord]
     def __init__(self, records: _Optional[_Iterable[_Union[JobRecord, _Mapping]]] = ...) -> None: ...
+
+class SuspendTasksRequest(_message.Message):
+    __slots__ = ["selectors"]
+    SELECTORS_FIELD_NUMBER: _ClassVar[int]
+    selectors: _containers.RepeatedCompositeFieldContainer[TaskSelector]
+    def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ...) -> None: ...
 
 class TaskRecord(_message.Message):
     __slots__ = ["array_index", "array_step", "count", "cpu_micros", "end_micros", "nodes", "number", "peak_memory_bytes", "phase", "position", "priority", "reason", "restart_count", "start_micros", "state", "status", "suspended_micros"]
@@ -340,6 +374,9 @@ class WatchTasksResponse(_message.Message):
     def __init__(self, tasks: _Optional[_Iterable[_Union[_task_pb2.Task, _Mapping]]] = ...) -> None: ...
 
 class LogStream(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class SignalTarget(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class RecordPhase(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
