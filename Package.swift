@@ -301,7 +301,8 @@ let package = Package(
     .target(
       name: "ReeveSlurm",
       dependencies: [
-        "ReeveModel", "ReeveAPI", "ReeveClient", "ReeveConsole", "ReeveJobFile", "ReeveOutput", "ReeveProcess",
+        "ReeveModel", "ReeveAPI", "ReeveClient", "ReeveConsole", "ReeveJobFile", "ReeveOutput",
+        "ReeveProcess",
         "ReeveRuntime", grpcCore, swiftProtobuf,
       ],
       swiftSettings: strict

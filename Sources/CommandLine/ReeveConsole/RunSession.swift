@@ -76,7 +76,12 @@ package struct RunSession: Sendable {
   ///   - input: the beginning of standard input.
   ///   - keepsJob: whether the job continues after an interruption.
   ///   - client: the connection to the cluster.
-  package init(_ job: any ForegroundJob, _ input: StandardInput.InputHead, keepsJob: Bool, _ client: ClusterClient) {
+  package init(
+    _ job: any ForegroundJob,
+    _ input: StandardInput.InputHead,
+    keepsJob: Bool,
+    _ client: ClusterClient
+  ) {
     (self.job, self.input, self.keepsJob, self.client) = (job, input, keepsJob, client)
     terminal = job.hasTerminal ? RemoteCommand(client, hasTerminal: true) : nil
   }

@@ -19,7 +19,9 @@ enum EnclosingJob {
   private static let removedVariables: [String: String] = {
     guard clusterVariables.allSatisfy({ ClusterAddress.variable($0) == nil }) else { return [:] }
     for process in sequence(first: "\(getppid())", next: parent) {
-      let pairs = fields(in: "/proc/\(process)/environ", endedBy: 0).map { $0.split(separator: "=", maxSplits: 1) }
+      let pairs = fields(in: "/proc/\(process)/environ", endedBy: 0).map {
+        $0.split(separator: "=", maxSplits: 1)
+      }
       let variables = Dictionary(pairs.filter { $0.count == 2 }.map { (String($0[0]), String($0[1])) }) { $1 }
       if variables[mark] != nil { return variables }
     }
@@ -35,7 +37,9 @@ enum EnclosingJob {
   private static func fields(in path: String, endedBy end: UInt8) -> [String] {
     guard let file = fopen(path, "re") else { return [] }
     var (field, capacity, fields) = (UnsafeMutablePointer<CChar>?.none, 0, [String]())
-    while getdelim(&field, &capacity, Int32(end), file) > 0, let field { fields.append(String(cString: field)) }
+    while getdelim(&field, &capacity, Int32(end), file) > 0, let field {
+      fields.append(String(cString: field))
+    }
     free(field)
     fclose(file)
     return fields

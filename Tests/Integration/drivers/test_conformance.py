@@ -200,7 +200,7 @@ class TestRanks(TaskTest):
     @pytest.mark.long
     def test_srun_runs_in_the_image(self):
         for nodes in "12":
-            (self.work / "job.sh").write_text(f"#!/bin/sh\n#SBATCH -N{nodes} -n2\nsrun -l id -u | sort\n")
+            (self.work / "job.sh").write_text(f"#!/bin/sh\n#SBATCH -N{nodes} -n2\ntest -x /usr/local/bin/squeue && srun -l id -u | sort\n")
             self.submit(None, "job.sh", job=f"srun-{nodes}")
             self.expect_output(f"0: {UID}\n1: {UID}\n", f"srun-{nodes}")
 

@@ -6,7 +6,8 @@ struct AllocationOption<Specific: GetoptOption>: GetoptOption {
 
   static var allCases: [Self] {
     let ofScripts = [
-      "--array", "--error", "--input", "--open-mode", "--output", "--parsable", "--requeue", "--test-only", "--wait",
+      "--array", "--error", "--input", "--open-mode", "--output", "--parsable", "--requeue", "--test-only",
+      "--wait",
       "--wrap",
     ]
     let excluded = Set(Specific.allCases.flatMap(\.spellings) + ofScripts)
@@ -20,10 +21,12 @@ struct AllocationOption<Specific: GetoptOption>: GetoptOption {
 }
 
 extension GetoptArguments {
-  /// Writes some options again, each as one word with its full name.
+  /// Writes some options again. Their names are complete, because a short form may be ambiguous for the next reader.
   func words(where isWanted: (Option) -> Bool) -> [String] {
-    entries.filter { isWanted($0.option) }.map {
-      $0.option.spellings[0] + ($0.value.isEmpty && !$0.option.needsValue ? "" : "=\($0.value)")
+    entries.filter { isWanted($0.option) }.flatMap { entry -> [String] in
+      let name = entry.option.spellings.sorted().first { $0.hasPrefix(entry.spelling) } ?? entry.spelling
+      if entry.option.needsValue { return [name, entry.value] }
+      return [name.hasPrefix("--") && !entry.value.isEmpty ? "\(name)=\(entry.value)" : name + entry.value]
     }
   }
 }

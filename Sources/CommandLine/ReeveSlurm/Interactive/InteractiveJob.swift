@@ -3,6 +3,7 @@ import GRPCCore
 import ReeveAPI
 import ReeveClient
 import ReeveConsole
+import ReeveJobFile
 import ReeveModel
 import ReeveOutput
 import ReeveRuntime
@@ -48,7 +49,11 @@ struct InteractiveJob: ForegroundJob {
     let input = readsInput && !inTerminal ? try StandardInput.head() : StandardInput.InputHead()
     var job = self
     job.spec.terminal = inTerminal
-    if input.isWhole { job.spec.tasks[0].stdin = Data(input.bytes) } else { job.spec.tasks[0].streamStdin = true }
+    if input.isWhole {
+      job.spec.tasks[0].stdin = Data(input.bytes)
+    } else {
+      job.spec.tasks[0].streamStdin = true
+    }
     return try await RunSession(job, input, keepsJob: false, try await cluster.client()).perform()
   }
 
@@ -75,7 +80,8 @@ struct InteractiveJob: ForegroundJob {
   /// `false`: the job has ended without a start.
   private func awaitStart(of id: JobID) async throws -> Bool {
     try await cluster.client().stream { services, onResponse -> Bool? in
-      try await services.tasks.watchTasks(.with { $0.jobID = id.text }, options: services.options) { response in
+      try await services.tasks.watchTasks(.with { $0.jobID = id.text }, options: services.options) {
+        response in
         for try await batch in response.messages {
           onResponse()
           if batch.tasks.contains(where: \.hasRun) { return true }
@@ -88,7 +94,9 @@ struct InteractiveJob: ForegroundJob {
   /// The first Ctrl-C goes to the command, and the second one cancels the job.
   func forward(_ signal: Int32, to id: JobID) async -> Bool {
     let isFirstInterrupt = signal == SIGINT && kind == .step && !hasTerminal && wasInterrupted.value == nil
-    guard hasStarted.value == true, isFirstInterrupt || forwardedSignals.contains(signal) else { return false }
+    guard hasStarted.value == true, isFirstInterrupt || forwardedSignals.contains(signal) else {
+      return false
+    }
     if isFirstInterrupt {
       wasInterrupted.value = true
       notice("interrupt (one more to abort)")

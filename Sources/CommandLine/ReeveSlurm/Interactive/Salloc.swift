@@ -20,14 +20,16 @@ enum Salloc: SlurmCommand {
     try request.read(words: arguments.words(where: \.describesJob))
     let job = try await InteractiveJob(
       request,
-      command: arguments.operands.isEmpty ? [ClusterAddress.variable("SHELL") ?? "/bin/sh"] : arguments.operands,
+      command: arguments.operands.isEmpty
+        ? [ClusterAddress.variable("SHELL") ?? "/bin/sh"] : arguments.operands,
       called: "interactive",
       kind: .allocation,
       isQuiet: arguments.has(.specific(.quiet)),
       on: cluster
     )
     // A terminal would mix the streams that the user has redirected, and stop a command in the background.
-    let isInteractive = tcgetpgrp(STDIN_FILENO) == getpgrp() && StandardOutput.isTerminal && StandardError.isTerminal
+    let isInteractive =
+      tcgetpgrp(STDIN_FILENO) == getpgrp() && StandardOutput.isTerminal && StandardError.isTerminal
     return try await job.run(inTerminal: isInteractive, readsInput: true)
   }
 }

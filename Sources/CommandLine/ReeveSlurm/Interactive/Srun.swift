@@ -57,8 +57,12 @@ enum Srun: SlurmCommand {
     if let id {
       var start = try await runningTask(id, on: cluster)
       start.command = ["srun"] + step
-      return try await RemoteCommand(try await cluster.client(), hasTerminal: hasTerminal, readsInput: readsInput)
-        .perform(start)
+      return try await RemoteCommand(
+        try await cluster.client(),
+        hasTerminal: hasTerminal,
+        readsInput: readsInput
+      )
+      .perform(start)
     }
     var request = SlurmRequest()
     try request.read(words: arguments.words(where: \.describesJob))
@@ -73,14 +77,18 @@ enum Srun: SlurmCommand {
     return try await job.run(inTerminal: hasTerminal, readsInput: readsInput)
   }
 
-  private static func runningTask(_ text: String, on cluster: SlurmCluster) async throws -> Reeve_Api_V1_ExecStart {
+  private static func runningTask(_ text: String, on cluster: SlurmCluster) async throws
+    -> Reeve_Api_V1_ExecStart
+  {
     let problem = "Unable to confirm allocation for job \(text)"
     guard let id = SlurmJobID(text) else { throw SlurmError("\(problem): Invalid job id specified") }
     var selection = SlurmSelection()
     selection.ids = [id]
     let jobs = try await selection.jobs(in: try await cluster.client())
     guard let job = jobs.first else { throw SlurmError("\(problem): Invalid job id specified") }
-    guard jobs.count == 1 else { throw SlurmError("\(problem): it is an array; name one element, such as \(job.id)") }
+    guard jobs.count == 1 else {
+      throw SlurmError("\(problem): it is an array; name one element, such as \(job.id)")
+    }
     guard job.state == .running else { throw SlurmError("\(problem): Job is not running") }
     return .with { ($0.jobID, $0.taskID) = (job.record.jobID, job.selector.taskID) }
   }

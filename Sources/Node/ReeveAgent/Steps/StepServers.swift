@@ -80,7 +80,9 @@ final class StepServers: Sendable {
 
   private static func programMounts(for spawn: AgentEffect.Spawn, of account: Account?) -> [ContainerMount] {
     var programs = [(name: "reeve-step", path: program), (name: "reeve-pmix", path: pmixProgram)]
-    if spawn.hasImage { programs += SlurmCommands.programs.filter { $0.path == program || spawn.template.isForSlurm } }
+    if spawn.hasImage {
+      programs += SlurmCommands.programs.filter { $0.path == program || spawn.template.isForSlurm }
+    }
     return programs.filter { isUsable($0.path, by: account) }.map {
       ContainerMount(
         source: $0.path,
