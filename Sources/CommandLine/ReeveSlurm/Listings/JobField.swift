@@ -83,7 +83,10 @@ struct JobField: Sendable {
     Self("RESTART_COUNT RestartCnt", "Restarts", 8) { job, _ in String(job.task.restartCount) },
     // In Slurm, the priority 0 means that a job is held.
     Self("PRIORITY Q PriorityLong", "Priority") { job, _ in
-      String(job.isHeld ? 0 : 1_000_001 + job.task.priority)
+      String(job.isHeld ? 0 : max(1, job.task.priority))
+    },
+    Self("PRIORITY p Priority") { job, _ in
+      job.isHeld ? "0.0000000" : "0." + String(5_000_000 + job.task.priority)
     },
     Self("NICE y Nice") { job, _ in String(-job.task.priority) },
     Self("DEPENDENCY E Dependency", details: true) { job, _ in

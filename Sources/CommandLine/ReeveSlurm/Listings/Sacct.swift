@@ -54,7 +54,9 @@ enum Sacct: SlurmCommand {
 
   private static func selection(for arguments: GetoptArguments<Option>) throws -> SlurmSelection {
     var selection = SlurmSelection(includesEnded: true, splitsArrays: arguments.has(.array))
-    selection.ids = try SlurmJobID.all(in: arguments.entries.filter { $0.option == .jobs }.map(\.value)) {
+    selection.ids = try SlurmJobID.all(
+      in: arguments.entries.filter { $0.option == .jobs && !$0.value.isEmpty }.map(\.value)
+    ) {
       SlurmError(verbatim: "sacct: fatal: Bad job/step specified: \($0)")
     }.filter { $0.step == nil || $0.step == "batch" }
     (selection.users, selection.names) = (arguments.list(.users), arguments.list(.name))

@@ -40,7 +40,7 @@ enum Squeue: SlurmCommand {
       if arguments.has(.qos), !arguments.list(.qos).contains(JobField.qos) { jobs = [] }
       jobs = try jobs.sorted(byLetters: arguments[.sort] ?? (arguments.has(.start) ? "S" : "P,t,-p")) {
         letter in
-        let field = try JobField(named: ["p": "Q", "i": "F"][letter] ?? letter)
+        let field = try JobField(named: letter == "i" ? "F" : letter)
         var exact = style
         exact.unit = "K"
         return { [exact] in field.text(of: $0, exact) }
@@ -62,8 +62,10 @@ enum Squeue: SlurmCommand {
       throw SlurmError("Unrecognized option: \(word)")
     }
     var selection = SlurmSelection()
-    let lists = arguments.entries.filter { $0.option == .jobs && !$0.value.isEmpty }.map(\.value)
-    selection.ids = try SlurmJobID.all(in: lists + arguments.operands) { SlurmError("Invalid job id: \($0)") }
+    let lists = arguments.entries.filter { $0.option == .jobs }.map(\.value) + arguments.operands
+    selection.ids = try SlurmJobID.all(in: lists.filter { !$0.isEmpty }) {
+      SlurmError("Invalid job id: \($0)")
+    }
     (selection.users, selection.names) = (arguments.list(.users), arguments.list(.name))
     (selection.partitions, selection.accounts) = (arguments.list(.partition), arguments.list(.account))
     selection.nodes = try arguments[.nodes].map { try HostList.expand($0) } ?? []
