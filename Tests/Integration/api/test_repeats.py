@@ -34,6 +34,8 @@ def commands(api):
         api.CancelJob(job_id=name)
     api.CreateJob(job_id="open", spec=HELD | {"open": True})
     api.CreateJob(job_id="waits", spec={"tasks": [TASK | {"cpus": 99}], "allow_pending": True})
+    api.CreateJob(job_id="ended", spec={"tasks": [TASK | {"cpus": 99}], "allow_pending": True})
+    api.CancelJob(job_id="ended")
     api.CreateJob(job_id="runs", spec={"tasks": [TASK]})
     wait_for("the start", lambda: api.GetTask(job_id="runs", task_id="t")["state"] == "TASK_STATE_RUNNING")
     (idle,) = {node["name"] for node in api.ListNodes()["nodes"]} - {api.GetTask(job_id="runs", task_id="t")["node"]}
@@ -54,6 +56,10 @@ def commands(api):
         "CancelTasks": tasks,
         "RetryJob": job | retry,
         "ResizeTasks": {"selector": {"job_id": "runs"}, "change": MORE},
+        "SignalTasks": {"selectors": [{"job_id": "runs"}], "signal": "WINCH"},
+        "SuspendTasks": {"selectors": [{"job_id": "runs"}]},
+        "ResumeTasks": {"selectors": [{"job_id": "runs"}]},
+        "RequeueTasks": {"selectors": [{"job_id": "ended"}], "include_ended": True},
         "CloseJob": {"job_id": "open"},
         "BatchCloseJobs": {"job_ids": ["open"]},
         "DeleteJob": {"job_id": "a", "forget": True},

@@ -73,9 +73,25 @@ extension RandomValues {
     orders.acknowledged = list { $0.attempt() }
     orders.recalled = list { $0.attempt() }
     orders.recordedPowerCut = WriteEpoch(u32())
-    orders.messages = messages()
+    (orders.messages, orders.controls) = (messages(), controls())
     orders.data = nodeDataOrders()
     return orders
+  }
+
+  mutating func controls() -> [AttemptControl] {
+    let signal = TaskSignal(number: UInt8(count(1...64)), to: one(of: TaskSignal.Target.allCases))
+    return [
+      AttemptControl(.signal(signal), for: attempt()), AttemptControl(.setSuspended(bool()), for: attempt()),
+    ]
+  }
+
+  mutating func suspensions() -> [TaskSuspension] {
+    list {
+      TaskSuspension(
+        Suspension(since: $0.wall(), earlier: $0.span()),
+        of: TaskAttempt(attempt: $0.attempt(), task: $0.task())
+      )
+    }
   }
 
   mutating func messages() -> TaskMessages {

@@ -3,7 +3,7 @@ import ReeveModel
 extension RandomValues {
   static let snapshotPartKinds = [
     "head", "jobs", "active", "setbacks", "awaited", "unacknowledged", "outputs", "cancellations", "pools",
-    "receipts", "unitGrants",
+    "receipts", "unitGrants", "suspensions",
     "writes", "gang", "sharePins",
   ]
 
@@ -30,6 +30,7 @@ extension RandomValues {
           )
         }
       )
+    case "suspensions": .suspensions(suspensions())
     case "unitGrants": .unitGrants(list { $0.start() })
     case "awaited": .awaited(list { NumberedTask(task: $0.task(), value: $0.node()) })
     default:

@@ -24,7 +24,7 @@ extension RandomValues {
     return record
   }
 
-  static let factKinds = 0..<57
+  static let factKinds = 0..<58
   mutating func fact(_ kind: Int) -> JournalEntry {
     switch kind {
     case 0: .termBegan(term())
@@ -84,6 +84,7 @@ extension RandomValues {
     case 52: .gangAssigned(task(), first: AttemptID(bits(60)), nodes: list(2...5) { $0.node() })
     case 53: .membersStarted(list { $0.start() })
     case 54: .membersEnded(list { $0.end() })
+    case 57: .suspensionsSet(suspensions())
     case 56: .sharesPinned(sharePins())
     case 55: .receiptIssued(receipt(), changes: Int(u32()))
     default: .roleForgotten(word())

@@ -119,7 +119,7 @@ extension RandomValues {
       directory: some { $0.name() },
       outputFiles: outputFiles(),
       retry: some { $0.retryRule() } ?? RetryRule(),
-      warning: some { TimeWarning(signal: $0.i32(), before: $0.span()) },
+      warning: some { TimeWarning(signal: $0.i32(), before: $0.span(), isForCommand: $0.bool()) },
       labels: list { $0.variable() },
       inputs: list { $0.word() },
       outputs: list { $0.word() },
@@ -141,7 +141,7 @@ extension RandomValues {
     CheckpointRule(
       directory: word(),
       interval: span(),
-      warning: some { TimeWarning(signal: $0.i32(), before: $0.span()) }
+      warning: some { TimeWarning(signal: $0.i32(), before: $0.span(), isForCommand: $0.bool()) }
     )
   }
 
@@ -339,7 +339,7 @@ extension RandomValues {
     orders.kills = list { $0.kill() }
     orders.acknowledged = list { $0.attempt() }
     orders.recalls = list { Recall(shape: $0.shape(), count: Int($0.u32())) }
-    orders.messages = messages()
+    (orders.messages, orders.controls) = (messages(), controls())
     orders.arrivals = list { $0.rosterNode() }
     orders.departures = list { $0.node() }
     orders.removals = list { $0.node() }

@@ -91,6 +91,23 @@ import Testing
     return nil
   }
 
+  @Test mutating func `a new leader repeats the suspension and the requeue of a gang`() {
+    run()
+    master.order(.control(.setSuspended(true)), "j")
+    #expect(master.controls.map(\.attempt) == (0..<3).map { name($0).attempt })
+    start(2)
+    master = MasterStory(after: master.entries)
+    register(2, running: [2])
+    #expect(master.controls == [AttemptControl(.setSuspended(true), for: name(2).attempt)])
+    master.order(.requeue(alsoEnded: false), "j")
+    register(1, running: [0, 1])
+    #expect(master.kills == kills([0], .requeued))
+    end(0, .requeued)
+    #expect(master.kills == kills([1, 2], .gangStopped))
+    for rank in 1...2 { end(rank, .gangStopped) }
+    #expect(master.state(1) == .queued)
+  }
+
   @Test mutating func `a gang runs when all members have started, and its share counts them all`() {
     assign()
     start(0)

@@ -111,6 +111,8 @@ extension MasterCore {
     let tasks = try cluster.tasksToRequeue(among: selected)
     let retry = OperatorCommand.retry(alsoCancelled: true, alsoCompleted: true)
     let endedCount = alsoEnded ? try apply(retry, selectors, at: now, into: &effects) : 0
+    // The first member of a gang may need the others to write its checkpoint.
+    _ = try control(selected, .setSuspended(false), at: now.wall, into: &effects)
     orderEnd(of: tasks, .requeued, into: &effects)
     return tasks.count + endedCount
   }

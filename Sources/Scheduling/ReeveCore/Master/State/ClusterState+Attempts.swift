@@ -183,7 +183,7 @@ extension ClusterState {
     return attempt
   }
 
-  /// `nil`: the task has no attempt that was ever suspended, or it is being stopped, for which its node resumes it.
+  /// `nil`: the task has no attempt that was ever suspended, or it is being stopped. Its node then resumes it.
   func suspension(of task: TaskNumber) -> Suspension? {
     guard let row = suspensions[task], current(task, row.name.attempt)?.killReason == FailureReason.none
     else {
