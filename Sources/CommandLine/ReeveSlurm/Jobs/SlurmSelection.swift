@@ -52,8 +52,7 @@ struct SlurmSelection: Sendable {
         Set($0.slurmPartition.split(separator: ",").map(String.init)).isDisjoint(with: partitions)
       }
     }
-    let keys = records.map { ($0.number, $0.tasks.first?.position ?? 0) }
-    return lines(of: records.indices.sorted { keys[$0] < keys[$1] }.map { records[$0] })
+    return lines(of: records)
   }
 
   private var request: Reeve_Api_V1_StreamRecordsRequest {
@@ -77,32 +76,28 @@ struct SlurmSelection: Sendable {
     var lines: [SlurmJob] = []
     // The current job, its first position without a line, and its lines in brackets, which come last.
     var (number, position, ranges) = (Int64(0), Int32(0), [SlurmJob]())
-    for record in records {
+    for place in Place.all(in: records) {
+      let record = records[place.record]
+      let task = record.tasks[place.task]
       if record.number != number {
         lines += ranges
         (number, position, ranges) = (record.number, 0, [])
       }
       // A task arrives twice if the IDs overlap.
-      for task in record.tasks where task.position + task.count > position {
-        position = task.position + task.count
-        let isSingle =
-          task.arrayStep == 0 || task.startMicros > 0 || task.restartCount > 0
-          || numbers.contains(task.number)
-        let line = SlurmJob(
-          task,
-          of: record,
-          isRange: task.count > 1 || !isSingle && !indexed.contains(number)
-        )
-        guard states.isEmpty || states.contains(line.state),
-          nodes.isEmpty || !wantedNodes.isDisjoint(with: line.nodes)
-        else { continue }
-        if !line.isRange {
-          lines.append(line)
-        } else if splitsArrays {
-          lines += (0..<task.count).lazy.map { SlurmJob(task.element($0), of: record, isRange: false) }
-        } else if !ranges.indices.suffix(Self.mergedMax).contains(where: { ranges[$0].absorb(line) }) {
-          ranges.append(line)
-        }
+      guard task.position + task.count > position else { continue }
+      position = task.position + task.count
+      let isNamed = numbers.contains(task.number) || indexed.contains(number)
+      let isSingle = task.arrayStep == 0 || task.startMicros > 0 || task.restartCount > 0 || isNamed
+      let line = SlurmJob(task, of: record, isRange: task.count > 1 || !isSingle)
+      guard states.isEmpty || states.contains(line.state),
+        nodes.isEmpty || !wantedNodes.isDisjoint(with: line.nodes)
+      else { continue }
+      if !line.isRange {
+        lines.append(line)
+      } else if splitsArrays {
+        lines += (0..<task.count).lazy.map { SlurmJob(task.element($0), of: record, isRange: false) }
+      } else if !ranges.indices.suffix(Self.mergedMax).contains(where: { ranges[$0].absorb(line) }) {
+        ranges.append(line)
       }
     }
     return lines + ranges
@@ -110,6 +105,24 @@ struct SlurmSelection: Sendable {
 
   /// The latest lines that a range can join. Without a limit, the search would be quadratic.
   private static let mergedMax = 16
+}
+
+/// The indices of a task in a response. The records for several IDs of one array can interleave.
+private struct Place {
+  let record: Int
+  let task: Int
+  let key: (Int64, Int32, Int32)
+
+  /// Sorted by job and position. A range comes before the single tasks in it.
+  static func all(in records: [Reeve_Api_V1_JobRecord]) -> [Place] {
+    var places: [Place] = []
+    for (i, record) in records.enumerated() {
+      for (j, task) in record.tasks.enumerated() {
+        places.append(Place(record: i, task: j, key: (record.number, task.position, -task.count)))
+      }
+    }
+    return places.sorted { $0.key < $1.key }
+  }
 }
 
 extension Reeve_Api_V1_TaskRecord {

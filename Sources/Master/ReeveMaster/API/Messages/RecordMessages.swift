@@ -31,7 +31,8 @@ extension [Reeve_Api_V1_JobRecord] {
         }
         nextResult += span.positions.count
       }
-      guard i + 1 == spans.count || spans[i + 1].entry != span.entry else { continue }
+      let isInOrder = i + 1 < spans.count && spans[i + 1].positions.lowerBound >= span.positions.upperBound
+      if isInOrder, spans[i + 1].entry == span.entry { continue }
       append(Reeve_Api_V1_JobRecord(span.entry, tasks: tasks))
       tasks = []
     }
