@@ -2,6 +2,7 @@ import Glibc
 import ReeveAPI
 import ReeveClient
 import ReeveConsole
+import ReeveModel
 import SwiftProtobuf
 
 /// The filters of a command. A job must match all that aren't empty.
@@ -29,6 +30,18 @@ struct SlurmSelection: Sendable {
 
   /// Includes the jobs that ended within `endedAgeMax`.
   mutating func includeRecent() { (includesEnded, since) = (true, Int64(time(nil) - Self.endedAgeMax)) }
+
+  /// Drops the filters for options that `sbatch` ignores here. A client would take its unlisted jobs for ended.
+  mutating func dropIgnoredFilters(in client: ClusterClient) async throws {
+    let needsNodes = !partitions.isEmpty && !partitions.contains(SlurmVariable.defaultPartition)
+    let inventory = try await ClusterInventory(
+      client,
+      needsNodes: needsNodes,
+      needsAccounts: !accounts.isEmpty
+    )
+    if needsNodes, inventory.partitions.isEmpty { partitions = [] }
+    if inventory.accounts.isEmpty { accounts = [] }
+  }
 
   /// The lines by job and index. An unknown ID has none.
   func jobs(in client: ClusterClient) async throws -> [SlurmJob] {

@@ -42,6 +42,7 @@ enum Sacct: SlurmCommand {
     }
     selection.needsDetails = table.columns.contains(where: \.field.needsDetails)
     let client = try await cluster.client()
+    try await selection.dropIgnoredFilters(in: client)
     if selection.users.isEmpty, !arguments.has(.allUsers), !arguments.has(.jobs), getuid() != 0 {
       selection.users = [client.connection.user]
     }

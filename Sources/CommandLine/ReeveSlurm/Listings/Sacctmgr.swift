@@ -101,8 +101,8 @@ private struct AssociationList {
     String]]
   {
     let client = try await cluster.client()
-    let roles = try await ClusterInventory.roles(client)
-    guard roles.contains(where: { $0 != "batch" && $0 != "default" }) else { return [] }
+    let roles = try await ClusterInventory.accounts(client).sorted()
+    guard !roles.isEmpty else { return [] }
     var known: [Reeve_Api_V1_User] = []
     for name in users {
       known.append(try await client.call { try await $0.cluster.getUser(.with { $0.name = name }) })

@@ -9,10 +9,10 @@ enum Squeue: SlurmCommand {
     case account = "account|A=", array = "array|r", format = "format|o=", longFormat = "Format|O="
     case iterate = "iterate|i=", jobs = "jobs|j?", long = "long|l", me, name = "name|n=", noConvert =
       "noconvert"
-    case nodes = "nodelist|nodes|w=", noHeader = "noheader|h", partition = "partitions|p=", qos = "qos|q="
+    case nodes = "nodelist|nodes|w=", noHeader = "noheader|h", partition = "partitions|p="
     case sort = "sort|S=", start, states = "states|t=", users = "users|u="
-    // Reeve has one cluster, and hides no partitions.
-    case all = "all|a|hide|local|federation|only-job-state", clusters = "clusters|M="
+    // Reeve has one cluster and one class of service, and hides no partitions.
+    case all = "all|a|hide|local|federation|only-job-state", clusters = "clusters|M=", qos = "qos|q="
   }
 
   static let usage = "[OPTIONS]"
@@ -27,6 +27,7 @@ enum Squeue: SlurmCommand {
     }
     selection.needsDetails = table.columns.contains(where: \.field.needsDetails)
     let client = try await cluster.client()
+    try await selection.dropIgnoredFilters(in: client)
     if arguments.has(.me) { selection.users = [client.connection.user] }
     while true {
       var style = try SlurmStyle(.squeue)
@@ -37,7 +38,6 @@ enum Squeue: SlurmCommand {
         known.includeRecent()
         if try await known.jobs(in: client).isEmpty { throw unknownJob }
       }
-      if arguments.has(.qos), !arguments.list(.qos).contains(JobField.qos) { jobs = [] }
       jobs = try jobs.sorted(byLetters: arguments[.sort] ?? (arguments.has(.start) ? "S" : "P,t,-p")) {
         letter in
         let field = try JobField(named: letter == "i" ? "F" : letter)

@@ -9,27 +9,33 @@ import SwiftProtobuf
 package struct ClusterInventory: Sendable {
   private let nodes: [Reeve_Api_V1_Node]
   private let pools: [Reeve_Api_V1_PoolSpec]
-  let roles: Set<String>
+  /// Empty: the cluster has no roles of its own, so it ignores accounts.
+  let accounts: Set<String>
+
+  package init(for request: SlurmRequest, _ client: ClusterClient) async throws {
+    try await self.init(client, needsNodes: request.dependsOnNodes, needsAccounts: request[.account] != nil)
+  }
 
   /// Makes all calls at once, so that they take one round trip.
-  package init(for request: SlurmRequest, _ client: ClusterClient) async throws {
-    async let nodes = request.dependsOnNodes ? client.nodes() : []
+  init(_ client: ClusterClient, needsNodes: Bool, needsAccounts: Bool) async throws {
+    async let nodes = needsNodes ? client.nodes() : []
     async let pools =
-      request.dependsOnNodes
-      ? client.call { try await $0.cluster.listPools(.init(), options: $0.options).pools } : []
-    roles = request[.account] == nil ? [] : Set(try await Self.roles(client))
+      needsNodes ? client.call { try await $0.cluster.listPools(.init(), options: $0.options).pools } : []
+    accounts = needsAccounts ? try await Self.accounts(client) : []
     self.nodes = try await nodes
     self.pools = try await pools.filter { !$0.removed }.map(\.spec)
   }
 
-  static func roles(_ client: ClusterClient) async throws -> [String] {
-    try await client.allPages { token, services in
+  static func accounts(_ client: ClusterClient) async throws -> Set<String> {
+    let builtIn: Set = [Role.batchName, "default"]
+    let roles: [String] = try await client.allPages { token, services in
       let page = try await services.cluster.listRoles(
         .with { $0.pageToken = token },
         options: services.options
       )
       return (page.roles.map(\.name), page.nextPageToken)
     }
+    return builtIn.isSuperset(of: roles) ? [] : builtIn.union(roles)
   }
 
   /// Lost nodes count. Otherwise a job could run elsewhere while its partition is down.

@@ -33,7 +33,7 @@ extension SlurmRequest {
   ) throws {
     notices += [allocation.nodesNotice, warningNotice].compactMap { $0 }
     if let inventory {
-      job.role = try role(among: inventory.roles) ?? job.role
+      job.role = try role(among: inventory.accounts) ?? job.role
       job.templates[0].constraints += try partitionConstraints(among: inventory.partitions)
       spread(job.templates[0], over: inventory)
     }
@@ -91,12 +91,11 @@ extension SlurmRequest {
   /// A cluster without roles of its own ignores the account, so that scripts from other sites run.
   private mutating func role(among roles: Set<String>) throws(Refusal) -> String? {
     guard let account = self[.account] else { return nil }
-    let builtIn: Set = [Role.batchName, "default"]
-    guard !roles.isSubset(of: builtIn) else {
+    guard !roles.isEmpty else {
       notices.append(account.notice("is ignored: the cluster has no roles of its own"))
       return nil
     }
-    guard roles.union(builtIn).contains(account.value) else {
+    guard roles.contains(account.value) else {
       throw Refusal(
         .invalid,
         field: "--account",
