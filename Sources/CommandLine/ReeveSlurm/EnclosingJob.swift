@@ -19,6 +19,9 @@ enum EnclosingJob {
   private static let removedVariables: [String: String] = {
     guard clusterVariables.allSatisfy({ ClusterAddress.variable($0) == nil }) else { return [:] }
     for process in sequence(first: "\(getppid())", next: parent) {
+      // Under `sudo`, root could read the caller's variables, and would run the caller's programs.
+      var status = stat()
+      guard stat("/proc/\(process)/environ", &status) == 0, status.st_uid == geteuid() else { continue }
       let pairs = fields(in: "/proc/\(process)/environ", endedBy: 0).map {
         $0.split(separator: "=", maxSplits: 1)
       }
