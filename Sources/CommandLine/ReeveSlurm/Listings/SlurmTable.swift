@@ -21,6 +21,7 @@ struct SlurmTable<Field> {
 
   /// Reads a format such as `%.18i|%t`. `column` gets each letter.
   init(letters format: String, column: (String) throws -> Column) throws {
+    guard format != "%all" else { throw SlurmError("the format %all isn't supported; name the fields") }
     var rest = format[...]
     func literal() -> String {
       var text = ""

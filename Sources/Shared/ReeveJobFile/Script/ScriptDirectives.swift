@@ -22,7 +22,7 @@ package struct ScriptDirectives: Sendable {
   init(_ lines: ScriptLines) throws(Refusal) {
     var isHead = true
     for (number, line) in lines.afterFirst {
-      isHead = isHead && (line.first == "#" || line.allSatisfy(\.isWhitespace))
+      isHead = isHead && (line.first { !$0.isWhitespace } ?? "#") == "#"
       for (mark, list) in [("#REEVE", \Self.reeveLines), ("#SBATCH", \Self.slurmLines)] {
         guard let text = Self.words(of: line, after: mark) else { continue }
         if isHead {
