@@ -26,7 +26,7 @@ extension ClusterState {
   }
 
   /// Adapts the lenient dependencies of a new job to their targets, and adds those of a singleton.
-  func settlingDependencies(of spec: JobSpec) -> JobSpec {
+  func settlingDependencies(of spec: JobSpec) throws(Refusal) -> JobSpec {
     guard spec.isSingleton || spec.externalDependencies.contains(where: \.kind.isLenient) else { return spec }
     var finder = TargetFinder(jobs: jobs, spec: spec)
     var (kept, metEntries) = ([ExternalDependency](), Set<UInt32>())
@@ -39,20 +39,31 @@ extension ClusterState {
     }
     var spec = spec
     spec.externalDependencies = kept.filter { !$0.kind.isAlternative || !metEntries.contains($0.entry) }
-    if spec.isSingleton { spec.externalDependencies += namesakeDependencies(of: spec) }
+    if spec.isSingleton { spec.externalDependencies += try namesakeDependencies(of: spec) }
     return spec
   }
 
+  /// The dependencies of singletons grow with the square of their number. This allows a thousand.
+  private static let namesakeEdgesMax = 500_000
+
   /// One dependency on the last namesake wouldn't suffice, because that job can be cancelled.
-  private func namesakeDependencies(of spec: JobSpec) -> [ExternalDependency] {
+  private func namesakeDependencies(of spec: JobSpec) throws(Refusal) -> [ExternalDependency] {
     var kind = DependencyKind(.ended)
     (kind.isLenient, kind.isImplied) = (true, true)
     let namesakes = jobs.jobs.indices.filter {
       jobs.jobs[$0].spec.name == spec.name && jobs.jobs[$0].spec.user == spec.user
     }
-    return namesakes.map { jobs.jobs[$0].number }.filter { jobs[$0].head == $0 && !jobs.isOver($0) }.map {
-      ExternalDependency(entry: 0, job: jobs[$0].spec.id, kind)
+    let unfinished = namesakes.map { jobs.jobs[$0].number }.filter { jobs[$0].head == $0 && !jobs.isOver($0) }
+    let edges = unfinished.reduce(0) { $0 + jobs[$1].spec.externalDependencies.count }
+    guard edges < Self.namesakeEdgesMax else {
+      throw Refusal(
+        .tooLarge,
+        field: "singleton",
+        "too many jobs with the name \(spec.name.quoted) are waiting (\(unfinished.count))",
+        hint: "submit the job later, or use an array with %1"
+      )
     }
+    return unfinished.map { ExternalDependency(entry: 0, job: jobs[$0].spec.id, kind) }
   }
 
   /// Rejects cycles: tasks of an open job can't depend on tasks that wait for the whole job.

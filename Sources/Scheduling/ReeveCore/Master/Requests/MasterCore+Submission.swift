@@ -99,7 +99,7 @@ extension MasterCore {
       throw refusal
     }
     if settings.knowsShares, let refusal = cluster.unknownInput(of: spec) { throw refusal }
-    let spec = cluster.state.settlingDependencies(of: spec)
+    let spec = try cluster.state.settlingDependencies(of: spec)
     try admit(spec)
     var job = try submitted(checkingSecrets(of: spec), at: now.wall)
     // Tasks of frameworks don't get this, because they must keep the shape of their offer.
