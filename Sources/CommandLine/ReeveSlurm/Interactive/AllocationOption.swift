@@ -7,8 +7,7 @@ struct AllocationOption<Specific: GetoptOption>: GetoptOption {
   static var allCases: [Self] {
     let ofScripts = [
       "--array", "--error", "--input", "--open-mode", "--output", "--parsable", "--requeue", "--test-only",
-      "--wait",
-      "--wrap",
+      "--wait", "--wrap",
     ]
     let excluded = Set(Specific.allCases.flatMap(\.spellings) + ofScripts)
     let ofJobs = SlurmOption.allCases.filter { excluded.isDisjoint(with: $0.spellings) }

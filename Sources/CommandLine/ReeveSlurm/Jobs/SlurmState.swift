@@ -2,17 +2,17 @@ import ReeveAPI
 
 /// Slurm's states with their long and short names. Reeve never has those after `timeout`, but filters name them.
 enum SlurmState: String, CaseIterable, Sendable {
-  case cancelled = "CANCELLED CA", completed = "COMPLETED CD", completing = "COMPLETING CG", failed =
-    "FAILED F"
-  case nodeFail = "NODE_FAIL NF", outOfMemory = "OUT_OF_MEMORY OOM", pending = "PENDING PD", running =
-    "RUNNING R"
+  case cancelled = "CANCELLED CA", completed = "COMPLETED CD", completing = "COMPLETING CG"
+  case failed = "FAILED F"
+  case nodeFail = "NODE_FAIL NF", outOfMemory = "OUT_OF_MEMORY OOM", pending = "PENDING PD"
+  case running = "RUNNING R"
   case suspended = "SUSPENDED S", timeout = "TIMEOUT TO"
-  case bootFail = "BOOT_FAIL BF", configuring = "CONFIGURING CF", deadline = "DEADLINE DL", preempted =
-    "PREEMPTED PR"
+  case bootFail = "BOOT_FAIL BF", configuring = "CONFIGURING CF", deadline = "DEADLINE DL"
+  case preempted = "PREEMPTED PR"
   case requeued = "REQUEUED RQ", requeueFed = "REQUEUE_FED RF", requeueHold = "REQUEUE_HOLD RH"
   case reservationHold = "RESV_DEL_HOLD RD", resizing = "RESIZING RS", revoked = "REVOKED RV"
-  case signaling = "SIGNALING SI", specialExit = "SPECIAL_EXIT SE", stageOut = "STAGE_OUT SO", stopped =
-    "STOPPED ST"
+  case signaling = "SIGNALING SI", specialExit = "SPECIAL_EXIT SE", stageOut = "STAGE_OUT SO"
+  case stopped = "STOPPED ST"
 
   private static let names = Dictionary(
     uniqueKeysWithValues: allCases.map { ($0, $0.rawValue.split(separator: " ").map(String.init)) }

@@ -5,7 +5,6 @@ import ReeveModel
 
 /// A value of a job, with its names in `squeue` and `sacct`. `scontrol` uses the same names.
 struct JobField: Sendable {
-
   /// The title in `squeue`, followed by the letter for `-o` and the names for `-O`.
   let queueNames: [String]
   /// The names in `sacct`, which are also its titles.

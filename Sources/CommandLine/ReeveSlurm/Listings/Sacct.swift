@@ -9,14 +9,14 @@ enum Sacct: SlurmCommand {
   enum Option: String, GetoptOption {
     case accounts = "accounts|A=", allUsers = "allusers|a", array, brief = "brief|b", delimiter = "delimiter="
     case end = "endtime|E=", format = "format|fields|o=", helpFormat = "helpformat|e", jobs = "jobs|j="
-    case long = "long|l", name = "name=", noConvert = "noconvert", nodes = "nodelist|N=", noHeader =
-      "noheader|n"
-    case parsable = "parsable|p", parsable2 = "parsable2|P", partition = "partition|r=", start =
-      "starttime|S="
+    case long = "long|l", name = "name=", noConvert = "noconvert", nodes = "nodelist|N="
+    case noHeader = "noheader|n"
+    case parsable = "parsable|p", parsable2 = "parsable2|P", partition = "partition|r="
+    case start = "starttime|S="
     case states = "state|s=", units = "units=", users = "user|uid|u="
     // These change nothing with one cluster and without steps.
-    case allocations = "allocations|X", allClusters = "allclusters|L|local|federation", clusters =
-      "clusters|M="
+    case allocations = "allocations|X", allClusters = "allclusters|L|local|federation"
+    case clusters = "clusters|M="
     case expandPatterns = "expand-patterns"
   }
 
@@ -93,9 +93,8 @@ enum Sacct: SlurmCommand {
         return Int64(max(0, mktime(&fields)))
       }
     }
-    let (isPast, clock) = (
-      text.lowercased().hasPrefix("now-"), WallTime(microseconds: Int64(now) * 1_000_000)
-    )
+    let isPast = text.lowercased().hasPrefix("now-")
+    let clock = WallTime(microseconds: Int64(now) * 1_000_000)
     guard let later = try? BeginTime.parse(isPast ? "now+" + text.dropFirst(4) : text, field: "", now: clock)
     else {
       throw SlurmError(verbatim: "Invalid time specification (pos=0): \(text)")

@@ -35,9 +35,10 @@ struct SlurmStyle: Sendable {
   func duration(_ span: Int64) -> String {
     func padded(_ number: Int64) -> String { number < 10 ? "0" + String(number) : String(number) }
     let total = span / 1_000_000
-    let (days, hours, minutes, seconds) = (
-      total / 86_400, total / 3_600 % 24, total / 60 % 60, padded(total % 60)
-    )
+    let days = total / 86_400
+    let hours = total / 3_600 % 24
+    let minutes = total / 60 % 60
+    let seconds = padded(total % 60)
     if days > 0 { return "\(days)-\(padded(hours)):\(padded(minutes)):\(seconds)" }
     if command != .squeue { return "\(padded(hours)):\(padded(minutes)):\(seconds)" }
     return hours > 0 ? "\(hours):\(padded(minutes)):\(seconds)" : String(minutes) + ":" + seconds

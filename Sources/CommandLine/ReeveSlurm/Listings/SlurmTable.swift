@@ -118,9 +118,8 @@ extension Array {
     var sorted = [Int](indices)
     for key in order.split(separator: ",").reversed() {
       let texts = map(try field(String(key.drop { $0 == "-" || $0 == "+" })))
-      let (values, isDescending) = (
-        texts.map { ($0.first?.isNumber == true ? $0.utf8.count : Int.max, $0) }, key.first == "-"
-      )
+      let values = texts.map { ($0.first?.isNumber == true ? $0.utf8.count : Int.max, $0) }
+      let isDescending = key.first == "-"
       sorted.sort { isDescending ? values[$0] > values[$1] : values[$0] < values[$1] }
     }
     return sorted.map { self[$0] }

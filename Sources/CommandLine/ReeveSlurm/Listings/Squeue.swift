@@ -7,8 +7,8 @@ import ReeveJobFile
 enum Squeue: SlurmCommand {
   enum Option: String, GetoptOption {
     case account = "account|A=", array = "array|r", format = "format|o=", longFormat = "Format|O="
-    case iterate = "iterate|i=", jobs = "jobs|j?", long = "long|l", me, name = "name|n=", noConvert =
-      "noconvert"
+    case iterate = "iterate|i=", jobs = "jobs|j?", long = "long|l", me, name = "name|n="
+    case noConvert = "noconvert"
     case nodes = "nodelist|nodes|w=", noHeader = "noheader|h", partition = "partitions|p="
     case sort = "sort|S=", start, states = "states|t=", users = "users|u="
     // Reeve has one cluster and one class of service, and hides no partitions.

@@ -2,16 +2,15 @@ import GRPCCore
 import ReeveAPI
 import ReeveClient
 import ReeveModel
+import ReeveOutput
 import SwiftProtobuf
 
 extension SlurmCluster {
   /// Returns when the job is on disk. All tries have the same request ID, so they create one job.
   func submit(_ spec: Reeve_Api_V1_JobSpec) async throws -> Reeve_Api_V1_Job {
-    let id = String(UInt128.random(in: 0 ... .max), radix: 36)
-    let request = Reeve_Api_V1_CreateJobRequest.with { ($0.spec, $0.requestID) = (spec, id) }
-    do { return try await call { try await $0.jobs.createJob(request, options: $0.options) } } catch let
-      refusal as Refusal
-    {
+    do {
+      return try await call { try await $0.jobs.createJob(.with { $0.spec = spec }, options: $0.options) }
+    } catch let refusal as Refusal {
       throw SlurmError(submission: refusal)
     }
   }
@@ -46,34 +45,17 @@ extension Reeve_Api_V1_JobSpec {
   init(_ job: JobSpec, command: [String]) {
     self.init()
     (name, role, hold, singleton) = (job.name, job.role, job.isHeld, job.isSingleton)
-    (comment, submitDirectory, scriptPath) = (
-      job.notes.comment, job.notes.submitDirectory, job.notes.scriptPath
-    )
+    comment = job.notes.comment
+    submitDirectory = job.notes.submitDirectory
+    scriptPath = job.notes.scriptPath
     var task = Reeve_Api_V1_TaskSpec(job.templates[0])
     (task.taskID, task.command) = ("task", command)
     if let array = job.arrays.first {
       task.array.indices = array.runs.map { "\($0.first)-\($0.last):\($0.step)" }.joined(separator: ",")
       task.array.maxParallel = Int32(clamping: array.parallel)
     }
-    task.dependencies = job.externalDependencies.map { Reeve_Api_V1_Dependency($0) }
+    task.dependencies = job.externalDependencies.map { .init(on: $0.task, of: $0.job.text, $0.kind) }
     tasks = [task]
-  }
-}
-
-extension Reeve_Api_V1_Dependency {
-  fileprivate init(_ dependency: ExternalDependency) {
-    self.init()
-    let kind = dependency.kind
-    (jobID, taskID) = (dependency.job.text, dependency.task)
-    (each, alternative, lenient) = (kind.isEach, kind.isAlternative, kind.isLenient)
-    condition =
-      switch kind.condition {
-      case .succeeded: .succeeded
-      case .failed: .failed
-      case .ended: .ended
-      case .started: .started
-      case .unsuccessful: .unsuccessful
-      }
   }
 }
 

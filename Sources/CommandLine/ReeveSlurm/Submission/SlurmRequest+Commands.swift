@@ -27,9 +27,9 @@ extension SlurmRequest {
   }
 
   mutating func read(words: [String]) throws {
-    do { try read(all: try GetoptArguments<SlurmOption>(words).slurmArguments()) } catch let error
-      as GetoptError
-    {
+    do {
+      try read(all: try GetoptArguments<SlurmOption>(words).slurmArguments())
+    } catch let error as GetoptError {
       throw SlurmError(error, status: SlurmError.optionStatus)
     }
   }

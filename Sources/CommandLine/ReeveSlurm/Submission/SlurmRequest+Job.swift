@@ -115,10 +115,8 @@ extension SlurmRequest {
       notices.append(partition.notice("is ignored: the cluster has no partitions"))
       return []
     }
-    let (names, known) = (
-      partition.value.split(separator: ",").map(String.init),
-      partitions.union([SlurmVariable.defaultPartition])
-    )
+    let names = partition.value.split(separator: ",").map(String.init)
+    let known = partitions.union([SlurmVariable.defaultPartition])
     if let unknown = names.first(where: { !known.contains($0) }) {
       let list = known.sorted().joined(separator: ", ")
       throw Refusal(

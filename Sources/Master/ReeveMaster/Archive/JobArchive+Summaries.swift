@@ -48,9 +48,9 @@ extension JobArchive {
     return try read { database in
       var jobs: [(JobNumber, [UInt8]?)] = []
       let numbers: [Int64] = try database.rows(sql, values) { row in
-        let (number, submitted, ended) = (
-          row.integer(0), WallTime(microseconds: row.integer(3)), WallTime(microseconds: row.integer(4))
-        )
+        let number = row.integer(0)
+        let submitted = WallTime(microseconds: row.integer(3))
+        let ended = WallTime(microseconds: row.integer(4))
         if !forgotten.contains(number),
           query.admits(user: row.text(1), name: row.text(2), submitted: submitted, ended: ended)
         {

@@ -28,10 +28,8 @@ package enum SlurmVariable: String, Sendable {
   private static let jobPrefixes =
     [
       "ARRAY_", "CLUSTER_NAME", "CPU_BIND", "CPUS_", "DISTRIBUTION", "EXPORT_ENV", "GPUS", "GTIDS", "JOB",
-      "LAUNCH_", "LOCALID", "MEM_",
-      "NNODES", "NODE", "NPROCS", "NTASKS", "PRIO_", "PROCID", "PTY_", "RESTART_", "SRUN_", "STEP", "SUBMIT_",
-      "TASK",
-      "TOPOLOGY_", "TRES_", "UMASK", "WORKING_",
+      "LAUNCH_", "LOCALID", "MEM_", "NNODES", "NODE", "NPROCS", "NTASKS", "PRIO_", "PROCID", "PTY_",
+      "RESTART_", "SRUN_", "STEP", "SUBMIT_", "TASK", "TOPOLOGY_", "TRES_", "UMASK", "WORKING_",
     ].map { "SLURM_" + $0 } + ["SLURMD_"]
 
   /// Whether a variable describes a job. Settings such as `SLURM_TIME_FORMAT` don't.

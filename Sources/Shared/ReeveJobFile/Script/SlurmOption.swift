@@ -109,8 +109,7 @@ package enum SlurmOption: String, GetoptOption {
   var isResetByEmptyValue: Bool {
     switch self {
     case .jobName, .comment, .partition, .account, .array, .dependency, .export, .chdir, .input, .output,
-      .error,
-      .gres, .licenses, .constraint, .nodelist, .exclude, .signal, .begin:
+      .error, .gres, .licenses, .constraint, .nodelist, .exclude, .signal, .begin:
       true
     default: false
     }

@@ -36,9 +36,9 @@ struct RecordStream: Sendable {
       )
     }
     if numbers > 0 { query.keys = try Set(request.numbers).sorted().map(Self.key)[...] }
-    (query.users, query.names, query.hasDetails) = (
-      Set(request.users), Set(request.names), request.includeDetails
-    )
+    query.users = Set(request.users)
+    query.names = Set(request.names)
+    query.hasDetails = request.includeDetails
     if request.hasSince { query.since = try WallTime(request.since, field: "since") }
     if request.hasUntil { query.until = try WallTime(request.until, field: "until") }
   }

@@ -4,6 +4,7 @@ import ReeveCore
 import ReeveGateway
 import ReeveJobFile
 package import ReeveModel
+import ReeveOutput
 import SwiftProtobuf
 
 // The inverse of `JobSpecBuilder`. Settings with their default value are left out.
@@ -171,21 +172,5 @@ extension Reeve_Api_V1_SignalWarning {
   fileprivate init(_ warning: TimeWarning) {
     self.init()
     (signal, leadTime) = (warning.signalName, Google_Protobuf_Duration(warning.before))
-  }
-}
-
-extension Reeve_Api_V1_Dependency {
-  package init(on task: String, of job: String, _ kind: DependencyKind) {
-    self.init()
-    (taskID, jobID, each) = (task, job, kind.isEach)
-    (alternative, lenient) = (kind.isAlternative, kind.isLenient)
-    condition =
-      switch kind.condition {
-      case .succeeded: .unspecified
-      case .failed: .failed
-      case .ended: .ended
-      case .started: .started
-      case .unsuccessful: .unsuccessful
-      }
   }
 }

@@ -1,5 +1,6 @@
 import ReeveAPI
 import ReeveModel
+import ReeveOutput
 import ReeveReplication
 
 extension [Reeve_Api_V1_JobRecord] {
@@ -52,12 +53,11 @@ extension Reeve_Api_V1_JobRecord {
     (memoryBytes, timeLimitMicros) = (entry.resources.memory, entry.timeLimit?.microseconds ?? 0)
     guard let source = entry.details else { return }
     var message = Reeve_Api_V1_RecordDetails()
-    (message.scriptPath, message.processCount, message.processCpus) = (
-      source.scriptPath, source.processes, source.processCPUs
-    )
-    (message.stdoutPath, message.stderrPath) = (
-      source.outputFiles.stdout ?? "", source.outputFiles.stderr ?? ""
-    )
+    message.scriptPath = source.scriptPath
+    message.processCount = source.processes
+    message.processCpus = source.processCPUs
+    message.stdoutPath = source.outputFiles.stdout ?? ""
+    message.stderrPath = source.outputFiles.stderr ?? ""
     message.dependencies = source.dependencies.map {
       Reeve_Api_V1_Dependency(on: $0.task, of: $0.job.text, $0.kind)
     }
@@ -70,14 +70,14 @@ extension Reeve_Api_V1_TaskRecord {
     self.init()
     (position, count) = (Int32(clamping: span.positions.lowerBound), Int32(clamping: span.positions.count))
     (arrayIndex, arrayStep) = (Int32(clamping: span.arrayIndex), Int32(clamping: span.arrayStep))
-    (number, priority, restartCount) = (
-      Int64(clamping: span.serial), span.priority, Int32(clamping: span.restarts)
-    )
+    number = Int64(clamping: span.serial)
+    priority = span.priority
+    restartCount = Int32(clamping: span.restarts)
     state = Reeve_Api_V1_TaskState(span.state)
     phase = Reeve_Api_V1_RecordPhase(rawValue: span.phase.rawValue) ?? .unspecified
-    (nodes, startMicros, suspendedMicros) = (
-      span.nodes, span.started.microseconds, span.suspended.microseconds
-    )
+    nodes = span.nodes
+    startMicros = span.started.microseconds
+    suspendedMicros = span.suspended.microseconds
     if let end = span.unstartedEnd {
       (reason, endMicros) = (Reeve_Api_V1_FailureReason(end.reason), end.at.microseconds)
     }

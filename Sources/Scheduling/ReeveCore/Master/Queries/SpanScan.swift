@@ -156,9 +156,8 @@ struct SpanScan {
     )
     span.started = active.started
     if let suspension = state.suspension(of: task) {
-      (span.phase, span.suspended) = (
-        suspension.isSuspended ? .suspended : .plain, suspension.total(at: now.wall)
-      )
+      span.phase = suspension.isSuspended ? .suspended : .plain
+      span.suspended = suspension.total(at: now.wall)
     }
     if active.killReason != .none || state.gangs[task]?.stopCause != nil { span.phase = .stopping }
   }
@@ -180,13 +179,13 @@ struct SpanScan {
   }
 
   private mutating func entry(at index: Int, of job: Job) -> TaskSpan.Entry {
-    let (template, number, head) = (
-      state.templates[job.template(at: index).index], job.layout.entry(at: index), job.head
-    )
+    let template = state.templates[job.template(at: index).index]
+    let number = job.layout.entry(at: index)
+    let head = job.head
     var entry = TaskSpan.Entry()
-    (entry.job, entry.serial, entry.role) = (
-      state.jobs[head].spec.id, state.jobs[head].serial, state.role(ofJob: head)
-    )
+    entry.job = state.jobs[head].spec.id
+    entry.serial = state.jobs[head].serial
+    entry.role = state.role(ofJob: head)
     (entry.jobName, entry.user) = (state.jobs[head].spec.name, state.jobs[head].spec.user)
     (entry.comment, entry.submitted) = (state.jobs[head].spec.notes.comment, job.submitted)
     (entry.name, entry.isPartial) = (job.spec.taskNames[number], job.hasSeveralEntries)

@@ -1,0 +1,18 @@
+package import ReeveAPI
+package import ReeveModel
+
+extension Reeve_Api_V1_Dependency {
+  package init(on task: String, of job: String, _ kind: DependencyKind) {
+    self.init()
+    (taskID, jobID, each) = (task, job, kind.isEach)
+    (alternative, lenient) = (kind.isAlternative, kind.isLenient)
+    condition =
+      switch kind.condition {
+      case .succeeded: .unspecified
+      case .failed: .failed
+      case .ended: .ended
+      case .started: .started
+      case .unsuccessful: .unsuccessful
+      }
+  }
+}
