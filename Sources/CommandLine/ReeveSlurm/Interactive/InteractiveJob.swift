@@ -27,7 +27,7 @@ struct InteractiveJob: ForegroundJob {
   let id = JobID("")
   let hasOutputFiles = false
   let forwardedSignals = [SIGUSR1, SIGUSR2, SIGALRM, SIGQUIT]
-  var taskName: String { spec.tasks[0].taskID.isEmpty ? "0" : spec.tasks[0].taskID }
+  var taskName: String { spec.tasks[0].taskID }
   var hasTerminal: Bool { spec.terminal }
 
   init(
