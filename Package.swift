@@ -12,7 +12,8 @@ let strict: [SwiftSetting] = [
 ]
 
 // Tests are not optimized, because optimizing them takes longer than running them.
-let tests: [SwiftSetting] = strict + [.unsafeFlags(["-Onone"])]
+// SwiftPM indexes them to find their cases, which needs no index of Foundation.
+let tests: [SwiftSetting] = strict + [.unsafeFlags(["-Onone", "-index-ignore-system-modules"])]
 
 // Debian's packages have an archive of each library. With these, programs also run where only glibc is installed.
 let hasArchives = ["x86_64", "aarch64"].contains { architecture in

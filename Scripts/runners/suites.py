@@ -38,7 +38,9 @@ OPTIONAL = {
 
 # Each Swift test belongs to the first lane whose pattern matches its ID.
 SWIFT_PATTERNS = {
-    "simulator": r"^ReeveSimulationTests\.",
+    "simulator": r"^ReeveSimulationTests\.SimulationTests",
+    # Most of these use one thread. After the seeds, they would leave the other CPUs idle.
+    "simulator-cases": r"^ReeveSimulationTests\.",
     "chaos": r"^ChaosTests\.",
     "libraries": r"^ClusterTests\.ClusterTests/(FrameworkLibrary|CClient)Tests",
     "frameworks-manual": r"^ClusterTests\.ClusterTests/FrameworkManualTests",
@@ -59,7 +61,7 @@ ARM_PATTERN = r"^ReeveNodeTests\..*(exit codes and signals|a failed start report
 SANITIZED = "Scripts/runners/sanitized"
 # The kernel may divide the CPUs between sessions first, so the session needs the lowest priority, too.
 WHEN_IDLE = ["setsid", "--wait", "sh", "-c", 'echo 19 >/proc/self/autogroup; exec chrt --idle 0 "$@"', "sh"]
-QUICK_LANES = {"simulator", "unit", "unit-calls", "unit-files", "style", "style-format"}
+QUICK_LANES = {"simulator", "simulator-cases", "unit", "unit-calls", "unit-files", "style", "style-format"}
 
 
 @dataclass
@@ -199,7 +201,7 @@ def select_lanes(mode, pattern, suites):
     if pattern:
         return [swift("filter", pattern=pattern)]
     # The simulator only computes. It belongs to no stage, and gets the CPU time that the other tests leave.
-    lanes = [swift("simulator", *WHEN_IDLE, width=1)]
+    lanes = [swift(name, *WHEN_IDLE, width=1) for name in ("simulator", "simulator-cases")]
     for stage, tracks in enumerate(stages(mode)):
         for track, members in enumerate(tracks):
             for lane in members:

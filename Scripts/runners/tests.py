@@ -70,7 +70,7 @@ class Process:
         with open(self.log, "w") as log:
             self.child = subprocess.Popen(["env", *lane.command], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         # The simulator mostly waits for idle CPUs, so only its CPU time has a meaning.
-        self.cpu_clock = CPUClock(self.child.pid) if lane.name == "simulator" else None
+        self.cpu_clock = CPUClock(self.child.pid) if lane.suite == "simulator" else None
 
     def read_results(self, status):
         """A lane also fails if it ran no test, or if its exit code contradicts its report."""

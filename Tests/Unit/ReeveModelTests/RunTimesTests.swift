@@ -44,7 +44,8 @@ import Testing
   @Test func `exponential run times have the given mean and distribution`() {
     var chance = SeededRandom(7)
     let drawn = (0..<100_000).map { _ in RunTimes.exponential(mean: .seconds(2)).draw(&chance).seconds }
-    #expect(abs(drawn.reduce(0, +) / 100_000 - 2) < 0.03)
+    let mean: Double = drawn.reduce(0, +) / 100_000
+    #expect(abs(mean - 2) < 0.03)
     for (x, part) in [(0.5, 0.6065), (1, 0.3679), (2, 0.1353), (4, 0.0183)] {
       #expect(abs(Double(drawn.count { $0 > 2 * x }) / 100_000 - part) < 0.006)
     }

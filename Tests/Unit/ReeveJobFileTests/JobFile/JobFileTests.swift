@@ -66,8 +66,9 @@ import Testing
       ]}
       """#
     )
-    #expect(job.templates.map(\.resources.memory) == [1 << 30, 2 << 30, 3 << 30])
-    #expect(job.templates.map(\.memoryLimit) == [1 << 30, 2 << 30, 3 << 30])
+    let sizes: [Int64] = [1 << 30, 2 << 30, 3 << 30]
+    #expect(job.templates.map(\.resources.memory) == sizes)
+    #expect(job.templates.map(\.memoryLimit) == sizes)
     #expect(job.templates.map(\.memoryMax) == [8 << 30, nil, nil])
   }
 

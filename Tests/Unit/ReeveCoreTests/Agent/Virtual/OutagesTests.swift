@@ -30,7 +30,8 @@ import Testing
   @Test func `nodes are up for the given mean time, and down for the repair time`() {
     let spans = spans(40_000, nodes: 100)
     let up = spans.flatMap(\.up).map(\.seconds)
-    #expect(abs(up.reduce(0, +) / Double(up.count) - 10) < 0.4)
+    let meanUptime: Double = up.reduce(0, +) / Double(up.count)
+    #expect(abs(meanUptime - 10) < 0.4)
     #expect(abs(Double(up.count { $0 > 10 }) / Double(up.count) - 0.3679) < 0.02)
     #expect(spans.flatMap(\.down).allSatisfy { $0 == .seconds(2) })
   }
