@@ -25,8 +25,7 @@ struct PartitionNodes: Sendable {
       for name in names(node.attributes) { members[name, default: []].append(node) }
     }
     let name = SlurmVariable.defaultPartition
-    let named = members.removeValue(forKey: name).map { $0 + nodes.filter { names($0.attributes).isEmpty } }
-    let standard = Self(partition: name, nodes: named ?? nodes)
+    let standard = Self(partition: name, nodes: members.removeValue(forKey: name) ?? nodes)
     return [standard] + members.sorted { $0.key < $1.key }.map { Self(partition: $0.key, nodes: $0.value) }
   }
 

@@ -55,7 +55,7 @@ enum Scontrol: SlurmCommand {
     case "hostlistsorted":
       let keys = try hosts(name ?? "").map { ($0.filter { !$0.isNumber }, $0.count, $0) }
       StandardOutput.line(HostList.compress(keys.sorted { $0 < $1 }.map { $0.2 }))
-    case "nodes": try showNodes(name, of: await PartitionNodes.all(in: cluster.client()), write)
+    case "nodes": try await showNodes(name, in: cluster.client(), write)
     case "partitions": try showPartitions(name, of: await PartitionNodes.all(in: cluster.client()), write)
     default: try await showJobs(name, in: cluster.client(), write)
     }
@@ -124,29 +124,30 @@ enum Scontrol: SlurmCommand {
     }
   }
 
-  private static func showNodes(_ list: String?, of partitions: [PartitionNodes], _ write: ([String]) -> Void)
-    throws
+  private static func showNodes(_ list: String?, in client: ClusterClient, _ write: ([String]) -> Void)
+    async throws
   {
-    let members = partitions.flatMap { group in
-      group.nodes.map { PartitionNodes(partition: group.partition, nodes: [$0]) }
+    let byName = Dictionary(try await client.nodes().map { ($0.name, $0) }) { $1 }
+    let partitions = try await PartitionNodes.all(in: client).map {
+      (name: $0.partition, nodes: Set($0.nodes.map(\.name)))
     }
-    let byName = Dictionary(grouping: members) { $0.nodes[0].name }
     let lines = try [
       "AvailableFeatures={f}", "ActiveFeatures={b}", "Gres={G}", "NodeAddr={o} NodeHostName={n}",
       "RealMemory={m} AllocMem={AllocMem} FreeMem={e} Sockets={X} Boards=1",
       "CfgTRES=cpu={c},mem={m}M,billing={c}",
     ].map { try template($0, NodeField.init(named:)) }
     for name in try list.map({ try HostList.expand($0) }) ?? byName.keys.sorted() {
-      guard let groups = byName[name] else { throw SlurmError(verbatim: "Node \(name) not found") }
-      let node = groups[0].nodes[0]
-      let texts = lines.map { parts in parts.map { $0.text + ($0.field?.text(of: groups[0]) ?? "") }.joined()
+      guard let node = byName[name] else { throw SlurmError(verbatim: "Node \(name) not found") }
+      let line = PartitionNodes(partition: "", nodes: [node])
+      let own = partitions.filter { $0.nodes.contains(name) }.map(\.name)
+      let texts = lines.map { parts in parts.map { $0.text + ($0.field?.text(of: line) ?? "") }.joined()
       }
       write(
         [
           "NodeName=\(name) CoresPerSocket=1",
           "CPUAlloc=\(node.usedCPUs) CPUEfctv=\(node.cpus) CPUTot=\(node.cpus)",
           "State=\(node.slurmState.flags.uppercased()) ThreadsPerCore=1",
-          "Partitions=\(groups.map(\.partition).joined(separator: ","))",
+          "Partitions=\(own.joined(separator: ","))",
         ] + texts
       )
     }
