@@ -1,4 +1,4 @@
-import ReeveModel
+package import ReeveModel
 
 extension SlurmArgument {
   /// Reads a time limit. `nil`: no limit.
