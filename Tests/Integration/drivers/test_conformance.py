@@ -505,6 +505,18 @@ class TestLimits(TaskTest):
         self.submit(["sh", "-c", 'sh -c "$0"; :', program], *warnings)
         self.expect_output("survived\n")
 
+    @shared_code
+    def test_a_signal_reaches_the_command_and_a_cancel_ends_a_suspension(self):
+        self.submit(f"trap 'echo got' WINCH; trap 'exit 3' TERM; ({PAUSE}) & wait; wait", "--grace", "100s")
+        self.await_file()
+        self.try_reeve("signal", "WINCH", self.job, "--to", "all" if IS_WRAPPED else "command")
+        wait_for("the signal", lambda: self.try_reeve("logs", self.job).stdout == "got\n")
+        assert cluster.reeve("suspend", self.job) == "suspending 1 task\n"
+        shells = lambda: [each.pid for each in processes() if each.user == UID and each.words[:1] == ["sh"]]
+        wait_for("the suspension", lambda: "T" in cluster.run("ps", "-ostat=", *map(str, shells())).stdout)
+        self.try_reeve("cancel", self.job)
+        self.expect(state="cancelled", exitCode=code_after_stop(3))
+
     # With the other drivers, the command already leads its process group.
     @only_with("bubblewrap", "charliecloud", "apptainer")
     @shared_code
