@@ -65,7 +65,6 @@ final class ProcessExecutor: Executor {
       socket: TaskSocket.path(in: options.data),
       units: options.membership.units,
       cpuMillis: options.membership.resources.cpuMillis,
-      partition: options.membership.attributes.first { $0.name == "partition" }?.value,
       filtersGPUs: gpuFilter != nil
     )
     self.log = log

@@ -63,7 +63,6 @@ struct TaskEnvironment {
   ///   - socket: The path of the socket for requests of tasks.
   ///   - units: The custom resources of the node.
   ///   - cpuMillis: The CPUs of the node.
-  ///   - partition: The node's attribute. `nil`: it has none.
   ///   - filtersGPUs: Whether a task can open only its own GPUs.
   init(
     node: String,
@@ -71,7 +70,6 @@ struct TaskEnvironment {
     socket: String?,
     units: [CustomResourceAmount],
     cpuMillis: Int64,
-    partition: String?,
     filtersGPUs: Bool
   ) {
     let path = Self.searchPath(Self.defaultPath)
@@ -83,7 +81,7 @@ struct TaskEnvironment {
     self.directory = directory
     nodeCPUs = cpuMillis / 1_000
     shortPath = ShortSlotsPath(in: directory)
-    slurm = SlurmCommands(in: directory, cpuMillis: cpuMillis, partition: partition)
+    slurm = SlurmCommands(in: directory, cpuMillis: cpuMillis)
     // The operator may know of GPUs that aren't found.
     gpus = GPUs.local ?? (units["gpu"] == nil ? nil : GPUs(.cuda))
   }

@@ -28,8 +28,7 @@ struct SlurmCommands: Sendable {
   /// - Parameters:
   ///   - data: The node's directory.
   ///   - cpuMillis: The CPUs of the node. Scripts with a node for themselves may use all of them.
-  ///   - partition: The node's attribute. `nil`: it has none.
-  init(in data: String, cpuMillis: Int64, partition: String?) {
+  init(in data: String, cpuMillis: Int64) {
     directory = data + "/slurm"
     let searchPath = "/usr/bin:/usr/local/bin:" + (getenv("PATH").map { String(cString: $0) } ?? "")
     duplicates = SlurmPrograms.names.filter { SlurmPrograms.original($0, in: searchPath) != nil }
@@ -40,7 +39,6 @@ struct SlurmCommands: Sendable {
       [
         "SLURM_CPUS_ON_NODE=\(cpus)", "SLURM_JOB_CPUS_PER_NODE=\(cpus)",
         "SLURM_CLUSTER_NAME=\(SlurmVariable.clusterName)",
-        "SLURM_JOB_PARTITION=\(partition ?? SlurmVariable.defaultPartition)",
       ]
       + ["SLURMD_NODENAME", "SLURM_JOB_NODELIST", "SLURM_NODELIST"].map { "\($0)=\(host)" }
     mkdir(directory, 0o755)
@@ -69,7 +67,9 @@ struct SlurmCommands: Sendable {
     let names = [SlurmVariable.user, .account, .restartCount].map(\.rawValue)
     let fromMaster = spawn.outputs.filter { names.contains($0.name) }.map { "\($0.name)=\($0.value)" }
     let (user, group) = (account?.user ?? getuid(), account?.groups.first ?? getgid())
-    return nodeVariables + fromMaster + ["SLURM_JOB_UID=\(user)", "SLURM_JOB_GID=\(group)"]
+    let gpus =
+      spawn.units.gpuIDs.isEmpty ? [] : ["SLURM_JOB_GPUS=\(spawn.units.gpuIDs.joined(separator: ","))"]
+    return nodeVariables + fromMaster + gpus + ["SLURM_JOB_UID=\(user)", "SLURM_JOB_GID=\(group)"]
   }
 
   /// Puts the commands before all other programs.

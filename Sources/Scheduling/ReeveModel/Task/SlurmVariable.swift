@@ -9,7 +9,7 @@ package enum SlurmVariable: String, Sendable {
   case restartCount = "SLURM_RESTART_COUNT"
 
   package static let clusterName = "reeve"
-  /// The partition of nodes without the attribute `partition`.
+  /// The partition of jobs that request none.
   package static let defaultPartition = "main"
 
   /// The names of the placeholders that submissions may use.
