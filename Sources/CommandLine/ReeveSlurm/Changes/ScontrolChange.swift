@@ -59,7 +59,7 @@ enum ScontrolChange: Hashable, Sendable {
     var change = Reeve_Api_V1_ResourceChange()
     switch key {
     case "timelimit", "timelimit+", "timelimit-", "time":
-      let sign = [key.last, value.first].compactMap(\.self).first { $0 == "+" || $0 == "-" }
+      let sign: Character? = "\(key.suffix(1))\(value.prefix(1))".first(where: { "+-".contains($0) })
       let text = String(value.dropFirst(value.first == sign ? 1 : 0))
       let limit = try SlurmArgument(.time, spelling: "TimeLimit", value: text).time()
       let seconds = (limit ?? (sign == nil ? Limits.timeLimit : .zero)).microseconds / 1_000_000
