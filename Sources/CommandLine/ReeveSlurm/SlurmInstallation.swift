@@ -1,4 +1,6 @@
+import CoreFoundation
 import Foundation
+import Glibc
 import ReeveClient
 import ReeveConsole
 import ReeveModel
