@@ -94,12 +94,12 @@ enum Sacct: SlurmCommand {
       }
     }
     let isPast = text.lowercased().hasPrefix("now-")
-    let clock = WallTime(microseconds: Int64(now) * 1_000_000)
+    let clock = BeginTime.currentTime()
     guard let later = try? BeginTime.parse(isPast ? "now+" + text.dropFirst(4) : text, field: "", now: clock)
     else {
       throw SlurmError(verbatim: "Invalid time specification (pos=0): \(text)")
     }
-    return (isPast ? 2 * clock.microseconds - later.microseconds : later.microseconds) / 1_000_000
+    return max(0, isPast ? 2 * clock.microseconds - later.microseconds : later.microseconds) / 1_000_000
   }
 
   private static func table(for arguments: GetoptArguments<Option>) throws -> SlurmTable<JobField> {

@@ -105,7 +105,7 @@ private struct AssociationList {
     guard !roles.isEmpty else { return [] }
     var known: [Reeve_Api_V1_User] = []
     for name in users {
-      known.append(try await client.call { try await $0.cluster.getUser(.with { $0.name = name }) })
+      known.append(try await client.call { try await $0.cluster.getUser(.with { $0.user = name }) })
     }
     if users.isEmpty {
       known = try await client.allPages { token, services in
