@@ -77,22 +77,35 @@ enum Sacct: SlurmCommand {
     return selection
   }
 
-  /// The forms of a time for strptime(3). Missing parts are those of the last midnight.
-  private static let timeFormats =
-    ["%Y-%m-%d", "%m/%d/%y", "%m/%d", "%m.%d.%y", "%m.%d", "%m%d%y", "%m%d"].flatMap { day in
-      ["", "T%T", "T%R", "T%H", "-%T", "-%R", " %T", " %R"].map { day + $0 }
-    } + ["%T", "%R", "%I:%M %p", "today", "midnight"]
+  /// Reads `YYYY-MM-DD`, `MM/DD[/YY]` or `MMDD[YY]`, with an optional time of day.
+  private static func dateSeconds(at text: String) -> Int64? {
+    let time = text.dropFirst(text.dropFirst(7).first == "-" ? 8 : 0).drop { !"T -".contains($0) }
+    let date = text.dropLast(time.count)
+    guard text.allSatisfy({ "0123456789-/.:T ".contains($0) }), !date.contains(":") else { return nil }
+    func numbers(_ part: Substring) -> [Int32] { part.split { !$0.isNumber }.map { Int32($0) ?? .max } }
+    var (day, now, fields) = (numbers(date), Glibc.time(nil), tm())
+    localtime_r(&now, &fields)
+    let year = fields.tm_year + 1_900
+    switch (day.count, date.count) {
+    case (1, 4): day = [year, day[0] / 100, day[0] % 100]
+    case (1, 6): day = [day[0] % 100, day[0] / 10_000, day[0] / 100 % 100]
+    case (2, _): day.insert(year, at: 0)
+    case (3, _): if day[0] <= 12 { day = [day[2], day[0], day[1]] }
+    default: return nil
+    }
+    if day[0] < 100 { day[0] += 2_000 }
+    let parts = day + numbers(time) + [0, 0, 0]
+    let bounds: [ClosedRange<Int32>] = [1_900...9_998, 1...12, 1...31, 0...23, 0...59, 0...59]
+    guard parts.count <= 9, zip(bounds, parts).allSatisfy({ $0.contains($1) }) else { return nil }
+    (fields.tm_year, fields.tm_mon, fields.tm_mday) = (parts[0] - 1_900, parts[1] - 1, parts[2])
+    (fields.tm_hour, fields.tm_min, fields.tm_sec, fields.tm_isdst) = (parts[3], parts[4], parts[5], -1)
+    return Int64(max(0, mktime(&fields)))
+  }
 
   private static func seconds(at text: String) throws -> Int64 {
-    var now = time(nil)
-    for format in timeFormats {
-      var fields = tm()
-      localtime_r(&now, &fields)
-      (fields.tm_hour, fields.tm_min, fields.tm_sec, fields.tm_isdst) = (0, 0, 0, -1)
-      if text.withCString({ strptime($0, format, &fields)?.pointee == 0 }) {
-        return Int64(max(0, mktime(&fields)))
-      }
-    }
+    if let seconds = dateSeconds(at: text) { return seconds }
+    // For `BeginTime`, a time of day alone could mean tomorrow.
+    if let today = try? BeginTime.parse("today " + text, field: "") { return today.microseconds / 1_000_000 }
     let isPast = text.lowercased().hasPrefix("now-")
     let clock = BeginTime.currentTime()
     guard let later = try? BeginTime.parse(isPast ? "now+" + text.dropFirst(4) : text, field: "", now: clock)
