@@ -100,7 +100,7 @@ struct SlurmSelection: Sendable {
       guard task.position + task.count > position else { continue }
       position = task.position + task.count
       let isNamed = numbers.contains(task.number) || indexed.contains(number)
-      let isSingle = task.arrayStep == 0 || task.startMicros > 0 || task.restartCount > 0 || isNamed
+      let isSingle = task.arrayStep == 0 || task.state != .pending || task.restartCount > 0 || isNamed
       let line = SlurmJob(task, of: record, isRange: task.count > 1 || !isSingle)
       guard states.isEmpty || states.contains(line.state),
         nodes.isEmpty || !wantedNodes.isDisjoint(with: line.nodes)

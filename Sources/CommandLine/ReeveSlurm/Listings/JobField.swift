@@ -141,7 +141,9 @@ struct JobField: Sendable {
     },
     Self("MIN_MEMORY m MinMemory") { $1.size($0.record.memoryBytes) },
     Self("", "ReqMem") { $1.size($0.memoryBytes) },
-    Self("", "MaxRSS") { $0.state.hasEnded ? $1.size($0.task.peakMemoryBytes, in: "K") : nil },
+    Self("", "MaxRSS") {
+      $0.state.hasEnded && $0.task.startMicros > 0 ? $1.size($0.task.peakMemoryBytes, in: "K") : nil
+    },
     // Slurm leaves these empty in the line of a job, too.
     Self("", "AveCPU AveRSS AveVMSize MaxVMSize MaxDiskRead MaxDiskWrite") { _, _ in nil },
     Self("TRES_PER_NODE b tres-per-node Gres") {
