@@ -18,7 +18,6 @@ SESSIONS = Path(__file__).with_name("sessions")
 # Reeve differs from Slurm on purpose in these points, and in no others.
 DIFFERENCES = {
     "cancelled": "The state is a plain CANCELLED. Snakemake and TorchX don't understand `CANCELLED by 0`.",
-    "codes": "A bad value makes `sbatch` exit with 1. Only an unknown option gives 255.",
     "element": "`scancel` accepts the number of an element. Slurm 22.05 doesn't find it.",
     "empty": "An option with an empty value counts as absent, because templates write such lines.",
     "hosts": "The variables list hosts with commas, so that scripts can split them.",

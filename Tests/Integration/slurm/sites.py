@@ -7,7 +7,7 @@ import socket
 from login_node import configure, prepare
 from support import BASE, SYSTEM_PATH, Cluster, free_address, wait_for
 
-NODES = ["node-1", "node-2", "node-3"]
+NODES = ["node-0", "node-1", "node-2"]
 
 
 def is_listening(port):
@@ -48,7 +48,7 @@ class Slurm(Cluster):
             DefMemPerCPU=64
             DependencyParameters=kill_invalid_depend
             FirstJobId=7001
-            NodeName=node-[1-3] NodeHostname=localhost NodeAddr=127.0.0.1 Port=[21011-21013] CPUs=4 RealMemory=4096 Gres=gpu:4
+            NodeName=node-[0-2] NodeHostname=localhost NodeAddr=127.0.0.1 Port=[21011-21013] CPUs=4 RealMemory=4096 Gres=gpu:4
             PartitionName=main Nodes=ALL Default=YES
         """
         configure(self.directory, settings)
