@@ -18,6 +18,7 @@ SESSIONS = Path(__file__).with_name("sessions")
 # Reeve differs from Slurm on purpose in these points, and in no others.
 DIFFERENCES = {
     "cancelled": "The state is a plain CANCELLED. Snakemake and TorchX don't understand `CANCELLED by 0`.",
+    "directory": "The directory of an output file is created, as by newer versions of Slurm.",
     "element": "`scancel` accepts the number of an element. Slurm 22.05 doesn't find it.",
     "empty": "An option with an empty value counts as absent, because templates write such lines.",
     "hosts": "The variables list hosts with commas, so that scripts can split them.",
