@@ -36,7 +36,9 @@ extension SlurmError {
       case .denied: "Access/permission denied"
       default: "Invalid job specification"
       }
-    self.init(submission: reason, after: "\(refusal.message)\n\(refusal.hint)")
+    // Only `reeve submit` has this option.
+    let hint = refusal.hint.split(separator: ";").filter { !$0.contains("--allow-pending") }
+    self.init(submission: reason, after: "\(refusal.message)\n\(hint.joined(separator: ";"))")
   }
 }
 
