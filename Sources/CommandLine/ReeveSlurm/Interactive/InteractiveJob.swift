@@ -113,11 +113,14 @@ struct InteractiveJob: ForegroundJob {
 
   func reportEnd(of task: Reeve_Api_V1_Task) {
     watchdog.dismiss()
-    if ![.unspecified, .exitCode].contains(task.reason) {
-      SlurmProgram.notice("error: \(RunNotice.end(of: task))")
-    } else if task.reason == .exitCode, kind == .step {
-      SlurmProgram.notice("error: job \(task.jobID): Exited with exit code \(task.exitCode)")
-    }
+    let problem: String? =
+      switch task.reason {
+      case .unspecified: nil
+      case .exitCode: kind == .step ? "Exited with exit code \(task.exitCode)" : nil
+      case .signal: String(cString: strsignal(-task.status))
+      default: [task.failure.code, task.details.message].filter { !$0.isEmpty }.joined(separator: ": ")
+      }
+    if let problem { SlurmProgram.notice("error: job \(task.jobID): \(problem)") }
     if kind == .allocation, task.hasRun { notice("Relinquishing job allocation \(task.jobID)") }
   }
 

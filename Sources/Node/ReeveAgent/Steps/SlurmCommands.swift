@@ -14,9 +14,12 @@ struct SlurmCommands: Sendable {
   /// Steps replace this variable on other nodes, so that shell code can refer to it.
   private static let directoryVariable = "REEVE_SLURM_COMMANDS"
   private static let startupFile = ".bash-env"
+  /// The redirection hides these lines from `bash -x`.
   private static let startupText = """
-    shopt -q login_shell || return 0
-    [[ :$PATH: == *":$\(directoryVariable):"* ]] || PATH=$\(directoryVariable):$PATH
+    {
+      shopt -q login_shell || return 0
+      [[ :$PATH: == *":$\(directoryVariable):"* ]] || PATH=$\(directoryVariable):$PATH
+    } 2>/dev/null
 
     """
 
