@@ -280,8 +280,7 @@ extension MasterCore {
     )
     var counting: [TaskEnd] = []
     counting.reserveCapacity(ends.count)
-    var seenTasks: Set<TaskNumber> = []
-    seenTasks.reserveCapacity(ends.count)
+    var seenTasks = Set<TaskNumber>(minimumCapacity: ends.count)
     cluster.racks.acknowledge(ends, on: rack)
     for end in ends {
       guard let activeTask = cluster.state.current(end.task, end.attempt),
