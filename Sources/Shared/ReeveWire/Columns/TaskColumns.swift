@@ -74,7 +74,7 @@ extension JobSpec {
     if !kindBytes.isEmpty {
       try check("dependency_kinds", length: kindBytes.count, is: wire.dependencies.count)
     }
-    try check("dependency_kinds", kindBytes, bits: 3)
+    try check("dependency_kinds", kindBytes, bits: 4)
     if kindBytes.isEmpty && dependencyKinds.isEmpty { return }
     dependencyKinds += Array(repeating: 0, count: dependencies.count - dependencyKinds.count)
     dependencyKinds += kindBytes.isEmpty ? Array(repeating: 0, count: wire.dependencies.count) : kindBytes
