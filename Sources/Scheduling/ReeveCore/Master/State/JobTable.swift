@@ -228,7 +228,8 @@ package struct JobTable: Equatable, Sendable {
     }
     addBytes(job.definitionBytes, to: job.number)
     guard job.head == job.number else { return true }
-    if let other = self[job.spec.id, of: job.spec.user], self[other].spec.id == job.spec.id { return false }
+    let other = self[job.spec.id, of: job.spec.user]
+    if let other, other != job.number, self[other].spec.id == job.spec.id { return false }
     ids.append(job.spec, job.number)
     return true
   }
