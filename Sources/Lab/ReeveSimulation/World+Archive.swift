@@ -33,7 +33,7 @@ extension ArchiveRow {
     switch key {
     case .number(let number): job.number == number
     case .task(let task): tasks.contains { $0.first <= task && task < $0.end }
-    case .name(let name): names.contains(name)
+    case .name(let name): SerialPatterns.matching(name).contains { names.contains($0) }
     }
   }
 }

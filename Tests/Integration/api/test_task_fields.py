@@ -92,8 +92,9 @@ def python_fields():
         placement="pack", exclusive=True, apart="a", apart_by="rack",
         image="a", driver="a", mounts=["/a:/b:ro"], network="none", pull="never",
     )
+    after = After("job/task", each=True, alternative=True, lenient=True)
     tasks = [
-        TaskSpec("program", ["true"], array=1, values=["a"], max_parallel=1, after=After("job/task", each=True), **settings),
+        TaskSpec("program", ["true"], array=1, values=["a"], max_parallel=1, after=after, **settings),
         TaskSpec("script", "true", array="1-2"),
     ]
     with mock.patch.object(submission, "send_directory", return_value=["archive"]):

@@ -146,7 +146,7 @@ import Testing
     _ = try data.open().append([.termBegan(term), .termBegan(Term(term.rawValue + 2))], at: .none)
     try data.open().compact { Issue.record("\($0)") }
     let jobs = try data.state().jobs
-    #expect(jobs.ids.next == JobID("1000001"))
+    #expect(jobs.ids.next == JobID("1000004"))
     #expect(jobs.nextTask == TaskNumber(10_000_000_007))
   }
 

@@ -92,7 +92,7 @@ package struct TaskRow: Row {
       Field("durable", .time(details.commitTime.wall)),
       Field("queued", .time(details.queueTime.wall)),
       Field("history", .list(details.attempts.map { .object(AttemptFields.of($0)) })),
-      Field("jobNumber", .integer(details.jobNumber)),
+      Field("jobNumber", details.jobNumber > 0 ? .integer(details.jobNumber) : .null),
       Field("comment", .word(details.comment)),
       Field("submitDirectory", .word(details.submitDirectory)),
       Field("script", .word(details.scriptPath)),

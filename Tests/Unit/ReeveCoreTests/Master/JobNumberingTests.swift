@@ -27,16 +27,17 @@ import Testing
     return try restoration.finish().state
   }
 
-  @Test mutating func `jobs without a chosen ID are numbered, whatever lies between them`() {
+  @Test mutating func `each job takes a number, but an addition takes none`() {
     #expect(id() == "1")
     #expect(id("nightly") == "nightly")
     var open = JobSpec(id: "")
     open.isOpen = true
-    #expect(id(of: open) == "2")
-    var more = JobSpec.of(3, id: "2")
+    #expect(id(of: open) == "3")
+    var more = JobSpec.of(3, id: "3")
     (more.name, more.addition) = ("", "more")
-    #expect(id(of: more) == "2")
-    #expect(id() == "3")
+    #expect(id(of: more) == "3")
+    #expect(id() == "4")
+    #expect(master.core.state.jobs[JobID("2")] == master.core.state.jobs[JobID("nightly")])
   }
 
   @Test mutating func `a repeated call gets the answer of the first one`() throws {
@@ -68,7 +69,7 @@ import Testing
     var unnamed = JobSpec.of(1, id: "")
     (unnamed.name, unnamed.key) = ("a", "k")
     #expect(id(of: unnamed) == "a")
-    #expect(id(key: "n") == "1")
+    #expect(id(key: "n") == "2")
     #expect(id("c", key: "n") == nil)
     #expect(master.core.state.jobs.jobs.count == 2)
   }

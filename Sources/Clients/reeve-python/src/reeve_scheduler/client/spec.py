@@ -36,6 +36,10 @@ class After:
     target: Target
     condition: Literal["succeeded", "failed", "ended", "started", "unsuccessful"] = "succeeded"
     each: bool = False
+    alternative: bool = False
+    """Whether one of the dependencies with this flag suffices. The target must be in another job."""
+    lenient: bool = False
+    """Whether an unknown job meets the condition."""
 
 
 Dependencies = Target | After | Iterable[Target | After]
@@ -380,7 +384,9 @@ def _dependency(after: After) -> job_pb2.Dependency:
     is_own = isinstance(after.target, str) and "/" not in after.target
     job, task = ("", str(after.target)) if is_own else split(after.target)
     condition = encode_word(job_pb2.DependencyCondition, after.condition, "after")
-    return job_pb2.Dependency(job_id=job, task_id=task, condition=condition, each=after.each)
+    return job_pb2.Dependency(
+        job_id=job, task_id=task, condition=condition, each=after.each, alternative=after.alternative, lenient=after.lenient
+    )
 
 
 def _text(value: object) -> str:
