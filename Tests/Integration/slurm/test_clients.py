@@ -27,6 +27,6 @@ def test_a_program_gets_its_results(site, client):
 
 def test_snakemake_retries_failed_and_cancelled_jobs(site):
     options = ["--executor=slurm", "--jobs=3", "--slurm-init-seconds-before-status-checks=5", "--seconds-between-status-checks=5"]
-    site.output("snakemake", "--snakefile", CLIENTS / "Snakefile", *options)
+    site.output("snakemake", "--snakefile", CLIENTS / "Snakefile", "--retries=1", *options)
     assert (site.directory / "all").read_text() == "plain 2\nfailed 2\ncancelled 2\n"
     assert sorted(site.output("squeue", "-h", "-t", "all", "-o", "%t").split()) == ["CA", "CD", "CD", "CD", "CD", "F"]
