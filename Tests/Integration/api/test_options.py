@@ -36,3 +36,13 @@ def test_a_script_for_slurm_is_accepted(api_cluster, options):
     script = api_cluster.directory / "signal.sh"
     script.write_text(f"#!/bin/sh\n#SBATCH {options}\n")
     assert "line 2: --signal is " in warnings(api_cluster, "submit", "--dry-run", script)
+
+
+def test_habits_from_sbatch_are_named(api_cluster):
+    script = api_cluster.directory / "habits.sh"
+    script.write_text("#!/bin/sh\necho $SLURM_ARRAY_TASK_ID\n")
+    assert "SLURM_ARRAY_TASK_ID isn't set" in warnings(api_cluster, "submit", "--dry-run", "-a", "1-2", script)
+    script.write_text("#!/bin/sh\n#SBATCH -t 1\n")
+    assert "--stdout" in warnings(api_cluster, "submit", "--dry-run", "--output=job.log", script)
+    rejected = api_cluster.try_reeve("submit", "--output=job-%j.log", script)
+    assert rejected.returncode == 2 and "sbatch" in rejected.stderr

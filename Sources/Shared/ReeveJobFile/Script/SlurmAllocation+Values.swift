@@ -47,7 +47,7 @@ extension SlurmArgument {
     let (bytes, overflow) = amount.multipliedReportingOverflow(by: scale)
     guard !overflow, bytes <= Limits.bytes else { throw refusal("size \(value.quoted) is more than 1EiB") }
     // Slurm counts whole MiB.
-    return (bytes + (1 << 20) - 1) >> 20 << 20
+    return ((bytes + (1 << 20) - 1) >> 20) << 20
   }
 
   /// Reads resources such as `gpu:2`, `gpu:a100:1,nvme:100` or `gres/gpu:2`.
