@@ -26,7 +26,8 @@ package struct UsageError: Error, CustomStringConvertible {
   }
 
   /// The error for two options that exclude each other.
-  package static func conflict(_ first: String, _ second: String, hint: String = "use only one of them") -> UsageError
+  package static func conflict(_ first: String, _ second: String, hint: String = "use only one of them")
+    -> UsageError
   {
     UsageError("\(first) and \(second) can't be combined", hint: hint)
   }

@@ -22,14 +22,19 @@ struct SlurmError: Error {
 
   init(_ error: GetoptError, status: Int32) {
     let name = SlurmProgram.name
-    self.init(verbatim: "\(name): \(error.message)\nTry \"\(name) --help\" for more information", status: status)
+    self.init(
+      verbatim: "\(name): \(error.message)\nTry \"\(name) --help\" for more information",
+      status: status
+    )
   }
 
   init(describing error: any Error) {
     switch error {
     case let error as SlurmError: self = error
-    case let refusal as Refusal where refusal.code == .unavailable: self.init("\(refusal.text)\n\(Self.timeout)")
-    case let refusal as Refusal where refusal.code == .denied: self.init("\(refusal.text)\nAccess/permission denied")
+    case let refusal as Refusal where refusal.code == .unavailable:
+      self.init("\(refusal.text)\n\(Self.timeout)")
+    case let refusal as Refusal where refusal.code == .denied:
+      self.init("\(refusal.text)\nAccess/permission denied")
     default: self.init("\(error)")
     }
   }
