@@ -208,8 +208,8 @@ void environment_enter(struct words variables) {
       generate_variable(name_of(assignment), strchr(assignment, '=') + 1, true);
     }
   }
-  const char *gpus = variable("CUDA_VISIBLE_DEVICES", "");
-  if (getenv("SLURM_STEP_ID") != NULL && *gpus != 0) generate_variable("SLURM_STEP_GPUS", gpus, true);
+  const char *gpus = variable("CUDA_VISIBLE_DEVICES", "-1");
+  if (getenv("SLURM_STEP_ID") != NULL && !is_equal(gpus, "-1")) generate_variable("SLURM_STEP_GPUS", gpus, true);
 }
 
 void limits_apply(const struct limits *limits) {

@@ -23,6 +23,8 @@ struct InteractiveJob: ForegroundJob {
 
   /// How long a job can wait for its start without a notice.
   private static let silentQueueTime = Duration.seconds(2)
+  /// How long a signal waits for the start, because the command runs before the master knows it.
+  private static let startReportDelayMax = Duration.seconds(5)
 
   let id = JobID("")
   let hasOutputFiles = false
@@ -91,11 +93,23 @@ struct InteractiveJob: ForegroundJob {
     }
   }
 
+  private func startsSoon(_ id: JobID) async -> Bool {
+    if hasStarted.value == true { return true }
+    let start = Task { try await awaitStart(of: id) }
+    Task {
+      try? await Task.sleep(for: Self.startReportDelayMax)
+      start.cancel()
+    }
+    return (try? await start.value) ?? false
+  }
+
   /// The first Ctrl-C goes to the command, and the second one cancels the job.
   func forward(_ signal: Int32, to id: JobID) async -> Bool {
     let isFirstInterrupt = signal == SIGINT && kind == .step && !hasTerminal && wasInterrupted.value == nil
-    guard hasStarted.value == true, isFirstInterrupt || forwardedSignals.contains(signal) else {
-      return false
+    if forwardedSignals.contains(signal) {
+      guard await startsSoon(id) else { return false }
+    } else {
+      guard isFirstInterrupt, hasStarted.value == true else { return false }
     }
     if isFirstInterrupt {
       wasInterrupted.value = true
