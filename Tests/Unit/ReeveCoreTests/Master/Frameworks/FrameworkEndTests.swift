@@ -64,7 +64,7 @@ import Testing
     master.subscribe("f", on: 12)
     #expect(
       master.sent == [
-        .welcomed(12, FrameworkWelcome(framework: "f", job: "1", term: Term(1), isResumed: false))
+        .welcomed(12, FrameworkWelcome(framework: "f", job: "2", term: Term(1), isResumed: false))
       ]
     )
     launch(1, on: 12)
