@@ -3,7 +3,7 @@
 import pwd
 
 import pytest
-from support import BASE, Cluster, wait_for
+from support import BASE, Cluster, free_address, wait_for
 
 pytestmark = [pytest.mark.api, pytest.mark.isolated]
 FACTS = (
@@ -23,3 +23,14 @@ def test_a_guest_equals_its_task():
     assert facts + "end\n" == cluster.reeve("logs", "job")
     assert f"Uid:\t{owner.pw_uid}\t" in facts and "NoNewPrivs:\t1" in facts
     assert cluster.try_reeve("exec", "job", "--", "true", user="bin").returncode == 5
+
+
+@pytest.mark.long
+def test_the_commands_in_a_step_act_as_its_owner():
+    cluster = Cluster(BASE, REEVE_DATA=BASE / "slurm")
+    cluster.up("--nodes", "2", "--cpus", "2", "--address", free_address(), "--min-free-disk", "0B")
+    cluster.reeve("slurm", "install", BASE / "links")
+    other = cluster.output(BASE / "links/sbatch", "--parsable", "--wrap", "sleep 3000").strip()
+    script = f"scancel {other}; srun --jobid={other} id; env -i $(which squeue) -h --me -o %u; squeue -h -j {other} -o %T"
+    seen = cluster.output(BASE / "links/srun", "-N2", "--export=NONE", "sh", "-c", script, user="daemon")
+    assert sorted(seen.split()) == ["RUNNING", "RUNNING", "daemon", "daemon"]

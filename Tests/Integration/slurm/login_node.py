@@ -96,6 +96,9 @@ class LoginNode(Cluster):
     def start_reeve(self):
         # These variables of the user's shell must not reach `squeue` and the pilots.
         variables = {"SQUEUE_PARTITION": "staff", "SLURM_JOB_ID": "999", "TMPDIR": self.home}
+        # The pool must skip Reeve's own commands.
+        self.reeve("slurm", "install", self.home / "links")
+        variables["PATH"] = f"{self.home}/links:{self.environment['PATH']}"
         self.up("--nodes=0", "--address=127.0.0.1:21010", "--node-timeout=5s", **variables)
 
     def pool_command(self, *words, **options):
