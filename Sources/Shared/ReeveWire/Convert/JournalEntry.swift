@@ -47,8 +47,7 @@ extension Reeve_V1_Fact {
     case .roleForgotten(let name): roleForgotten.name = name
     case .rackGranted(let grant): rackGranted = Reeve_V1_RackGranted(grant)
     case .nodePlaced(let node, let rack):
-      (nodePlaced.node, nodePlaced.name) = (node.number.rawValue, node.name)
-      nodePlaced.rack = rack.rawValue
+      (nodePlaced.node, nodePlaced.name, nodePlaced.rack) = (node.number.rawValue, node.name, rack.rawValue)
       if node.lowestGeneration != .none { nodePlaced.since = Reeve_V1_Generation(node.lowestGeneration) }
     case .nodeMarked(let node, let isLost): (nodeMarked.node, nodeMarked.lost) = (node.rawValue, isLost)
     case .nodeAwaited(let attempts): nodeAwaited = Reeve_V1_LostColumns(attempts)
@@ -94,9 +93,7 @@ extension JournalEntry {
     case .ended(let columns): self = .ended(try [TaskEnd]("ended", wire: columns))
     case .retried(let columns): self = .retried(try [TaskEnd]("retried", wire: columns))
     case .calledOff(let unstartedEnds): self = try JournalEntry(calledOff: unstartedEnds)
-    case .endOrdered(let ordered):
-      let tasks = try [TaskNumber]("end_ordered.tasks", wire: ordered.tasks)
-      self = .endOrdered(tasks, try FailureReason("end_ordered.reason", number: ordered.reason))
+    case .endOrdered(let ordered): self = try JournalEntry(ordered: ordered)
     case .suspensionsSet(let set):
       self = .suspensionsSet(try parts("suspensions_set", set.rows, TaskSuspension.init(wire:)))
     case .held(let runs): self = .held(try [TaskRange]("held", wire: runs))
@@ -147,6 +144,11 @@ extension JournalEntry {
     case .poolChanged(let change): self = .poolChanged(try PoolChange("pool_changed", wire: change))
     case nil: throw WireError("fact", "missing, or unknown to this version")
     }
+  }
+
+  private init(ordered: Reeve_V1_EndOrdered) throws(WireError) {
+    let tasks = try [TaskNumber]("end_ordered.tasks", wire: ordered.tasks)
+    self = .endOrdered(tasks, try FailureReason("end_ordered.reason", number: ordered.reason))
   }
 
   private init(issued: Reeve_V1_ReceiptIssued) throws(WireError) {
