@@ -29,7 +29,7 @@ import Testing
   }
 
   private static let words = [
-    ("su", "submit"), ("submit --on-node", "--on-node-loss"), ("submit --on-node-loss w", "wait"),
+    ("sub", "submit"), ("submit --on-node", "--on-node-loss"), ("submit --on-node-loss w", "wait"),
     ("ps --state comp", "completed"), ("completions f", "fish"),
   ]
 
