@@ -115,7 +115,10 @@ extension RackCommands {
     if !kills.isEmpty { parts.append("kills \(kills.map(\.attempt))") }
     if !acknowledged.isEmpty { parts.append("acknowledged \(acknowledged)") }
     if !reservations.isEmpty {
-      parts.append("reservations \(reservations.map { "\($0.id) for shape \($0.shape)" })")
+      let requests = reservations.map { request in
+        "\(request.id) for shape \(request.shape)" + (request.suggestedNode.map { " on \($0)" } ?? "")
+      }
+      parts.append("reservations \(requests)")
     }
     if !releases.isEmpty { parts.append("releases \(releases)") }
     if !recalls.isEmpty { parts.append("recalls \(recalls.map { "\($0.count) of \($0.shape)" })") }

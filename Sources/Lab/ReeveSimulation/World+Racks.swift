@@ -171,23 +171,28 @@ extension World {
       noteVictims(in: report)
       sendToMaster(session, .rackReport(report), rackIndex)
     case .welcome(let session, _, let generation):
-      if let nodeLink = racks[rackIndex].nodes.first(where: { $0.session == session }) {
-        racks[rackIndex].earlierHearings[nodeLink.connection] = nil
-      }
+      if let id = nodeStream(of: session, rackIndex) { racks[rackIndex].earlierHearings[id] = nil }
       notify(session, .welcome(generation), rackIndex)
     case .order(let session, _, let commands): notify(session, .nodeOrders(planted(commands)), rackIndex)
-    case .refuse(let session, _, let reason):
-      guard let nodeLink = racks[rackIndex].nodes.first(where: { $0.session == session }) else { return }
-      addTrace(.rack(rackIndex), 26, "refuses node \(nodeLink.node): \(reason)")
-      racks[rackIndex].nodes.removeAll { $0.session == session }
+    case .refuse(let session, let node, let reason):
+      guard let id = nodeStream(of: session, rackIndex) else { return }
+      addTrace(.rack(rackIndex), 26, "refuses node \(node): \(reason)")
       // Later messages on this connection don't count.
-      let previousHearing = racks[rackIndex].earlierHearings.removeValue(forKey: nodeLink.connection)
-      if racks[rackIndex].newest[nodeLink.node] == nodeLink.connection {
-        racks[rackIndex].newest[nodeLink.node] = previousHearing?.newest
-        if let previousHearing { racks[rackIndex].heardAt[nodeLink.node] = previousHearing.heardAt }
+      let previousHearing = racks[rackIndex].earlierHearings.removeValue(forKey: id)
+      if racks[rackIndex].newest[node] == id {
+        racks[rackIndex].newest[node] = previousHearing?.newest
+        if let previousHearing { racks[rackIndex].heardAt[node] = previousHearing.heardAt }
       }
-      close(nodeLink.connection, by: .rack(rackIndex))
+      guard let link = racks[rackIndex].nodes.firstIndex(where: { $0.session == session }) else { return }
+      racks[rackIndex].nodes.remove(at: link)
+      close(id, by: .rack(rackIndex))
     }
+  }
+
+  /// The stream of a node's session, even if it has ended before the answer to its registration.
+  private func nodeStream(of session: SessionNumber, _ rackIndex: Int) -> ConnectionID? {
+    racks[rackIndex].nodes.first { $0.session == session }?.connection
+      ?? racks[rackIndex].earlierHearings.keys.first { connections[$0.index].server.session == session }
   }
 
   /// Tells the checkers which nodes were declared lost, and how long they had been silent.
