@@ -76,7 +76,7 @@ extension ClusterTests.ParallelTests {
         let options = ["--id", "one", "--directory", cluster.directory]
         let submitted = try await cluster.reeve(["submit", "--wait"] + options + [path])
         #expect(submitted.status == 0 && !submitted.stderr.contains("ignored"), "\(submitted)")
-        #expect(cluster.lines("logs/see_one.out") == ["a", "b"])
+        #expect(cluster.lines("logs/see_1.out") == ["a", "b"])
         let logs = try await cluster.reeve("logs", "one")
         #expect(logs.stdout == "a\nb\n" && logs.stderr.isEmpty, "\(logs)")
       }

@@ -103,7 +103,7 @@ extension BadRequest {
       [.with { $0.heartbeat = .init() }]
     },
     rack("a rack that says nothing", .invalid, "", "must start with a hello") { [.init()] },
-    rack("a rack of another protocol", .conflict, "", "protocol 9") { [hello { $0.protocol = 9 }] },
+    rack("a rack of another protocol", .conflict, "", "protocol 99") { [hello { $0.protocol = 99 }] },
     rack("a rack of another cluster", .conflict, "", "another cluster") {
       [hello { $0.cluster = Data([7]) }]
     },
@@ -141,7 +141,7 @@ extension BadRequest {
     rack("a node in a state that there is not", .invalid, "report.nodes[0].state", "\"ill\"") {
       [hello(), .with { $0.report.nodes = [.with { $0.state = "ill" }] }]
     },
-    node("a node of another protocol", .conflict, "", "protocol 9") { $0.protocol = 9 },
+    node("a node of another protocol", .conflict, "", "protocol 99") { $0.protocol = 99 },
     node("a node of another cluster", .conflict, "", "another cluster") { $0.cluster = Data([1]) },
     node("a node of a rack that is elsewhere", .unavailable, "", "rack 7") { $0.rack = 7 },
     node("a node without a name", .invalid, "name", "\"\"") { $0.name = "" },

@@ -152,7 +152,7 @@ extension BadRequest {
       $0.outerDependencies = [.of(1, "", task: "z.7")]
     },
     submit("task by task what is no array", .invalid, "tasks[1].after", "arrays of the same size") {
-      $0.outerDependencies = [.of(1, "good", task: "a", kind: 4)]
+      $0.outerDependencies = [.of(1, "good", task: "a", kind: 8)]
     },
     submit("an addition to a job that there is not", .notFound, "job", "\"bad\"") {
       ($0.addition, $0.name, $0.labels) = ("more", "", [])
@@ -199,8 +199,8 @@ extension BadRequest {
     submit("a wait of no task", .invalid, "tasks[4294967295].after", "belong to no task") {
       $0.outerDependencies = [.of(.max, "good")]
     },
-    submit("a kind of outer dependency that there is not", .invalid, "outer_dependencies[0].kind", "9") {
-      $0.outerDependencies = [.of(1, "good", kind: 9)]
+    submit("a kind of outer dependency that there is not", .invalid, "outer_dependencies[0].kind", "7") {
+      $0.outerDependencies = [.of(1, "good", kind: 7)]
     },
     submit("an array without indices", .invalid, "tasks[2].array", "no indices") { $0.array(2, [], [], []) },
     submit("an array of no step", .invalid, "tasks[2].array", "no indices") { $0.array(2, [0], [0], [2]) },

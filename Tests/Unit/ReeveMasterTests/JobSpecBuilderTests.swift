@@ -46,6 +46,12 @@ import Testing
 
   private static let terminalMessage = #"{"terminal": true, "tasks": [{"command": ["sh"]}]}"#
 
+  /// The fields that job files lack.
+  private static let scriptMessage = """
+    {"name": "train", "comment": "note", "submitDirectory": "/work", "scriptPath": "/work/a.sh", "singleton": true,
+     "tasks": [{"command": ["a"], "dependencies": [{"jobId": "7", "alternative": true, "lenient": true}]}]}
+    """
+
   private static let fullFile = """
     {"name": "all", "role": "lab",
      "labels": {"a": "b"}, "maxFailures": 4, "hold": true, "allowPending": true, "open": true,
@@ -97,6 +103,15 @@ import Testing
     #expect(try JobSpecBuilder(described).finish() == job)
   }
 
+  @Test func `the fields that job files lack reach the job and its description`() throws {
+    let job = try build(Self.scriptMessage)
+    #expect(job.notes == JobNotes(comment: "note", submitDirectory: "/work", scriptPath: "/work/a.sh"))
+    let kind = try #require(job.externalDependencies.first).kind
+    #expect(job.isSingleton && kind.isAlternative && kind.isLenient)
+    let described = try Reeve_Api_V1_GetJobSpecResponse([job], forOwner: true).spec
+    #expect(try JobSpecBuilder(described).finish() == job)
+  }
+
   @Test func `a message can set every property of a template`() throws {
     // A task on several nodes can't have all other settings.
     let templates = try build(Self.fullMessage).templates
@@ -116,7 +131,7 @@ import Testing
     let end = try #require(text.firstRange(of: "\nmessage Job {")).lowerBound
     let fields = text[..<end].matches(of: /\n  [^\/\n]+ ([a-z_]+) = \d+;/).map(\.1)
     #expect(fields.count > 50)
-    let message = try [Self.fullMessage, Self.terminalMessage].map {
+    let message = try [Self.fullMessage, Self.terminalMessage, Self.scriptMessage].map {
       try Reeve_Api_V1_JobSpec(jsonString: $0).textFormatString()
     }.joined()
     for field in fields {

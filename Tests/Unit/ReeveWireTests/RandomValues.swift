@@ -193,7 +193,7 @@ extension RandomValues {
     spec.key = word()
     guard spec.entryCount > 0 else { return }
     if bool(), !spec.dependencies.isEmpty {
-      spec.dependencyKinds = spec.dependencies.map { _ in UInt8(max(isFull ? 1 : 0, bits(3))) }
+      spec.dependencyKinds = spec.dependencies.map { _ in UInt8(max(isFull ? 1 : 0, bits(4))) }
     }
     for entry in (isFull ? 1 : 0)..<spec.entryCount where isFull || count(0...3) == 0 {
       let runs = list(1...3) {
@@ -203,15 +203,10 @@ extension RandomValues {
       spec.arrays.append(TaskArray(entry: UInt32(entry), runs: runs, parallel: u32(), values: values))
     }
     spec.externalDependencies = list(0...2) { random in
-      ExternalDependency(
-        entry: UInt32(random.bits(10)),
-        job: random.job(),
-        task: random.word(),
-        DependencyKind(
-          random.isFull ? .ended : random.one(of: DependencyKind.Condition.withinJob),
-          isEach: random.bool()
-        )
-      )
+      let condition = random.isFull ? .ended : random.one(of: DependencyKind.Condition.allCases)
+      var kind = DependencyKind(condition, isEach: random.bool())
+      (kind.isAlternative, kind.isLenient, kind.isImplied) = (random.bool(), random.bool(), random.bool())
+      return ExternalDependency(entry: UInt32(random.bits(10)), job: random.job(), task: random.word(), kind)
     }
   }
 }
