@@ -385,7 +385,12 @@ def _dependency(after: After) -> job_pb2.Dependency:
     job, task = ("", str(after.target)) if is_own else split(after.target)
     condition = encode_word(job_pb2.DependencyCondition, after.condition, "after")
     return job_pb2.Dependency(
-        job_id=job, task_id=task, condition=condition, each=after.each, alternative=after.alternative, lenient=after.lenient
+        job_id=job,
+        task_id=task,
+        condition=condition,
+        each=after.each,
+        alternative=after.alternative,
+        lenient=after.lenient,
     )
 
 
