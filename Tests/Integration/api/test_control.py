@@ -71,6 +71,7 @@ def test_a_suspended_gang_gets_its_grace_period(cluster):
         wait_for(verb, lambda: are_stopped(starts) == {state == "S"})
         assert cluster.output("bin/squeue", "-ho%t", "-j", job).strip() == state
     assert cluster.run("bin/scancel", "-fsCONT", job).returncode == 1
+    assert "because it is suspended" in cluster.run("reeve", "exec", job, "--", "true").stderr
     cluster.output("bin/scancel", "--state=S")
     assert lines(cluster, "gang", 4)[2:] == ["rank TERM"] * 2
 
