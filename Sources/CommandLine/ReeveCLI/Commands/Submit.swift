@@ -161,7 +161,7 @@ struct Submit: Command {
     var fileStatus = stat()
     guard let path = command.prefix(2).first(where: { $0 != "sh" && $0 != "bash" }), path != "-",
       stat(path, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFREG,
-      fileStatus.st_size <= Limits.argumentBytes,
+      fileStatus.st_size <= Script.bytesMax,
       let lines = try? readFile(path).split(separator: UInt8(ascii: "\n"))
     else { return nil }
     return lines.contains { $0.starts(with: "#SBATCH".utf8) || $0.starts(with: "#REEVE".utf8) } ? path : nil
