@@ -72,6 +72,13 @@ static void handle_abort(int rank, int code) {
   fail_rank(rank, W_EXITCODE(code & 0xff, 0), formatted("called MPI_Abort with %d", code));
 }
 
+/// Names a rank that has died without a chance to say why. The other ranks continue.
+static void note_crash(int rank, int number) {
+  bool is_crash = number == SIGSEGV || number == SIGBUS || number == SIGILL || number == SIGFPE || number == SIGABRT || number == SIGKILL;
+  if (!is_crash || step.message != NULL) return;
+  step.message = formatted("rank %d on %s died of signal %d", rank, node_name(layout.node_of_rank[rank]), number);
+}
+
 static void handle_exit(int rank, int status) {
   output_flush(rank);
   ranks[rank].status = status;
@@ -79,6 +86,7 @@ static void handle_exit(int rank, int status) {
   if (step.has_failed) return;
   if (exit_code_of(status) > exit_code_of(step.status)) step.status = status;
   if (step.is_stopping) return;
+  if (WIFSIGNALED(status)) note_crash(rank, WTERMSIG(status));
   if (step.exit_count == 1 && options->wait_seconds > 0) step.deadline = now_ms() + options->wait_seconds * INT64_C(1000);
   if (step.exit_count == layout.size) step.deadline = step.time_limit = NEVER;
   // The other ranks of an MPI program would wait for this one forever.

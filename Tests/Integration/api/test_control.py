@@ -63,6 +63,12 @@ def test_each_target_gets_its_signal_once(cluster, nodes):
         seen += len(receivers)
 
 
+def test_srun_names_a_rank_that_has_crashed(cluster):
+    sbatch(cluster, "srun sh -c '[ $SLURM_PROCID = 0 ] || kill -KILL $$' 2>crash", "-N2")
+    line = lines(cluster, "crash", 1)[0]
+    assert line.startswith("srun: error: rank 1 on ") and line.endswith("died of signal 9")
+
+
 def test_a_suspended_gang_gets_its_grace_period(cluster):
     job = sbatch(cluster, "srun bash listen rank gang", "-N2")
     starts = lines(cluster, "gang", 2)
