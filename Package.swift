@@ -125,7 +125,12 @@ let package = Package(
   targets: [
     // The data model and the cores. They use no I/O, clock or concurrency.
     .target(name: "ReeveModel", swiftSettings: strict),
-    .target(name: "ReeveCore", dependencies: ["ReeveModel"] + collections, swiftSettings: strict),
+    .target(
+      name: "ReeveCore",
+      dependencies: ["ReeveModel"] + collections,
+      exclude: ["Master/Allocation/README.md"],
+      swiftSettings: strict
+    ),
     // These targets don't use pkg-config, because its options would hide the static archives.
     .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
     .systemLibrary(name: "CYaml", providers: [.apt(["libyaml-dev"])]),
