@@ -96,7 +96,8 @@ enum Srun: SlurmCommand {
   private static func becomeStep(_ words: [String]) throws -> Never {
     let beside = Bundle.main.executableURL?.deletingLastPathComponent().path ?? "."
     let programs = (EnclosingJob.commands.map { ["\($0)/srun"] } ?? []) + ["\(beside)/reeve-step"]
-    // The threads of Swift block signals, and the program would inherit that.
+    // The threads of Swift block signals, and this process ignores SIGPIPE. The ranks would inherit both.
+    signal(SIGPIPE, SIG_DFL)
     var none = sigset_t()
     sigemptyset(&none)
     pthread_sigmask(SIG_SETMASK, &none, nil)
