@@ -45,7 +45,17 @@ extension TaskTemplate {
   }
 }
 
+extension ObservedAttempt {
+  /// The index of `JobSpec(index:user:of:)`.
+  var jobIndex: Int? { Int(spawn.job.text.dropFirst()) }
+}
+
 extension JobSpec {
+  /// Creates the job for a row of a trace. Its ID starts with a letter, because only the master assigns numbers.
+  init(index: Int, user: String = "", of template: TaskTemplate) {
+    self.init("j\(index)", user: user, of: template)
+  }
+
   /// Creates a job with one array.
   package init(_ id: String, user: String = "", count: Int = 1, of template: TaskTemplate) {
     self.init(id: JobID(id), name: id, user: user)

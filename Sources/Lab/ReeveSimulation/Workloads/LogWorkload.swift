@@ -52,7 +52,7 @@ package struct LogWorkload: MeasuredWorkload {
     var starts = trace.jobs.map(\.submit)
     var racksByGang: [Int: Set<Int>] = [:]
     for attempt in cluster.attempts {
-      guard let index = Int(attempt.spawn.job.text) else { continue }
+      guard let index = attempt.jobIndex else { continue }
       starts[index] = first + attempt.start
       if attempt.spawn.member != nil {
         racksByGang[index, default: []].insert(cluster.nodes[attempt.node].rack)
@@ -91,6 +91,6 @@ package struct LogWorkload: MeasuredWorkload {
     template.timeLimit = job.limit
     template.nodes = nodeCount(of: job)
     template.resources = perCore(of: job) * ((job.cores - 1) / template.nodes + 1)
-    return JobSpec("\(index)", user: hasUsers ? "\(job.user)" : "", of: template)
+    return JobSpec(index: index, user: hasUsers ? "\(job.user)" : "", of: template)
   }
 }

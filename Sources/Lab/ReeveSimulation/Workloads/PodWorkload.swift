@@ -28,7 +28,7 @@ package struct PodWorkload: MeasuredWorkload {
     let arrivals = try arrivals()
     let cluster = VirtualCluster(try nodes.inRacks(racks), policy: policy)
     for (i, pod) in arrivals.enumerated() {
-      cluster.submit(JobSpec("\(i)", of: pod))
+      cluster.submit(JobSpec(index: i, of: pod))
       cluster.run(for: Self.arrivalInterval)
     }
     cluster.run(for: Self.settleTime)
@@ -37,7 +37,7 @@ package struct PodWorkload: MeasuredWorkload {
     return WorkloadResult(
       cluster,
       waits: running.map {
-        $0.start.seconds - (Double($0.spawn.job.text) ?? 0) * Self.arrivalInterval.seconds
+        $0.start.seconds - Double($0.jobIndex ?? 0) * Self.arrivalInterval.seconds
       },
       countsGPUs: true,
       figures: [
