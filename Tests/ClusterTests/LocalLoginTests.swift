@@ -53,7 +53,9 @@ extension ClusterTests.ParallelTests {
             setpriv --reuid nobody --regid 65534 --clear-groups xargs sh -c 'for f; do [ -r $f ] && echo $f; done' -
           """
         let ended = try await cluster.shell(prelude(cluster) + script)
-        #expect(ended.stdout == "./ca.pem\n", "\(ended)")
+        // The startup file for Bash is the same for all jobs.
+        let readable = ended.stdout.split(separator: "\n").sorted()
+        #expect(readable == ["./agent/node-0/slurm/.bash-env", "./ca.pem"], "\(ended)")
       }
     }
 

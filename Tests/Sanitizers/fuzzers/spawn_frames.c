@@ -71,7 +71,7 @@ void loans_take_back_all(void) {}
 void report_all(struct buffer *) {}
 void tasks_end_input(uint64_t) {}
 void tasks_shut_down(uint32_t, uint8_t) {}
-void tasks_signal(uint64_t, uint8_t) {}
+void tasks_signal(uint64_t, uint8_t, uint8_t) {}
 void usage_put_all(struct buffer *) {}
 uint8_t tasks_shutting_down(void) { return 0; }
 
