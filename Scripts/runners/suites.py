@@ -146,7 +146,8 @@ def stages(mode):
             [swift("cluster")],
             [*chaos, pytest("etcd-cluster", jobs=1), pytest("steps", jobs=2), pytest("hostile", "-rA", jobs=1)],
             [
-                swift("manual", width=2),
+                # A page runs a benchmark whose racks have the lowest priority. In one session, the other lanes can starve them.
+                swift("manual", "setsid", "--wait", width=2),
                 pytest("api", jobs=2),
                 pytest("bubblewrap", jobs=2),
                 pytest("pools"),
