@@ -32,7 +32,7 @@ extension BadInput {
       "#!/bin/sh\n\n#SBATCH --container=x\n",
       3,
       "line 3: #SBATCH --container",
-      "isn't supported"
+      "not supported"
     ),
     .script("#!/bin/sh\n#SBATCH --mem=lots\n", 3, "line 2: #SBATCH --mem", "\"lots\"", "4G"),
     .script("#!/bin/sh\n#SBATCH -N 5000\n", 3, "line 2: #SBATCH -N", "needs 5000 nodes", "at most 4096"),
@@ -40,6 +40,6 @@ extension BadInput {
     .script("#!/bin/sh\n#SBATCH --array=9-0\n", 3, "line 2: #SBATCH --array", "is descending"),
     .script("#!/bin/sh\n#SBATCH -d expand:7\n", 3, "line 2: #SBATCH -d", "unsupported dependency"),
     .script("#!/bin/sh\n#SBATCH --mem-per-cpu=900T -c 100000\n", 3, "memory", "out of range"),
-    .script("#!/bin/sh\n" + String(repeating: "#\n", count: 70_000), 3, "140010 bytes", "131071"),
+    .script("#!/bin/sh\n" + String(repeating: "#\n", count: 800_000), 3, "1600010 bytes", "1572864"),
   ]
 }
