@@ -121,3 +121,10 @@ func parts<Wire, Model>(
   }
   return models
 }
+
+/// Converts one field, and adds its name to errors.
+func part<Wire, Value>(_ field: String, _ wire: Wire, _ convert: (Wire) throws(WireError) -> Value)
+  throws(WireError) -> Value
+{
+  try part(field) { () throws(WireError) in try convert(wire) }
+}

@@ -46,9 +46,7 @@ extension Reeve_V1_Fact {
     case .limitChanged(let change): limitChanged = Reeve_V1_LimitChange(change)
     case .roleForgotten(let name): roleForgotten.name = name
     case .rackGranted(let grant): rackGranted = Reeve_V1_RackGranted(grant)
-    case .nodePlaced(let node, let rack):
-      (nodePlaced.node, nodePlaced.name, nodePlaced.rack) = (node.number.rawValue, node.name, rack.rawValue)
-      if node.lowestGeneration != .none { nodePlaced.since = Reeve_V1_Generation(node.lowestGeneration) }
+    case .nodePlaced(let node, let rack): nodePlaced = Reeve_V1_NodePlaced(node, in: rack)
     case .nodeMarked(let node, let isLost): (nodeMarked.node, nodeMarked.lost) = (node.rawValue, isLost)
     case .nodeAwaited(let attempts): nodeAwaited = Reeve_V1_LostColumns(attempts)
     case .nodeReturned(let tasks): nodeReturned.tasks = tasks.map { $0.rawValue }
@@ -78,10 +76,8 @@ extension JournalEntry {
   package init(wire: Reeve_V1_Fact) throws(WireError) {
     switch wire.fact {
     case .termBegan(let began): self = .termBegan(try Term("term_began.term", wire: began.term))
-    case .jobSubmitted(let job):
-      self = .jobSubmitted(try part("job_submitted") { () throws(WireError) in try SubmittedJob(wire: job) })
-    case .assigned(let assigned):
-      self = try part("assigned") { () throws(WireError) in try JournalEntry(assigned: assigned) }
+    case .jobSubmitted(let job): self = .jobSubmitted(try part("job_submitted", job, SubmittedJob.init(wire:)))
+    case .assigned(let row): self = try part("assigned", row, JournalEntry.init(assigned:))
     case .gangAssigned(let gang): self = try JournalEntry(gang: gang)
     case .membersStarted(let rows): self = .membersStarted(try [TaskStart]("members_started", wire: rows))
     case .membersEnded(let columns): self = .membersEnded(try [TaskEnd]("members_ended", wire: columns))
@@ -104,23 +100,19 @@ extension JournalEntry {
     case .resized(let row):
       self = .resized(try [TaskRange]("resized.tasks", wire: row.tasks), try ResourceChange(wire: row.change))
     case .repeatsCounted(let columns): self = .repeatsCounted(try [NumberedTask<RepeatRecord>](wire: columns))
-    case .policySet(let set):
-      self = .policySet(try part("policy_set") { () throws(WireError) in try PolicySetting(wire: set) })
+    case .policySet(let set): self = .policySet(try part("policy_set", set, PolicySetting.init(wire:)))
     case .jobClosed(let closedJob): self = try JournalEntry(closed: closedJob)
     case .frameworkSubscribed(let framework): self = try JournalEntry(subscribed: framework)
     case .frameworkRemoved(let removed):
       self = .frameworkRemoved(FrameworkNumber(removed.framework), try FrameworkEnd(wire: removed.end))
     case .endsAcknowledged(let list):
       self = .endsAcknowledged(try [TaskNumber]("ends_acknowledged.tasks", wire: list.tasks))
-    case .roleSet(let role):
-      self = .roleSet(try part("role_set") { () throws(WireError) in try Role(wire: role) })
+    case .roleSet(let role): self = .roleSet(try part("role_set", role, Role.init(wire:)))
     case .limitChanged(let change): self = .limitChanged(try LimitChange(wire: change))
     case .roleForgotten(let forgotten): self = .roleForgotten(forgotten.name)
-    case .rackGranted(let grant):
-      self = .rackGranted(try part("rack_granted") { () throws(WireError) in try RackOwnership(wire: grant) })
-    case .nodePlaced(let placed):
-      let node = try part("node_placed") { () throws(WireError) in try RegisteredNode(placed: placed) }
-      self = .nodePlaced(node, RackNumber(placed.rack))
+    case .rackGranted(let row): self = .rackGranted(try part("rack_granted", row, RackOwnership.init(wire:)))
+    case .nodePlaced(let row):
+      self = .nodePlaced(try part("node_placed", row, RegisteredNode.init(placed:)), RackNumber(row.rack))
     case .nodeMarked(let markedNode): self = .nodeMarked(NodeNumber(markedNode.node), lost: markedNode.lost)
     case .nodeAwaited(let columns): self = .nodeAwaited(try [LostAttempt]("node_awaited", wire: columns))
     case .nodeReturned(let row): self = .nodeReturned(try .init("node_returned.tasks", wire: row.tasks))
@@ -288,6 +280,14 @@ extension RackOwnership {
       generation: try Generation("generation", wire: wire.generation),
       isSetByOperator: wire.byOrder
     )
+  }
+}
+
+extension Reeve_V1_NodePlaced {
+  fileprivate init(_ placed: RegisteredNode, in rack: RackNumber) {
+    self.init()
+    (node, name, self.rack) = (placed.number.rawValue, placed.name, rack.rawValue)
+    if placed.lowestGeneration != .none { since = Reeve_V1_Generation(placed.lowestGeneration) }
   }
 }
 

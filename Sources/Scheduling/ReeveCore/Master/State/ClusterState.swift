@@ -114,10 +114,7 @@ package struct ClusterState: Equatable, Sendable {
     case .endOrdered(let tasks, let reason): for task in tasks { orderEnd(of: task, reason) }
     case .suspensionsSet(let rows): for row in rows { suspensions[row.name.task] = row }
     case .held(let runs): for run in runs { jobs.setHeld(true, run) }
-    case .released(let runs):
-      limits.endHolds(of: runs)
-      for run in runs { jobs.setHeld(false, run) }
-      queued += runs
+    case .released(let runs): endHolds(of: runs, queued: &queued)
     case .prioritySet(let runs, let priority):
       for (job, indexRanges) in jobs.taskIndices(of: runs) { jobs[job].setPriority(priority, indexRanges) }
       queued += runs
@@ -125,10 +122,7 @@ package struct ClusterState: Equatable, Sendable {
     case .repeatsCounted(let rows): for row in rows { repeats[row.task] = row.value }
     case .resized(let runs, let change): resize(runs, by: change)
     case .policySet(let policy): self.policy = policy
-    case .frameworkSubscribed(let framework):
-      let isNew = framework.number == frameworks.next
-      frameworks.subscribe(framework)
-      if isNew { add(framework.openJob(before: jobs.nextTask, nextTemplate), queued: &queued) }
+    case .frameworkSubscribed(let framework): subscribe(framework, queued: &queued)
     case .frameworkRemoved(let number, let end):
       frameworks.remove(number, end) { jobs[jobs.job(of: $0)].framework == number }
     case .endsAcknowledged(let tasks): for task in tasks { frameworks.acknowledge(task) }
@@ -162,6 +156,18 @@ package struct ClusterState: Equatable, Sendable {
     case .receiptIssued(let receipt, _): receipts.add(receipt)
     case .commanded(let record): cancellations.set(record.user, of: record.cancelled, in: jobs)
     }
+  }
+
+  private mutating func subscribe(_ framework: SubscribedFramework, queued: inout [TaskRange]) {
+    let isNew = framework.number == frameworks.next
+    frameworks.subscribe(framework)
+    if isNew { add(framework.openJob(before: jobs.nextTask, nextTemplate), queued: &queued) }
+  }
+
+  private mutating func endHolds(of runs: [TaskRange], queued: inout [TaskRange]) {
+    limits.endHolds(of: runs)
+    for run in runs { jobs.setHeld(false, run) }
+    queued += runs
   }
 
   private mutating func callOff(_ runs: [TaskRange], _ end: UnstartedEnd, queued: inout [TaskRange]) {
