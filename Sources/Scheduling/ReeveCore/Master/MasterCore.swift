@@ -141,9 +141,9 @@ package struct MasterCore: Core {
     case .viewsWanted(let request, let tasks):
       effects.append(.answered(request, .tasks(views(of: tasks), next: 0)))
     case .ownersWanted(let request, let jobs):
-      effects.append(.answered(request, .jobs(owners(of: jobs), next: 0)))
+      effects.append(.answered(request, .jobs(state.owners(of: jobs), next: 0)))
     case .attemptOwnerWanted(let request, let attempt):
-      effects.append(.answered(request, .jobs(owners(of: attempt), next: 0)))
+      effects.append(.answered(request, .jobs(state.owners(of: attempt), next: 0)))
     case .restricted(let event): handle(restricted: event, at: now, into: &effects)
     case .once(let id, let event): handle(once: event, as: id, at: now, into: &effects)
     case .receiptWanted(let request, let id, let outcome):

@@ -51,7 +51,7 @@ extension MasterCore {
   private func pinnedJobs() -> [JobNumber: UserNumber] {
     let jobs = cluster.state.jobs
     var users = jobs.awaitedJobs
-    let sources = (inputSets() ?? []).compactMap { jobs[files: JobID($0)] }
+    let sources = (state.inputSets() ?? []).compactMap { jobs[files: JobID($0)] }
     for head in cluster.state.pools.files.jobs.union(sources).union(jobs.unfinishedRelatives)
     where jobs.has(head) {
       users[head] = jobs.user(of: head)
@@ -110,7 +110,7 @@ extension MasterCore {
     for job in cluster.archive.forgettable where copy.cluster.state.canInsert(job) {
       copy.commit(.jobUnarchived(job), into: &unused)
     }
-    let (count, jobs) = (try copy.checkDeletion(of: selectors), copy.cluster.state.jobs)
+    let (count, jobs) = (try copy.state.checkDeletion(of: selectors), copy.cluster.state.jobs)
     let heads = Set(selectors.compactMap { jobs[JobID($0.job)] }).sorted()
     try jobs.checkUnneeded(heads)
     return (count, heads)

@@ -27,7 +27,7 @@ extension MasterCore {
       .filter { !$0.attributes.contains(.virtualMark) }
     membership.observer.saves.review(idle.map { nodes[$0].status }, keepers: Set(keepers.map(\.number)))
     guard !idle.isEmpty else { return }
-    let (inputs, checkpoints) = (inputSets(), checkpointsOfWaitingTasks(at: now.wall))
+    let (inputs, checkpoints) = (state.inputSets(), checkpointsOfWaitingTasks(at: now.wall))
     for i in idle {
       let status = nodes[i].status
       let isConfirmed = membership.observer.saves.isConfirmed(status.number)
@@ -165,7 +165,7 @@ extension MasterCore {
 
   /// Forgets the files that agents delete by now, so that the list doesn't grow forever.
   mutating func releaseExpiredFiles(at now: WallTime, into effects: inout [MasterEffect]) {
-    let inputs = inputSets()
+    let inputs = state.inputSets()
     let jobs = cluster.state.pools.files.jobs.filter {
       !needsFiles($0, keptFor: settings.keepFinished, inputs, at: now)
     }

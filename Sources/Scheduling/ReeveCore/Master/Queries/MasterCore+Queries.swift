@@ -27,7 +27,9 @@ extension MasterCore {
     case .usage: .usage(cluster.state.ledger)
     case .pools: .pools(membership.scaler.view(at: now))
     case .fileNeeds(let jobs, let withInputs):
-      .fileNeeds(fileNeeds(of: jobs, withInputs: withInputs, at: now.wall))
+      .fileNeeds(
+        state.fileNeeds(of: jobs, withInputs: withInputs, keptFor: settings.keepFinished, at: now.wall)
+      )
     }
   }
 

@@ -68,7 +68,7 @@ extension MasterCore {
       }
       return count
     case .deleteFiles:
-      let count = try checkDeletion(of: selectors)
+      let count = try state.checkDeletion(of: selectors)
       let jobs = Set(selectors.compactMap { cluster.state.jobs[JobID($0.job)] }).sorted()
       for job in jobs where !cluster.state.jobs[job].spec.files.isDeleted {
         commit(.filesDeleted(job), into: &effects)

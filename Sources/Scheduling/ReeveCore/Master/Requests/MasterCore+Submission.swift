@@ -13,7 +13,7 @@ extension MasterCore {
       let warnings = spec.optionWarnings(in: optionContext(of: spec.user, at: now))
       applyDefaults(to: &spec)
       try resolveInputSets(of: &spec)
-      try checkOwner(of: spec)
+      try state.checkOwner(of: spec)
       if let head = cluster.state.jobs[spec.id, of: spec.user], cluster.state.jobs[head].framework != .batch {
         throw isOfFramework(spec.id)
       }

@@ -41,7 +41,9 @@ extension MasterCore {
   func resolveInputSets(of spec: inout JobSpec) throws(Refusal) {
     let inputs = spec.templates.flatMap(\.inputs)
     guard !inputs.isEmpty else { return }
-    if let refusal = foreignInput(among: inputs, of: spec.id, spec.user, readsAllJobs: true) { throw refusal }
+    if let refusal = state.foreignInput(among: inputs, of: spec.id, spec.user, readsAllJobs: true) {
+      throw refusal
+    }
     let (id, user, fileID) = (spec.id, spec.user, cluster.state.fileID(ofNew: spec))
     for i in spec.templates.indices {
       spec.templates[i].inputs = spec.templates[i].inputs.map { input in

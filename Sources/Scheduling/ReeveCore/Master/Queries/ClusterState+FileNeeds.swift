@@ -1,28 +1,29 @@
 import ReeveModel
 
 // Agents ask before they remove files of jobs.
-extension MasterCore {
+extension ClusterState {
   /// - Parameters:
-  ///   - jobs: the jobs whose files an agent wants to remove.
+  ///   - ids: the jobs whose files an agent wants to remove.
   ///   - withInputs: whether the agent wants to remove their data, too.
+  ///   - keptFor: the time for which files stay after the end of their job.
   ///   - now: the current time.
   /// - Returns: the jobs that need their files, with the reasons.
-  func fileNeeds(of jobs: [JobID], withInputs: Bool, at now: WallTime) -> FileNeeds {
-    var needs = FileNeeds(keptFor: settings.keepFinished)
-    needs.hasSeveralUsers = cluster.state.jobs.users.countWithJobs > 1
-    let inputs = withInputs && !jobs.isEmpty ? inputSets() : []
-    for id in jobs {
-      guard let job = cluster.state.jobs[files: id] else {
+  func fileNeeds(of ids: [JobID], withInputs: Bool, keptFor: TimeSpan, at now: WallTime) -> FileNeeds {
+    var needs = FileNeeds(keptFor: keptFor)
+    needs.hasSeveralUsers = jobs.users.countWithJobs > 1
+    let inputs = withInputs && !ids.isEmpty ? inputSets() : []
+    for id in ids {
+      guard let job = jobs[files: id] else {
         // Uploaded files belong to no job.
         if inputs?.contains(id.text) ?? true { needs.inputs.append(id) } else { needs.unknown.append(id) }
         continue
       }
-      let endedAt = cluster.state.jobs.lastUse(of: job)
+      let endedAt = jobs.lastUse(of: job)
       if endedAt == .none {
         needs.unfinished.append(id)
-      } else if cluster.state.jobs.isInput(job, among: inputs) {
+      } else if jobs.isInput(job, among: inputs) {
         needs.inputs.append(id)
-      } else if endedAt.microseconds + settings.keepFinished.microseconds > now.microseconds {
+      } else if endedAt.microseconds + keptFor.microseconds > now.microseconds {
         needs.recent.append(id)
       }
     }
@@ -36,7 +37,7 @@ extension MasterCore {
     let inputs = inputSets()
     for selector in selectors {
       let id = JobID(selector.job)
-      guard let job = cluster.state.jobs[id] else { throw cluster.state.noJob(selector.job) }
+      guard let job = jobs[id] else { throw noJob(selector.job) }
       guard selector.isWholeJob else {
         throw Refusal(
           .invalid,
@@ -45,7 +46,7 @@ extension MasterCore {
           hint: "name only the job, because files are deleted for all of its tasks"
         )
       }
-      guard cluster.state.jobs.ended(job) != .none else {
+      guard jobs.ended(job) != .none else {
         throw Refusal(
           .conflict,
           field: "job",
@@ -53,7 +54,7 @@ extension MasterCore {
           hint: "wait for it, or run `reeve cancel \(id)` first"
         )
       }
-      guard inputs?.contains(cluster.state.jobs[job].spec.fileID.text) == false else {
+      guard inputs?.contains(jobs[job].spec.fileID.text) == false else {
         throw Refusal(
           .conflict,
           field: "job",
@@ -61,7 +62,7 @@ extension MasterCore {
           hint: "wait for them, or cancel them first"
         )
       }
-      count += cluster.state.jobs.counts(of: job).total
+      count += jobs.counts(of: job).total
     }
     return count
   }
@@ -69,15 +70,15 @@ extension MasterCore {
   /// The data sets that unfinished tasks read. `nil`: any, because some names aren't known before the start.
   func inputSets() -> Set<String>? {
     var sets: Set<String> = []
-    var unfinished = cluster.state.jobs.counts.unfinished
+    var unfinished = jobs.counts.unfinished
     // Most unfinished jobs are the newest ones.
-    for i in cluster.state.jobs.jobs.indices.reversed() {
+    for i in jobs.jobs.indices.reversed() {
       guard unfinished > 0 else { break }
-      let count = cluster.state.jobs.jobs[i].counts.unfinished
+      let count = jobs.jobs[i].counts.unfinished
       guard count > 0 else { continue }
       unfinished -= count
-      let id = cluster.state.jobs.jobs[i].spec.fileID
-      for template in cluster.state.jobs.jobs[i].spec.templates {
+      let id = jobs.jobs[i].spec.fileID
+      for template in jobs.jobs[i].spec.templates {
         for input in template.inputs {
           let set = DataName.set(of: input, in: id)
           if set.contains("%") { return nil }
