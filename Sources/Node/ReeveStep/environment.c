@@ -1,6 +1,8 @@
 #define _GNU_SOURCE
 #include "environment.h"
 
+#include <sys/stat.h>
+
 #include "gang.h"
 #include "layout.h"
 
@@ -34,12 +36,15 @@ void generate_variable(const char *name, const char *value, bool replaces) {
 
 // MARK: In the client
 
-/// The variables with which a process has started. Those of another user are empty.
+/// The variables with which a process has started. Those of another user are empty, also for root.
+/// Otherwise a command under `sudo` would use the sockets and programs that the caller has named.
 static struct words variables_of(pid_t pid) {
   struct words variables = {0};
   FILE *file = fopen(formatted("/proc/%d/environ", pid), "re");
   if (file == NULL) return variables;
-  for (char *assignment = NULL; getdelim(&assignment, &(size_t){0}, 0, file) > 0; assignment = NULL) words_add(&variables, assignment);
+  struct stat status;
+  bool is_own = fstat(fileno(file), &status) == 0 && status.st_uid == geteuid();
+  for (char *assignment = NULL; is_own && getdelim(&assignment, &(size_t){0}, 0, file) > 0; assignment = NULL) words_add(&variables, assignment);
   fclose(file);
   return variables;
 }
