@@ -57,7 +57,7 @@ package enum Sheet {
   /// Fields with numbers of bytes.
   private static let byteCountFields: Set<String> = [
     "memory", "memoryMax", "disk", "memoryPeak", "readBytes", "writeBytes", "memoryFree", "diskFree",
-    "dataBytes",
+    "dataBytes", "memoryUsed", "diskAvailable",
     "dataCached", "dataLocal", "dataFetched", "dataServed", "remoteBytes",
   ]
 }

@@ -11,7 +11,8 @@ struct Nodes: ParsableCommand {
         reeve nodes drain node-1  Prepare a node for maintenance
       """,
     subcommands: [
-      ListNodes.self, InviteNodes.self, DrainNodes.self, ResumeNodes.self, MoveNodes.self, RemoveNode.self,
+      ListNodes.self, ShowNode.self, InviteNodes.self, DrainNodes.self, ResumeNodes.self, MoveNodes.self,
+      RemoveNode.self,
       ForgetNode.self, ListImages.self,
     ],
     defaultSubcommand: ListNodes.self
