@@ -850,6 +850,12 @@ public nonisolated struct Reeve_Api_V1_Role: @unchecked Sendable {
     set {_uniqueStorage()._usedCustomResources = newValue}
   }
 
+  /// Only from `UpdateRole`: a line for each resource of the request that no node or pool has.
+  public var warnings: [String] {
+    get {_storage._warnings}
+    set {_uniqueStorage()._warnings = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1022,6 +1028,12 @@ public nonisolated struct Reeve_Api_V1_User: @unchecked Sendable {
   public var storedBytes: Int64 {
     get {_storage._storedBytes}
     set {_uniqueStorage()._storedBytes = newValue}
+  }
+
+  /// Only from `UpdateUser`: a line for each resource of the request that no node or pool has.
+  public var warnings: [String] {
+    get {_storage._warnings}
+    set {_uniqueStorage()._warnings = newValue}
   }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2075,7 +2087,7 @@ nonisolated extension Reeve_Api_V1_PriorityTerm: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_Api_V1_Role: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Role"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}weight\0\u{1}guarantee\0\u{1}limit\0\u{3}framework_count\0\u{1}used\0\u{1}offered\0\u{1}share\0\u{1}history\0\u{3}blocked_request\0\u{3}blocked_framework_id\0\u{3}preempted_count\0\u{3}preempted_cpu_duration\0\u{3}used_custom_resources\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}weight\0\u{1}guarantee\0\u{1}limit\0\u{3}framework_count\0\u{1}used\0\u{1}offered\0\u{1}share\0\u{1}history\0\u{3}blocked_request\0\u{3}blocked_framework_id\0\u{3}preempted_count\0\u{3}preempted_cpu_duration\0\u{3}used_custom_resources\0\u{2}~\u{1}warnings\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -2092,6 +2104,7 @@ nonisolated extension Reeve_Api_V1_Role: SwiftProtobuf.Message, SwiftProtobuf._M
     var _preemptedCount: Int64 = 0
     var _preemptedCpuDuration: SwiftProtobuf.Google_Protobuf_Duration? = nil
     var _usedCustomResources: Dictionary<String,Double> = [:]
+    var _warnings: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2116,6 +2129,7 @@ nonisolated extension Reeve_Api_V1_Role: SwiftProtobuf.Message, SwiftProtobuf._M
       _preemptedCount = source._preemptedCount
       _preemptedCpuDuration = source._preemptedCpuDuration
       _usedCustomResources = source._usedCustomResources
+      _warnings = source._warnings
     }
   }
 
@@ -2148,6 +2162,7 @@ nonisolated extension Reeve_Api_V1_Role: SwiftProtobuf.Message, SwiftProtobuf._M
         case 12: try { try decoder.decodeSingularInt64Field(value: &_storage._preemptedCount) }()
         case 13: try { try decoder.decodeSingularMessageField(value: &_storage._preemptedCpuDuration) }()
         case 14: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: &_storage._usedCustomResources) }()
+        case 140: try { try decoder.decodeRepeatedStringField(value: &_storage._warnings) }()
         default: break
         }
       }
@@ -2202,6 +2217,9 @@ nonisolated extension Reeve_Api_V1_Role: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._usedCustomResources.isEmpty {
         try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: _storage._usedCustomResources, fieldNumber: 14)
       }
+      if !_storage._warnings.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._warnings, fieldNumber: 140)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2225,6 +2243,7 @@ nonisolated extension Reeve_Api_V1_Role: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._preemptedCount != rhs_storage._preemptedCount {return false}
         if _storage._preemptedCpuDuration != rhs_storage._preemptedCpuDuration {return false}
         if _storage._usedCustomResources != rhs_storage._usedCustomResources {return false}
+        if _storage._warnings != rhs_storage._warnings {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2359,7 +2378,7 @@ nonisolated extension Reeve_Api_V1_ShareHistory: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_Api_V1_User: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".User"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}used\0\u{1}share\0\u{1}history\0\u{3}used_custom_resources\0\u{1}limits\0\u{1}disabled\0\u{3}pending_task_count\0\u{3}stored_bytes\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}used\0\u{1}share\0\u{1}history\0\u{3}used_custom_resources\0\u{1}limits\0\u{1}disabled\0\u{3}pending_task_count\0\u{3}stored_bytes\0\u{2}C\u{2}warnings\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -2371,6 +2390,7 @@ nonisolated extension Reeve_Api_V1_User: SwiftProtobuf.Message, SwiftProtobuf._M
     var _disabled: Bool = false
     var _pendingTaskCount: Int64 = 0
     var _storedBytes: Int64 = 0
+    var _warnings: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2390,6 +2410,7 @@ nonisolated extension Reeve_Api_V1_User: SwiftProtobuf.Message, SwiftProtobuf._M
       _disabled = source._disabled
       _pendingTaskCount = source._pendingTaskCount
       _storedBytes = source._storedBytes
+      _warnings = source._warnings
     }
   }
 
@@ -2417,6 +2438,7 @@ nonisolated extension Reeve_Api_V1_User: SwiftProtobuf.Message, SwiftProtobuf._M
         case 7: try { try decoder.decodeSingularBoolField(value: &_storage._disabled) }()
         case 8: try { try decoder.decodeSingularInt64Field(value: &_storage._pendingTaskCount) }()
         case 9: try { try decoder.decodeSingularInt64Field(value: &_storage._storedBytes) }()
+        case 140: try { try decoder.decodeRepeatedStringField(value: &_storage._warnings) }()
         default: break
         }
       }
@@ -2456,6 +2478,9 @@ nonisolated extension Reeve_Api_V1_User: SwiftProtobuf.Message, SwiftProtobuf._M
       if _storage._storedBytes != 0 {
         try visitor.visitSingularInt64Field(value: _storage._storedBytes, fieldNumber: 9)
       }
+      if !_storage._warnings.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._warnings, fieldNumber: 140)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2474,6 +2499,7 @@ nonisolated extension Reeve_Api_V1_User: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._disabled != rhs_storage._disabled {return false}
         if _storage._pendingTaskCount != rhs_storage._pendingTaskCount {return false}
         if _storage._storedBytes != rhs_storage._storedBytes {return false}
+        if _storage._warnings != rhs_storage._warnings {return false}
         return true
       }
       if !storagesAreEqual {return false}

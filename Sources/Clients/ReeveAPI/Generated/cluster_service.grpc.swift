@@ -150,6 +150,19 @@ public enum Reeve_Api_V1_ClusterService: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "UpdatePolicy" metadata.
+        public enum UpdatePolicy: Sendable {
+            /// Request type for "UpdatePolicy".
+            public typealias Input = Reeve_Api_V1_UpdatePolicyRequest
+            /// Response type for "UpdatePolicy".
+            public typealias Output = Reeve_Api_V1_Policy
+            /// Descriptor for "UpdatePolicy".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.ClusterService"),
+                method: "UpdatePolicy",
+                type: .unary
+            )
+        }
         /// Namespace for "ListRoles" metadata.
         public enum ListRoles: Sendable {
             /// Request type for "ListRoles".
@@ -422,6 +435,7 @@ public enum Reeve_Api_V1_ClusterService: Sendable {
             GetQueue.descriptor,
             GetPolicy.descriptor,
             SetPolicy.descriptor,
+            UpdatePolicy.descriptor,
             ListRoles.descriptor,
             UpdateRole.descriptor,
             ResetRole.descriptor,
@@ -687,8 +701,7 @@ extension Reeve_Api_V1_ClusterService {
         /// >
         /// > Replaces the scheduling policy, and returns the new one. You can safely repeat the call.
         /// > 
-        /// > The policy applies at once, also to pending tasks. To change one field, send the result of `GetPolicy`
-        /// > with that field changed.
+        /// > The policy applies at once, also to pending tasks. To change single fields, use `UpdatePolicy`.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_SetPolicyRequest` message.
@@ -702,6 +715,31 @@ extension Reeve_Api_V1_ClusterService {
         func setPolicy<Result>(
             request: GRPCCore.ClientRequest<Reeve_Api_V1_SetPolicyRequest>,
             serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_SetPolicyRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Policy>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Policy>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "UpdatePolicy" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Changes the named fields of the policy, and returns all of it. You can safely repeat the call.
+        /// > 
+        /// > Fails with INVALID_ARGUMENT if another field would lose its effect, such as `preempt` under a new order.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_UpdatePolicyRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_UpdatePolicyRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Policy` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func updatePolicy<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_UpdatePolicyRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_UpdatePolicyRequest>,
             deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Policy>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Policy>) async throws -> Result
@@ -1526,8 +1564,7 @@ extension Reeve_Api_V1_ClusterService {
         /// >
         /// > Replaces the scheduling policy, and returns the new one. You can safely repeat the call.
         /// > 
-        /// > The policy applies at once, also to pending tasks. To change one field, send the result of `GetPolicy`
-        /// > with that field changed.
+        /// > The policy applies at once, also to pending tasks. To change single fields, use `UpdatePolicy`.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_SetPolicyRequest` message.
@@ -1550,6 +1587,42 @@ extension Reeve_Api_V1_ClusterService {
             try await self.client.unary(
                 request: request,
                 descriptor: Reeve_Api_V1_ClusterService.Method.SetPolicy.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "UpdatePolicy" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Changes the named fields of the policy, and returns all of it. You can safely repeat the call.
+        /// > 
+        /// > Fails with INVALID_ARGUMENT if another field would lose its effect, such as `preempt` under a new order.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_UpdatePolicyRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_UpdatePolicyRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Policy` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func updatePolicy<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_UpdatePolicyRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_UpdatePolicyRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Policy>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Policy>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_ClusterService.Method.UpdatePolicy.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -2532,8 +2605,7 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
     /// >
     /// > Replaces the scheduling policy, and returns the new one. You can safely repeat the call.
     /// > 
-    /// > The policy applies at once, also to pending tasks. To change one field, send the result of `GetPolicy`
-    /// > with that field changed.
+    /// > The policy applies at once, also to pending tasks. To change single fields, use `UpdatePolicy`.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_Api_V1_SetPolicyRequest` message.
@@ -2552,6 +2624,37 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
         try await self.setPolicy(
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_SetPolicyRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_Policy>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "UpdatePolicy" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Changes the named fields of the policy, and returns all of it. You can safely repeat the call.
+    /// > 
+    /// > Fails with INVALID_ARGUMENT if another field would lose its effect, such as `preempt` under a new order.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_UpdatePolicyRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func updatePolicy<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_UpdatePolicyRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Policy>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.updatePolicy(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_UpdatePolicyRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_Policy>(),
             options: options,
             onResponse: handleResponse
@@ -3468,8 +3571,7 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
     /// >
     /// > Replaces the scheduling policy, and returns the new one. You can safely repeat the call.
     /// > 
-    /// > The policy applies at once, also to pending tasks. To change one field, send the result of `GetPolicy`
-    /// > with that field changed.
+    /// > The policy applies at once, also to pending tasks. To change single fields, use `UpdatePolicy`.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -3492,6 +3594,41 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
             metadata: metadata
         )
         return try await self.setPolicy(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "UpdatePolicy" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Changes the named fields of the policy, and returns all of it. You can safely repeat the call.
+    /// > 
+    /// > Fails with INVALID_ARGUMENT if another field would lose its effect, such as `preempt` under a new order.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func updatePolicy<Result>(
+        _ message: Reeve_Api_V1_UpdatePolicyRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Policy>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_UpdatePolicyRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.updatePolicy(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -149,6 +149,33 @@ public nonisolated struct Reeve_Api_V1_SetPolicyRequest: Sendable {
   fileprivate var _policy: Reeve_Api_V1_Policy? = nil
 }
 
+/// The request of `UpdatePolicy`. Set at least one field.
+public nonisolated struct Reeve_Api_V1_UpdatePolicyRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The new values. Fields that are absent, empty or false stay unchanged.
+  public var policy: Reeve_Api_V1_Policy {
+    get {_policy ?? Reeve_Api_V1_Policy()}
+    set {_policy = newValue}
+  }
+  /// Returns true if `policy` has been explicitly set.
+  public var hasPolicy: Bool {self._policy != nil}
+  /// Clears the value of `policy`. Subsequent reads from it will return its default value.
+  public mutating func clearPolicy() {self._policy = nil}
+
+  /// The fields to turn off or to empty: "backfill", "preempt", "terms", "user_shares", "max_reservations" or
+  /// "half_life".
+  public var resetFields: [String] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _policy: Reeve_Api_V1_Policy? = nil
+}
+
 /// The request of `ListRoles`.
 public nonisolated struct Reeve_Api_V1_ListRolesRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -202,7 +229,7 @@ public nonisolated struct Reeve_Api_V1_UpdateRoleRequest: Sendable {
   /// Clears the value of `weight`. Subsequent reads from it will return its default value.
   public mutating func clearWeight() {self._weight = nil}
 
-  /// The new guarantee, which replaces all amounts. Absent: unchanged. Present but empty: no guarantee.
+  /// The amounts to change in the guarantee. -1 removes one. Absent: unchanged. Present but empty: no guarantee.
   public var guarantee: Reeve_Api_V1_Quota {
     get {_guarantee ?? Reeve_Api_V1_Quota()}
     set {_guarantee = newValue}
@@ -212,7 +239,7 @@ public nonisolated struct Reeve_Api_V1_UpdateRoleRequest: Sendable {
   /// Clears the value of `guarantee`. Subsequent reads from it will return its default value.
   public mutating func clearGuarantee() {self._guarantee = nil}
 
-  /// The new limit, which replaces all amounts. Absent: unchanged. Present but empty: no limit.
+  /// The amounts to change in the limit. -1 removes one. Absent: unchanged. Present but empty: no limit.
   public var limit: Reeve_Api_V1_Quota {
     get {_limit ?? Reeve_Api_V1_Quota()}
     set {_limit = newValue}
@@ -316,7 +343,7 @@ public nonisolated struct Reeve_Api_V1_UpdateUserRequest: @unchecked Sendable {
     set {_uniqueStorage()._user = newValue}
   }
 
-  /// The new limits. Absent fields are unchanged.
+  /// The new limits. Absent fields are unchanged, and so are absent amounts of `resources`. -1 removes an amount.
   public var limits: Reeve_Api_V1_UserLimits {
     get {_storage._limits ?? Reeve_Api_V1_UserLimits()}
     set {_uniqueStorage()._limits = newValue}
@@ -890,6 +917,45 @@ nonisolated extension Reeve_Api_V1_SetPolicyRequest: SwiftProtobuf.Message, Swif
 
   public static func ==(lhs: Reeve_Api_V1_SetPolicyRequest, rhs: Reeve_Api_V1_SetPolicyRequest) -> Bool {
     if lhs._policy != rhs._policy {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_UpdatePolicyRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".UpdatePolicyRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}policy\0\u{3}reset_fields\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._policy) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.resetFields) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._policy {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.resetFields.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.resetFields, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_UpdatePolicyRequest, rhs: Reeve_Api_V1_UpdatePolicyRequest) -> Bool {
+    if lhs._policy != rhs._policy {return false}
+    if lhs.resetFields != rhs.resetFields {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -418,6 +418,13 @@ public nonisolated struct Reeve_Api_V1_SetPoolsRequest: Sendable {
   /// Required. 1 to 100 pools. Each one replaces all settings of the pool with its name.
   public var pools: [Reeve_Api_V1_PoolSpec] = []
 
+  /// If true, the call fails with the code "conflict" unless each pool is still as in `previous`, or is absent from
+  /// both `previous` and the cluster. Use it to change single settings without undoing another operator's change.
+  public var checkPrevious: Bool = false
+
+  /// The pools as `ListPools` has returned them. Only with `check_previous`.
+  public var previous: [Reeve_Api_V1_PoolSpec] = []
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -936,7 +943,7 @@ nonisolated extension Reeve_Api_V1_ListPoolsResponse: SwiftProtobuf.Message, Swi
 
 nonisolated extension Reeve_Api_V1_SetPoolsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".SetPoolsRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pools\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pools\0\u{4}K\u{2}check_previous\0\u{1}previous\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -945,6 +952,8 @@ nonisolated extension Reeve_Api_V1_SetPoolsRequest: SwiftProtobuf.Message, Swift
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.pools) }()
+      case 140: try { try decoder.decodeSingularBoolField(value: &self.checkPrevious) }()
+      case 141: try { try decoder.decodeRepeatedMessageField(value: &self.previous) }()
       default: break
       }
     }
@@ -954,11 +963,19 @@ nonisolated extension Reeve_Api_V1_SetPoolsRequest: SwiftProtobuf.Message, Swift
     if !self.pools.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.pools, fieldNumber: 1)
     }
+    if self.checkPrevious != false {
+      try visitor.visitSingularBoolField(value: self.checkPrevious, fieldNumber: 140)
+    }
+    if !self.previous.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.previous, fieldNumber: 141)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_SetPoolsRequest, rhs: Reeve_Api_V1_SetPoolsRequest) -> Bool {
     if lhs.pools != rhs.pools {return false}
+    if lhs.checkPrevious != rhs.checkPrevious {return false}
+    if lhs.previous != rhs.previous {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
