@@ -325,6 +325,16 @@ public nonisolated struct Reeve_Api_V1_StepUsage: Sendable {
   /// Clears the value of `maxDuration`. Subsequent reads from it will return its default value.
   public mutating func clearMaxDuration() {self._maxDuration = nil}
 
+  /// The usage of the measured tasks, weighted by their GPU time. Not set: none was measured.
+  public var gpuUsage: Reeve_Api_V1_GpuUsage {
+    get {_gpuUsage ?? Reeve_Api_V1_GpuUsage()}
+    set {_gpuUsage = newValue}
+  }
+  /// Returns true if `gpuUsage` has been explicitly set.
+  public var hasGpuUsage: Bool {self._gpuUsage != nil}
+  /// Clears the value of `gpuUsage`. Subsequent reads from it will return its default value.
+  public mutating func clearGpuUsage() {self._gpuUsage = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -332,6 +342,7 @@ public nonisolated struct Reeve_Api_V1_StepUsage: Sendable {
   fileprivate var _requested: Reeve_Api_V1_Resources? = nil
   fileprivate var _medianDuration: SwiftProtobuf.Google_Protobuf_Duration? = nil
   fileprivate var _maxDuration: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _gpuUsage: Reeve_Api_V1_GpuUsage? = nil
 }
 
 /// The description of an existing job.
@@ -779,7 +790,7 @@ nonisolated extension Reeve_Api_V1_JobUsage: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_Api_V1_StepUsage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".StepUsage"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{3}task_count\0\u{1}requested\0\u{3}requested_gpus\0\u{3}used_cpus\0\u{3}high_memory_bytes\0\u{3}max_memory_bytes\0\u{3}median_duration\0\u{3}max_duration\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{3}task_count\0\u{1}requested\0\u{3}requested_gpus\0\u{3}used_cpus\0\u{3}high_memory_bytes\0\u{3}max_memory_bytes\0\u{3}median_duration\0\u{3}max_duration\0\u{4}k\u{2}gpu_usage\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -796,6 +807,7 @@ nonisolated extension Reeve_Api_V1_StepUsage: SwiftProtobuf.Message, SwiftProtob
       case 7: try { try decoder.decodeSingularInt64Field(value: &self.maxMemoryBytes) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._medianDuration) }()
       case 9: try { try decoder.decodeSingularMessageField(value: &self._maxDuration) }()
+      case 180: try { try decoder.decodeSingularMessageField(value: &self._gpuUsage) }()
       default: break
       }
     }
@@ -833,6 +845,9 @@ nonisolated extension Reeve_Api_V1_StepUsage: SwiftProtobuf.Message, SwiftProtob
     try { if let v = self._maxDuration {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
     } }()
+    try { if let v = self._gpuUsage {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 180)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -846,6 +861,7 @@ nonisolated extension Reeve_Api_V1_StepUsage: SwiftProtobuf.Message, SwiftProtob
     if lhs.maxMemoryBytes != rhs.maxMemoryBytes {return false}
     if lhs._medianDuration != rhs._medianDuration {return false}
     if lhs._maxDuration != rhs._maxDuration {return false}
+    if lhs._gpuUsage != rhs._gpuUsage {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -414,6 +414,29 @@ public nonisolated struct Reeve_Api_V1_UsageSum: Sendable {
   /// The requested GPUs of failed, lost and preempted attempts.
   public var wastedGpuSeconds: Double = 0
 
+  /// The requested GPUs, multiplied by their load. Only measured attempts count.
+  public var usedGpuSeconds: Double = 0
+
+  /// The rest of the requested GPUs of measured attempts.
+  public var idleGpuSeconds: Double = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The usage of GPUs, from samples of `nvidia-smi`. That of a shared GPU includes its other tasks.
+public nonisolated struct Reeve_Api_V1_GpuUsage: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The mean part of the time in which a GPU was busy, 0 to 1.
+  public var load: Double = 0
+
+  /// The highest memory usage of one GPU in bytes.
+  public var peakMemoryBytes: Int64 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -561,7 +584,7 @@ nonisolated extension Reeve_Api_V1_Mount: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_Api_V1_UsageSum: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".UsageSum"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}run_seconds\0\u{3}requested_cpu_seconds\0\u{3}used_cpu_seconds\0\u{3}wasted_cpu_seconds\0\u{3}requested_memory_byte_seconds\0\u{3}used_memory_byte_seconds\0\u{3}wasted_memory_byte_seconds\0\u{3}requested_gpu_seconds\0\u{3}wasted_gpu_seconds\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}run_seconds\0\u{3}requested_cpu_seconds\0\u{3}used_cpu_seconds\0\u{3}wasted_cpu_seconds\0\u{3}requested_memory_byte_seconds\0\u{3}used_memory_byte_seconds\0\u{3}wasted_memory_byte_seconds\0\u{3}requested_gpu_seconds\0\u{3}wasted_gpu_seconds\0\u{4}k\u{2}used_gpu_seconds\0\u{3}idle_gpu_seconds\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -578,6 +601,8 @@ nonisolated extension Reeve_Api_V1_UsageSum: SwiftProtobuf.Message, SwiftProtobu
       case 7: try { try decoder.decodeSingularDoubleField(value: &self.wastedMemoryByteSeconds) }()
       case 8: try { try decoder.decodeSingularDoubleField(value: &self.requestedGpuSeconds) }()
       case 9: try { try decoder.decodeSingularDoubleField(value: &self.wastedGpuSeconds) }()
+      case 180: try { try decoder.decodeSingularDoubleField(value: &self.usedGpuSeconds) }()
+      case 181: try { try decoder.decodeSingularDoubleField(value: &self.idleGpuSeconds) }()
       default: break
       }
     }
@@ -611,6 +636,12 @@ nonisolated extension Reeve_Api_V1_UsageSum: SwiftProtobuf.Message, SwiftProtobu
     if self.wastedGpuSeconds.bitPattern != 0 {
       try visitor.visitSingularDoubleField(value: self.wastedGpuSeconds, fieldNumber: 9)
     }
+    if self.usedGpuSeconds.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.usedGpuSeconds, fieldNumber: 180)
+    }
+    if self.idleGpuSeconds.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.idleGpuSeconds, fieldNumber: 181)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -624,6 +655,43 @@ nonisolated extension Reeve_Api_V1_UsageSum: SwiftProtobuf.Message, SwiftProtobu
     if lhs.wastedMemoryByteSeconds != rhs.wastedMemoryByteSeconds {return false}
     if lhs.requestedGpuSeconds != rhs.requestedGpuSeconds {return false}
     if lhs.wastedGpuSeconds != rhs.wastedGpuSeconds {return false}
+    if lhs.usedGpuSeconds != rhs.usedGpuSeconds {return false}
+    if lhs.idleGpuSeconds != rhs.idleGpuSeconds {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_GpuUsage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".GpuUsage"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}load\0\u{3}peak_memory_bytes\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularDoubleField(value: &self.load) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.peakMemoryBytes) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.load.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.load, fieldNumber: 1)
+    }
+    if self.peakMemoryBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.peakMemoryBytes, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_GpuUsage, rhs: Reeve_Api_V1_GpuUsage) -> Bool {
+    if lhs.load != rhs.load {return false}
+    if lhs.peakMemoryBytes != rhs.peakMemoryBytes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -352,6 +352,51 @@ public nonisolated enum Reeve_Api_V1_ExplanationCode: SwiftProtobuf.Enum, Swift.
 
 }
 
+/// A program that the operator of a node runs for each task.
+public nonisolated enum Reeve_Api_V1_TaskHook: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+
+  /// No such program runs.
+  case unspecified // = 0
+
+  /// It runs before the command. The task is still pending.
+  case prolog // = 1
+
+  /// It runs after the command. The task still counts as running.
+  case epilog // = 2
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .unspecified
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .prolog
+    case 2: self = .epilog
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .prolog: return 1
+    case .epilog: return 2
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [Reeve_Api_V1_TaskHook] = [
+    .unspecified,
+    .prolog,
+    .epilog,
+  ]
+
+}
+
 /// A task: one command of a job, with its state and its result.
 public nonisolated struct Reeve_Api_V1_Task: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -556,6 +601,22 @@ public nonisolated struct Reeve_Api_V1_Task: @unchecked Sendable {
   public var nodeCount: Int32 {
     get {_storage._nodeCount}
     set {_uniqueStorage()._nodeCount = newValue}
+  }
+
+  /// The usage of its GPUs. Not set: unknown. A running task has it only together with its details.
+  public var gpuUsage: Reeve_Api_V1_GpuUsage {
+    get {_storage._gpuUsage ?? Reeve_Api_V1_GpuUsage()}
+    set {_uniqueStorage()._gpuUsage = newValue}
+  }
+  /// Returns true if `gpuUsage` has been explicitly set.
+  public var hasGpuUsage: Bool {_storage._gpuUsage != nil}
+  /// Clears the value of `gpuUsage`. Subsequent reads from it will return its default value.
+  public mutating func clearGpuUsage() {_uniqueStorage()._gpuUsage = nil}
+
+  /// The operator's program for which the task has waited on its node for over a second. Unspecified: none.
+  public var hook: Reeve_Api_V1_TaskHook {
+    get {_storage._hook}
+    set {_uniqueStorage()._hook = newValue}
   }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1366,9 +1427,13 @@ nonisolated extension Reeve_Api_V1_ExplanationCode: SwiftProtobuf._ProtoNameProv
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0EXPLANATION_CODE_UNSPECIFIED\0\u{1}EXPLANATION_CODE_ENDED\0\u{1}EXPLANATION_CODE_AWAITS_NODE\0\u{1}EXPLANATION_CODE_RUNNING\0\u{1}EXPLANATION_CODE_WAITS_AT_RACK\0\u{1}EXPLANATION_CODE_STARTING\0\u{1}EXPLANATION_CODE_HELD\0\u{1}EXPLANATION_CODE_DEPENDENCY\0\u{1}EXPLANATION_CODE_BEGIN_TIME\0\u{1}EXPLANATION_CODE_BACK_OFF\0\u{1}EXPLANATION_CODE_ARRAY_LIMIT\0\u{1}EXPLANATION_CODE_NO_RACK\0\u{1}EXPLANATION_CODE_CONSTRAINTS\0\u{1}EXPLANATION_CODE_TOO_LARGE\0\u{1}EXPLANATION_CODE_DISK_LOW\0\u{1}EXPLANATION_CODE_DRAINED\0\u{1}EXPLANATION_CODE_UNHEALTHY\0\u{1}EXPLANATION_CODE_FAILING\0\u{1}EXPLANATION_CODE_PREEMPTING\0\u{1}EXPLANATION_CODE_GATHERING\0\u{1}EXPLANATION_CODE_LIMIT\0\u{1}EXPLANATION_CODE_RESERVED\0\u{1}EXPLANATION_CODE_PRIORITY\0\u{1}EXPLANATION_CODE_LOCATING_DATA\0\u{1}EXPLANATION_CODE_NOT_YET_CONSIDERED\0\u{1}EXPLANATION_CODE_OFFERED\0\u{1}EXPLANATION_CODE_RESOURCES\0\u{1}EXPLANATION_CODE_AWAITS_MACHINE\0\u{1}EXPLANATION_CODE_LOCALITY_WAIT\0")
 }
 
+nonisolated extension Reeve_Api_V1_TaskHook: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0TASK_HOOK_UNSPECIFIED\0\u{1}TASK_HOOK_PROLOG\0\u{1}TASK_HOOK_EPILOG\0")
+}
+
 nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Task"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{3}array_index\0\u{1}state\0\u{3}pending_phase\0\u{1}held\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}node\0\u{1}rack\0\u{3}attempt_id\0\u{3}attempt_count\0\u{1}priority\0\u{1}resources\0\u{1}labels\0\u{3}create_time\0\u{3}start_time\0\u{3}end_time\0\u{1}usage\0\u{1}details\0\u{3}power_cut\0\u{3}awaits_node\0\u{3}array_value_preview\0\u{4}\u{6}reused_from\0\u{3}node_count\0\u{2}'suspended\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{3}array_index\0\u{1}state\0\u{3}pending_phase\0\u{1}held\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}node\0\u{1}rack\0\u{3}attempt_id\0\u{3}attempt_count\0\u{1}priority\0\u{1}resources\0\u{1}labels\0\u{3}create_time\0\u{3}start_time\0\u{3}end_time\0\u{1}usage\0\u{1}details\0\u{3}power_cut\0\u{3}awaits_node\0\u{3}array_value_preview\0\u{4}\u{6}reused_from\0\u{3}node_count\0\u{2}'suspended\0\u{4}n\u{1}gpu_usage\0\u{1}hook\0")
 
   fileprivate class _StorageClass {
     var _jobID: String = String()
@@ -1398,6 +1463,8 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
     var _arrayValuePreview: String = String()
     var _reusedFrom: String = String()
     var _nodeCount: Int32 = 0
+    var _gpuUsage: Reeve_Api_V1_GpuUsage? = nil
+    var _hook: Reeve_Api_V1_TaskHook = .unspecified
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1435,6 +1502,8 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
       _arrayValuePreview = source._arrayValuePreview
       _reusedFrom = source._reusedFrom
       _nodeCount = source._nodeCount
+      _gpuUsage = source._gpuUsage
+      _hook = source._hook
     }
   }
 
@@ -1480,6 +1549,8 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
         case 30: try { try decoder.decodeSingularStringField(value: &_storage._reusedFrom) }()
         case 31: try { try decoder.decodeSingularInt32Field(value: &_storage._nodeCount) }()
         case 70: try { try decoder.decodeSingularBoolField(value: &_storage._suspended) }()
+        case 180: try { try decoder.decodeSingularMessageField(value: &_storage._gpuUsage) }()
+        case 181: try { try decoder.decodeSingularEnumField(value: &_storage._hook) }()
         default: break
         }
       }
@@ -1573,6 +1644,12 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
       if _storage._suspended != false {
         try visitor.visitSingularBoolField(value: _storage._suspended, fieldNumber: 70)
       }
+      try { if let v = _storage._gpuUsage {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 180)
+      } }()
+      if _storage._hook != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._hook, fieldNumber: 181)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1609,6 +1686,8 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._arrayValuePreview != rhs_storage._arrayValuePreview {return false}
         if _storage._reusedFrom != rhs_storage._reusedFrom {return false}
         if _storage._nodeCount != rhs_storage._nodeCount {return false}
+        if _storage._gpuUsage != rhs_storage._gpuUsage {return false}
+        if _storage._hook != rhs_storage._hook {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -508,6 +508,16 @@ package nonisolated struct Reeve_V1_EndDetail: @unchecked Sendable {
     set {_uniqueStorage()._exceedsLosses = newValue}
   }
 
+  /// absent: not measured
+  package var gpu: Reeve_V1_GpuUse {
+    get {_storage._gpu ?? Reeve_V1_GpuUse()}
+    set {_uniqueStorage()._gpu = newValue}
+  }
+  /// Returns true if `gpu` has been explicitly set.
+  package var hasGpu: Bool {_storage._gpu != nil}
+  /// Clears the value of `gpu`. Subsequent reads from it will return its default value.
+  package mutating func clearGpu() {_uniqueStorage()._gpu = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1070,6 +1080,20 @@ package nonisolated struct Reeve_V1_TaskSuspensions: Sendable {
 
     fileprivate var _suspension: Reeve_V1_Suspension? = nil
   }
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_GpuUse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var loadMillis: UInt32 = 0
+
+  package var peakMebibytes: UInt32 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 }
@@ -1748,7 +1772,7 @@ nonisolated extension Reeve_V1_EndColumns: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".EndDetail"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{2}$past\0\u{1}outputs\0\u{1}image\0\u{1}locality\0\u{4}\u{7}missing_inputs\0\u{4}\u{14}input_digest\0\u{1}members\0\u{1}disconnected\0\u{4}\u{5}exceeds_losses\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{2}$past\0\u{1}outputs\0\u{1}image\0\u{1}locality\0\u{4}\u{7}missing_inputs\0\u{4}\u{14}input_digest\0\u{1}members\0\u{1}disconnected\0\u{4}\u{5}exceeds_losses\0\u{2}g\u{1}gpu\0")
 
   fileprivate class _StorageClass {
     var _place: UInt32 = 0
@@ -1764,6 +1788,7 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
     var _members: [Reeve_V1_MemberResult] = []
     var _disconnected: Bool = false
     var _exceedsLosses: Bool = false
+    var _gpu: Reeve_V1_GpuUse? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1787,6 +1812,7 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
       _members = source._members
       _disconnected = source._disconnected
       _exceedsLosses = source._exceedsLosses
+      _gpu = source._gpu
     }
   }
 
@@ -1818,6 +1844,7 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
         case 71: try { try decoder.decodeRepeatedMessageField(value: &_storage._members) }()
         case 72: try { try decoder.decodeSingularBoolField(value: &_storage._disconnected) }()
         case 77: try { try decoder.decodeSingularBoolField(value: &_storage._exceedsLosses) }()
+        case 180: try { try decoder.decodeSingularMessageField(value: &_storage._gpu) }()
         default: break
         }
       }
@@ -1869,6 +1896,9 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
       if _storage._exceedsLosses != false {
         try visitor.visitSingularBoolField(value: _storage._exceedsLosses, fieldNumber: 77)
       }
+      try { if let v = _storage._gpu {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 180)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1891,6 +1921,7 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._members != rhs_storage._members {return false}
         if _storage._disconnected != rhs_storage._disconnected {return false}
         if _storage._exceedsLosses != rhs_storage._exceedsLosses {return false}
+        if _storage._gpu != rhs_storage._gpu {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2896,6 +2927,41 @@ nonisolated extension Reeve_V1_TaskSuspensions.Row: SwiftProtobuf.Message, Swift
     if lhs.task != rhs.task {return false}
     if lhs.attempt != rhs.attempt {return false}
     if lhs._suspension != rhs._suspension {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_GpuUse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".GpuUse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}load_millis\0\u{3}peak_mebibytes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.loadMillis) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.peakMebibytes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.loadMillis != 0 {
+      try visitor.visitSingularUInt32Field(value: self.loadMillis, fieldNumber: 1)
+    }
+    if self.peakMebibytes != 0 {
+      try visitor.visitSingularUInt32Field(value: self.peakMebibytes, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_GpuUse, rhs: Reeve_V1_GpuUse) -> Bool {
+    if lhs.loadMillis != rhs.loadMillis {return false}
+    if lhs.peakMebibytes != rhs.peakMebibytes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -283,6 +283,12 @@ package nonisolated struct Reeve_V1_NodeStatement: @unchecked Sendable {
   /// Clears the value of `writes`. Subsequent reads from it will return its default value.
   package mutating func clearWrites() {_uniqueStorage()._writes = nil}
 
+  /// the problem needs an operator
+  package var requestsDrain: Bool {
+    get {_storage._requestsDrain}
+    set {_uniqueStorage()._requestsDrain = newValue}
+  }
+
   /// from the master's LocateReply
   package var ticket: String {
     get {_storage._ticket}
@@ -444,6 +450,16 @@ package nonisolated struct Reeve_V1_NodeReport: @unchecked Sendable {
   /// Clears the value of `writes`. Subsequent reads from it will return its default value.
   package mutating func clearWrites() {_uniqueStorage()._writes = nil}
 
+  /// absent: as before
+  package var awaitingHook: Reeve_V1_AwaitingAttempts {
+    get {_storage._awaitingHook ?? Reeve_V1_AwaitingAttempts()}
+    set {_uniqueStorage()._awaitingHook = newValue}
+  }
+  /// Returns true if `awaitingHook` has been explicitly set.
+  package var hasAwaitingHook: Bool {_storage._awaitingHook != nil}
+  /// Clears the value of `awaitingHook`. Subsequent reads from it will return its default value.
+  package mutating func clearAwaitingHook() {_uniqueStorage()._awaitingHook = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -532,6 +548,9 @@ package nonisolated struct Reeve_V1_NodeHealth: Sendable {
 
   /// wall time from which an interruption stops attempts; 0: none
   package var stopMicros: Int64 = 0
+
+  /// the problem needs an operator
+  package var requestsDrain: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -689,6 +708,12 @@ package nonisolated struct Reeve_V1_NodeOrders: @unchecked Sendable {
   package var recordedPowerCut: UInt32 {
     get {_storage._recordedPowerCut}
     set {_uniqueStorage()._recordedPowerCut = newValue}
+  }
+
+  /// the master has journaled the requested drain
+  package var confirmsDrain: Bool {
+    get {_storage._confirmsDrain}
+    set {_uniqueStorage()._confirmsDrain = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -966,6 +991,16 @@ package nonisolated struct Reeve_V1_AttemptUse: @unchecked Sendable {
   package var hasImage: Bool {_storage._image != nil}
   /// Clears the value of `image`. Subsequent reads from it will return its default value.
   package mutating func clearImage() {_uniqueStorage()._image = nil}
+
+  /// absent: not measured
+  package var gpu: Reeve_V1_GpuUse {
+    get {_storage._gpu ?? Reeve_V1_GpuUse()}
+    set {_uniqueStorage()._gpu = newValue}
+  }
+  /// Returns true if `gpu` has been explicitly set.
+  package var hasGpu: Bool {_storage._gpu != nil}
+  /// Clears the value of `gpu`. Subsequent reads from it will return its default value.
+  package mutating func clearGpu() {_uniqueStorage()._gpu = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1695,7 +1730,7 @@ nonisolated extension Reeve_V1_NodeDown: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatement"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}protocol\0\u{1}cluster\0\u{1}node\0\u{1}name\0\u{1}incarnation\0\u{1}address\0\u{1}total\0\u{1}running\0\u{1}held\0\u{1}ends\0\u{1}obeyed\0\u{1}rack\0\u{1}serial\0\u{1}attributes\0\u{1}units\0\u{1}claims\0\u{2}\u{18}problem\0\u{2}\u{4}interruption\0\u{1}writes\0\u{3}stop_micros\0\u{2}\u{4}ticket\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}protocol\0\u{1}cluster\0\u{1}node\0\u{1}name\0\u{1}incarnation\0\u{1}address\0\u{1}total\0\u{1}running\0\u{1}held\0\u{1}ends\0\u{1}obeyed\0\u{1}rack\0\u{1}serial\0\u{1}attributes\0\u{1}units\0\u{1}claims\0\u{2}\u{18}problem\0\u{2}\u{4}interruption\0\u{1}writes\0\u{3}stop_micros\0\u{2}\u{4}ticket\0\u{4}B\u{2}requests_drain\0")
 
   fileprivate class _StorageClass {
     var _protocol: UInt32 = 0
@@ -1718,6 +1753,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
     var _interruption: String = String()
     var _stopMicros: Int64 = 0
     var _writes: Reeve_V1_NodeWrites? = nil
+    var _requestsDrain: Bool = false
     var _ticket: String = String()
 
       // This property is used as the initial default value for new instances of the type.
@@ -1749,6 +1785,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
       _interruption = source._interruption
       _stopMicros = source._stopMicros
       _writes = source._writes
+      _requestsDrain = source._requestsDrain
       _ticket = source._ticket
     }
   }
@@ -1789,6 +1826,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
         case 45: try { try decoder.decodeSingularMessageField(value: &_storage._writes) }()
         case 46: try { try decoder.decodeSingularInt64Field(value: &_storage._stopMicros) }()
         case 50: try { try decoder.decodeSingularStringField(value: &_storage._ticket) }()
+        case 180: try { try decoder.decodeSingularBoolField(value: &_storage._requestsDrain) }()
         default: break
         }
       }
@@ -1864,6 +1902,9 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
       if !_storage._ticket.isEmpty {
         try visitor.visitSingularStringField(value: _storage._ticket, fieldNumber: 50)
       }
+      if _storage._requestsDrain != false {
+        try visitor.visitSingularBoolField(value: _storage._requestsDrain, fieldNumber: 180)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1893,6 +1934,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
         if _storage._interruption != rhs_storage._interruption {return false}
         if _storage._stopMicros != rhs_storage._stopMicros {return false}
         if _storage._writes != rhs_storage._writes {return false}
+        if _storage._requestsDrain != rhs_storage._requestsDrain {return false}
         if _storage._ticket != rhs_storage._ticket {return false}
         return true
       }
@@ -1949,7 +1991,7 @@ nonisolated extension Reeve_V1_HeldClaim: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeReport"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}starts\0\u{1}ends\0\u{1}refused\0\u{2}\u{11}data\0\u{2}\u{14}health\0\u{1}use\0\u{1}resized\0\u{1}attributes\0\u{3}awaiting_driver\0\u{3}shared_gpus\0\u{1}writes\0\u{3}usable_disk\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}starts\0\u{1}ends\0\u{1}refused\0\u{2}\u{11}data\0\u{2}\u{14}health\0\u{1}use\0\u{1}resized\0\u{1}attributes\0\u{3}awaiting_driver\0\u{3}shared_gpus\0\u{1}writes\0\u{3}usable_disk\0\u{4}E\u{2}awaiting_hook\0")
 
   fileprivate class _StorageClass {
     var _starts: Reeve_V1_StartColumns? = nil
@@ -1964,6 +2006,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
     var _sharedGpus: [Reeve_V1_SharedGpuGrant] = []
     var _usableDisk: Int64? = nil
     var _writes: Reeve_V1_NodeWrites? = nil
+    var _awaitingHook: Reeve_V1_AwaitingAttempts? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1986,6 +2029,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
       _sharedGpus = source._sharedGpus
       _usableDisk = source._usableDisk
       _writes = source._writes
+      _awaitingHook = source._awaitingHook
     }
   }
 
@@ -2016,6 +2060,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
         case 45: try { try decoder.decodeRepeatedMessageField(value: &_storage._sharedGpus) }()
         case 46: try { try decoder.decodeSingularMessageField(value: &_storage._writes) }()
         case 47: try { try decoder.decodeSingularInt64Field(value: &_storage._usableDisk) }()
+        case 180: try { try decoder.decodeSingularMessageField(value: &_storage._awaitingHook) }()
         default: break
         }
       }
@@ -2064,6 +2109,9 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._usableDisk {
         try visitor.visitSingularInt64Field(value: v, fieldNumber: 47)
       } }()
+      try { if let v = _storage._awaitingHook {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 180)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2085,6 +2133,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._sharedGpus != rhs_storage._sharedGpus {return false}
         if _storage._usableDisk != rhs_storage._usableDisk {return false}
         if _storage._writes != rhs_storage._writes {return false}
+        if _storage._awaitingHook != rhs_storage._awaitingHook {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2230,7 +2279,7 @@ nonisolated extension Reeve_V1_ResizedAttempt: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Reeve_V1_NodeHealth: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeHealth"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}problem\0\u{1}interruption\0\u{3}stop_micros\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}problem\0\u{1}interruption\0\u{3}stop_micros\0\u{4}q\u{2}requests_drain\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2241,6 +2290,7 @@ nonisolated extension Reeve_V1_NodeHealth: SwiftProtobuf.Message, SwiftProtobuf.
       case 1: try { try decoder.decodeSingularStringField(value: &self.problem) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.interruption) }()
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.stopMicros) }()
+      case 180: try { try decoder.decodeSingularBoolField(value: &self.requestsDrain) }()
       default: break
       }
     }
@@ -2256,6 +2306,9 @@ nonisolated extension Reeve_V1_NodeHealth: SwiftProtobuf.Message, SwiftProtobuf.
     if self.stopMicros != 0 {
       try visitor.visitSingularInt64Field(value: self.stopMicros, fieldNumber: 3)
     }
+    if self.requestsDrain != false {
+      try visitor.visitSingularBoolField(value: self.requestsDrain, fieldNumber: 180)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2263,6 +2316,7 @@ nonisolated extension Reeve_V1_NodeHealth: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.problem != rhs.problem {return false}
     if lhs.interruption != rhs.interruption {return false}
     if lhs.stopMicros != rhs.stopMicros {return false}
+    if lhs.requestsDrain != rhs.requestsDrain {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2363,7 +2417,7 @@ nonisolated extension Reeve_V1_NodeWelcome: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeOrders"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalled\0\u{2}\u{b}messages\0\u{2}\u{5}data\0\u{3}recorded_power_cut\0\u{2}1controls\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalled\0\u{2}\u{b}messages\0\u{2}\u{5}data\0\u{3}recorded_power_cut\0\u{2}1controls\0\u{4}n\u{1}confirms_drain\0")
 
   fileprivate class _StorageClass {
     var _launches: Reeve_V1_LaunchColumns? = nil
@@ -2374,6 +2428,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
     var _controls: [Reeve_V1_AttemptControl] = []
     var _data: Reeve_V1_NodeDataOrders? = nil
     var _recordedPowerCut: UInt32 = 0
+    var _confirmsDrain: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2392,6 +2447,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
       _controls = source._controls
       _data = source._data
       _recordedPowerCut = source._recordedPowerCut
+      _confirmsDrain = source._confirmsDrain
     }
   }
 
@@ -2418,6 +2474,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._data) }()
         case 21: try { try decoder.decodeSingularUInt32Field(value: &_storage._recordedPowerCut) }()
         case 70: try { try decoder.decodeRepeatedMessageField(value: &_storage._controls) }()
+        case 180: try { try decoder.decodeSingularBoolField(value: &_storage._confirmsDrain) }()
         default: break
         }
       }
@@ -2454,6 +2511,9 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._controls.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._controls, fieldNumber: 70)
       }
+      if _storage._confirmsDrain != false {
+        try visitor.visitSingularBoolField(value: _storage._confirmsDrain, fieldNumber: 180)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2471,6 +2531,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._controls != rhs_storage._controls {return false}
         if _storage._data != rhs_storage._data {return false}
         if _storage._recordedPowerCut != rhs_storage._recordedPowerCut {return false}
+        if _storage._confirmsDrain != rhs_storage._confirmsDrain {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2883,7 +2944,7 @@ nonisolated extension Reeve_V1_ReadUseReply: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_AttemptUse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AttemptUse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{3}cpu_micros\0\u{3}memory_peak\0\u{3}read_bytes\0\u{3}write_bytes\0\u{1}live\0\u{1}resources\0\u{1}image\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{3}cpu_micros\0\u{3}memory_peak\0\u{3}read_bytes\0\u{3}write_bytes\0\u{1}live\0\u{1}resources\0\u{1}image\0\u{2}l\u{2}gpu\0")
 
   fileprivate class _StorageClass {
     var _attempt: UInt64 = 0
@@ -2894,6 +2955,7 @@ nonisolated extension Reeve_V1_AttemptUse: SwiftProtobuf.Message, SwiftProtobuf.
     var _live: Reeve_V1_LiveUse? = nil
     var _resources: Reeve_V1_Resources? = nil
     var _image: Reeve_V1_ImageUse? = nil
+    var _gpu: Reeve_V1_GpuUse? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2912,6 +2974,7 @@ nonisolated extension Reeve_V1_AttemptUse: SwiftProtobuf.Message, SwiftProtobuf.
       _live = source._live
       _resources = source._resources
       _image = source._image
+      _gpu = source._gpu
     }
   }
 
@@ -2938,6 +3001,7 @@ nonisolated extension Reeve_V1_AttemptUse: SwiftProtobuf.Message, SwiftProtobuf.
         case 6: try { try decoder.decodeSingularMessageField(value: &_storage._live) }()
         case 7: try { try decoder.decodeSingularMessageField(value: &_storage._resources) }()
         case 8: try { try decoder.decodeSingularMessageField(value: &_storage._image) }()
+        case 180: try { try decoder.decodeSingularMessageField(value: &_storage._gpu) }()
         default: break
         }
       }
@@ -2974,6 +3038,9 @@ nonisolated extension Reeve_V1_AttemptUse: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._image {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
       } }()
+      try { if let v = _storage._gpu {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 180)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2991,6 +3058,7 @@ nonisolated extension Reeve_V1_AttemptUse: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._live != rhs_storage._live {return false}
         if _storage._resources != rhs_storage._resources {return false}
         if _storage._image != rhs_storage._image {return false}
+        if _storage._gpu != rhs_storage._gpu {return false}
         return true
       }
       if !storagesAreEqual {return false}

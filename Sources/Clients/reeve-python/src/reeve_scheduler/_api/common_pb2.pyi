@@ -48,6 +48,14 @@ class Constraint(_message.Message):
     values: _containers.RepeatedScalarFieldContainer[str]
     def __init__(self, attribute: _Optional[str] = ..., values: _Optional[_Iterable[str]] = ..., negated: bool = ...) -> None: ...
 
+class GpuUsage(_message.Message):
+    __slots__ = ["load", "peak_memory_bytes"]
+    LOAD_FIELD_NUMBER: _ClassVar[int]
+    PEAK_MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    load: float
+    peak_memory_bytes: int
+    def __init__(self, load: _Optional[float] = ..., peak_memory_bytes: _Optional[int] = ...) -> None: ...
+
 class Mount(_message.Message):
     __slots__ = ["read_only", "source", "target"]
     READ_ONLY_FIELD_NUMBER: _ClassVar[int]
@@ -69,26 +77,30 @@ class Resources(_message.Message):
     def __init__(self, cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ...) -> None: ...
 
 class UsageSum(_message.Message):
-    __slots__ = ["requested_cpu_seconds", "requested_gpu_seconds", "requested_memory_byte_seconds", "run_seconds", "used_cpu_seconds", "used_memory_byte_seconds", "wasted_cpu_seconds", "wasted_gpu_seconds", "wasted_memory_byte_seconds"]
+    __slots__ = ["idle_gpu_seconds", "requested_cpu_seconds", "requested_gpu_seconds", "requested_memory_byte_seconds", "run_seconds", "used_cpu_seconds", "used_gpu_seconds", "used_memory_byte_seconds", "wasted_cpu_seconds", "wasted_gpu_seconds", "wasted_memory_byte_seconds"]
+    IDLE_GPU_SECONDS_FIELD_NUMBER: _ClassVar[int]
     REQUESTED_CPU_SECONDS_FIELD_NUMBER: _ClassVar[int]
     REQUESTED_GPU_SECONDS_FIELD_NUMBER: _ClassVar[int]
     REQUESTED_MEMORY_BYTE_SECONDS_FIELD_NUMBER: _ClassVar[int]
     RUN_SECONDS_FIELD_NUMBER: _ClassVar[int]
     USED_CPU_SECONDS_FIELD_NUMBER: _ClassVar[int]
+    USED_GPU_SECONDS_FIELD_NUMBER: _ClassVar[int]
     USED_MEMORY_BYTE_SECONDS_FIELD_NUMBER: _ClassVar[int]
     WASTED_CPU_SECONDS_FIELD_NUMBER: _ClassVar[int]
     WASTED_GPU_SECONDS_FIELD_NUMBER: _ClassVar[int]
     WASTED_MEMORY_BYTE_SECONDS_FIELD_NUMBER: _ClassVar[int]
+    idle_gpu_seconds: float
     requested_cpu_seconds: float
     requested_gpu_seconds: float
     requested_memory_byte_seconds: float
     run_seconds: float
     used_cpu_seconds: float
+    used_gpu_seconds: float
     used_memory_byte_seconds: float
     wasted_cpu_seconds: float
     wasted_gpu_seconds: float
     wasted_memory_byte_seconds: float
-    def __init__(self, run_seconds: _Optional[float] = ..., requested_cpu_seconds: _Optional[float] = ..., used_cpu_seconds: _Optional[float] = ..., wasted_cpu_seconds: _Optional[float] = ..., requested_memory_byte_seconds: _Optional[float] = ..., used_memory_byte_seconds: _Optional[float] = ..., wasted_memory_byte_seconds: _Optional[float] = ..., requested_gpu_seconds: _Optional[float] = ..., wasted_gpu_seconds: _Optional[float] = ...) -> None: ...
+    def __init__(self, run_seconds: _Optional[float] = ..., requested_cpu_seconds: _Optional[float] = ..., used_cpu_seconds: _Optional[float] = ..., wasted_cpu_seconds: _Optional[float] = ..., requested_memory_byte_seconds: _Optional[float] = ..., used_memory_byte_seconds: _Optional[float] = ..., wasted_memory_byte_seconds: _Optional[float] = ..., requested_gpu_seconds: _Optional[float] = ..., wasted_gpu_seconds: _Optional[float] = ..., used_gpu_seconds: _Optional[float] = ..., idle_gpu_seconds: _Optional[float] = ...) -> None: ...
 
 class PlacementRule(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

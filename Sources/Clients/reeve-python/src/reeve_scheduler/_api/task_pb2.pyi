@@ -44,6 +44,9 @@ PENDING_PHASE_BLOCKED: PendingPhase
 PENDING_PHASE_FETCHING_IMAGE: PendingPhase
 PENDING_PHASE_QUEUED: PendingPhase
 PENDING_PHASE_UNSPECIFIED: PendingPhase
+TASK_HOOK_EPILOG: TaskHook
+TASK_HOOK_PROLOG: TaskHook
+TASK_HOOK_UNSPECIFIED: TaskHook
 TASK_STATE_CANCELLED: TaskState
 TASK_STATE_COMPLETED: TaskState
 TASK_STATE_FAILED: TaskState
@@ -168,7 +171,7 @@ class RankTerm(_message.Message):
     def __init__(self, name: _Optional[str] = ..., value: _Optional[float] = ..., weight: _Optional[float] = ...) -> None: ...
 
 class Task(_message.Message):
-    __slots__ = ["array_index", "array_value_preview", "attempt_count", "attempt_id", "awaits_node", "create_time", "details", "end_time", "exit_code", "held", "job_id", "labels", "node", "node_count", "pending_phase", "power_cut", "priority", "rack", "reason", "resources", "reused_from", "signal", "start_time", "state", "suspended", "task_id", "usage"]
+    __slots__ = ["array_index", "array_value_preview", "attempt_count", "attempt_id", "awaits_node", "create_time", "details", "end_time", "exit_code", "gpu_usage", "held", "hook", "job_id", "labels", "node", "node_count", "pending_phase", "power_cut", "priority", "rack", "reason", "resources", "reused_from", "signal", "start_time", "state", "suspended", "task_id", "usage"]
     class LabelsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -185,7 +188,9 @@ class Task(_message.Message):
     DETAILS_FIELD_NUMBER: _ClassVar[int]
     END_TIME_FIELD_NUMBER: _ClassVar[int]
     EXIT_CODE_FIELD_NUMBER: _ClassVar[int]
+    GPU_USAGE_FIELD_NUMBER: _ClassVar[int]
     HELD_FIELD_NUMBER: _ClassVar[int]
+    HOOK_FIELD_NUMBER: _ClassVar[int]
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
     NODE_COUNT_FIELD_NUMBER: _ClassVar[int]
@@ -212,7 +217,9 @@ class Task(_message.Message):
     details: TaskDetails
     end_time: _timestamp_pb2.Timestamp
     exit_code: int
+    gpu_usage: _common_pb2.GpuUsage
     held: bool
+    hook: TaskHook
     job_id: str
     labels: _containers.ScalarMap[str, str]
     node: str
@@ -230,7 +237,7 @@ class Task(_message.Message):
     suspended: bool
     task_id: str
     usage: TaskUsage
-    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., array_index: _Optional[int] = ..., state: _Optional[_Union[TaskState, str]] = ..., pending_phase: _Optional[_Union[PendingPhase, str]] = ..., held: bool = ..., suspended: bool = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., node: _Optional[str] = ..., rack: _Optional[str] = ..., attempt_id: _Optional[str] = ..., attempt_count: _Optional[int] = ..., priority: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., start_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., usage: _Optional[_Union[TaskUsage, _Mapping]] = ..., details: _Optional[_Union[TaskDetails, _Mapping]] = ..., power_cut: bool = ..., awaits_node: bool = ..., array_value_preview: _Optional[str] = ..., reused_from: _Optional[str] = ..., node_count: _Optional[int] = ...) -> None: ...
+    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., array_index: _Optional[int] = ..., state: _Optional[_Union[TaskState, str]] = ..., pending_phase: _Optional[_Union[PendingPhase, str]] = ..., held: bool = ..., suspended: bool = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., node: _Optional[str] = ..., rack: _Optional[str] = ..., attempt_id: _Optional[str] = ..., attempt_count: _Optional[int] = ..., priority: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., start_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., usage: _Optional[_Union[TaskUsage, _Mapping]] = ..., details: _Optional[_Union[TaskDetails, _Mapping]] = ..., power_cut: bool = ..., awaits_node: bool = ..., array_value_preview: _Optional[str] = ..., reused_from: _Optional[str] = ..., node_count: _Optional[int] = ..., gpu_usage: _Optional[_Union[_common_pb2.GpuUsage, _Mapping]] = ..., hook: _Optional[_Union[TaskHook, str]] = ...) -> None: ...
 
 class TaskDetails(_message.Message):
     __slots__ = ["apart", "apart_by", "append_output", "array_value", "attempts", "begin_time", "cancelling_user", "checkpoint", "command", "comment", "commit_time", "constraints", "custom_resources", "dependencies", "driver", "env", "exclusive", "failure_hint", "gpus", "image", "inherited_priority", "inputs", "job_number", "live_usage", "max_memory_bytes", "members", "message", "mounts", "network", "outputs", "per_node", "placement", "power_cut_message", "prefer", "priority_source", "progress", "progress_message", "pull", "queue_time", "redacted", "rerun_message", "resource_ids", "results", "same_rack", "script_path", "secrets", "settings_only", "stderr_path", "stderr_tail", "stdout_path", "stdout_tail", "submit_directory", "time_limit"]
@@ -409,4 +416,7 @@ class PendingPhase(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class ExplanationCode(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class TaskHook(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
