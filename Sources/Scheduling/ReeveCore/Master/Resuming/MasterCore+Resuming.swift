@@ -84,35 +84,3 @@ extension MasterCore {
     view.submitted = job.submitted
   }
 }
-
-extension ClusterState {
-  /// Completes the reused tasks of a new job, and makes their files and values available.
-  mutating func completeReusedTasks(of job: JobNumber) {
-    jobs[job].completeReusedTasks()
-    for (taskIndex, values) in jobs[job].spec.files.values.sorted(by: { $0.key < $1.key }) {
-      setOutputs(values, of: jobs[job].task(taskIndex))
-    }
-    jobs[job].spec.files.values = [:]
-  }
-}
-
-extension JobTable {
-  /// The latest end of a job and of those that reuse its results. `.none`: one of them hasn't ended.
-  func lastUse(of job: JobNumber) -> WallTime {
-    reusers(of: job).map(ended).reduce(ended(job)) {
-      $0 == .none || $1 == .none ? WallTime.none : max($0, $1)
-    }
-  }
-
-  /// Whether a job, or one that reuses its results, has one of these data sets. `nil`: all sets.
-  func isInput(_ job: JobNumber, among sets: Set<String>?) -> Bool {
-    ([job] + reusers(of: job)).contains { sets?.contains(self[$0].spec.fileID.text) ?? true }
-  }
-
-  /// A deleted job and the deleted jobs that it kept, unless other jobs still reuse their results.
-  func deletable(with job: JobNumber) -> [JobNumber] {
-    guard self[job].spec.files.isDeleted else { return [] }
-    let keptJobs = self[job].spec.files.keptIDs.compactMap { self[files: $0] }
-    return ([job] + keptJobs).filter { self[$0].spec.files.isDeleted && reusers(of: $0).isEmpty }
-  }
-}
