@@ -34,10 +34,11 @@ package struct ClusterMetrics: Sendable {
     text.add(.nodes, by: "state", [("up", nodesUp), ("out", Double(overview.nodes) - nodesUp)])
     let connected = Double(overview.racksConnected)
     text.add(.racks, by: "state", [("connected", connected), ("away", Double(overview.racks) - connected)])
-    let (total, free) = (overview.total, overview.free)
+    let (occupancy, gpu) = (overview.occupancy, CustomResourceAmount.gpuName)
+    let (total, free) = (occupancy.total.standard, occupancy.free.standard)
     for (metric, total, free) in [
       (Metric.cpus, Double(total.cpuMillis) / 1_000, Double(free.cpuMillis) / 1_000),
-      (.gpus, Double(overview.gpuMillis) / 1_000, Double(overview.freeGPUMillis) / 1_000),
+      (.gpus, Double(occupancy.total[gpu]) / 1_000, Double(occupancy.free[gpu]) / 1_000),
       (.memory, Double(total.memory), Double(free.memory)), (.disk, Double(total.disk), Double(free.disk)),
     ] {
       text.add(metric, by: "state", [("used", total - free), ("free", free)])

@@ -9,16 +9,22 @@ package struct OverviewSheet: Sendable {
 
   /// A summary for people in three lines.
   package var text: String {
-    let (total, free) = (overview.total, overview.free)
-    let usedText = Amounts.cpus(total.cpuMillis - free.cpuMillis)
-    let memory = Amounts.size(total.memoryBytes - free.memoryBytes)
+    let amounts = overview.occupancy.resources.filter { $0.name != "disk" || $0.reserved > 0 }
     return """
-      nodes   \(overview.upNodeCount) of \(overview.nodeCount) up
-      in use  \(usedText) of \(Amounts.cpus(total.cpuMillis)) CPUs, \(memory) of \
-      \(Amounts.size(total.memoryBytes)) memory
-      tasks   \(overview.taskCounts.running) running, \(overview.taskCounts.pending) pending in \
+      nodes     \(overview.upNodeCount) of \(overview.nodeCount) up
+      reserved  \(amounts.map(Self.text).joined(separator: ", "))
+      tasks     \(overview.taskCounts.running) running, \(overview.taskCounts.pending) pending in \
       \(Amounts.count(Int(overview.activeJobCount), "job")), policy \(overview.queueOrder.shown)
 
       """
+  }
+
+  private static func text(of amount: Reeve_Api_V1_ReservedAmount) -> String {
+    let numbers = [amount.reserved, amount.total].map {
+      ["memory", "disk"].contains(amount.name)
+        ? Amounts.size(Int64(exactly: $0) ?? .max) : Amounts.cpus($0.millis)
+    }
+    let noun = ["cpus": "CPUs", CustomResourceAmount.gpuName: "GPUs"][amount.name] ?? amount.name
+    return "\(numbers[0]) of \(numbers[1]) \(noun)"
   }
 }

@@ -22,16 +22,22 @@ package struct Progress: Sendable {
   package var progressByJob: [String: Reeve_Api_V1_Job] { jobs }
   private var ended: Int { jobs.values.reduce(0) { $0 + $1.taskCounts.ended } }
   private var total: Int { jobs.values.reduce(0) { $0 + Int($1.taskCounts.total) } }
+  /// The progress of a single job in its framework's unit.
+  private var work: Reeve_Api_V1_JobProgress? {
+    jobs.count == 1 ? jobs.values.first(where: \.hasProgress)?.progress : nil
+  }
 
   /// Formats a line for terminals, cut to `width`.
   ///
-  /// For example: `[#####-----] 500/1,000  210/s, 2.4s left  12 running, 488 pending, 3 failed`
+  /// For example: `[#####-----] 500/1,000  210/s  12 running, 488 pending, 3 failed`
   package func line(at now: Instant, width: Int) -> String {
-    let bar = Self.bar(done: ended, of: total, width: min(30, max(10, width / 8)))
+    let (done, all) = work.map { (Int($0.completed + $0.failed), Int($0.total)) } ?? (ended, total)
+    let bar = Self.bar(done: done, of: all, width: min(30, max(10, width / 8)))
     return String("\(bar) \(plainLine(at: now))".prefix(max(0, width - 1)))
   }
 
   package func plainLine(at now: Instant) -> String {
+    if let work { return work.sentence }
     // The most important parts come first, because narrow terminals cut off the end.
     var parts = ["\(Amounts.count(ended))/\(Amounts.count(total))"]
     if let pace = pace(at: now) { parts.append(pace) }
@@ -57,14 +63,11 @@ package struct Progress: Sendable {
     let newlyEnded = ended - (endedBefore ?? 0)
     guard newlyEnded > 0, total > 1, elapsed > 0.5 else { return nil }
     let rate = Double(newlyEnded) / elapsed
-    let rateText = "\(Amounts.decimal(rate, whole: rate >= 99.95))/s"
-    guard ended < total else { return rateText }
-    let remainingTime = TimeSpan(microseconds: Int64(min(1e15, Double(total - ended) / rate * 1e6)))
-    return "\(rateText), \(Amounts.span(remainingTime)) left"
+    return "\(Amounts.decimal(rate, whole: rate >= 99.95))/s"
   }
 
   private static func bar(done: Int, of total: Int, width: Int) -> String {
-    let filledWidth = total == 0 ? width : done * width / total
+    let filledWidth = total == 0 ? width : Int(Double(done) * Double(width) / Double(total))
     return "[" + String(repeating: "#", count: filledWidth)
       + String(repeating: "-", count: width - filledWidth) + "]"
   }

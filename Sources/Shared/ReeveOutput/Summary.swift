@@ -23,9 +23,7 @@ package struct Summary: Sendable {
     add("failures", failures.text)
     add("repeats", job.repeatsText)
     for warning in job.dataWarnings { add("data", warning) }
-    if job.hasProgress {
-      add("progress", "\(job.progress.text), \(job.progress.running) running, \(job.progress.failed) failed")
-    }
+    if job.hasProgress { add("progress", job.progress.sentence) }
     addLocality(of: job)
     if job.powerCutTaskCount > 0 {
       let tasks = Amounts.count(Int(job.powerCutTaskCount), "task")

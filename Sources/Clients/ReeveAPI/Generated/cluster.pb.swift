@@ -464,7 +464,7 @@ public nonisolated struct Reeve_Api_V1_Overview: @unchecked Sendable {
     set {_uniqueStorage()._nodeCount = newValue}
   }
 
-  /// The number of nodes that accept tasks: up, healthy and not drained.
+  /// The number of nodes in the state NODE_STATE_UP.
   public var upNodeCount: Int32 {
     get {_storage._upNodeCount}
     set {_uniqueStorage()._upNodeCount = newValue}
@@ -567,6 +567,16 @@ public nonisolated struct Reeve_Api_V1_Overview: @unchecked Sendable {
     get {_storage._storeFull}
     set {_uniqueStorage()._storeFull = newValue}
   }
+
+  /// All resources of the nodes that accept tasks, including GPUs.
+  public var occupancy: Reeve_Api_V1_Occupancy {
+    get {_storage._occupancy ?? Reeve_Api_V1_Occupancy()}
+    set {_uniqueStorage()._occupancy = newValue}
+  }
+  /// Returns true if `occupancy` has been explicitly set.
+  public var hasOccupancy: Bool {_storage._occupancy != nil}
+  /// Clears the value of `occupancy`. Subsequent reads from it will return its default value.
+  public mutating func clearOccupancy() {_uniqueStorage()._occupancy = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1694,7 +1704,7 @@ nonisolated extension Reeve_Api_V1_Master: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_Api_V1_Overview: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Overview"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}sample_time\0\u{3}node_count\0\u{3}up_node_count\0\u{3}rack_count\0\u{3}connected_rack_count\0\u{3}framework_count\0\u{1}total\0\u{1}free\0\u{3}job_count\0\u{3}active_job_count\0\u{3}task_counts\0\u{3}queue_order\0\u{1}counters\0\u{1}term\0\u{3}leader_start_time\0\u{3}store_full\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}sample_time\0\u{3}node_count\0\u{3}up_node_count\0\u{3}rack_count\0\u{3}connected_rack_count\0\u{3}framework_count\0\u{1}total\0\u{1}free\0\u{3}job_count\0\u{3}active_job_count\0\u{3}task_counts\0\u{3}queue_order\0\u{1}counters\0\u{1}term\0\u{3}leader_start_time\0\u{3}store_full\0\u{2}r\u{1}occupancy\0")
 
   fileprivate class _StorageClass {
     var _sampleTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
@@ -1713,6 +1723,7 @@ nonisolated extension Reeve_Api_V1_Overview: SwiftProtobuf.Message, SwiftProtobu
     var _term: Int64 = 0
     var _leaderStartTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _storeFull: Bool = false
+    var _occupancy: Reeve_Api_V1_Occupancy? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1739,6 +1750,7 @@ nonisolated extension Reeve_Api_V1_Overview: SwiftProtobuf.Message, SwiftProtobu
       _term = source._term
       _leaderStartTime = source._leaderStartTime
       _storeFull = source._storeFull
+      _occupancy = source._occupancy
     }
   }
 
@@ -1773,6 +1785,7 @@ nonisolated extension Reeve_Api_V1_Overview: SwiftProtobuf.Message, SwiftProtobu
         case 14: try { try decoder.decodeSingularInt64Field(value: &_storage._term) }()
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._leaderStartTime) }()
         case 16: try { try decoder.decodeSingularBoolField(value: &_storage._storeFull) }()
+        case 130: try { try decoder.decodeSingularMessageField(value: &_storage._occupancy) }()
         default: break
         }
       }
@@ -1833,6 +1846,9 @@ nonisolated extension Reeve_Api_V1_Overview: SwiftProtobuf.Message, SwiftProtobu
       if _storage._storeFull != false {
         try visitor.visitSingularBoolField(value: _storage._storeFull, fieldNumber: 16)
       }
+      try { if let v = _storage._occupancy {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 130)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1858,6 +1874,7 @@ nonisolated extension Reeve_Api_V1_Overview: SwiftProtobuf.Message, SwiftProtobu
         if _storage._term != rhs_storage._term {return false}
         if _storage._leaderStartTime != rhs_storage._leaderStartTime {return false}
         if _storage._storeFull != rhs_storage._storeFull {return false}
+        if _storage._occupancy != rhs_storage._occupancy {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -341,6 +341,52 @@ public nonisolated struct Reeve_Api_V1_Resources: Sendable {
   public init() {}
 }
 
+/// How full a node, a rack or the cluster is.
+public nonisolated struct Reeve_Api_V1_Occupancy: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// "cpus", "memory" and "disk", and then the custom resources by name, such as "gpu".
+  public var resources: [Reeve_Api_V1_ReservedAmount] = []
+
+  /// The resource with the largest reserved part. Among equal ones, "gpu" comes first, and then the order above.
+  public var fullest: Reeve_Api_V1_ReservedAmount {
+    get {_fullest ?? Reeve_Api_V1_ReservedAmount()}
+    set {_fullest = newValue}
+  }
+  /// Returns true if `fullest` has been explicitly set.
+  public var hasFullest: Bool {self._fullest != nil}
+  /// Clears the value of `fullest`. Subsequent reads from it will return its default value.
+  public mutating func clearFullest() {self._fullest = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _fullest: Reeve_Api_V1_ReservedAmount? = nil
+}
+
+/// The part of one resource that tasks hold. Memory and disk are in bytes.
+public nonisolated struct Reeve_Api_V1_ReservedAmount: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The name of the resource.
+  public var name: String = String()
+
+  /// The amount that the nodes provide.
+  public var total: Double = 0
+
+  /// The requests of tasks. An exclusive task holds all of its node, except for the disk.
+  public var reserved: Double = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
 /// A condition on an attribute of a node. The command line writes it as `zone=a,b` or `zone!=c`.
 public nonisolated struct Reeve_Api_V1_Constraint: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -497,6 +543,85 @@ nonisolated extension Reeve_Api_V1_Resources: SwiftProtobuf.Message, SwiftProtob
     if lhs.cpus != rhs.cpus {return false}
     if lhs.memoryBytes != rhs.memoryBytes {return false}
     if lhs.diskBytes != rhs.diskBytes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_Occupancy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".Occupancy"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}resources\0\u{1}fullest\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.resources) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._fullest) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.resources.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.resources, fieldNumber: 1)
+    }
+    try { if let v = self._fullest {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_Occupancy, rhs: Reeve_Api_V1_Occupancy) -> Bool {
+    if lhs.resources != rhs.resources {return false}
+    if lhs._fullest != rhs._fullest {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ReservedAmount: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ReservedAmount"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}total\0\u{1}reserved\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularDoubleField(value: &self.total) }()
+      case 3: try { try decoder.decodeSingularDoubleField(value: &self.reserved) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if self.total.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.total, fieldNumber: 2)
+    }
+    if self.reserved.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.reserved, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ReservedAmount, rhs: Reeve_Api_V1_ReservedAmount) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.total != rhs.total {return false}
+    if lhs.reserved != rhs.reserved {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

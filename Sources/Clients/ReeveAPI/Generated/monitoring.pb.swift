@@ -313,6 +313,16 @@ public nonisolated struct Reeve_Api_V1_UsageSample: Sendable {
   /// The number of those tasks that failed.
   public var failedCount: Int64 = 0
 
+  /// The GPUs of the same nodes. Absent: they had none.
+  public var gpus: Reeve_Api_V1_ReservedAmount {
+    get {_gpus ?? Reeve_Api_V1_ReservedAmount()}
+    set {_gpus = newValue}
+  }
+  /// Returns true if `gpus` has been explicitly set.
+  public var hasGpus: Bool {self._gpus != nil}
+  /// Clears the value of `gpus`. Subsequent reads from it will return its default value.
+  public mutating func clearGpus() {self._gpus = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -320,6 +330,7 @@ public nonisolated struct Reeve_Api_V1_UsageSample: Sendable {
   fileprivate var _sampleTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
   fileprivate var _total: Reeve_Api_V1_Resources? = nil
   fileprivate var _used: Reeve_Api_V1_Resources? = nil
+  fileprivate var _gpus: Reeve_Api_V1_ReservedAmount? = nil
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -674,7 +685,7 @@ nonisolated extension Reeve_Api_V1_UsageHistory: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_Api_V1_UsageSample: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".UsageSample"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}sample_time\0\u{1}total\0\u{1}used\0\u{3}pending_count\0\u{3}running_count\0\u{3}ended_count\0\u{3}failed_count\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}sample_time\0\u{1}total\0\u{1}used\0\u{3}pending_count\0\u{3}running_count\0\u{3}ended_count\0\u{3}failed_count\0\u{2}{\u{1}gpus\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -689,6 +700,7 @@ nonisolated extension Reeve_Api_V1_UsageSample: SwiftProtobuf.Message, SwiftProt
       case 5: try { try decoder.decodeSingularInt64Field(value: &self.runningCount) }()
       case 6: try { try decoder.decodeSingularInt64Field(value: &self.endedCount) }()
       case 7: try { try decoder.decodeSingularInt64Field(value: &self.failedCount) }()
+      case 130: try { try decoder.decodeSingularMessageField(value: &self._gpus) }()
       default: break
       }
     }
@@ -720,6 +732,9 @@ nonisolated extension Reeve_Api_V1_UsageSample: SwiftProtobuf.Message, SwiftProt
     if self.failedCount != 0 {
       try visitor.visitSingularInt64Field(value: self.failedCount, fieldNumber: 7)
     }
+    try { if let v = self._gpus {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 130)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -731,6 +746,7 @@ nonisolated extension Reeve_Api_V1_UsageSample: SwiftProtobuf.Message, SwiftProt
     if lhs.runningCount != rhs.runningCount {return false}
     if lhs.endedCount != rhs.endedCount {return false}
     if lhs.failedCount != rhs.failedCount {return false}
+    if lhs._gpus != rhs._gpus {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

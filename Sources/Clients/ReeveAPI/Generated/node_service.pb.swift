@@ -351,6 +351,16 @@ public nonisolated struct Reeve_Api_V1_Node: @unchecked Sendable {
     set {_uniqueStorage()._plannedFor = newValue}
   }
 
+  /// How full the node is. Absent: it is lost or unknown.
+  public var occupancy: Reeve_Api_V1_Occupancy {
+    get {_storage._occupancy ?? Reeve_Api_V1_Occupancy()}
+    set {_uniqueStorage()._occupancy = newValue}
+  }
+  /// Returns true if `occupancy` has been explicitly set.
+  public var hasOccupancy: Bool {_storage._occupancy != nil}
+  /// Clears the value of `occupancy`. Subsequent reads from it will return its default value.
+  public mutating func clearOccupancy() {_uniqueStorage()._occupancy = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -375,6 +385,15 @@ public nonisolated struct Reeve_Api_V1_NodeLoad: Sendable {
 
   /// The CPUs that they have requested.
   public var cpus: Double = 0
+
+  /// The custom resources that they have requested, by name.
+  public var customResources: Dictionary<String,Double> = [:]
+
+  /// Their part of the node's fullest resource, from 0 to 1.
+  public var part: Double = 0
+
+  /// The tasks in `task_count` that have their first member on another node. Subtract them when you add up nodes.
+  public var repeatedTaskCount: Int32 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -493,12 +512,23 @@ public nonisolated struct Reeve_Api_V1_Rack: Sendable {
   /// A text that changes when the rack gets another rack scheduler.
   public var generation: String = String()
 
+  /// All resources of the nodes that accept tasks, including GPUs.
+  public var occupancy: Reeve_Api_V1_Occupancy {
+    get {_occupancy ?? Reeve_Api_V1_Occupancy()}
+    set {_occupancy = newValue}
+  }
+  /// Returns true if `occupancy` has been explicitly set.
+  public var hasOccupancy: Bool {self._occupancy != nil}
+  /// Clears the value of `occupancy`. Subsequent reads from it will return its default value.
+  public mutating func clearOccupancy() {self._occupancy = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _total: Reeve_Api_V1_Resources? = nil
   fileprivate var _free: Reeve_Api_V1_Resources? = nil
+  fileprivate var _occupancy: Reeve_Api_V1_Occupancy? = nil
 }
 
 /// The request of `GetNode`.
@@ -1008,7 +1038,7 @@ nonisolated extension Reeve_Api_V1_DataState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Node"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}rack\0\u{1}state\0\u{1}problem\0\u{1}drained\0\u{3}drain_deadline_time\0\u{3}running_task_count\0\u{1}total\0\u{1}free\0\u{1}attributes\0\u{1}address\0\u{1}usage\0\u{1}data\0\u{3}custom_resources\0\u{3}free_custom_resources\0\u{3}free_gpus\0\u{1}loads\0\u{3}planned_for\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}rack\0\u{1}state\0\u{1}problem\0\u{1}drained\0\u{3}drain_deadline_time\0\u{3}running_task_count\0\u{1}total\0\u{1}free\0\u{1}attributes\0\u{1}address\0\u{1}usage\0\u{1}data\0\u{3}custom_resources\0\u{3}free_custom_resources\0\u{3}free_gpus\0\u{1}loads\0\u{3}planned_for\0\u{2}p\u{1}occupancy\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -1029,6 +1059,7 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
     var _freeGpus: Double = 0
     var _loads: [Reeve_Api_V1_NodeLoad] = []
     var _plannedFor: String = String()
+    var _occupancy: Reeve_Api_V1_Occupancy? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1057,6 +1088,7 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
       _freeGpus = source._freeGpus
       _loads = source._loads
       _plannedFor = source._plannedFor
+      _occupancy = source._occupancy
     }
   }
 
@@ -1093,6 +1125,7 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
         case 16: try { try decoder.decodeSingularDoubleField(value: &_storage._freeGpus) }()
         case 17: try { try decoder.decodeRepeatedMessageField(value: &_storage._loads) }()
         case 18: try { try decoder.decodeSingularStringField(value: &_storage._plannedFor) }()
+        case 130: try { try decoder.decodeSingularMessageField(value: &_storage._occupancy) }()
         default: break
         }
       }
@@ -1159,6 +1192,9 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._plannedFor.isEmpty {
         try visitor.visitSingularStringField(value: _storage._plannedFor, fieldNumber: 18)
       }
+      try { if let v = _storage._occupancy {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 130)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1186,6 +1222,7 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._freeGpus != rhs_storage._freeGpus {return false}
         if _storage._loads != rhs_storage._loads {return false}
         if _storage._plannedFor != rhs_storage._plannedFor {return false}
+        if _storage._occupancy != rhs_storage._occupancy {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1197,7 +1234,7 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_Api_V1_NodeLoad: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".NodeLoad"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{1}user\0\u{3}task_count\0\u{1}cpus\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{1}user\0\u{3}task_count\0\u{1}cpus\0\u{4}~\u{1}custom_resources\0\u{1}part\0\u{3}repeated_task_count\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1209,6 +1246,9 @@ nonisolated extension Reeve_Api_V1_NodeLoad: SwiftProtobuf.Message, SwiftProtobu
       case 2: try { try decoder.decodeSingularStringField(value: &self.user) }()
       case 3: try { try decoder.decodeSingularInt32Field(value: &self.taskCount) }()
       case 4: try { try decoder.decodeSingularDoubleField(value: &self.cpus) }()
+      case 130: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: &self.customResources) }()
+      case 131: try { try decoder.decodeSingularDoubleField(value: &self.part) }()
+      case 132: try { try decoder.decodeSingularInt32Field(value: &self.repeatedTaskCount) }()
       default: break
       }
     }
@@ -1227,6 +1267,15 @@ nonisolated extension Reeve_Api_V1_NodeLoad: SwiftProtobuf.Message, SwiftProtobu
     if self.cpus.bitPattern != 0 {
       try visitor.visitSingularDoubleField(value: self.cpus, fieldNumber: 4)
     }
+    if !self.customResources.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: self.customResources, fieldNumber: 130)
+    }
+    if self.part.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.part, fieldNumber: 131)
+    }
+    if self.repeatedTaskCount != 0 {
+      try visitor.visitSingularInt32Field(value: self.repeatedTaskCount, fieldNumber: 132)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1235,6 +1284,9 @@ nonisolated extension Reeve_Api_V1_NodeLoad: SwiftProtobuf.Message, SwiftProtobu
     if lhs.user != rhs.user {return false}
     if lhs.taskCount != rhs.taskCount {return false}
     if lhs.cpus != rhs.cpus {return false}
+    if lhs.customResources != rhs.customResources {return false}
+    if lhs.part != rhs.part {return false}
+    if lhs.repeatedTaskCount != rhs.repeatedTaskCount {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1367,7 +1419,7 @@ nonisolated extension Reeve_Api_V1_NodeDataStats: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Reeve_Api_V1_Rack: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Rack"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}state\0\u{3}node_count\0\u{3}assigned_task_count\0\u{1}total\0\u{1}free\0\u{1}address\0\u{1}generation\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}state\0\u{3}node_count\0\u{3}assigned_task_count\0\u{1}total\0\u{1}free\0\u{1}address\0\u{1}generation\0\u{2}z\u{1}occupancy\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1383,6 +1435,7 @@ nonisolated extension Reeve_Api_V1_Rack: SwiftProtobuf.Message, SwiftProtobuf._M
       case 6: try { try decoder.decodeSingularMessageField(value: &self._free) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.address) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self.generation) }()
+      case 130: try { try decoder.decodeSingularMessageField(value: &self._occupancy) }()
       default: break
       }
     }
@@ -1417,6 +1470,9 @@ nonisolated extension Reeve_Api_V1_Rack: SwiftProtobuf.Message, SwiftProtobuf._M
     if !self.generation.isEmpty {
       try visitor.visitSingularStringField(value: self.generation, fieldNumber: 8)
     }
+    try { if let v = self._occupancy {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 130)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1429,6 +1485,7 @@ nonisolated extension Reeve_Api_V1_Rack: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._free != rhs._free {return false}
     if lhs.address != rhs.address {return false}
     if lhs.generation != rhs.generation {return false}
+    if lhs._occupancy != rhs._occupancy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

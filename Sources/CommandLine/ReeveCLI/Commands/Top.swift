@@ -39,10 +39,13 @@ struct Top: Command {
   }
 
   private func show(_ overview: Reeve_Api_V1_Overview, _ client: ClusterClient) async throws {
-    let jobs = try await client.jobs(.with { $0.recent = true }, limit: 1_000)
+    let jobs = try await client.jobs(
+      .with { ($0.recent, $0.states) = (true, [.pending, .running]) },
+      limit: limit
+    )
     StandardOutput.write(OverviewSheet(overview).text + "\n")
     let output = ListOutput<JobRow>(.table)
-    output.page(jobs.filter { $0.taskCounts.unfinished > 0 }.prefix(limit).map { JobRow($0) })
+    output.page(jobs.prefix(limit).map { JobRow($0) })
     output.end()
   }
 }

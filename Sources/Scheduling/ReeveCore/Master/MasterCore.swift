@@ -188,15 +188,7 @@ package struct MasterCore: Core {
     // Allocation waits until all ready tasks are queued. Otherwise tasks of lower rank could start first.
     if !leadership.isDiskLow, queue.pending.isEmpty { allocate(at: now, into: &effects) }
     scale(at: now, into: &effects)
-    if usage.isSampleDue(at: now.boot) {
-      usage.sample(
-        cluster,
-        frameworks,
-        fairShares: allocation.fairDivision(),
-        users: competingUsers(),
-        at: now.boot
-      )
-    }
+    if usage.isSampleDue(at: now.boot) { usage.sample(allocation, at: now.boot) }
     for rack in cluster.state.registry.rackList { sendCommands(to: rack, at: now, into: &effects) }
     notifyFrameworks(into: &effects)
     sendInverseOffers(at: now, into: &effects)

@@ -252,14 +252,15 @@ extension RackCore {
 
   // MARK: Timeouts
 
-  mutating func expireSilentNodes(at now: Instant, into effects: inout [RackEffect]) {
+  mutating func expireSilentNodes(at now: Now, into effects: inout [RackEffect]) {
     for node in nodes.indices {
-      let silence = now - nodes[node].lastHeardAt
+      let silence = now.boot - nodes[node].lastHeardAt
       switch nodes[node].state {
       case .lost: break
       case .up, .suspect, .unknown:
         if silence >= master.nodeTimeout {
-          abandon(node, into: &effects)
+          let lastContact = WallTime(microseconds: now.wall.microseconds - silence.microseconds)
+          abandon(node, silentSince: nodes[node].incarnation == 0 ? .none : lastContact, into: &effects)
         } else if nodes[node].state == .up, silence >= settings.nodeSuspectAfter {
           nodes.suspect(node)
         }
@@ -267,7 +268,7 @@ extension RackCore {
     }
   }
 
-  private mutating func abandon(_ node: Int, into effects: inout [RackEffect]) {
+  private mutating func abandon(_ node: Int, silentSince: WallTime, into effects: inout [RackEffect]) {
     if nodes[node].isConnected, let session = nodes[node].session {
       // The node must register again, because its attempts have been given up.
       effects.append(
@@ -278,7 +279,7 @@ extension RackCore {
         )
       )
     }
-    nodes.lose(node, because: lossReason(node))
+    nodes.lose(node, because: lossReason(node), silentSince: silentSince)
     disown(node)
   }
 
@@ -287,8 +288,7 @@ extension RackCore {
       return "not connected within \(master.nodeTimeout) after its rack scheduler started"
     }
     let count = attempts.occupying(on: node).count
-    let tasks = count == 0 ? "" : count == 1 ? ", with 1 task" : ", with \(count) tasks"
-    return "silent for \(master.nodeTimeout)\(tasks)"
+    return count == 0 ? "timed out" : "timed out with \(Amounts.count(count, "task"))"
   }
 
   /// Gives up the attempts, reservations and data of a node.

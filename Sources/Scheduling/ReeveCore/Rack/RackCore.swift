@@ -48,7 +48,7 @@ package struct RackCore: Core {
     let gap = clock.gap(at: now.boot, tolerance: settings.lateTurn)
     nodes.extendDeadlines(by: gap, at: now.boot)
     master.extendDeadlines(by: gap)
-    expireSilentNodes(at: now.boot, into: &effects)
+    expireSilentNodes(at: now, into: &effects)
     nodes.resume(at: now.boot)
     reviewTrust(at: now.boot)
     // Waiting launches come before new reservations. The second pass uses the resources of released

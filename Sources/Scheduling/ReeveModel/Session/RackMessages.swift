@@ -168,6 +168,8 @@ package struct NodeStatus: Hashable, Sendable {
   ///
   /// A node is avoided if tasks fail there and not elsewhere. It gets no tasks, or one at a time.
   package var trialReason: String
+  /// The last contact with a lost node. `.none`: unknown.
+  package var silentSince = WallTime.none
   /// Custom resources in total and free. Sorted by name, without repeats.
   package var units: [CustomResourceAmount]
   package var unitsFree: [CustomResourceAmount]
@@ -201,9 +203,6 @@ package struct NodeStatus: Hashable, Sendable {
     self.units = units
     self.unitsFree = unitsFree
   }
-
-  /// All GPUs, in thousandths.
-  package var gpuMillis: Int64 { units[CustomResourceAmount.gpuName]?.millis ?? 0 }
 
   /// The unused GPUs and the free parts of shared ones, in thousandths.
   package var freeGPUMillis: Int64 { freeMillis(of: CustomResourceAmount.gpuName) }

@@ -2,18 +2,14 @@
 package struct ClusterOverview: Hashable, Sendable {
   package var at = WallTime.none
   package var nodes = 0
-  /// Nodes that accept tasks: up, healthy and not drained.
+  /// Nodes that are up and healthy, and neither drained nor failing.
   package var nodesUp = 0
   package var racks = 0
   package var racksConnected = 0
   /// Frameworks that are connected or may return, without the built-in queue.
   package var frameworks = 0
   /// Sum over the nodes that accept tasks.
-  package var total = Resources.zero
-  package var free = Resources.zero
-  /// The GPUs of the same nodes, in thousandths.
-  package var gpuMillis: Int64 = 0
-  package var freeGPUMillis: Int64 = 0
+  package var occupancy = Occupancy()
   package var jobs = 0
   /// Jobs that haven't ended.
   package var openJobs = 0

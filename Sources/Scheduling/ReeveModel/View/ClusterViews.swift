@@ -12,8 +12,8 @@ package struct RackView: Hashable, Sendable {
   package var state: Connectivity
   package var address: String
   package var nodes: Int
-  package var total: Resources
-  package var free: Resources
+  /// Sum over the nodes that accept tasks.
+  package var occupancy: Occupancy
   /// Number of attempts that wait or run on the rack.
   package var assigned: Int
   package var generation: Generation
@@ -24,8 +24,7 @@ package struct RackView: Hashable, Sendable {
     state: Connectivity,
     address: String = "",
     nodes: Int = 0,
-    total: Resources = .zero,
-    free: Resources = .zero,
+    occupancy: Occupancy = Occupancy(),
     assigned: Int = 0,
     generation: Generation = .none
   ) {
@@ -34,8 +33,7 @@ package struct RackView: Hashable, Sendable {
     self.state = state
     self.address = address
     self.nodes = nodes
-    self.total = total
-    self.free = free
+    self.occupancy = occupancy
     self.assigned = assigned
     self.generation = generation
   }
@@ -44,6 +42,7 @@ package struct RackView: Hashable, Sendable {
 /// A node, as shown to users.
 package struct NodeView: Hashable, Sendable {
   package var status: NodeStatus
+  package let occupancy: Occupancy
   package var rack: String
   /// `nil`: the node isn't drained.
   package var drain: Drain?
@@ -56,15 +55,16 @@ package struct NodeView: Hashable, Sendable {
   package struct Load: Hashable, Sendable {
     package var framework: JobID
     package var user: String
-    package var tasks: Int
-    package var cpuMillis: Int64
+    package var tasks = 0
+    /// Gangs among `tasks` that another node counts first.
+    package var repeatedTasks = 0
+    package var requested = ResourceSet.zero
 
-    package init(framework: JobID, user: String, tasks: Int, cpuMillis: Int64) {
-      (self.framework, self.user, self.tasks, self.cpuMillis) = (framework, user, tasks, cpuMillis)
-    }
+    package init(framework: JobID, user: String) { (self.framework, self.user) = (framework, user) }
   }
 
-  package init(status: NodeStatus, rack: String, drain: Drain? = nil) {
+  package init(status: NodeStatus, rack: String, drain: Drain? = nil, usableDisk: Int64 = .max) {
+    occupancy = Occupancy(status, usableDisk: usableDisk)
     self.status = status
     self.rack = rack
     self.drain = drain

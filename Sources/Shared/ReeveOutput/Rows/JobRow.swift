@@ -116,6 +116,7 @@ extension Reeve_Api_V1_Job {
 
 extension Reeve_Api_V1_JobProgress {
   var text: String { "\(completed)/\(total) \(unit)" }
+  var sentence: String { "\(text), \(running) running, \(failed) failed" }
 
   fileprivate var fields: [Field] {
     [

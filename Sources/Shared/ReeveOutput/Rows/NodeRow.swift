@@ -68,7 +68,7 @@ package struct NodeRow: Row {
   package static var wideColumns: [Table.Column] {
     [
       Table.Column("CPUS USED", isNumber: true), Table.Column("MEMORY USED", isNumber: true),
-      Table.Column("RESOURCES"), Table.Column("ATTRIBUTES"), Table.Column("ADDRESS"),
+      Table.Column("ATTRIBUTES"), Table.Column("ADDRESS"),
     ]
   }
 
@@ -82,15 +82,14 @@ package struct NodeRow: Row {
     [
       node.hasUsage ? Amounts.cpus(node.usage.cpus.millis) : "-",
       node.hasUsage ? Amounts.size(node.usage.memoryBytes) : "-",
-      Cell.words(node.customResources.keys.sorted().map { "\(freeOfTotal($0)) \($0)" }),
       Cell.words(attributePairs), Cell.word(node.address),
     ]
   }
 
-  package static var optionalColumns: [String] { ["ENFORCES", "GPUS FREE", "PLANNED FOR"] }
+  package static var optionalColumns: [String] { CapacityFields.customColumns + ["ENFORCES", "PLANNED FOR"] }
   package var optionalCells: [String] {
-    [
-      node.attributes[Enforcement.attribute] ?? "", freeOfTotal(CustomResourceAmount.gpuName),
+    CapacityFields.customCells(node.occupancy) + [
+      node.attributes[Enforcement.attribute] ?? "",
       node.plannedFor,
     ]
   }
@@ -99,12 +98,6 @@ package struct NodeRow: Row {
     node.attributes.filter { $0.key != Enforcement.attribute }.sortedByKey.flatMap { name, values in
       values.split(separator: ",", omittingEmptySubsequences: false).map { "\(name)=\($0)" }
     }
-  }
-
-  /// Empty: the node doesn't have the resource.
-  private func freeOfTotal(_ resource: String) -> String {
-    node.customResources[resource].map { "\(Quantity.text(unitMillis: freeMillis(of: resource)))/\($0)" }
-      ?? ""
   }
 
   private func freeMillis(of resource: String) -> Int64 {
@@ -132,6 +125,14 @@ package struct RackRow: Row {
     ] + CapacityFields.fields(total: rack.total, free: rack.free) + [
       Field("generation", .text(rack.generation)),
       Field("address", .word(rack.address)),
+      Field(
+        "resources",
+        .object(rack.occupancy.custom.map { Field($0.name, .thousandths($0.total.millis)) })
+      ),
+      Field(
+        "resourcesFree",
+        .object(rack.occupancy.custom.map { Field($0.name, .thousandths($0.freeMillis)) })
+      ),
     ]
   }
 
@@ -152,10 +153,29 @@ package struct RackRow: Row {
   package func wideCells(at now: WallTime) -> [String] {
     [rack.generation, Cell.word(rack.address)]
   }
+
+  package static var optionalColumns: [String] { CapacityFields.customColumns }
+  package var optionalCells: [String] { CapacityFields.customCells(rack.occupancy) }
 }
 
 /// Total and free resources of a node or rack.
 enum CapacityFields {
+  static let customColumns = ["GPUS FREE", "OTHER FREE"]
+
+  static func customCells(_ occupancy: Reeve_Api_V1_Occupancy) -> [String] {
+    var (gpus, others) = ("", [String]())
+    for amount in occupancy.custom {
+      let text =
+        "\(Quantity.text(unitMillis: amount.freeMillis))/\(Quantity.text(unitMillis: amount.total.millis))"
+      if amount.name == CustomResourceAmount.gpuName {
+        gpus = text
+      } else {
+        others.append("\(text) \(amount.name)")
+      }
+    }
+    return [gpus, others.joined(separator: ",")]
+  }
+
   static func fields(total: Reeve_Api_V1_Resources, free: Reeve_Api_V1_Resources) -> [Field] {
     [
       Field("cpus", .thousandths(total.cpuMillis)),
@@ -178,4 +198,13 @@ enum CapacityFields {
       Amounts.size(free.diskBytes, of: total.diskBytes),
     ]
   }
+}
+
+extension Reeve_Api_V1_Occupancy {
+  /// The resources after CPUs, memory and disk.
+  fileprivate var custom: ArraySlice<Reeve_Api_V1_ReservedAmount> { resources.dropFirst(3) }
+}
+
+extension Reeve_Api_V1_ReservedAmount {
+  fileprivate var freeMillis: Int64 { (total - reserved).millis }
 }

@@ -77,6 +77,9 @@ package struct FrameworkRow: Row {
   package func wideCells(at now: WallTime) -> [String] {
     [framework.displayName, Cell.word(framework.user), framework.waitMessage]
   }
+
+  package static var optionalColumns: [String] { ["RESOURCES"] }
+  package var optionalCells: [String] { [Use.words(framework.usedCustomResources).joined(separator: ",")] }
 }
 
 private func sliceFields(gpus: Double, others: [String: Int64], nodes: Int32) -> [Field] {
@@ -218,6 +221,9 @@ package struct RoleRow: Row {
     ]
   }
 
+  package static var optionalColumns: [String] { ["RESOURCES"] }
+  package var optionalCells: [String] { [Use.words(role.usedCustomResources).joined(separator: ",")] }
+
   private var blockedAmounts: Reeve_Api_V1_Quota {
     var amounts = Reeve_Api_V1_Quota()
     guard role.hasBlockedRequest else { return amounts }
@@ -233,15 +239,16 @@ package struct RoleRow: Row {
     if quota.hasCpus { parts.append("cpus=\(Amounts.cpus(quota.cpus.millis))") }
     if quota.hasMemoryBytes { parts.append("memory=\(Amounts.size(quota.memoryBytes))") }
     if quota.hasDiskBytes { parts.append("disk=\(Amounts.size(quota.diskBytes))") }
-    parts += quota.customResources.sortedByKey.map {
-      "\($0.key)=\(Quantity.text(unitMillis: $0.value.millis))"
-    }
-    return Cell.words(parts)
+    return Cell.words(parts + Use.words(quota.customResources))
   }
 }
 
 /// Used and offered resources.
 enum Use {
+  static func words(_ sums: [String: Double]) -> [String] {
+    sums.sortedByKey.map { "\($0.key)=\(Quantity.text(unitMillis: $0.value.millis))" }
+  }
+
   static func fields(of sums: [String: Double]) -> [Field] {
     sums.sortedByKey.map { Field($0.key, .thousandths($0.value.millis)) }
   }

@@ -72,6 +72,9 @@ package struct UserRow: Row {
     ]
   }
 
+  package static var optionalColumns: [String] { ["RESOURCES"] }
+  package var optionalCells: [String] { [Use.words(user.usedCustomResources).joined(separator: ",")] }
+
   /// The text of `reeve users show`.
   package var limitLines: [String] {
     let usage = [

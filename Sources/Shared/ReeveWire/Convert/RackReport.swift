@@ -64,6 +64,7 @@ extension Reeve_V1_NodeState {
     if let nodeWrites = status.writes { writes = Reeve_V1_NodeWrites(nodeWrites) }
     units = status.units.map { Reeve_V1_Units($0) }
     unitsFree = status.unitsFree.map { Reeve_V1_Units($0) }
+    silentSinceMicros = status.silentSince.microseconds
     gpuRemainders = status.gpuRemainders.map { UInt32(clamping: $0) }
   }
 }
@@ -84,6 +85,7 @@ extension NodeStatus {
       units: try parts("units", wire.units, CustomResourceAmount.init(wire:)),
       unitsFree: try parts("units_free", wire.unitsFree, CustomResourceAmount.init(wire:))
     )
+    silentSince = WallTime(microseconds: wire.silentSinceMicros)
     gpuRemainders = wire.gpuRemainders.map { Int64($0) }
     awaitingDriver = wire.awaitingDriver.map { AttemptID($0) }
     if wire.hasWrites { writes = try NodeWrites("writes", wire: wire.writes) }

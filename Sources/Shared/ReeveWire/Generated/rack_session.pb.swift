@@ -618,6 +618,12 @@ package nonisolated struct Reeve_V1_NodeState: @unchecked Sendable {
     set {_uniqueStorage()._gpuRemainders = newValue}
   }
 
+  /// the last contact with a lost node; 0: unknown
+  package var silentSinceMicros: Int64 {
+    get {_storage._silentSinceMicros}
+    set {_uniqueStorage()._silentSinceMicros = newValue}
+  }
+
   package var data: Reeve_V1_DataFigures {
     get {_storage._data ?? Reeve_V1_DataFigures()}
     set {_uniqueStorage()._data = newValue}
@@ -2040,7 +2046,7 @@ nonisolated extension Reeve_V1_NodeProfile: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeState"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{3}gpu_remainders\0\u{2}\u{9}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{3}awaiting_driver\0\u{1}interruption\0\u{1}writes\0\u{3}stop_micros\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{3}gpu_remainders\0\u{2}\u{9}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{3}awaiting_driver\0\u{1}interruption\0\u{1}writes\0\u{3}stop_micros\0\u{4}T\u{1}silent_since_micros\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -2054,6 +2060,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
     var _units: [Reeve_V1_Units] = []
     var _unitsFree: [Reeve_V1_Units] = []
     var _gpuRemainders: [UInt32] = []
+    var _silentSinceMicros: Int64 = 0
     var _data: Reeve_V1_DataFigures? = nil
     var _problem: String = String()
     var _interruption: String = String()
@@ -2084,6 +2091,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       _units = source._units
       _unitsFree = source._unitsFree
       _gpuRemainders = source._gpuRemainders
+      _silentSinceMicros = source._silentSinceMicros
       _data = source._data
       _problem = source._problem
       _interruption = source._interruption
@@ -2131,6 +2139,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         case 44: try { try decoder.decodeSingularStringField(value: &_storage._interruption) }()
         case 45: try { try decoder.decodeSingularMessageField(value: &_storage._writes) }()
         case 46: try { try decoder.decodeSingularInt64Field(value: &_storage._stopMicros) }()
+        case 130: try { try decoder.decodeSingularInt64Field(value: &_storage._silentSinceMicros) }()
         default: break
         }
       }
@@ -2203,6 +2212,9 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       if _storage._stopMicros != 0 {
         try visitor.visitSingularInt64Field(value: _storage._stopMicros, fieldNumber: 46)
       }
+      if _storage._silentSinceMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._silentSinceMicros, fieldNumber: 130)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2223,6 +2235,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._units != rhs_storage._units {return false}
         if _storage._unitsFree != rhs_storage._unitsFree {return false}
         if _storage._gpuRemainders != rhs_storage._gpuRemainders {return false}
+        if _storage._silentSinceMicros != rhs_storage._silentSinceMicros {return false}
         if _storage._data != rhs_storage._data {return false}
         if _storage._problem != rhs_storage._problem {return false}
         if _storage._interruption != rhs_storage._interruption {return false}

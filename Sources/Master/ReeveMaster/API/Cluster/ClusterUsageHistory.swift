@@ -74,8 +74,9 @@ package final class ClusterUsageHistory: Sendable {
       guard seconds > state.samples.last?.sampleTime.seconds ?? 0 else { return }
       var sample = Reeve_Api_V1_UsageSample()
       sample.sampleTime.seconds = seconds
-      sample.total = Reeve_Api_V1_Resources(overview.total)
-      sample.used = Reeve_Api_V1_Resources(overview.total - overview.free)
+      sample.total = Reeve_Api_V1_Resources(overview.occupancy.total.standard)
+      sample.used = Reeve_Api_V1_Resources(overview.occupancy.reserved.standard)
+      if let gpus = Reeve_Api_V1_Occupancy(overview.occupancy).gpus { sample.gpus = gpus }
       (sample.pendingCount, sample.runningCount) = (
         Int64(overview.tasks.pending), Int64(overview.tasks.running)
       )

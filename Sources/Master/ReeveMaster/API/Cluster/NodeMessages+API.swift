@@ -13,6 +13,11 @@ extension Reeve_Api_V1_Node {
     problem = status.health.isHealthy || status.state == .lost ? status.trialReason : status.health.problem
     drained = node.drain != nil
     if let end = node.drain?.endsAt { drainDeadlineTime = Google_Protobuf_Timestamp(end) }
+    if status.silentSince > .none {
+      let silence = max(0, BootClock().now().wall.microseconds - status.silentSince.microseconds)
+      problem = "silent for \(Amounts.span(.microseconds(silence))), \(problem)"
+    }
+    if state != .lost, state != .unknown { occupancy = Reeve_Api_V1_Occupancy(node.occupancy) }
     runningTaskCount = Int32(clamping: status.running)
     (total, free) = (Reeve_Api_V1_Resources(status.total), Reeve_Api_V1_Resources(status.free))
     attributes = status.attributes.joinedByName.byName
@@ -72,7 +77,9 @@ extension Reeve_Api_V1_Rack {
     }
     nodeCount = Int32(clamping: rack.nodes)
     assignedTaskCount = Int64(rack.assigned)
-    (total, free) = (Reeve_Api_V1_Resources(rack.total), Reeve_Api_V1_Resources(rack.free))
+    total = Reeve_Api_V1_Resources(rack.occupancy.total.standard)
+    free = Reeve_Api_V1_Resources(rack.occupancy.free.standard)
+    occupancy = Reeve_Api_V1_Occupancy(rack.occupancy)
   }
 }
 
@@ -82,10 +89,20 @@ extension Reeve_Api_V1_Node {
     (attributes, address) = ([:], "")
     clearUsage()
     clearData()
+    let fullest = occupancy.fullest
+    let requested = view.loads.reduce(0.0) { $0 + $1.requested.amount(of: fullest.name) }
     loads = view.loads.map { load in
       var message = Reeve_Api_V1_NodeLoad()
       (message.frameworkID, message.user) = (load.framework.text, load.user)
-      (message.taskCount, message.cpus) = (Int32(clamping: load.tasks), Double(load.cpuMillis) / 1_000)
+      message.taskCount = Int32(clamping: load.tasks)
+      message.repeatedTaskCount = Int32(clamping: load.repeatedTasks)
+      (message.cpus, message.customResources) = (
+        load.requested.amount(of: "cpus"), load.requested.customUnits
+      )
+      // An exclusive task also holds resources that it hasn't requested.
+      let weight =
+        requested > 0 ? load.requested.amount(of: fullest.name) / requested : 1 / Double(view.loads.count)
+      message.part = fullest.part * weight
       return message
     }
   }

@@ -24,7 +24,7 @@ extension Reeve_Api_V1_Role {
 }
 
 extension ResourceSet {
-  fileprivate var customUnits: [String: Double] {
+  var customUnits: [String: Double] {
     Dictionary(uniqueKeysWithValues: custom.map { ($0.name, Double($0.millis) / 1_000) })
   }
 }

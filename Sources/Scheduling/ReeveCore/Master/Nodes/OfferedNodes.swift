@@ -123,12 +123,11 @@ struct OfferedNodes: Sendable {
 
 // Sums for users.
 extension OfferedNodes {
-  /// The total and free resources of a rack's nodes in service, as last offered.
-  func sums(of rack: RackNumber) -> (total: Resources, free: Resources) {
-    nodes(of: rack).reduce(into: (total: Resources.zero, free: Resources.zero)) { sums, node in
-      guard rows[node].offer.availability.isInService else { return }
-      sums.total += rooms[node].total
-      if rows[node].offer.availability != .paused { sums.free += rows[node].offer.free.orZero }
+  /// The free resources of a rack's nodes that take tasks, as last offered.
+  func free(in rack: RackNumber) -> Resources {
+    nodes(of: rack).reduce(into: Resources.zero) { sum, node in
+      let offer = rows[node].offer
+      if offer.availability.isInService, offer.availability != .paused { sum += offer.free.orZero }
     }
   }
 

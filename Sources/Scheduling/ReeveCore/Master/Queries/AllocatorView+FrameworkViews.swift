@@ -1,5 +1,12 @@
 import ReeveModel
 
+/// The dominant shares that weights, limits and demands allow.
+struct FairShares {
+  let roles: [String: Double]
+  let frameworks: [FrameworkNumber: Double]
+  let users: [UserNumber: Double]
+}
+
 // Views of frameworks, offers and roles.
 extension AllocatorView {
   func demandViews(of number: FrameworkNumber, at now: Instant) -> [FrameworkView.DemandView] {
@@ -169,7 +176,7 @@ extension AllocatorView {
     let framework: FrameworkNumber
     let user: UserNumber
     /// The resources in use, and those that are wanted.
-    let demanded: ResourceSet
+    var demanded: ResourceSet
   }
 
   private func claimantsByRole() -> [String: [Claimant]] {
@@ -201,11 +208,32 @@ extension AllocatorView {
         Claimant(framework: number, user: cluster.state.jobs.user(of: row.job), demanded: demanded)
       )
     }
-    return claimants
+    return claimants.mapValues { $0.map(withinLimit) }
   }
 
-  /// The fair share of each role by weight, and of each framework within its role.
-  func fairDivision() -> (roles: [String: Double], frameworks: [FrameworkNumber: Double]) {
+  private func withinLimit(_ claimant: Claimant) -> Claimant {
+    guard let limit = cluster.state.limits.quota(of: cluster.state.jobs.users[claimant.user].name) else {
+      return claimant
+    }
+    var limited = claimant
+    limited.demanded = part(
+      of: claimant.demanded,
+      at: Self.shareMax(limit, for: claimant.demanded, of: cluster.total)
+    )
+    return limited
+  }
+
+  /// The part of a demand that has this dominant share.
+  private func part(of demanded: ResourceSet, at share: Double) -> ResourceSet {
+    let whole = demanded.dominantShare(of: cluster.total)
+    // The margin makes up for rounding errors, because `scaled` rounds down.
+    return share < whole ? demanded.scaled(by: share / whole * (1 + 1e-12)) : demanded
+  }
+
+  /// The fair share of each role by weight, and of the frameworks and users within the roles.
+  ///
+  /// No fair share exceeds its demand.
+  func fairDivision() -> FairShares {
     let total = cluster.total
     let claimants = claimantsByRole()
     let names = cluster.state.frameworks.roleNames
@@ -219,18 +247,16 @@ extension AllocatorView {
       )
     }
     let roleShares = FairDivision.shares(of: total, among: claims)
-    var frameworkShares: [FrameworkNumber: Double] = [:]
-    for ((name, claim), share) in zip(zip(names, claims), roleShares) {
+    let roleParts = zip(claims, roleShares).map { part(of: $0.demanded, at: $1) }
+    let unclaimed = roleParts.reduce(total, -)
+    var (byFramework, byUser) = ([FrameworkNumber: ResourceSet](), [UserNumber: ResourceSet]())
+    for (i, name) in names.enumerated() {
       let members = claimants[name, default: []]
-      guard members.contains(where: { $0.framework != .batch }) else {
-        frameworkShares[.batch, default: 0] += share
-        continue
-      }
-      let demandedShare = claim.demanded.dominantShare(of: total)
       let countsByUser = members.reduce(into: [UserNumber: Double]()) { $0[$1.user, default: 0] += 1 }
-      let parts = FairDivision.shares(
+      let shares = FairDivision.shares(
         of: total,
-        available: claim.demanded.scaled(by: demandedShare > 0 ? share / demandedShare : 0),
+        // If a role is short of GPUs, its members can still have the idle CPUs.
+        available: roleShares[i] < claims[i].shareMax - 1e-9 ? roleParts[i] + unclaimed : roleParts[i],
         among: members.map {
           let weight = cluster.state.policy.criteria.entitledShare(of: cluster.state.jobs.users[$0.user].name)
           return FairDivision.WeightedDemand(
@@ -239,14 +265,20 @@ extension AllocatorView {
           )
         }
       )
-      for (member, part) in zip(members, parts) { frameworkShares[member.framework, default: 0] += part }
+      for (member, share) in zip(members, shares) {
+        let amounts = part(of: member.demanded, at: share)
+        byFramework[member.framework, default: .zero] += amounts
+        byUser[member.user, default: .zero] += amounts
+      }
     }
-    return (
-      Dictionary(uniqueKeysWithValues: zip(names, roleShares)), frameworkShares.mapValues { min(1, $0) }
+    return FairShares(
+      roles: Dictionary(uniqueKeysWithValues: zip(names, roleShares)),
+      frameworks: byFramework.mapValues { min(1, $0.dominantShare(of: total)) },
+      users: byUser.mapValues { min(1, $0.dominantShare(of: total)) }
     )
   }
 
-  /// The dominant share at which a role reaches its limit or its demand.
+  /// The dominant share at which a role or user reaches its limit or its demand.
   private static func shareMax(_ limit: ResourceQuota, for requested: ResourceSet, of total: ResourceSet)
     -> Double
   {

@@ -171,7 +171,7 @@ extension AllocatorView {
       fitsNow: cluster.room(for: shape, on: rack).reduce(0) {
         allocator.holds.nodes[$1.node] ? $0 : min($0 + (shape.isGang ? 1 : $1.count), NodeCapacity.countMax)
       },
-      free: cluster.nodes.sums(of: rack).free
+      free: cluster.nodes.free(in: rack)
     )
   }
 

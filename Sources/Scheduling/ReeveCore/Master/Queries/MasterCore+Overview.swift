@@ -19,48 +19,13 @@ extension MasterCore {
     overview.unsuccessful = cluster.state.jobs.unsuccessful
     (overview.term, overview.leaderSince) = (cluster.state.term, leadership.since)
     overview.isStoreFull = leadership.isDiskLow
-    for i in cluster.state.registry.nodes.indices {
-      let number = NodeNumber(UInt32(i) + 1)
-      guard cluster.state.registry.has(number) else { continue }
+    for node in cluster.nodeViews {
       overview.nodes += 1
-      guard let status = cluster.racks[cluster.state.registry[number].rack].nodes[number],
-        status.state == .up, status.health.isHealthy, cluster.state.registry.drains[number] == nil
-      else { continue }
-      overview.nodesUp += 1
-      overview.total += status.total
-      overview.free += status.free
-      overview.gpuMillis = overview.gpuMillis.saturatingAdd(status.gpuMillis)
-      overview.freeGPUMillis = overview.freeGPUMillis.saturatingAdd(status.freeGPUMillis)
+      guard node.isInService else { continue }
+      if node.status.trialReason.isEmpty { overview.nodesUp += 1 }
+      overview.occupancy += node.occupancy
     }
     return overview
-  }
-
-  /// Adds the running tasks to the views of their nodes.
-  func addingLoads(to views: [NodeView]) -> [NodeView] {
-    typealias Sum = (framework: FrameworkNumber, user: UserNumber, tasks: Int, cpuMillis: Int64)
-    let state = cluster.state
-    var sums = [[Sum]](repeating: [], count: state.registry.nodes.count + 1)
-    for (_, attempt) in state.attemptsOnNodes where attempt.hasStarted && attempt.node.index < sums.count {
-      let (framework, user) = (state.jobs[attempt.job].framework, state.jobs.user(of: attempt.job))
-      let node = attempt.node.index
-      let i = sums[node].firstIndex { $0.framework == framework && $0.user == user } ?? sums[node].count
-      if i == sums[node].count { sums[node].append((framework, user, 0, 0)) }
-      sums[node][i].tasks += 1
-      sums[node][i].cpuMillis += state.templates[attempt.template.index].resources.cpuMillis
-    }
-    return views.map { view in
-      var view = view
-      view.loads = sums[view.status.number.index].sorted { ($0.framework, $0.user) < ($1.framework, $1.user) }
-        .map {
-          NodeView.Load(
-            framework: state.frameworks[$0.framework].info.id,
-            user: state.jobs.users[$0.user].name,
-            tasks: $0.tasks,
-            cpuMillis: $0.cpuMillis
-          )
-        }
-      return view
-    }
   }
 
   func frameworkViews(at now: Instant) -> [FrameworkView] {

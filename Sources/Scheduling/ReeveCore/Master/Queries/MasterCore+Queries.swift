@@ -9,8 +9,8 @@ extension MasterCore {
     case .queue(let limit): listQueue(limit)
     case .nodes: .nodes(nodeViews(withImages: false))
     case .images: .nodes(nodeViews(withImages: true))
-    case .nodeLoads: .nodes(addingLoads(to: nodeViews(withImages: false)))
-    case .racks: .racks(cluster.state.registry.rackList.map(view))
+    case .nodeLoads: .nodes(cluster.addingLoads(to: nodeViews(withImages: false)))
+    case .racks: .racks(cluster.rackViews)
     case .policy: .policy(cluster.state.policy)
     case .explain(let selector): explain(selector, at: now)
     case .explainTask(let task) where cluster.state.state(of: task) == nil:
@@ -284,42 +284,11 @@ extension MasterCore {
 
   private func nodeViews(withImages: Bool) -> [NodeView] {
     let allocation = allocation
-    return cluster.state.registry.nodes.indices.compactMap { i in
-      let number = NodeNumber(UInt32(i) + 1)
-      guard cluster.state.registry.has(number) else { return nil }
-      let node = cluster.state.registry[number]
-      let reportedStatus = cluster.racks[node.rack].nodes[number]
-      var status =
-        reportedStatus ?? NodeStatus(number: number, name: node.name, state: node.isLost ? .lost : .unknown)
-      if !withImages { status.images = nil }
-      var view = NodeView(
-        status: status,
-        rack: cluster.state.registry[node.rack].name,
-        drain: cluster.state.registry.drains[number]
-      )
-      view.plannedFor = allocation.plannedOwner(of: number)
+    return cluster.nodeViews.map { view in
+      var view = view
+      if !withImages { view.status.images = nil }
+      view.plannedFor = allocation.plannedOwner(of: view.status.number)
       return view
     }
-  }
-
-  private func view(of rack: RackNumber) -> RackView {
-    let rackEntry = cluster.state.registry[rack]
-    let row = cluster.racks[rack]
-    // The entry counts only the gangs that begin in the rack.
-    let otherGangs = cluster.state.gangs.count { task, gang in
-      cluster.state.active[task]?.rack != rack
-        && gang.members.contains { cluster.state.registry[$0.node].rack == rack }
-    }
-    return RackView(
-      number: rack,
-      name: rackEntry.name,
-      state: row.isSynchronized ? .connected : row.session != nil ? .recovering : .away,
-      address: row.address,
-      nodes: rackEntry.nodeCount,
-      total: cluster.nodes.sums(of: rack).total,
-      free: cluster.nodes.sums(of: rack).free,
-      assigned: rackEntry.waitingCount + rackEntry.runningCount + otherGangs,
-      generation: rackEntry.generation
-    )
   }
 }

@@ -125,18 +125,6 @@ package struct ReadyQueue: Sendable {
     }
   }
 
-  /// The weight of each user with use or ready tasks. Each role divides its weight among such users.
-  var weightsThroughRoles: [UserNumber: Double] {
-    let active = shares.accounts.enumerated().filter { index, account in
-      account.user != UserNumber(0) && (account.hasUse || queueOf[index].map { !queues[$0].isEmpty } ?? false)
-    }.map { $0.element }
-    let sums = active.reduce(into: [Int: Double]()) { $0[$1.role, default: 0] += $1.standing.weight }
-    return active.reduce(into: [:]) { weights, account in
-      let part = account.standing.weight / (sums[account.role] ?? 1)
-      weights[account.user, default: 0] += shares.roles[account.role].role.weight * part
-    }
-  }
-
   func hasOwnQueue(_ user: UserNumber) -> Bool {
     shares.accounts(of: user).contains { account in queueOf[account].map { !queues[$0].isEmpty } ?? false }
   }

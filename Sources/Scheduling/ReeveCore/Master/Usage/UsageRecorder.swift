@@ -51,19 +51,10 @@ struct UsageRecorder: Sendable {
   func isSampleDue(at now: Instant) -> Bool { roleShares.isDue(at: now) }
 
   /// Records the shares of roles, frameworks and users.
-  /// - Parameters:
-  ///   - cluster: the resources, and the use of all frameworks.
-  ///   - frameworks: the offers, which count as use.
-  ///   - fairShares: the fair share of each role and framework.
-  ///   - users: the shares of users.
-  ///   - now: current time.
-  mutating func sample(
-    _ cluster: Cluster,
-    _ frameworks: FrameworkSessions,
-    fairShares: (roles: [String: Double], frameworks: [FrameworkNumber: Double]),
-    users: [String: UserView],
-    at now: Instant
-  ) {
+  mutating func sample(_ allocation: AllocatorView, at now: Instant) {
+    let (cluster, frameworks, fairShares) = (
+      allocation.cluster, allocation.frameworks, allocation.fairDivision()
+    )
     let total = cluster.total
     var roles: [String: SharePair] = [:]
     for name in cluster.state.frameworks.roleNames {
@@ -81,7 +72,7 @@ struct UsageRecorder: Sendable {
       )
     }
     frameworkShares.recordShares(shares, at: now)
-    userShares.recordShares(users.mapValues { $0.now }, at: now)
+    userShares.recordShares(allocation.competingUsers(fairShares).mapValues { $0.now }, at: now)
   }
 
   func history(ofRole name: String, at now: Instant) -> ShareHistory {
@@ -97,40 +88,38 @@ struct UsageRecorder: Sendable {
   }
 }
 
-extension MasterCore {
-  /// The users whose tasks hold resources or wait for their turn. The fair share divides their total use by weight.
-  func competingUsers() -> [String: UserView] {
-    var users: [(name: String, used: ResourceSet, weight: Double)] = []
-    var (sum, weights) = (ResourceSet.zero, 0.0)
-    let partsByUser = queue.ready.weightsThroughRoles
-    for number in cluster.state.jobs.users.all {
-      let user = cluster.state.jobs.users[number]
-      guard user.used != .zero || user.pendingCount > 0 && queue.ready.hasOwnQueue(number) else { continue }
-      let used = cluster.chargedUse(of: number)
-      let weight = partsByUser[number] ?? 0
-      users.append((name: user.name, used: used, weight: weight))
-      sum += used
-      weights += weight
+extension AllocatorView {
+  /// The users whose tasks hold resources or wait for their turn.
+  func competingUsers(_ fairShares: FairShares) -> [String: UserView] {
+    let (users, total) = (cluster.state.jobs.users, cluster.total)
+    let competing = users.all.filter {
+      users[$0].used != .zero || users[$0].pendingCount > 0 && queue.ready.hasOwnQueue($0)
     }
-    let total = cluster.total
-    var views: [String: UserView] = [:]
-    for user in users {
-      var used = user.used
-      // Tasks in the backlogs of racks count as use, so the sum can exceed the cluster.
-      used.standard = Resources(
-        cpuMillis: Self.scaled(
-          used.standard.cpuMillis,
-          from: sum.standard.cpuMillis,
-          to: total.standard.cpuMillis
-        ),
-        memory: Self.scaled(used.standard.memory, from: sum.standard.memory, to: total.standard.memory),
-        disk: Self.scaled(used.standard.disk, from: sum.standard.disk, to: total.standard.disk)
+    // Tasks in the backlogs of racks count as use, so the sum can exceed the cluster. The excess is taken from
+    // the users above their fair share.
+    func isAbove(_ user: UserNumber) -> Bool {
+      cluster.chargedUse(of: user).dominantShare(of: total) > fairShares.users[user] ?? 0
+    }
+    var (sum, rest) = (Resources.zero, total.standard)
+    for user in competing {
+      let used = cluster.chargedUse(of: user).standard
+      if isAbove(user) { sum += used } else { rest -= used }
+    }
+    return competing.reduce(into: [:]) { views, user in
+      var used = cluster.chargedUse(of: user)
+      if isAbove(user) {
+        used.standard = Resources(
+          cpuMillis: Self.scaled(used.standard.cpuMillis, from: sum.cpuMillis, to: rest.cpuMillis),
+          memory: Self.scaled(used.standard.memory, from: sum.memory, to: rest.memory),
+          disk: Self.scaled(used.standard.disk, from: sum.disk, to: rest.disk)
+        )
+      }
+      let pair = SharePair(
+        share: min(1, used.dominantShare(of: total)),
+        fairShare: fairShares.users[user] ?? 0
       )
-      var pair = SharePair(share: min(1, used.dominantShare(of: total)))
-      if weights > 0 { pair.fairShare = min(1, sum.dominantShare(of: total)) * user.weight / weights }
-      views[user.name] = UserView(name: user.name, used: used, now: pair)
+      views[users[user].name] = UserView(name: users[user].name, used: used, now: pair)
     }
-    return views
   }
 
   private static func scaled(_ amount: Int64, from sum: Int64, to total: Int64) -> Int64 {

@@ -60,12 +60,14 @@ extension NodeTable {
       address: row.address,
       attributes: constraints.attributes(of: node),
       health: row.health,
-      trialReason: row.state == .lost ? row.lostBecause : row.trialReason,
+      trialReason: row.state == .lost ? row.loss.reason : row.trialReason,
       units: row.units,
       unitsFree: row.state == .lost
         ? [] : row.units.map { CustomResourceAmount($0.name, rooms[node].idleUnits(of: $0.name)) }
     )
-    if row.state != .lost {
+    if row.state == .lost {
+      status.silentSince = row.loss.silentSince
+    } else {
       status.gpuRemainders = rooms[node].claimed.sharedGPUs.map { max(0, 1_000 - $0.usedMillis) }
     }
     status.total.disk = row.diskBytes

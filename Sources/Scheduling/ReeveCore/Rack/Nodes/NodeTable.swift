@@ -59,7 +59,7 @@ package struct NodeTable: Sendable {
     /// Why the node is excluded.
     package internal(set) var trialReason = ""
     /// Why the node was last lost.
-    package fileprivate(set) var lostBecause = ""
+    package fileprivate(set) var loss = (reason: "", silentSince: WallTime.none)
     /// Number of attempts on the node, including those that wait there for resources.
     package var running = 0
     /// Rate at which attempts end.
@@ -223,9 +223,9 @@ package struct NodeTable: Sendable {
 
   package mutating func suspect(_ node: Int) { setLiveness(.suspect, node) }
 
-  package mutating func lose(_ node: Int, because reason: String) {
+  package mutating func lose(_ node: Int, because reason: String, silentSince: WallTime) {
     rows[node].isConnected = false
-    rows[node].lostBecause = reason
+    rows[node].loss = (reason, silentSince)
     setLiveness(.lost, node)
   }
 

@@ -13,29 +13,33 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n!reeve_scheduler/_api/common.proto\x12\x13reeve_scheduler.api\"C\n\tResources\x12\x0c\n\x04\x63pus\x18\x01 \x01(\x01\x12\x14\n\x0cmemory_bytes\x18\x02 \x01(\x03\x12\x12\n\ndisk_bytes\x18\x03 \x01(\x03\"@\n\nConstraint\x12\x11\n\tattribute\x18\x01 \x01(\t\x12\x0e\n\x06values\x18\x02 \x03(\t\x12\x0f\n\x07negated\x18\x03 \x01(\x08\":\n\x05Mount\x12\x0e\n\x06source\x18\x01 \x01(\t\x12\x0e\n\x06target\x18\x02 \x01(\t\x12\x11\n\tread_only\x18\x03 \x01(\x08\"\xd2\x02\n\x08UsageSum\x12\x13\n\x0brun_seconds\x18\x01 \x01(\x01\x12\x1d\n\x15requested_cpu_seconds\x18\x02 \x01(\x01\x12\x18\n\x10used_cpu_seconds\x18\x03 \x01(\x01\x12\x1a\n\x12wasted_cpu_seconds\x18\x04 \x01(\x01\x12%\n\x1drequested_memory_byte_seconds\x18\x05 \x01(\x01\x12 \n\x18used_memory_byte_seconds\x18\x06 \x01(\x01\x12\"\n\x1awasted_memory_byte_seconds\x18\x07 \x01(\x01\x12\x1d\n\x15requested_gpu_seconds\x18\x08 \x01(\x01\x12\x1a\n\x12wasted_gpu_seconds\x18\t \x01(\x01\x12\x19\n\x10used_gpu_seconds\x18\xb4\x01 \x01(\x01\x12\x19\n\x10idle_gpu_seconds\x18\xb5\x01 \x01(\x01\"3\n\x08GpuUsage\x12\x0c\n\x04load\x18\x01 \x01(\x01\x12\x19\n\x11peak_memory_bytes\x18\x02 \x01(\x03*c\n\rPlacementRule\x12\x1e\n\x1aPLACEMENT_RULE_UNSPECIFIED\x10\x00\x12\x17\n\x13PLACEMENT_RULE_PACK\x10\x01\x12\x19\n\x15PLACEMENT_RULE_SPREAD\x10\x02*\xd6\x05\n\rFailureReason\x12\x1e\n\x1a\x46\x41ILURE_REASON_UNSPECIFIED\x10\x00\x12\x1c\n\x18\x46\x41ILURE_REASON_EXIT_CODE\x10\x01\x12\x19\n\x15\x46\x41ILURE_REASON_SIGNAL\x10\x02\x12\x1c\n\x18\x46\x41ILURE_REASON_TIMED_OUT\x10\x03\x12 \n\x1c\x46\x41ILURE_REASON_OUT_OF_MEMORY\x10\x04\x12\x1e\n\x1a\x46\x41ILURE_REASON_OUT_OF_DISK\x10\x05\x12\"\n\x1e\x46\x41ILURE_REASON_COULD_NOT_START\x10\x06\x12\x1c\n\x18\x46\x41ILURE_REASON_NODE_LOST\x10\x07\x12$\n FAILURE_REASON_DEPENDENCY_FAILED\x10\x08\x12\x1c\n\x18\x46\x41ILURE_REASON_CANCELLED\x10\t\x12\x1f\n\x1b\x46\x41ILURE_REASON_EXIT_UNKNOWN\x10\n\x12\x1e\n\x1a\x46\x41ILURE_REASON_JOB_STOPPED\x10\x0b\x12\x1d\n\x19\x46\x41ILURE_REASON_NOT_NEEDED\x10\x0c\x12\x1c\n\x18\x46\x41ILURE_REASON_PREEMPTED\x10\r\x12\x1e\n\x1a\x46\x41ILURE_REASON_INTERRUPTED\x10\x0e\x12\x1f\n\x1b\x46\x41ILURE_REASON_GANG_STOPPED\x10\x0f\x12\x1b\n\x17\x46\x41ILURE_REASON_REQUEUED\x10\x10\x12\x1f\n\x1b\x46\x41ILURE_REASON_DATA_MISSING\x10\x14\x12#\n\x1f\x46\x41ILURE_REASON_DATA_UNAVAILABLE\x10\x15\x12 \n\x1c\x46\x41ILURE_REASON_INPUT_CHANGED\x10\x16\x12 \n\x1c\x46\x41ILURE_REASON_IMAGE_MISSING\x10\x1e\x12 \n\x1c\x46\x41ILURE_REASON_DRIVER_FAILED\x10\x1f*Y\n\x0bNetworkMode\x12\x1c\n\x18NETWORK_MODE_UNSPECIFIED\x10\x00\x12\x15\n\x11NETWORK_MODE_HOST\x10\x01\x12\x15\n\x11NETWORK_MODE_NONE\x10\x02*q\n\nPullPolicy\x12\x1b\n\x17PULL_POLICY_UNSPECIFIED\x10\x00\x12\x17\n\x13PULL_POLICY_MISSING\x10\x01\x12\x16\n\x12PULL_POLICY_ALWAYS\x10\x02\x12\x15\n\x11PULL_POLICY_NEVER\x10\x03\x62\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n!reeve_scheduler/_api/common.proto\x12\x13reeve_scheduler.api\"C\n\tResources\x12\x0c\n\x04\x63pus\x18\x01 \x01(\x01\x12\x14\n\x0cmemory_bytes\x18\x02 \x01(\x03\x12\x12\n\ndisk_bytes\x18\x03 \x01(\x03\"y\n\tOccupancy\x12\x36\n\tresources\x18\x01 \x03(\x0b\x32#.reeve_scheduler.api.ReservedAmount\x12\x34\n\x07\x66ullest\x18\x02 \x01(\x0b\x32#.reeve_scheduler.api.ReservedAmount\"?\n\x0eReservedAmount\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05total\x18\x02 \x01(\x01\x12\x10\n\x08reserved\x18\x03 \x01(\x01\"@\n\nConstraint\x12\x11\n\tattribute\x18\x01 \x01(\t\x12\x0e\n\x06values\x18\x02 \x03(\t\x12\x0f\n\x07negated\x18\x03 \x01(\x08\":\n\x05Mount\x12\x0e\n\x06source\x18\x01 \x01(\t\x12\x0e\n\x06target\x18\x02 \x01(\t\x12\x11\n\tread_only\x18\x03 \x01(\x08\"\xd2\x02\n\x08UsageSum\x12\x13\n\x0brun_seconds\x18\x01 \x01(\x01\x12\x1d\n\x15requested_cpu_seconds\x18\x02 \x01(\x01\x12\x18\n\x10used_cpu_seconds\x18\x03 \x01(\x01\x12\x1a\n\x12wasted_cpu_seconds\x18\x04 \x01(\x01\x12%\n\x1drequested_memory_byte_seconds\x18\x05 \x01(\x01\x12 \n\x18used_memory_byte_seconds\x18\x06 \x01(\x01\x12\"\n\x1awasted_memory_byte_seconds\x18\x07 \x01(\x01\x12\x1d\n\x15requested_gpu_seconds\x18\x08 \x01(\x01\x12\x1a\n\x12wasted_gpu_seconds\x18\t \x01(\x01\x12\x19\n\x10used_gpu_seconds\x18\xb4\x01 \x01(\x01\x12\x19\n\x10idle_gpu_seconds\x18\xb5\x01 \x01(\x01\"3\n\x08GpuUsage\x12\x0c\n\x04load\x18\x01 \x01(\x01\x12\x19\n\x11peak_memory_bytes\x18\x02 \x01(\x03*c\n\rPlacementRule\x12\x1e\n\x1aPLACEMENT_RULE_UNSPECIFIED\x10\x00\x12\x17\n\x13PLACEMENT_RULE_PACK\x10\x01\x12\x19\n\x15PLACEMENT_RULE_SPREAD\x10\x02*\xd6\x05\n\rFailureReason\x12\x1e\n\x1a\x46\x41ILURE_REASON_UNSPECIFIED\x10\x00\x12\x1c\n\x18\x46\x41ILURE_REASON_EXIT_CODE\x10\x01\x12\x19\n\x15\x46\x41ILURE_REASON_SIGNAL\x10\x02\x12\x1c\n\x18\x46\x41ILURE_REASON_TIMED_OUT\x10\x03\x12 \n\x1c\x46\x41ILURE_REASON_OUT_OF_MEMORY\x10\x04\x12\x1e\n\x1a\x46\x41ILURE_REASON_OUT_OF_DISK\x10\x05\x12\"\n\x1e\x46\x41ILURE_REASON_COULD_NOT_START\x10\x06\x12\x1c\n\x18\x46\x41ILURE_REASON_NODE_LOST\x10\x07\x12$\n FAILURE_REASON_DEPENDENCY_FAILED\x10\x08\x12\x1c\n\x18\x46\x41ILURE_REASON_CANCELLED\x10\t\x12\x1f\n\x1b\x46\x41ILURE_REASON_EXIT_UNKNOWN\x10\n\x12\x1e\n\x1a\x46\x41ILURE_REASON_JOB_STOPPED\x10\x0b\x12\x1d\n\x19\x46\x41ILURE_REASON_NOT_NEEDED\x10\x0c\x12\x1c\n\x18\x46\x41ILURE_REASON_PREEMPTED\x10\r\x12\x1e\n\x1a\x46\x41ILURE_REASON_INTERRUPTED\x10\x0e\x12\x1f\n\x1b\x46\x41ILURE_REASON_GANG_STOPPED\x10\x0f\x12\x1b\n\x17\x46\x41ILURE_REASON_REQUEUED\x10\x10\x12\x1f\n\x1b\x46\x41ILURE_REASON_DATA_MISSING\x10\x14\x12#\n\x1f\x46\x41ILURE_REASON_DATA_UNAVAILABLE\x10\x15\x12 \n\x1c\x46\x41ILURE_REASON_INPUT_CHANGED\x10\x16\x12 \n\x1c\x46\x41ILURE_REASON_IMAGE_MISSING\x10\x1e\x12 \n\x1c\x46\x41ILURE_REASON_DRIVER_FAILED\x10\x1f*Y\n\x0bNetworkMode\x12\x1c\n\x18NETWORK_MODE_UNSPECIFIED\x10\x00\x12\x15\n\x11NETWORK_MODE_HOST\x10\x01\x12\x15\n\x11NETWORK_MODE_NONE\x10\x02*q\n\nPullPolicy\x12\x1b\n\x17PULL_POLICY_UNSPECIFIED\x10\x00\x12\x17\n\x13PULL_POLICY_MISSING\x10\x01\x12\x16\n\x12PULL_POLICY_ALWAYS\x10\x02\x12\x15\n\x11PULL_POLICY_NEVER\x10\x03\x62\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'reeve_scheduler._api.common_pb2', globals())
 if _descriptor._USE_C_DESCRIPTORS == False:
 
   DESCRIPTOR._options = None
-  _PLACEMENTRULE._serialized_start=647
-  _PLACEMENTRULE._serialized_end=746
-  _FAILUREREASON._serialized_start=749
-  _FAILUREREASON._serialized_end=1475
-  _NETWORKMODE._serialized_start=1477
-  _NETWORKMODE._serialized_end=1566
-  _PULLPOLICY._serialized_start=1568
-  _PULLPOLICY._serialized_end=1681
+  _PLACEMENTRULE._serialized_start=835
+  _PLACEMENTRULE._serialized_end=934
+  _FAILUREREASON._serialized_start=937
+  _FAILUREREASON._serialized_end=1663
+  _NETWORKMODE._serialized_start=1665
+  _NETWORKMODE._serialized_end=1754
+  _PULLPOLICY._serialized_start=1756
+  _PULLPOLICY._serialized_end=1869
   _RESOURCES._serialized_start=58
   _RESOURCES._serialized_end=125
-  _CONSTRAINT._serialized_start=127
-  _CONSTRAINT._serialized_end=191
-  _MOUNT._serialized_start=193
-  _MOUNT._serialized_end=251
-  _USAGESUM._serialized_start=254
-  _USAGESUM._serialized_end=592
-  _GPUUSAGE._serialized_start=594
-  _GPUUSAGE._serialized_end=645
+  _OCCUPANCY._serialized_start=127
+  _OCCUPANCY._serialized_end=248
+  _RESERVEDAMOUNT._serialized_start=250
+  _RESERVEDAMOUNT._serialized_end=313
+  _CONSTRAINT._serialized_start=315
+  _CONSTRAINT._serialized_end=379
+  _MOUNT._serialized_start=381
+  _MOUNT._serialized_end=439
+  _USAGESUM._serialized_start=442
+  _USAGESUM._serialized_end=780
+  _GPUUSAGE._serialized_start=782
+  _GPUUSAGE._serialized_end=833
 # @@protoc_insertion_point(module_scope)

@@ -2,7 +2,7 @@ from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
-from typing import ClassVar as _ClassVar, Iterable as _Iterable, Optional as _Optional
+from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 FAILURE_REASON_CANCELLED: FailureReason
@@ -65,6 +65,24 @@ class Mount(_message.Message):
     source: str
     target: str
     def __init__(self, source: _Optional[str] = ..., target: _Optional[str] = ..., read_only: bool = ...) -> None: ...
+
+class Occupancy(_message.Message):
+    __slots__ = ["fullest", "resources"]
+    FULLEST_FIELD_NUMBER: _ClassVar[int]
+    RESOURCES_FIELD_NUMBER: _ClassVar[int]
+    fullest: ReservedAmount
+    resources: _containers.RepeatedCompositeFieldContainer[ReservedAmount]
+    def __init__(self, resources: _Optional[_Iterable[_Union[ReservedAmount, _Mapping]]] = ..., fullest: _Optional[_Union[ReservedAmount, _Mapping]] = ...) -> None: ...
+
+class ReservedAmount(_message.Message):
+    __slots__ = ["name", "reserved", "total"]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    RESERVED_FIELD_NUMBER: _ClassVar[int]
+    TOTAL_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    reserved: float
+    total: float
+    def __init__(self, name: _Optional[str] = ..., total: _Optional[float] = ..., reserved: _Optional[float] = ...) -> None: ...
 
 class Resources(_message.Message):
     __slots__ = ["cpus", "disk_bytes", "memory_bytes"]

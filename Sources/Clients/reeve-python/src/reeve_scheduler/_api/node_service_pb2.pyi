@@ -231,7 +231,7 @@ class MoveRackResponse(_message.Message):
     def __init__(self, moved: bool = ...) -> None: ...
 
 class Node(_message.Message):
-    __slots__ = ["address", "attributes", "custom_resources", "data", "drain_deadline_time", "drained", "free", "free_custom_resources", "free_gpus", "loads", "name", "planned_for", "problem", "rack", "running_task_count", "state", "total", "usage"]
+    __slots__ = ["address", "attributes", "custom_resources", "data", "drain_deadline_time", "drained", "free", "free_custom_resources", "free_gpus", "loads", "name", "occupancy", "planned_for", "problem", "rack", "running_task_count", "state", "total", "usage"]
     class AttributesEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -264,6 +264,7 @@ class Node(_message.Message):
     FREE_GPUS_FIELD_NUMBER: _ClassVar[int]
     LOADS_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
+    OCCUPANCY_FIELD_NUMBER: _ClassVar[int]
     PLANNED_FOR_FIELD_NUMBER: _ClassVar[int]
     PROBLEM_FIELD_NUMBER: _ClassVar[int]
     RACK_FIELD_NUMBER: _ClassVar[int]
@@ -282,6 +283,7 @@ class Node(_message.Message):
     free_gpus: float
     loads: _containers.RepeatedCompositeFieldContainer[NodeLoad]
     name: str
+    occupancy: _common_pb2.Occupancy
     planned_for: str
     problem: str
     rack: str
@@ -289,7 +291,7 @@ class Node(_message.Message):
     state: NodeState
     total: _common_pb2.Resources
     usage: NodeUsage
-    def __init__(self, name: _Optional[str] = ..., rack: _Optional[str] = ..., state: _Optional[_Union[NodeState, str]] = ..., problem: _Optional[str] = ..., drained: bool = ..., drain_deadline_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., running_task_count: _Optional[int] = ..., total: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., attributes: _Optional[_Mapping[str, str]] = ..., address: _Optional[str] = ..., usage: _Optional[_Union[NodeUsage, _Mapping]] = ..., data: _Optional[_Union[NodeDataStats, _Mapping]] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., free_custom_resources: _Optional[_Mapping[str, int]] = ..., free_gpus: _Optional[float] = ..., loads: _Optional[_Iterable[_Union[NodeLoad, _Mapping]]] = ..., planned_for: _Optional[str] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., rack: _Optional[str] = ..., state: _Optional[_Union[NodeState, str]] = ..., problem: _Optional[str] = ..., drained: bool = ..., drain_deadline_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., running_task_count: _Optional[int] = ..., total: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., attributes: _Optional[_Mapping[str, str]] = ..., address: _Optional[str] = ..., usage: _Optional[_Union[NodeUsage, _Mapping]] = ..., data: _Optional[_Union[NodeDataStats, _Mapping]] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., free_custom_resources: _Optional[_Mapping[str, int]] = ..., free_gpus: _Optional[float] = ..., loads: _Optional[_Iterable[_Union[NodeLoad, _Mapping]]] = ..., planned_for: _Optional[str] = ..., occupancy: _Optional[_Union[_common_pb2.Occupancy, _Mapping]] = ...) -> None: ...
 
 class NodeDataStats(_message.Message):
     __slots__ = ["cached_bytes", "fetched_bytes", "file_count", "local_bytes", "served_bytes", "stored_bytes"]
@@ -308,16 +310,29 @@ class NodeDataStats(_message.Message):
     def __init__(self, file_count: _Optional[int] = ..., stored_bytes: _Optional[int] = ..., cached_bytes: _Optional[int] = ..., local_bytes: _Optional[int] = ..., fetched_bytes: _Optional[int] = ..., served_bytes: _Optional[int] = ...) -> None: ...
 
 class NodeLoad(_message.Message):
-    __slots__ = ["cpus", "framework_id", "task_count", "user"]
+    __slots__ = ["cpus", "custom_resources", "framework_id", "part", "repeated_task_count", "task_count", "user"]
+    class CustomResourcesEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: float
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[float] = ...) -> None: ...
     CPUS_FIELD_NUMBER: _ClassVar[int]
+    CUSTOM_RESOURCES_FIELD_NUMBER: _ClassVar[int]
     FRAMEWORK_ID_FIELD_NUMBER: _ClassVar[int]
+    PART_FIELD_NUMBER: _ClassVar[int]
+    REPEATED_TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
     TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
     USER_FIELD_NUMBER: _ClassVar[int]
     cpus: float
+    custom_resources: _containers.ScalarMap[str, float]
     framework_id: str
+    part: float
+    repeated_task_count: int
     task_count: int
     user: str
-    def __init__(self, framework_id: _Optional[str] = ..., user: _Optional[str] = ..., task_count: _Optional[int] = ..., cpus: _Optional[float] = ...) -> None: ...
+    def __init__(self, framework_id: _Optional[str] = ..., user: _Optional[str] = ..., task_count: _Optional[int] = ..., cpus: _Optional[float] = ..., custom_resources: _Optional[_Mapping[str, float]] = ..., part: _Optional[float] = ..., repeated_task_count: _Optional[int] = ...) -> None: ...
 
 class NodeUsage(_message.Message):
     __slots__ = ["cpu_pressure", "cpus", "disk_available_bytes", "io_pressure", "load", "memory_bytes", "memory_pressure", "receive_byte_rate", "send_byte_rate"]
@@ -342,13 +357,14 @@ class NodeUsage(_message.Message):
     def __init__(self, cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., disk_available_bytes: _Optional[int] = ..., load: _Optional[float] = ..., cpu_pressure: _Optional[float] = ..., memory_pressure: _Optional[float] = ..., io_pressure: _Optional[float] = ..., receive_byte_rate: _Optional[int] = ..., send_byte_rate: _Optional[int] = ...) -> None: ...
 
 class Rack(_message.Message):
-    __slots__ = ["address", "assigned_task_count", "free", "generation", "name", "node_count", "state", "total"]
+    __slots__ = ["address", "assigned_task_count", "free", "generation", "name", "node_count", "occupancy", "state", "total"]
     ADDRESS_FIELD_NUMBER: _ClassVar[int]
     ASSIGNED_TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
     FREE_FIELD_NUMBER: _ClassVar[int]
     GENERATION_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     NODE_COUNT_FIELD_NUMBER: _ClassVar[int]
+    OCCUPANCY_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     TOTAL_FIELD_NUMBER: _ClassVar[int]
     address: str
@@ -357,9 +373,10 @@ class Rack(_message.Message):
     generation: str
     name: str
     node_count: int
+    occupancy: _common_pb2.Occupancy
     state: RackState
     total: _common_pb2.Resources
-    def __init__(self, name: _Optional[str] = ..., state: _Optional[_Union[RackState, str]] = ..., node_count: _Optional[int] = ..., assigned_task_count: _Optional[int] = ..., total: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., address: _Optional[str] = ..., generation: _Optional[str] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., state: _Optional[_Union[RackState, str]] = ..., node_count: _Optional[int] = ..., assigned_task_count: _Optional[int] = ..., total: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., address: _Optional[str] = ..., generation: _Optional[str] = ..., occupancy: _Optional[_Union[_common_pb2.Occupancy, _Mapping]] = ...) -> None: ...
 
 class RemoveNodeRequest(_message.Message):
     __slots__ = ["node"]
