@@ -24,6 +24,22 @@ export function count(number, noun) {
   return noun ? `${text} ${noun}${number === 1 ? '' : 's'}` : text;
 }
 
+const nouns = new Map([['cpus', 'CPUs'], ['gpu', 'GPUs'], ['memory', 'Memory'], ['disk', 'Disk']]);
+const isSize = (name) => name === 'memory' || name === 'disk';
+
+export const resourceTitle = (name) => nouns.get(name) ?? name;
+export const resourceNoun = (name) => (isSize(name) ? name : resourceTitle(name));
+
+// Formats one resource of an `occupancy`: "31 of 32".
+export const reservedText = ({ name, reserved, total }) =>
+  [reserved, total].map((amount) => (isSize(name) ? size(amount) : count(amount))).join(' of ');
+
+// Formats custom resources: ["2 GPUs", "1 fpga"].
+export function customTexts(amounts) {
+  const text = ([name, amount]) => (name === 'gpu' ? count(amount, 'GPU') : `${count(amount)} ${name}`);
+  return Object.entries(amounts).filter(([, amount]) => amount).sort().map(text);
+}
+
 export const sum = (items, valueOf) => items.reduce((total, item) => total + valueOf(item), 0);
 
 export function percent(part, whole) {

@@ -1,6 +1,6 @@
 // One live picture of the cluster: frameworks or users, masters, rack schedulers, racks and nodes.
 
-import { count, decimal, percent, sum } from './amounts.js';
+import { count, customTexts, percent, sum } from './amounts.js';
 import { path } from './api.js';
 import { draw, h, link, named, tabs, time } from './dom.js';
 import { Hierarchy } from './hierarchy.js';
@@ -12,7 +12,7 @@ export default async function show(page) {
   page.title('Cluster');
   page.same('reeve masters; reeve racks; reeve nodes', 'ListNodes', { loads: true });
   const [head, top, hierarchy] = [h('div.title'), h('div'), new Hierarchy()];
-  const note = h('p.quiet', "Racks and nodes show their reserved CPUs. Point at a node to see its tasks' owners.");
+  const note = h('p.quiet', "Racks and nodes show their fullest resource. Point at a node to see its tasks' owners.");
   page.element.append(head, h('div.hierarchy', top, hierarchy.element), note);
   page.watch();
   // The name of the owner of each colour.
@@ -63,26 +63,31 @@ function ownersOf(nodes, nameOf, frameworks) {
   const loads = Map.groupBy(nodes.flatMap((node) => node.loads), nameOf);
   for (const name of new Set([...owners.keys(), ...loads.keys()])) {
     const total = (field) => sum(loads.get(name) ?? [], (load) => load[field]);
-    owners.set(name, { ...owners.get(name), name, tasks: total('taskCount'), cpus: total('cpus') });
+    const custom = Object.create(null);
+    for (const [resource, amount] of (loads.get(name) ?? []).flatMap((load) => Object.entries(load.customResources))) {
+      custom[resource] = (custom[resource] ?? 0) + amount;
+    }
+    const tasks = total('taskCount') - total('repeatedTaskCount');
+    owners.set(name, { ...owners.get(name), name, tasks, cpus: total('cpus'), custom, part: total('part') });
   }
   return owners;
 }
 
 // The largest owners get a colour, and keep the one that they had.
 function assignColours(before, owners) {
-  const largest = [...owners.values()].sort((a, b) => b.cpus - a.cpus).slice(0, colourCount).map(({ name }) => name);
+  const largest = [...owners.values()].sort((a, b) => b.part - a.part).slice(0, colourCount).map(({ name }) => name);
   const added = largest.filter((name) => !before.includes(name)).sort();
   return Array.from({ length: colourCount }, (_, i) => (largest.includes(before[i]) ? before[i] : added.shift()));
 }
 
-function ownerCard({ name, tasks, cpus, framework }, kind, colour) {
+function ownerCard({ name, tasks, cpus, custom, framework }, kind, colour) {
   const { actual, fair } = framework?.share ?? {};
   const share = framework?.connected ? `share ${percent(actual, 1)}, fair ${percent(fair, 1)}` : 'disconnected';
   return h(
     'li.card',
     { key: name, style: { '--owner': colour } },
     h('div', h('b', link(name, 'shares', { [kind]: name })), ' ', h('small', framework && !framework.jobId ? 'job queue' : kind)),
-    h('div', `${count(tasks, 'task')} · ${decimal(cpus)} ${cpus === 1 ? 'CPU' : 'CPUs'}`),
+    h('div', [count(tasks, 'task'), count(cpus, 'CPU'), ...customTexts(custom)].join(' · ')),
     framework && h('small', share),
   );
 }

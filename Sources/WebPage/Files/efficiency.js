@@ -1,6 +1,6 @@
 // Compares the resources that each step of a job requested and used.
 
-import { count, decimal, percent, size, span } from './amounts.js';
+import { count, customTexts, decimal, percent, size, span } from './amounts.js';
 import { draw, h, named, sortsBy, table } from './dom.js';
 import { meter } from './figure.js';
 
@@ -12,20 +12,30 @@ export function efficiencyOf(page, jobId) {
   const refresh = async () => {
     const { steps } = await page.call('GetJobUsage', { jobId });
     if (!steps.length) return draw(element, h('p.quiet', 'The usage appears when a task has run and ended.'));
-    const heads = ['Step', 'CPUs', 'Memory, 95th percentile', '#Peak memory', '#Tasks', '#Median', '#Longest'];
-    draw(element, h('h2', 'Used and requested per task'), table(heads, steps.map(row)), advice(steps));
+    const hasGpus = steps.some((step) => step.requestedGpus > 0);
+    const gpuHeads = hasGpus ? ['GPU load', '#Peak GPU memory'] : [];
+    const heads = ['Step', 'CPUs', ...gpuHeads, 'Memory, 95th percentile', '#Peak memory', '#Tasks', '#Median', '#Longest'];
+    draw(element, h('h2', 'Used and requested per task'), table(heads, steps.map((step) => row(step, hasGpus))), advice(steps));
   };
   return { element, refresh };
 }
 
-function row(step) {
+const share = (part, ...text) => sortsBy(part, meter(part), text);
+
+function gpuCells({ requestedGpus, gpuUsage }) {
+  const gpus = count(requestedGpus, 'GPU');
+  if (!gpuUsage) return [sortsBy(-1, requestedGpus ? `${gpus}, not measured` : '–'), sortsBy(-1, '–')];
+  const { load, peakMemoryBytes } = gpuUsage;
+  return [share(load, `${percent(load, 1)} of ${gpus}`), sortsBy(peakMemoryBytes, size(peakMemoryBytes))];
+}
+
+function row(step, hasGpus) {
   const { cpus, memoryBytes } = step.requested;
-  const gpus = step.requestedGpus > 0 && ` and ${count(step.requestedGpus, 'GPU')}`;
-  const share = (part, ...text) => sortsBy(part, meter(part), text);
   const high = step.highMemoryBytes;
   return [
-    h('b', named(step.step)),
-    share(step.usedCpus / cpus, `${percent(step.usedCpus, cpus)} of ${decimal(cpus)}`, gpus),
+    [h('b', named(step.step)), customTexts(step.requestedCustomResources).map((text) => [' ', h('small', text)])],
+    share(step.usedCpus / cpus, `${percent(step.usedCpus, cpus)} of ${decimal(cpus)}`),
+    ...(hasGpus ? gpuCells(step) : []),
     share(memoryBytes && high / memoryBytes, size(high), memoryBytes > 0 && ` of ${size(memoryBytes)}`),
     sortsBy(step.maxMemoryBytes, size(step.maxMemoryBytes)),
     count(step.taskCount),
@@ -54,6 +64,10 @@ function advice(steps) {
     about(
       ({ requested, usedCpus }) => requested.cpus > Math.max(1, 4 * usedCpus),
       ` used less than a quarter of the requested CPUs. ${fewer}`,
+    ),
+    about(
+      ({ gpuUsage }) => gpuUsage?.load < 0.25,
+      ' kept the GPUs busy for less than a quarter of the time. Request fewer, or a fraction of one.',
     ),
   ];
 }

@@ -1,6 +1,6 @@
 // A key figure: one large number, with its total below it.
 
-import { percent } from './amounts.js';
+import { percent, reservedText, resourceTitle } from './amounts.js';
 import { h } from './dom.js';
 
 export function figure(name, value, more, part, href) {
@@ -14,10 +14,11 @@ export function figure(name, value, more, part, href) {
   );
 }
 
-export function taken(name, total, free, unit, more, href) {
-  const used = total - free;
-  const text = `${unit(used)} of ${unit(total)}`;
-  return figure(name, percent(used, total), [text, more], total && used / total, href);
+// The figure of one resource of an `occupancy`.
+export function taken(amount, more, href) {
+  const { name, reserved, total } = amount;
+  const text = [reservedText(amount), more];
+  return figure(`${resourceTitle(name)} reserved`, percent(reserved, total), text, total && reserved / total, href);
 }
 
 export function meter(part) {

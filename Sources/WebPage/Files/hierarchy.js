@@ -1,9 +1,9 @@
 // The lower levels of the cluster's picture: rack schedulers, their racks, and the nodes with their tasks.
 
-import { count, decimal, percent, sum } from './amounts.js';
+import { count, reservedText, resourceNoun, sum } from './amounts.js';
 import { path } from './api.js';
 import { draw, h, link, named, visible } from './dom.js';
-import { isAbsent, nodeState, rackProblem, reserved, signs } from './nodes.js';
+import { fullness, isAbsent, nodeState, rackProblem, signs } from './nodes.js';
 
 // In a larger cluster, nodes are small columns without a name.
 const namedNodesMax = 48;
@@ -69,12 +69,11 @@ export class Hierarchy {
 
 function rackHeading(rack, nodes) {
   const problem = rackProblem(rack, nodes);
-  const tasks = count(sum(nodes.flatMap((node) => node.loads), (load) => load.taskCount), 'task');
-  const load = rack.total.cpus > 0 && ` · ${percent(reserved(rack, 'cpus'), rack.total.cpus)}`;
+  const load = rack.total.cpus > 0 && fullness(rack.occupancy.fullest);
   return h(
     'div.title',
     h('h3', link(rack.name, 'nodes', { rack: rack.name })),
-    problem ? h('b.problem', problem) : h('small.last', rack.state === 'recovering' ? rack.state : [tasks, load]),
+    problem ? h('b.problem', problem) : h('small.last', rack.state === 'recovering' ? rack.state : load),
   );
 }
 
@@ -83,9 +82,11 @@ function tile(node, { nameOf, colourOf }, isDense, tabindex) {
     name,
     colour: colourOf(name),
     tasks: sum(some, (load) => load.taskCount),
-    part: (100 * sum(some, (load) => load.cpus)) / (node.total.cpus || 1),
+    part: 100 * sum(some, (load) => load.part),
   }));
-  const lines = [`${node.name}: ${node.state}`, node.problem, ...loads.map((of) => `${of.name}: ${count(of.tasks, 'task')}`)];
+  const tasks = loads.map((of) => `${of.name}: ${count(of.tasks, 'task')}`);
+  const amounts = node.occupancy?.resources.filter(({ reserved }) => reserved).map(amountText) ?? [];
+  const lines = [`${node.name}: ${node.state}`, node.problem, ...tasks, ...amounts];
   const title = lines.filter(Boolean).map(visible).join('\n');
   const content = isDense
     ? [{ 'aria-label': title, style: { '--stack': stack(loads) } }, signs[node.state]]
@@ -93,9 +94,13 @@ function tile(node, { nameOf, colourOf }, isDense, tabindex) {
   return h(`a.node.${node.state}`, { key: node.name, href: path('nodes', node.name), title, tabindex }, content);
 }
 
+const amountText = (amount) => `${reservedText(amount)} ${resourceNoun(amount.name)}`;
+
 function tileNote(node) {
-  const cpus = `${decimal(reserved(node, 'cpus'))} of ${count(node.total.cpus, 'CPU')}`;
-  return h('small', node.state === 'up' ? cpus : nodeState(node));
+  if (node.state !== 'up') return h('small', nodeState(node));
+  // Two sizes don't fit next to the name.
+  const { fullest } = node.occupancy;
+  return h('small', ['memory', 'disk'].includes(fullest.name) ? fullness(fullest) : amountText(fullest));
 }
 
 function blocks({ colour, tasks, part }) {

@@ -1,7 +1,7 @@
 // The page of one job: its progress, the causes of failures and waits, and one of its tabs.
 
 import { mayChange } from './access.js';
-import { between, count, percent, span } from './amounts.js';
+import { between, count, percent } from './amounts.js';
 import { path } from './api.js';
 import { failures, waiting } from './causes.js';
 import { draw, h, link, named, tabs, time } from './dom.js';
@@ -13,7 +13,7 @@ import { orderButtons } from './orders.js';
 import { quoted, visit } from './page.js';
 import { Places } from './places.js';
 import { specOf } from './spec.js';
-import { badge, bar, endedOf, titleOf, withSkipped } from './states.js';
+import { badge, bar, doneText, titleOf, withSkipped, workOf } from './states.js';
 import {
   frameworkTaskActions, isHeld, skipReasons, taskActions, taskColumns, taskFields, taskRequest,
 } from './tasks.js';
@@ -33,7 +33,7 @@ let recent = null;
 
 export default async function show(page, jobId, tab) {
   const job = await page.call('GetJob', { jobId });
-  if (recent?.job.jobId !== jobId || recent.job.createTime !== job.createTime) recent = { pace: new Pace() };
+  if (recent?.job.jobId !== jobId || recent.job.createTime !== job.createTime) recent = {};
   const known = Object.assign(recent, { job });
   await loadSteps(page, known);
   page.title(titleOf(job));
@@ -162,7 +162,7 @@ function verbsOf({ job, waiting }) {
 }
 
 function drawHead(holder, known) {
-  const { job, pace } = known;
+  const { job } = known;
   const title = titleOf(job);
   const facts = [
     ![job.jobId, `Job ${job.jobId}`].includes(title) && ['job ', h('code', job.jobId)],
@@ -190,7 +190,7 @@ function drawHead(holder, known) {
     const href = path('jobs', job.jobId, 'tasks', state === 'skipped' ? { reason: skipReasons.join() } : { state });
     return h('li', { key: state }, h('a', { href }, badge(state, `${count(counts[state])} ${state}`)));
   };
-  const left = pace.left(job);
+  const work = workOf(job);
   draw(
     holder,
     h(
@@ -201,12 +201,12 @@ function drawHead(holder, known) {
       orderButtons(verbsOf(known), job),
     ),
     h('p.quiet', facts.filter(Boolean).map((fact, i) => [i > 0 && ' · ', fact]), labels(job.labels)),
-    job.progress ? progressOf(job.progress) : counts.total > 0 && bar(job.taskCounts),
+    work.total > 0 && bar(work),
+    job.progress && h('p', `${doneText(job)} completed, ${count(work.running)} running, ${count(work.failed)} failed`),
     h(
       'ul.counts',
       job.progress && counts.total > 0 && h('li', 'Tasks:'),
       ['completed', 'failed', 'skipped', 'cancelled', 'running', 'pending'].filter((state) => counts[state]).map(item),
-      left && !job.open && h('li.quiet', left),
     ),
   );
 }
@@ -216,38 +216,9 @@ function localityOf({ nodeLocalStarts: node, rackLocalStarts: rack, remoteStarts
   return `${count(all, 'start')} with inputs: ${percent(node, all)} node-local, ${percent(rack, all)} rack-local`;
 }
 
-// A framework reports its progress in its own unit, because its tasks are often only workers.
-function progressOf({ unit, total, running, completed, failed }) {
-  const pending = total - running - completed - failed;
-  const others = `${count(running)} running, ${count(failed)} failed`;
-  return [
-    total > 0 && bar({ pending, running, completed, failed, cancelled: 0, dependencyFailed: 0, notNeeded: 0 }),
-    h('p', `${count(completed)} of ${count(total)} ${unit} completed, ${others}`),
-  ];
-}
-
 export function labels(all) {
   return Object.entries(all).map(([name, value]) => {
     const text = `${name}=${value}`;
     return [' ', h('a.label', { href: path('jobs', { label: text }) }, named(text))];
   });
-}
-
-// Estimates the remaining time from the rate at which tasks ended in the last 30 s (at most 200 samples).
-class Pace {
-  #seen = [];
-
-  left(job) {
-    const now = performance.now() / 1000;
-    const ended = endedOf(job.taskCounts);
-    // Cancelled and skipped tasks end at once, so they say nothing about the speed.
-    const { completed, failed } = withSkipped(job.taskCounts);
-    this.#seen.push([now, completed + failed]);
-    while (this.#seen.length > 200 || now - this.#seen[0][0] > 30) this.#seen.shift();
-    const [then, before] = this.#seen[0];
-    const rate = (completed + failed - before) / (now - then);
-    if (!(rate > 0) || now - then < 2 || ended === job.taskCounts.total) return null;
-    const speed = rate < 10 ? rate.toFixed(1) : count(Math.round(rate));
-    return `${speed}/s, about ${span((job.taskCounts.total - ended) / rate)} left`;
-  }
 }

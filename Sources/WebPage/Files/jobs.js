@@ -5,17 +5,17 @@ import { h, link, named, time } from './dom.js';
 import { listPage } from './listing.js';
 import { orderButtons } from './orders.js';
 import { quoted } from './page.js';
-import { badge, bar, endedOf, withSkipped } from './states.js';
+import { badge, bar, doneText, endedOf, withSkipped, workOf } from './states.js';
 
 const duration = (job) => (Date.parse(job.endTime) || Date.now()) - Date.parse(job.createTime);
-const progress = ({ taskCounts }) => endedOf(taskCounts) / (taskCounts.total || 1);
-const failures = (job) => withSkipped(job.taskCounts).failed;
+const progress = (job) => endedOf(workOf(job)) / (workOf(job).total || 1);
+const failures = (job) => withSkipped(workOf(job)).failed;
 
 const columns = [
   ['Job', 'minmax(6em, 2fr)', nameCell, (job) => job.jobId],
   ['State', '6.8em', (job) => badge(job.state), (job) => job.state],
-  ['Progress', 'minmax(5.2em, 1.5fr)', (job) => bar(job.taskCounts), progress],
-  ['+#Tasks', '6em', (job) => count(job.taskCounts.total), (job) => job.taskCounts.total],
+  ['Progress', 'minmax(5.2em, 1.5fr)', (job) => bar(workOf(job)), progress],
+  ['+#Done', '11.5em', doneText, (job) => workOf(job).completed],
   ['+#Failed', '5em', failedCell, failures],
   ['++User', 'minmax(4em, 0.7fr)', (job) => named(job.user), (job) => job.user],
   ['++#Submitted', '7.5em', (job) => time(job.createTime), 'create_time'],
@@ -39,6 +39,7 @@ function nameCell(job) {
 
 function failedCell(job) {
   const failed = failures(job);
+  if (failed && job.progress) return count(failed);
   return failed ? link(count(failed), 'jobs', job.jobId, 'tasks', { state: 'failed' }) : '–';
 }
 

@@ -14,7 +14,7 @@ export default async function show(page, name) {
   page.title(name);
   page.same(`reeve nodes | grep -w ${quoted(name)}`, 'GetNode', { node: name });
   const head = h('section.head');
-  const rows = new CursorRows(page, ['ListTasks', { node: name, states: 'running' }]);
+  const rows = new CursorRows(page, ['ListTasks', { node: name, states: 'running', includeSettings: true }]);
   const list = new List(page, {
     label: 'Running tasks',
     columns: taskColumnsWithJob,
@@ -31,18 +31,13 @@ export default async function show(page, name) {
 }
 
 function drawNode(holder, node, renew) {
-  const { total, free, data } = node;
+  const { data } = node;
   const { enforces, ...attributes } = node.attributes;
   const usage = !isAbsent(node) && node.usage;
   const pressure = usage ? { CPU: usage.cpuPressure, memory: usage.memoryPressure, disk: usage.ioPressure } : {};
   const waits = Object.entries(pressure).map(([name, value]) => `${name} ${percent(value, 1)} of the time`).join(', ');
-  const cpusUsed = usage && `, ${decimal(usage.cpus)} in use`;
-  const memoryUsed = usage && `, ${size(usage.memoryBytes)} in use`;
-  const others = Object.entries(node.customResources).map(([name, all]) =>
-    name === 'gpu'
-      ? taken('GPUs reserved', all, node.freeGpus, count)
-      : taken([named(name), ' reserved'], all, node.freeCustomResources[name], count),
-  );
+  const measured = new Map(usage ? [['cpus', decimal(usage.cpus)], ['memory', size(usage.memoryBytes)]] : []);
+  const figureOf = (amount) => taken(amount, measured.has(amount.name) && `, ${measured.get(amount.name)} in use`);
   draw(
     holder,
     h('p.quiet', h('a', { href: '/nodes' }, 'Nodes'), ' / ', link(node.rack, 'nodes', { rack: node.rack })),
@@ -53,14 +48,7 @@ function drawNode(holder, node, renew) {
       orderButtons([node.drained ? 'resume' : 'drain'], node, renew),
     ),
     problemOf(node) && h('p.message', named(problemOf(node))),
-    h(
-      'div.figures',
-      { hidden: isAbsent(node) },
-      taken('CPUs reserved', total.cpus, free.cpus, decimal, cpusUsed),
-      taken('Memory reserved', total.memoryBytes, free.memoryBytes, size, memoryUsed),
-      taken('Disk reserved', total.diskBytes, free.diskBytes, size),
-      others,
-    ),
+    node.occupancy && h('div.figures', node.occupancy.resources.map(figureOf)),
     h(
       'dl',
       node.plannedFor && fact('Planned for', named(node.plannedFor)),

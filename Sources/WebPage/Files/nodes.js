@@ -1,8 +1,9 @@
 // The table of all nodes, or of those in one rack.
 
 import { isOperator } from './access.js';
-import { count, decimal, size } from './amounts.js';
+import { count, decimal, percent, reservedText, resourceNoun, resourceTitle } from './amounts.js';
 import { draw, h, link, named } from './dom.js';
+import { meter } from './figure.js';
 import { List } from './list.js';
 import { orderButtons } from './orders.js';
 import { GivenRows } from './rows.js';
@@ -28,7 +29,7 @@ const silences = {
 // The resources of such a node are unknown, although the API reports none as free.
 export const isAbsent = ({ state }) => state === 'lost' || state === 'unknown';
 export const problemOf = ({ problem, state }) => problem || silences[state] || '';
-export const reserved = ({ total, free }, resource) => total[resource] - free[resource];
+export const fullness = ({ name, reserved, total }) => `${percent(reserved, total)} ${resourceNoun(name)}`;
 
 // The end of a sentence that starts with the rack's name. `null`: the rack works, or has no nodes.
 export function rackProblem({ name, state, nodeCount }, nodes) {
@@ -41,26 +42,31 @@ export function nodeState({ state }) {
   return h(`span.node-state.${state}`, signs[state] && h('b', signs[state]), state);
 }
 
-// The cell and the sort key of a column.
-function reservation(resource, unit) {
-  return [
-    (node) => (isAbsent(node) ? '–' : `${unit(reserved(node, resource))} of ${unit(node.total[resource])}`),
-    (node) => (isAbsent(node) ? -1 : reserved(node, resource)),
-  ];
+const amountOf = (node, resource) => node.occupancy?.resources.find(({ name }) => name === resource);
+const othersOf = (node) => node.occupancy?.resources.slice(3).filter(({ name }) => name !== 'gpu') ?? [];
+const othersText = (node) => othersOf(node).map((amount) => `${reservedText(amount)} ${amount.name}`).join(', ');
+const partOf = ({ occupancy }) => (occupancy ? occupancy.fullest.reserved / (occupancy.fullest.total || 1) : -1);
+
+function reservation(prefix, resource, width) {
+  const cell = (node) => (amountOf(node, resource) ? reservedText(amountOf(node, resource)) : '–');
+  return [prefix + resourceTitle(resource), width, cell, (node) => amountOf(node, resource)?.reserved ?? -1];
 }
 
 const busyCpus = (node) => (isAbsent(node) || !node.usage ? -1 : node.usage.cpus);
 
-const columns = [
+const columnsOf = (nodes) => [
   ['Node', 'minmax(4em, 1fr)', (node) => link(node.name, 'nodes', node.name), (node) => node.name],
   ['State', '6.5em', nodeState, (node) => node.state],
   ['++Rack', 'minmax(4em, 0.7fr)', ({ rack }) => link(rack, 'nodes', { rack }), (node) => node.rack],
   ['+#Tasks', '3.5em', runningCell, (node) => node.runningTaskCount],
-  ['#CPUs reserved', '8em', ...reservation('cpus', decimal)],
-  ['++#CPUs busy', '6.5em', (node) => (busyCpus(node) < 0 ? '–' : decimal(busyCpus(node))), busyCpus],
-  ['+#Memory reserved', '10em', ...reservation('memoryBytes', size)],
+  ['Reserved', '9.5em', (node) => (node.occupancy ? [meter(partOf(node)), fullness(node.occupancy.fullest)] : '–'), partOf],
+  reservation('+#', 'cpus', '5.5em'),
+  nodes.some((node) => node.customResources.gpu) && reservation('+#', 'gpu', '4.5em'),
+  reservation('++#', 'memory', '9.5em'),
+  nodes.some(othersText) && ['++Other', 'minmax(4em, 1.2fr)', (node) => othersText(node) || '–', othersText],
+  ['++#CPUs busy', '5.5em', (node) => (busyCpus(node) < 0 ? '–' : decimal(busyCpus(node))), busyCpus],
   ['+Problem', 'minmax(4em, 2.5fr)', (node) => named(problemOf(node) || '–'), problemOf],
-];
+].filter(Boolean);
 
 function runningCell({ name, runningTaskCount: running }) {
   return running ? link(count(running), 'tasks', { node: name, state: 'running' }) : '–';
@@ -79,11 +85,17 @@ export default async function show(page) {
   const head = h('div.title');
   const rows = new GivenRows();
   const empty = rack ? 'This rack has no nodes.' : 'No node has joined yet.';
-  const list = new List(page, { label: 'Nodes', columns, rows, empty, actions: isOperator() && actions });
-  page.element.append(head, h('div.holder', list.element));
+  const holder = h('div.holder');
+  page.element.append(head, holder);
+  let columnCount = 0;
   page.watch();
   await page.every(3, async () => {
     const nodes = await page.list('ListNodes', { rack });
+    const columns = columnsOf(nodes);
+    if (columns.length > columnCount) {
+      columnCount = columns.length;
+      holder.replaceChildren(new List(page, { label: 'Nodes', columns, rows, empty, actions: isOperator() && actions }).element);
+    }
     const isUp = (node) => node.state === 'up';
     draw(
       head,

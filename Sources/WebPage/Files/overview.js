@@ -6,7 +6,9 @@ import { watchProblems } from './attention.js';
 import { draw, h, link, named } from './dom.js';
 import { figure, taken } from './figure.js';
 import { Plot, usage } from './plot.js';
-import { badge, bar, cancellations, endedOf, reasonText, states, withSkipped } from './states.js';
+import { badge, bar, cancellations, doneText, reasonText, states, withSkipped, workOf } from './states.js';
+
+const reserved = usage('total', 'reserved');
 
 export default async function show(page) {
   page.title();
@@ -17,7 +19,9 @@ export default async function show(page) {
   const tasks = h('section');
   const jobs = h('section');
   const failures = h('section');
-  const plots = plotsOf(page);
+  const gpus = new Plot(page, 'GPUs', reserved, count);
+  gpus.element.hidden = true;
+  const plots = plotsOf(page, gpus);
   page.element.append(
     h('h1.unseen', 'Overview'),
     start,
@@ -42,6 +46,7 @@ export default async function show(page) {
     rate = last ? last.endedCount / interval : null;
     // An idle cluster sends no overview, but its rate must fall to 0.
     if (latest) drawNow(now, latest, rate);
+    gpus.element.hidden = !samples.some((sample) => sample.gpus);
     const steps = stepsOf(samples, interval);
     for (const [plot, valuesOf] of plots) {
       const series = plot.lines.map((_, i) => steps.map((sample) => (sample ? valuesOf(sample, interval)[i] : null)));
@@ -80,17 +85,17 @@ function stepsOf(samples, interval) {
 }
 
 // Returns each plot with a function that takes the values of its lines from a sample.
-function plotsOf(page) {
+function plotsOf(page, gpus) {
   const running = [{ name: 'running', colour: 'running', fill: true }];
   const ended = [
     { name: 'all', colour: 'completed', fill: true },
     { name: 'failed', colour: 'failed' },
   ];
-  const reserved = usage('total', 'reserved');
   const rates = (sample, seconds) => [sample.endedCount / seconds, sample.failedCount / seconds];
   return [
     [new Plot(page, 'CPUs', reserved, count), ({ used, total }) => [used.cpus, total.cpus]],
     [new Plot(page, 'Memory', reserved, size), ({ used, total }) => [used.memoryBytes, total.memoryBytes]],
+    [gpus, (sample) => [sample.gpus?.reserved ?? 0, sample.gpus?.total ?? 0]],
     [new Plot(page, 'Running tasks', running, count), (sample) => [sample.runningCount]],
     [new Plot(page, 'Ended per second', ended, decimal), rates],
   ];
@@ -99,16 +104,16 @@ function plotsOf(page) {
 function drawNow(holder, cluster, rate) {
   const nodes = `of ${count(cluster.nodeCount)} in ${count(cluster.rackCount, 'rack')}`;
   const up = cluster.nodeCount && cluster.upNodeCount / cluster.nodeCount;
+  const amounts = cluster.occupancy.resources.filter(({ name, reserved }) => name !== 'disk' || reserved);
   const perSecond = rate === null ? '–' : `${decimal(rate)}/s`;
   const completed = `${count(cluster.taskCounts.completed)} completed`;
   draw(
     holder,
-    taken('CPUs reserved', cluster.total.cpus, cluster.free.cpus, count, null, '/nodes'),
-    taken('Memory reserved', cluster.total.memoryBytes, cluster.free.memoryBytes, size, null, '/nodes'),
+    amounts.map((amount) => taken(amount, null, '/nodes')),
     figure('Nodes up', count(cluster.upNodeCount), nodes, up, '/cluster'),
     figure('Active jobs', count(cluster.activeJobCount), `of ${count(cluster.jobCount)}`, undefined, '/jobs'),
     figure('Tasks ended', perSecond, completed, undefined, '/tasks?state=completed'),
-    figure('Queue', count(cluster.taskCounts.queued), `policy ${cluster.queueOrder}`, undefined, '/queue'),
+    figure('Queue', count(cluster.taskCounts.pending), `policy ${cluster.queueOrder}`, undefined, '/queue'),
   );
 }
 
@@ -140,15 +145,13 @@ function drawFailures(holder, unsuccessful) {
 }
 
 function drawJobs(holder, jobs) {
-  const item = (job) => {
-    const progress = `${count(endedOf(job.taskCounts))} of ${count(job.taskCounts.total)}`;
-    return h(
+  const item = (job) =>
+    h(
       'li',
       h('span', link(job.jobId, 'jobs', job.jobId), job.name !== job.jobId && [' ', h('small', named(job.name))]),
-      h('span.quiet', `${progress} · ${between(job.createTime, job.endTime)}`),
-      bar(job.taskCounts),
+      h('span.quiet', `${doneText(job)} · ${between(job.createTime, job.endTime)}`),
+      bar(workOf(job)),
     );
-  };
   draw(
     holder,
     h('h2', h('a', { href: '/jobs?state=running' }, 'Running jobs')),

@@ -81,7 +81,7 @@ export class Page {
     const { url, body } = requestOf(name, fields);
     const options = body ? `-d ${data ?? quoted(body)} ` : '';
     const curl = `reeve token print --header | curl -H @- ${options}${quoted(location.origin + url)}`;
-    draw(document.getElementById('same'), line(reeve), line(curl));
+    draw(document.getElementById('same'), line(reeve), h('details', h('summary', 'With curl'), line(curl)));
   }
 
   fail(error) {

@@ -1,6 +1,6 @@
 // The page of the shares: frameworks with their offers, roles, users and the policy.
 
-import { count, decimal, percent, size, span, sum } from './amounts.js';
+import { count, customTexts, decimal, percent, size, span, sum } from './amounts.js';
 import { sentence } from './causes.js';
 import { draw, h, link, named, sortsBy, svg, table } from './dom.js';
 import { drawPolicy } from './policy.js';
@@ -68,8 +68,9 @@ function usageCard(rows) {
     percent(total.wastedCpuSeconds, total.requestedCpuSeconds),
     hours(total.requestedMemoryByteSeconds / 2 ** 30),
     hours(total.requestedGpuSeconds),
+    percent(total.idleGpuSeconds, total.usedGpuSeconds + total.idleGpuSeconds),
   ];
-  const heads = ['User', '#CPU hours', '#Used', '#Wasted', '#GiB hours', '#GPU hours'];
+  const heads = ['User', '#CPU hours', '#Used', '#Wasted', '#GiB hours', '#GPU hours', '#GPUs idle'];
   return rows.length > 0 && card('Accounting', h('p.quiet', 'Ended attempts of the last 30 days.'), table(heads, rows.map(cells)));
 }
 
@@ -204,9 +205,10 @@ function userCard(users, frameworks, { jobs, omittedCount }, { userShares }) {
       weights.get(name) ?? 1,
       count(user.used.cpus),
       sortsBy(user.used.memoryBytes, size(user.used.memoryBytes)),
+      customTexts(user.usedCustomResources ?? {}).join(', ') || '–',
       user.disabled ? 'disabled' : user.limits?.resources ? amountsText(user.limits.resources) : '–',
     ];
   };
-  const heads = ['User', ...shareHeads, '#Weight', '#CPUs', '#Memory', 'Limit'];
+  const heads = ['User', ...shareHeads, '#Weight', '#CPUs', '#Memory', 'Other', 'Limit'];
   return card('Users', names.size ? table(heads, [...names].sort().map(row)) : h('p.quiet', 'No tasks run or wait.'));
 }

@@ -44,6 +44,18 @@ export function withSkipped(counts) {
   return { ...counts, skipped, failed: failed - dependencyFailed, cancelled: cancelled - notNeeded };
 }
 
+// The progress of a job, as counts with their `unit`. A framework can report it, because its tasks are often only workers.
+export function workOf({ progress, taskCounts }) {
+  if (!progress) return taskCounts;
+  const pending = progress.total - progress.running - progress.completed - progress.failed;
+  return { ...progress, pending, cancelled: 0, dependencyFailed: 0, notNeeded: 0 };
+}
+
+export function doneText(job) {
+  const { completed, total, unit } = workOf(job);
+  return `${count(completed)} of ${count(total)}${unit ? ` ${unit}` : ''}`;
+}
+
 // Tasks that end for these reasons are cancelled. With other reasons, they have failed.
 export const cancellations = ['cancelled', 'job-stopped', 'not-needed'];
 
@@ -62,7 +74,6 @@ export function badge(state, word = state) {
   return h(`span.state.${state}`, mark(state), word);
 }
 
-// Only ended tasks fill the bar. Running ones are a thin line.
 export function bar(taskCounts) {
   const counts = withSkipped(taskCounts);
   const all = ['completed', 'failed', 'skipped', 'cancelled', 'running', 'pending'];

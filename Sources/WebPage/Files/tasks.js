@@ -1,9 +1,9 @@
 // The page of the tasks of all jobs. The numbers of the overview link to it.
 
 import { isOperator } from './access.js';
-import { between, count, size } from './amounts.js';
+import { between, count, customTexts, size } from './amounts.js';
 import { valuesOf } from './api.js';
-import { link } from './dom.js';
+import { h, link } from './dom.js';
 import { listPage } from './listing.js';
 import { orderButtons } from './orders.js';
 import { quoted } from './page.js';
@@ -72,9 +72,10 @@ export function endingOf(task) {
 }
 
 function requested({ resources, details, nodeCount }) {
-  const gpus = details?.gpus ? `, ${count(details.gpus, 'GPU')}` : '';
+  const custom = customTexts({ gpu: details?.gpus, ...details?.customResources });
   const nodes = nodeCount > 1 ? `${count(nodeCount)} × ` : '';
-  return `${nodes}${count(resources.cpus, 'CPU')}, ${size(resources.memoryBytes)}${gpus}`;
+  const text = nodes + [...custom, count(resources.cpus, 'CPU'), size(resources.memoryBytes)].join(', ');
+  return h('span', { title: text }, text);
 }
 
 const nodeCell = ({ node, nodeCount }) => (node ? link(nodeCount > 1 ? `${node}+${nodeCount - 1}` : node, 'nodes', node) : '–');
@@ -84,7 +85,7 @@ const columns = [
   ['State', '7.5em', taskBadge, 'state'],
   ['+Node', 'minmax(5em, 0.8fr)', nodeCell, (task) => task.node],
   ['#Time', '4.5em', (task) => between(task.startTime, task.endTime), 'run_time'],
-  ['++Requested', '13em', requested, (task) => task.resources.cpus],
+  ['++Requested', '15em', requested, (task) => task.resources.cpus],
   ['+#Peak memory', '8em', peakCell, 'peak_memory'],
   ['++#Attempts', '6em', (task) => task.attemptCount, (task) => task.attemptCount],
   ['+Reason', 'minmax(5em, 1fr)', endingOf, endingOf],

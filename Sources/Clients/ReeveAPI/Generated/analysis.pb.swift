@@ -335,6 +335,9 @@ public nonisolated struct Reeve_Api_V1_StepUsage: Sendable {
   /// Clears the value of `gpuUsage`. Subsequent reads from it will return its default value.
   public mutating func clearGpuUsage() {self._gpuUsage = nil}
 
+  /// The largest requests for custom resources other than GPUs, by name.
+  public var requestedCustomResources: Dictionary<String,Int64> = [:]
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -790,7 +793,7 @@ nonisolated extension Reeve_Api_V1_JobUsage: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_Api_V1_StepUsage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".StepUsage"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{3}task_count\0\u{1}requested\0\u{3}requested_gpus\0\u{3}used_cpus\0\u{3}high_memory_bytes\0\u{3}max_memory_bytes\0\u{3}median_duration\0\u{3}max_duration\0\u{4}k\u{2}gpu_usage\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{3}task_count\0\u{1}requested\0\u{3}requested_gpus\0\u{3}used_cpus\0\u{3}high_memory_bytes\0\u{3}max_memory_bytes\0\u{3}median_duration\0\u{3}max_duration\0\u{4}y\u{1}requested_custom_resources\0\u{4}2gpu_usage\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -807,6 +810,7 @@ nonisolated extension Reeve_Api_V1_StepUsage: SwiftProtobuf.Message, SwiftProtob
       case 7: try { try decoder.decodeSingularInt64Field(value: &self.maxMemoryBytes) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._medianDuration) }()
       case 9: try { try decoder.decodeSingularMessageField(value: &self._maxDuration) }()
+      case 130: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: &self.requestedCustomResources) }()
       case 180: try { try decoder.decodeSingularMessageField(value: &self._gpuUsage) }()
       default: break
       }
@@ -845,6 +849,9 @@ nonisolated extension Reeve_Api_V1_StepUsage: SwiftProtobuf.Message, SwiftProtob
     try { if let v = self._maxDuration {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
     } }()
+    if !self.requestedCustomResources.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: self.requestedCustomResources, fieldNumber: 130)
+    }
     try { if let v = self._gpuUsage {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 180)
     } }()
@@ -862,6 +869,7 @@ nonisolated extension Reeve_Api_V1_StepUsage: SwiftProtobuf.Message, SwiftProtob
     if lhs._medianDuration != rhs._medianDuration {return false}
     if lhs._maxDuration != rhs._maxDuration {return false}
     if lhs._gpuUsage != rhs._gpuUsage {return false}
+    if lhs.requestedCustomResources != rhs.requestedCustomResources {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

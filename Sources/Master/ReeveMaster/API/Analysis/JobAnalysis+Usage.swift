@@ -7,6 +7,7 @@ extension JobAnalysis {
   private struct StepSamples {
     var requested = Resources.zero
     var gpuMillis: Int64 = 0
+    var others: [String: Int64] = [:]
     var cpuMicroseconds = 0.0
     var runMicroseconds: [Int64] = []
     var memoryPeaks: [Int64] = []
@@ -17,6 +18,9 @@ extension JobAnalysis {
       requested.memory = max(requested.memory, view.resources.memory)
       requested.disk = max(requested.disk, view.resources.disk)
       gpuMillis = max(gpuMillis, view.placement.units[CustomResourceAmount.gpuName]?.millis ?? 0)
+      for unit in view.placement.units where unit.name != CustomResourceAmount.gpuName {
+        others[unit.name] = max(others[unit.name] ?? 0, unit.count)
+      }
       // The request is that of one node.
       cpuMicroseconds += Double(view.usage.cpu.microseconds) / Double(view.nodes)
       runMicroseconds.append(runTime)
@@ -37,6 +41,7 @@ extension JobAnalysis {
       (message.step, message.taskCount) = (name, Int32(clamping: count))
       message.requested = Reeve_Api_V1_Resources(step.requested)
       message.requestedGpus = Double(step.gpuMillis) / 1_000
+      message.requestedCustomResources = step.others
       message.usedCpus = step.cpuMicroseconds / max(1, times.reduce(0.0) { $0 + Double($1) })
       (message.highMemoryBytes, message.maxMemoryBytes) = (peaks[count * 95 / 100], peaks[count - 1])
       message.medianDuration = Google_Protobuf_Duration(TimeSpan(microseconds: times[count / 2]))
