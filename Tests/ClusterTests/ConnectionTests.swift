@@ -9,7 +9,8 @@ extension ClusterTests.ParallelTests {
     private static let commands = [
       ("nodes -o name", "node-0"), ("ps --all -o name", "before"), ("ps before", "completed"),
       ("show before", "completed"), ("logs before", "hello"), ("wait before", ""),
-      ("explain before/echo", "before/echo"), ("policy", ""), ("top --once", "in use"), ("roles -o name", ""),
+      ("explain before/echo", "before/echo"), ("policy", ""), ("top --once", "reserved"),
+      ("roles -o name", ""),
       ("masters", "leading"), ("run -- echo ran", "ran"), ("submit --wait -q --id late -- true", "late"),
       ("submit -- true", "submitted job"), ("cancel before", "nothing to cancel"), ("ui --print", "http://"),
       ("racks", ""),
@@ -25,7 +26,7 @@ extension ClusterTests.ParallelTests {
         }
         let follower = try begin("top")
         defer { follower.endNow() }
-        try await follower.says("in use")
+        try await follower.says("reserved")
         let pause = try cluster.pauseMaster()
         defer { pause.end() }
         let started = ContinuousClock.now

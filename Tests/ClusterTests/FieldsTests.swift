@@ -93,7 +93,9 @@ extension ClusterTests.ParallelTests {
         ])
         let nodes = try await cluster.reeve("nodes", "--json")
         #expect(try nodes.fieldNames() == [node, node, node])
-        let rack = room.union(["name", "state", "nodes", "assigned", "generation", "address"])
+        let rack = room.union([
+          "name", "state", "nodes", "assigned", "generation", "address", "resources", "resourcesFree",
+        ])
         #expect(try await cluster.reeve("racks", "--json").fieldNames() == [rack, rack])
         #expect(try await cluster.reeve("nodes", "-o", "name").stdout == "node-0\nnode-1\nnode-2\n")
         #expect(try await cluster.reeve("racks", "-o", "name").stdout == "rack-0\nrack-1\n")

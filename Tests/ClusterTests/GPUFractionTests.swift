@@ -23,7 +23,7 @@ extension ClusterTests.ParallelTests {
         try await waitUntil("both GPUs are shared") {
           try await cluster.reeve("nodes").stdout.contains(" 0.75/2")
         }
-        #expect(try await cluster.reeve("nodes", "-o", "wide").stdout.contains(" 0.75/2 gpu"))
+        #expect(try await cluster.reeve("nodes").stdout.contains(" 0.75/2"))
         #expect(try await cluster.reeve("nodes", "--json").stdout.contains(/"gpu": ?0\.75/))
         #expect(try await cluster.reeve("ps", "first", "-o", "wide").stdout.contains(", 0.625 GPUs"))
         let metrics = try await Web(cluster).ask("/metrics").body

@@ -144,6 +144,8 @@ def test_values_of_variables_need_a_click(browser, view):
 def test_scripts_appear_as_written(browser):
     browser.open("/jobs/flow/tasks/count.0")
     see_all(browser, ".settings pre", FLOW[2]["command"])
+    assert "curl -H" not in browser.text("#same")
+    browser.click("#same summary")
     browser.see("reeve token print --header | curl -H @- http", "#same")
     browser.open("/jobs/flow/spec")
     see_all(browser, ".spec pre", *(step["command"] for step in FLOW))
@@ -182,7 +184,7 @@ def test_waiting_job_and_queue_give_the_reason(browser):
     browser.check("queue")
     browser.open("/jobs/huge/tasks")
     browser.see(reason, ".waits")
-    browser.see("1 CPU, 64MiB, 2 GPUs –", ".list")
+    browser.see("2 GPUs, 1 CPU, 64MiB –", ".list")
     see_all(browser, ".title button", "Hold job", "Cancel job")
     browser.check("job-waiting")
     browser.confirm("Hold job")

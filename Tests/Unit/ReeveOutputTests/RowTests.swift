@@ -223,14 +223,14 @@ import Testing
 }
 
 @Suite("Progress") struct ProgressTests {
-  @Test func `rate and time left ignore tasks that completed before the display`() {
+  @Test func `the rate ignores tasks that completed before the display`() {
     var progress = Progress(at: Instant(microseconds: 0))
     progress.recordProgress(.init(job(completed: 100, running: 10, queued: 390)))
     progress.start()
     progress.recordProgress(.init(job(completed: 300, running: 10, queued: 190)))
     let now = Instant(microseconds: 2_000_000)
     #expect(
-      progress.plainLine(at: now) == "300/500  100/s, 2s left  10 running, 190 pending, 300 completed"
+      progress.plainLine(at: now) == "300/500  100/s  10 running, 190 pending, 300 completed"
     )
     #expect(progress.line(at: now, width: 60).hasPrefix("[######----] 300/500"))
     #expect(progress.line(at: now, width: 30).count <= 29)

@@ -69,8 +69,8 @@ import Testing
     #expect(master.state(1) != .failed)
   }
 
-  @Test mutating func `users have equal parts of the share that they use together`() {
-    for (user, count) in [("ada", 4), ("bob", 2)] {
+  @Test mutating func `a user without waiting tasks leaves the rest of the fair share to others`() {
+    for (user, count) in [("ada", 40), ("bob", 2)] {
       var spec = JobSpec.of(count, id: user)
       spec.user = user
       master.submit(spec)
@@ -78,7 +78,7 @@ import Testing
     master.offer(.cores(8))
     let users = users()
     #expect(users.map(\.name) == ["ada", "bob"])
-    #expect(users.map(\.now.share) == [0.5, 0.25])
-    #expect(users.map(\.now.fairShare) == [0.375, 0.375])
+    #expect(users.map(\.now.share) == [0.75, 0.25])
+    #expect(users.map(\.now.fairShare) == [0.75, 0.25])
   }
 }
