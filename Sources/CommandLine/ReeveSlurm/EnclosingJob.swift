@@ -5,7 +5,7 @@ import ReeveClient
 enum EnclosingJob {
   /// Agents give this variable to all jobs for Slurm.
   private static let mark = "REEVE_SLURM_COMMANDS"
-  private static let clusterVariables = [
+  static let clusterVariables = [
     "REEVE_ADDRESS", "REEVE_CLUSTER", "REEVE_DATA", "REEVE_LOGIN_SOCKET", "REEVE_TOKEN_FILE",
   ]
 

@@ -11,8 +11,6 @@ package enum SlurmInstallation {
   private static let fileName = ".reeve-cluster"
   /// The variables that also serve other users than the one who installed the commands.
   private static let sharedVariables = ["REEVE_ADDRESS", "REEVE_DATA"]
-  private static let clusterVariables =
-    sharedVariables + ["REEVE_CLUSTER", "REEVE_LOGIN_SOCKET", "REEVE_TOKEN_FILE"]
   private static let homeVariables = ["HOME", "XDG_CONFIG_HOME", "XDG_STATE_HOME"]
 
   /// Links the commands to `program`. It replaces only the links of an earlier installation.
@@ -25,7 +23,7 @@ package enum SlurmInstallation {
         throw UsageError("\(link.quoted) exists and isn't part of Reeve", hint: "choose another directory")
       }
     }
-    let lines = try (clusterVariables + homeVariables).compactMap { name -> String? in
+    let lines = try (EnclosingJob.clusterVariables + homeVariables).compactMap { name -> String? in
       guard let value = ClusterAddress.variable(name) else { return nil }
       let isPath = name != "REEVE_ADDRESS" && name != "REEVE_CLUSTER"
       return "\(name)=\(isPath ? try SubmitterContext.absolutePath(value) : value)\n"
@@ -47,7 +45,8 @@ package enum SlurmInstallation {
 
   /// The values for variables that this process lacks. If it names a cluster itself, only its home is added.
   static func variables() -> [String: String] {
-    var variables = clusterVariables.contains { EnclosingJob.variable($0) != nil } ? [:] : storedVariables()
+    var variables =
+      EnclosingJob.clusterVariables.contains { EnclosingJob.variable($0) != nil } ? [:] : storedVariables()
     if variables["HOME"] ?? ClusterAddress.variable("HOME") == nil, let account = getpwuid(getuid()) {
       variables["HOME"] = String(cString: account.pointee.pw_dir)
     }

@@ -49,12 +49,9 @@ struct TaskEnvironment {
   private static let defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
   private static let identity = ["HOME", "USER", "LOGNAME"]
 
-  /// The directory of this program. Each search path has it, because tasks can call `reeve`.
-  static let programs = Bundle.main.executableURL?.deletingLastPathComponent().path
-
+  /// Adds the directory of this program, because tasks can call `reeve`.
   private static func searchPath(_ path: String) -> String {
-    guard let programs, !path.split(separator: ":").contains(programs[...]) else { return path }
-    return "\(path):\(programs)"
+    path.split(separator: ":").contains(Executable.directory[...]) ? path : "\(path):\(Executable.directory)"
   }
 
   /// - Parameters:
@@ -186,7 +183,7 @@ struct TaskEnvironment {
     let added = Set(variables + unbinding).subtracting(texts + overridingVariables)
     var marks = ["PWD", "TMPDIR"] + added.filter { !$0.hasPrefix("PATH=") }.map(\.mark).sorted()
     let path = inherited.first { $0.name == "PATH" }?.value ?? Self.defaultPath
-    if let programs = Self.programs, Self.searchPath(path) != path { marks.append("PATH:\(programs)") }
+    if Self.searchPath(path) != path { marks.append("PATH:\(Executable.directory)") }
     let sharedVariables = SharedVariables(
       inherited: inherited,
       account: account,

@@ -1,3 +1,4 @@
+import ReeveRuntime
 import ArgumentParser
 import ReeveOutput
 import ReeveSlurm

@@ -1,3 +1,4 @@
+import ReeveRuntime
 import Foundation
 import ReeveProcess
 
@@ -13,7 +14,7 @@ struct JobWatchdog: Sendable {
     guard pipe(&ends) == 0 else { throw SlurmError("can't create a pipe; raise `ulimit -n`") }
     defer { close(ends[0]) }
     pipeEnd = ends[1]
-    let program = "\(Bundle.main.executableURL?.deletingLastPathComponent().path ?? ".")/reeve"
+    let program = Executable.beside("reeve")
     let discarded = ProcessSpawn.ChildFile.path("/dev/null", O_WRONLY)
     var variables = SlurmInstallation.variables().filter { EnclosingJob.variable($0.key) == nil }
     variables["REEVE_CONNECT_TIMEOUT"] = Self.outageLimit

@@ -1,3 +1,4 @@
+import ReeveRuntime
 import Foundation
 import ReeveAPI
 import ReeveClient
@@ -94,7 +95,7 @@ enum Srun: SlurmCommand {
   }
 
   private static func becomeStep(_ words: [String]) throws -> Never {
-    let beside = Bundle.main.executableURL?.deletingLastPathComponent().path ?? "."
+    let beside = Executable.directory
     let programs = (EnclosingJob.commands.map { ["\($0)/srun"] } ?? []) + ["\(beside)/reeve-step"]
     // The threads of Swift block signals, and this process ignores SIGPIPE. The ranks would inherit both.
     signal(SIGPIPE, SIG_DFL)

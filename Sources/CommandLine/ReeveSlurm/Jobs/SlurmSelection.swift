@@ -1,3 +1,4 @@
+import ReeveOutput
 import Glibc
 import ReeveAPI
 import ReeveClient
@@ -135,14 +136,5 @@ private struct Place {
       }
     }
     return places.sorted { $0.key < $1.key }
-  }
-}
-
-extension Reeve_Api_V1_TaskRecord {
-  fileprivate func element(_ offset: Int32) -> Self {
-    var task = self
-    (task.position, task.arrayIndex, task.count) = (position + offset, arrayIndex + offset * arrayStep, 1)
-    if number > 0 { task.number += Int64(offset) }
-    return task
   }
 }

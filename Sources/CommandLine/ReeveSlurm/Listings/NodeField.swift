@@ -11,9 +11,9 @@ struct PartitionNodes: Sendable {
   var nodes: [Reeve_Api_V1_Node]
 
   /// All partitions. The default one has all nodes, unless some name it.
-  static func all(in client: ClusterClient) async throws -> [Self] {
+  static func all(in client: ClusterClient, nodes known: [Reeve_Api_V1_Node]? = nil) async throws -> [Self] {
     async let pools = client.call { try await $0.cluster.listPools(.init(), options: $0.options).pools }
-    let nodes = try await client.nodes()
+    let nodes = if let known { known } else { try await client.nodes() }
     func names(_ attributes: [String: String]) -> [String] {
       attributes["partition", default: ""].split(separator: ",").map(String.init)
     }

@@ -127,8 +127,9 @@ enum Scontrol: SlurmCommand {
   private static func showNodes(_ list: String?, in client: ClusterClient, _ write: ([String]) -> Void)
     async throws
   {
-    let byName = Dictionary(try await client.nodes().map { ($0.name, $0) }) { $1 }
-    let partitions = try await PartitionNodes.all(in: client).map {
+    let nodes = try await client.nodes()
+    let byName = Dictionary(nodes.map { ($0.name, $0) }) { $1 }
+    let partitions = try await PartitionNodes.all(in: client, nodes: nodes).map {
       (name: $0.partition, nodes: Set($0.nodes.map(\.name)))
     }
     let lines = try [

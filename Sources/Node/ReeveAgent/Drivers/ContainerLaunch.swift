@@ -1,3 +1,4 @@
+import ReeveRuntime
 import Foundation
 import ReeveCore
 import ReeveModel
@@ -155,7 +156,7 @@ struct ContainerLaunch {
     .filter { !$0.directory.pathParts.starts(with: directory.pathParts) || directory.pathParts.isEmpty }
     .map { ContainerMount(source: $0.directory, isReadOnly: true) }
     added.append(ContainerMount(source: drivers.caller.files.sockets, isReadOnly: true))
-    if let program = TaskEnvironment.programs.map({ "\($0)/reeve" }),
+    if case let program = Executable.beside("reeve"),
       account?.firstClosed(onTheWayTo: program) == nil,
       access(program, X_OK) == 0
     {

@@ -25,7 +25,7 @@ struct SlurmCommands: Sendable {
 
   /// Each command with its program. In a job, `srun` only starts steps.
   static let programs = SlurmPrograms.names.map {
-    (name: $0, path: $0 == "srun" ? StepServers.program : "\(TaskEnvironment.programs ?? ".")/reeve")
+    (name: $0, path: $0 == "srun" ? StepServers.program : Executable.beside("reeve"))
   }
 
   /// - Parameters:

@@ -1,3 +1,4 @@
+import ReeveRuntime
 import Foundation
 import ReeveCore
 import ReeveModel
@@ -8,8 +9,8 @@ import Synchronization
 ///
 /// The README of `ReeveStep` describes its variables and files.
 final class StepServers: Sendable {
-  static let program = "\(TaskEnvironment.programs ?? ".")/reeve-step"
-  private static let pmixProgram = "\(TaskEnvironment.programs ?? ".")/reeve-pmix"
+  static let program = Executable.beside("reeve-step")
+  private static let pmixProgram = Executable.beside("reeve-pmix")
   private static let startCheckInterval = Duration.seconds(5)
 
   private let directories: StepDirectories

@@ -50,3 +50,13 @@ extension Reeve_Api_V1_TaskCounts {
   /// Number of tasks that a user or `maxFailures` has cancelled.
   var stopped: Int { Int(cancelled - notNeeded) }
 }
+
+extension Reeve_Api_V1_TaskRecord {
+  /// One of the tasks that this record stands for.
+  package func element(_ offset: Int32) -> Self {
+    var task = self
+    (task.position, task.arrayIndex, task.count) = (position + offset, arrayIndex + offset * arrayStep, 1)
+    if number > 0 { task.number += Int64(offset) }
+    return task
+  }
+}

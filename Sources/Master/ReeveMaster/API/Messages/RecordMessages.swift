@@ -84,9 +84,7 @@ extension Reeve_Api_V1_TaskRecord {
   }
 
   fileprivate func element(_ offset: Int32, with result: TaskView) -> Self {
-    var task = self
-    (task.position, task.arrayIndex, task.count) = (position + offset, arrayIndex + offset * arrayStep, 1)
-    if number > 0 { task.number += Int64(offset) }
+    var task = element(offset)
     (task.reason, task.status) = (Reeve_Api_V1_FailureReason(result.reason), result.status)
     (task.startMicros, task.endMicros) = (result.started.microseconds, result.ended.microseconds)
     (task.cpuMicros, task.peakMemoryBytes) = (result.usage.cpu.microseconds, result.usage.memoryPeak)

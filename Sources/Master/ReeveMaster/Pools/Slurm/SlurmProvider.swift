@@ -56,7 +56,7 @@ package struct SlurmProvider: MachineProvider {
   package func start(count: Int, key: String, userData: String) async throws(ProviderFailure) -> Int {
     var started = try await list().count { $0.key == key }
     if let problem = makeLogDirectory() { throw ProviderFailure(.invalid, problem) }
-    let programs = Bundle.main.executableURL?.deletingLastPathComponent().path ?? "/usr/bin"
+    let programs = Executable.directory
     let script = pilot.script(userData: userData, programs: programs)
     let deadline = ContinuousClock.now + Self.timeout
     while started < count, ContinuousClock.now < deadline {

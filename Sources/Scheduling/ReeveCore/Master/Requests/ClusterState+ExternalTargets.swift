@@ -43,6 +43,23 @@ extension ClusterState {
     return spec
   }
 
+  /// Names the first lenient dependency of an array that can't apply task by task.
+  func dependencyWarnings(for spec: JobSpec) -> [Refusal] {
+    guard spec.externalDependencies.contains(where: { $0.kind.isLenient && $0.kind.isEach }) else {
+      return []
+    }
+    var finder = TargetFinder(jobs: jobs, spec: spec)
+    for (i, external) in spec.externalDependencies.enumerated()
+    where external.kind.isLenient && external.kind.isEach {
+      guard spec.array(ofEntry: Int(external.entry)) != nil, finder.settled(external, i)?.kind.isEach == false
+      else { continue }
+      let problem = "aftercorr acts like afterok, because job \(external.job) has other indices"
+      let hint = "use the same indices, or else one failure there cancels this whole array"
+      return [Refusal(.invalid, field: "tasks[\(external.entry)].after", problem, hint: hint)]
+    }
+    return []
+  }
+
   /// The dependencies of singletons grow with the square of their number. This allows a thousand.
   private static let namesakeEdgesMax = 500_000
 

@@ -1,9 +1,8 @@
 import Glibc
-import ReeveClient
 
 /// Finds the file of this program, and the programs that belong to it.
 package enum Executable {
-  static var path: String {
+  package static var path: String {
     var buffer = [CChar](repeating: 0, count: 4_096)
     let count = readlink("/proc/self/exe", &buffer, buffer.count)
     guard count > 0 else { return CommandLine.arguments.first ?? "reeve" }
@@ -13,15 +12,16 @@ package enum Executable {
   }
 
   /// The path of `reeve-spawn`: `REEVE_SPAWN`, or the file next to this program.
-  static var supervisor: String {
-    if let configuredPath = ClusterAddress.variable("REEVE_SPAWN") { return configuredPath }
-    return beside("reeve-spawn")
+  package static var supervisor: String {
+    guard let value = getenv("REEVE_SPAWN"), value.pointee != 0 else { return beside("reeve-spawn") }
+    return String(cString: value)
   }
 
+  package static let directory: String = {
+    let path = Executable.path
+    return path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
+  }()
+
   /// The path of a program in the same directory.
-  package static func beside(_ name: String) -> String {
-    let path = path
-    let directory = path.lastIndex(of: "/").map { path[..<$0] } ?? "."
-    return "\(directory)/\(name)"
-  }
+  package static func beside(_ name: String) -> String { "\(directory)/\(name)" }
 }
