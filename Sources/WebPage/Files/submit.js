@@ -76,7 +76,8 @@ function valuesOf(form) {
 
 function jobFileOf(form) {
   const { job, name, role, after, ...task } = valuesOf(form);
-  const id = name?.replace(/[\s/]+/g, '-') ?? task.command?.match(/^[\w.-]+/)?.[0];
+  const script = task.command?.match(/^(?:python\S*|sh|bash|Rscript|julia|node|perl|ruby) (?:-[um] )*(?:\S*\/)?(\w[\w.-]*)(?: |$)/);
+  const id = name?.replace(/[\s/]+/g, '-') ?? script?.[1] ?? task.command?.match(/^[\w.-]+/)?.[0];
   return JSON.stringify({ id: job, name, role, tasks: [{ id, ...task, after: after?.map((job) => ({ job })) }] });
 }
 

@@ -130,7 +130,8 @@ enum ForeignWords {
   static func line(_ commandName: String, _ command: [String]) -> String {
     // A single word with spaces is a shell command.
     let needsShell = command.count == 1 && command[0].contains(" ")
-    let words = (needsShell ? ["sh", "-c"] + command : command).map(\.shellWord).joined(separator: " ")
+    let words = (needsShell ? ["sh", "-c"] + command : Interpreters.startable(command)).map(\.shellWord)
+      .joined(separator: " ")
     // A long command would hide the message.
     return "reeve \(commandName) -- \(words.utf8.count <= 200 ? words : "COMMAND")"
   }

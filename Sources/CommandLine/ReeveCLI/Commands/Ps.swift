@@ -10,10 +10,11 @@ import Synchronization
 struct Ps: Command {
   static let configuration = CommandConfiguration(
     commandName: "ps",
-    abstract: "List jobs, or the tasks of a job",
+    abstract: "List jobs, or the tasks of jobs",
     discussion: """
       Examples:
         reeve ps                         List current jobs
+        reeve ps --me                    List only your own
         reeve ps -a -u ada               List all jobs of a user
         reeve ps --since 7d --name tile  Search the jobs of the last week
         reeve ps nightly --state failed  List the failed tasks of a job
@@ -24,16 +25,15 @@ struct Ps: Command {
       """
   )
 
-  @Argument(
-    help: Selector.help
-  )
-  var selector: Selector?
+  @Argument(help: Selector.help) var selectors: [Selector] = []
 
   @Option(help: "Only jobs or tasks in this state")
   var state: ShownState?
 
   @Option(name: [.customShort("u"), .long], help: "Only jobs or tasks of this user")
   var user: String?
+
+  @Flag(help: "Only your own jobs or tasks") var me = false
 
   @Option(help: "Only tasks that run or start on this node")
   var node: String?
@@ -55,14 +55,15 @@ struct Ps: Command {
   @OptionGroup var connection: ConnectionOptions
 
   func validate() throws {
-    try selector?.check()
+    for selector in selectors { try selector.check() }
+    if me, user != nil { throw UsageError.conflict("--me", "--user", hint: "use one of them") }
     // The API takes an empty name for all.
     if user == "" { throw UsageError("--user is empty", hint: "name a user, or leave the option out") }
     guard limit > 0 else { throw UsageError.outOfRange("--limit", limit, use: "1 or more") }
     if queue, let option = search.firstOption {
       throw UsageError.conflict("--queue", option, hint: "list waiting jobs with `reeve ps --state pending`")
     }
-    if search.name != nil, selector != nil || node != nil {
+    if search.name != nil, !selectors.isEmpty || node != nil {
       throw UsageError.conflict(
         "--name",
         node == nil ? "a job" : "--node",
@@ -72,7 +73,7 @@ struct Ps: Command {
     if queue, node != nil {
       throw UsageError.conflict("--queue", "--node", hint: "leave out --node: queued tasks have no node yet")
     }
-    if queue, selector != nil {
+    if queue, !selectors.isEmpty {
       throw UsageError.conflict(
         "--queue",
         "a job",
@@ -83,8 +84,8 @@ struct Ps: Command {
 
   @concurrent func perform() async throws -> Int32 {
     if node == nil {
-      selector?.noticeSkippedArchive(state: state)
-    } else if all || selector != nil || state != nil || search.firstOption != nil {
+      for selector in selectors { selector.noticeSkippedArchive(state: state) }
+    } else if all || !selectors.isEmpty || state != nil || search.firstOption != nil {
       StandardError.notice(
         "--node lists only running and starting tasks",
         hint: "see the nodes of ended tasks with `reeve ps JOB`"
@@ -98,22 +99,27 @@ struct Ps: Command {
   }
 
   private func show(_ client: ClusterClient) async throws {
+    let user = me ? client.connection.user : user
     if queue {
       let output = ListOutput<TaskRow>(list.format)
       let request = Reeve_Api_V1_GetQueueRequest.with {
-        ($0.limit, $0.includeSettings) = (Int32(min(limit, Self.queueMax)), showsSettings)
+        ($0.limit, $0.includeSettings) = (
+          Int32(user == nil ? min(limit, Self.queueMax) : Self.queueMax), showsSettings
+        )
       }
       let tasks = try await client.call { try await $0.cluster.getQueue(request, options: $0.options).tasks }
-      output.page(tasks.map { TaskRow($0) })
+      let jobs = try await JobCache().jobs(of: tasks, client)
+      let shown = tasks.filter { user == nil || jobs[$0.jobID]?.user == user }.prefix(limit)
+      output.page(rows(of: Array(shown), in: jobs, for: user ?? client.connection.user))
       output.end()
-    } else if selector != nil || node != nil {
-      try await listTasks(client)
+    } else if !selectors.isEmpty || node != nil {
+      try await listTasks(of: user, client)
     } else {
-      try await listJobs(client)
+      try await listJobs(of: user, client)
     }
   }
 
-  private func listJobs(_ client: ClusterClient) async throws {
+  private func listJobs(of user: String?, _ client: ClusterClient) async throws {
     let filter = Reeve_Api_V1_ListJobsRequest.with {
       ($0.user, $0.recent) = (user ?? "", !all)
       $0.states = Reeve_Api_V1_JobState.allCases.filter { $0.shown == state?.rawValue }
@@ -121,7 +127,7 @@ struct Ps: Command {
     }
     let jobs = try await client.jobs(filter, limit: limit)
     let output = ListOutput<JobRow>(list.format)
-    output.page(jobs.map { JobRow($0) })
+    output.page(JobRow.rows(of: jobs, for: user ?? client.connection.user, list.format))
     output.end()
     if jobs.count == limit {
       StandardError.notice(
@@ -131,27 +137,46 @@ struct Ps: Command {
     }
   }
 
-  private func listTasks(_ client: ClusterClient) async throws {
-    let selector =
-      try await selector?.resolve(client, state: state, user: user)
-      ?? TaskSelector(job: "", state: state?.rawValue, user: user)
-    let labels = LabelsByJob()
-    let output = ListOutput<TaskRow>(list.format)
+  /// The rows name the users, unless all jobs belong to `user`.
+  private func rows(of tasks: [Reeve_Api_V1_Task], in jobs: [String: Reeve_Api_V1_Job], for user: String)
+    -> [TaskRow]
+  {
+    let showsUser = jobs.values.contains { $0.user != user }
+    return tasks.map { task in
+      let job = jobs[task.jobID]
+      return TaskRow(task, labels: job?.labels ?? [:], user: showsUser ? job?.user ?? "" : "")
+    }
+  }
+
+  private func listTasks(of user: String?, _ client: ClusterClient) async throws {
+    var resolved = try await selectors.resolve(client, state: state, user: user)
+    if resolved.isEmpty { resolved = [TaskSelector(job: "", state: state?.rawValue, user: user)] }
+    let needsJobs = showsSettings || resolved.count > 1 || resolved[0].job.isEmpty
+    let (cache, output) = (JobCache(), ListOutput<TaskRow>(list.format))
     let pending = Mutex<String?>(nil)
-    if let node { try TaskName.validate(node, of: "node", field: "node") }
-    var request = Reeve_Api_V1_ListTasksRequest(selector, pageSize: Self.tasksPerPage)
-    (request.node, request.includeSettings) = (node ?? "", showsSettings)
-    search.apply(to: &request)
-    // With a node, the API rejects the states of ended tasks. Here, they give an empty list.
-    if node != nil { request.states = [] }
-    try await client.tasks(request) { page in
-      let tasks = state == nil ? page : page.filter { $0.state.shown == state?.rawValue }
-      if showsSettings { try await labels.look(up: Set(tasks.lazy.map(\.jobID)), client) }
-      let jobLabels = labels.cached
-      output.page(tasks.map { TaskRow($0, labels: jobLabels[$0.jobID] ?? [:]) })
+    // Short lists share a page, so that they have the same columns.
+    let unprinted = Mutex<[Reeve_Api_V1_Task]>([])
+    @Sendable func flush() async throws {
+      let tasks = unprinted.withLock { exchange(&$0, with: []) }
+      let jobs = needsJobs ? try await cache.jobs(of: tasks, client) : [:]
+      output.page(rows(of: tasks, in: jobs, for: user ?? client.connection.user))
       pending.withLock { $0 = $0 ?? tasks.first { $0.state == .pending }?.fullName }
     }
-    if !watch { await noticeOwner(of: selector, client) }
+    if let node { try TaskName.validate(node, of: "node", field: "node") }
+    for selector in resolved {
+      var request = Reeve_Api_V1_ListTasksRequest(selector, pageSize: Self.tasksPerPage)
+      (request.node, request.includeSettings) = (node ?? "", showsSettings)
+      search.apply(to: &request)
+      // With a node, the API rejects the states of ended tasks. Here, they give an empty list.
+      if node != nil { request.states = [] }
+      try await client.tasks(request) { page in
+        let tasks = state == nil ? page : page.filter { $0.state.shown == state?.rawValue }
+        unprinted.withLock { $0 += tasks }
+        if unprinted.withLock({ $0.count }) >= Self.tasksPerPage { try await flush() }
+      }
+      if !watch { await noticeOwner(of: selector, client) }
+    }
+    try await flush()
     output.end()
     if !watch, list.format == .table, StandardOutput.isTerminal, let name = pending.withLock({ $0 }) {
       StandardOutput.flush()
@@ -177,14 +202,16 @@ struct Ps: Command {
   private static let tasksPerPage = 5_000
 }
 
-/// The labels of jobs whose tasks are listed. Each job is queried only once.
-private final class LabelsByJob: Sendable {
-  private let labels = Mutex<[String: [String: String]]>([:])
-  var cached: [String: [String: String]] { labels.withLock { $0 } }
+/// The jobs whose tasks are listed. Each job is queried only once.
+private final class JobCache: Sendable {
+  private let known = Mutex<[String: Reeve_Api_V1_Job]>([:])
 
-  func look(up jobs: Set<String>, _ client: ClusterClient) async throws {
-    let jobLabels = try await client.jobs(withIDs: jobs.filter { cached[$0] == nil })
-    labels.withLock { labels in for job in jobLabels { labels[job.jobID] = job.labels } }
+  /// Returns the jobs of these tasks and of earlier ones, by ID.
+  func jobs(of tasks: [Reeve_Api_V1_Task], _ client: ClusterClient) async throws -> [String: Reeve_Api_V1_Job]
+  {
+    let missing = Set(tasks.lazy.map(\.jobID)).filter { id in known.withLock { $0[id] == nil } }
+    for job in try await client.jobs(withIDs: Array(missing)) { known.withLock { $0[job.jobID] = job } }
+    return known.withLock { $0 }
   }
 }
 

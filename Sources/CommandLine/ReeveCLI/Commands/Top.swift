@@ -45,7 +45,7 @@ struct Top: Command {
     )
     StandardOutput.write(OverviewSheet(overview).text + "\n")
     let output = ListOutput<JobRow>(.table)
-    output.page(jobs.prefix(limit).map { JobRow($0) })
+    output.page(JobRow.rows(of: Array(jobs.prefix(limit)), for: client.connection.user, .table))
     output.end()
   }
 }

@@ -59,7 +59,8 @@ extension Reeve_Api_V1_Task {
     Refusal(
       .notFound,
       "\(fullName) has no files in its sandbox",
-      hint: "start tasks there with --sandbox, or let them write to $REEVE_SANDBOX"
+      hint: "without --sandbox, a task writes into the directory from which you submitted it, so look there; "
+        + "for the sandbox, write to $REEVE_SANDBOX"
     )
   }
 }

@@ -45,7 +45,7 @@ struct CommandPath {
     let subcommandNames = children.filter(\.isShown).compactMap(\.names.last)
     var hint =
       isRoot
-      ? "list all commands with `\(name) --help`" : "use one of: \(subcommandNames.joined(separator: ", "))"
+      ? "list all commands with `\(name) help all`" : "use one of: \(subcommandNames.joined(separator: ", "))"
     // `reeve drain` means `reeve nodes drain`.
     let deeper = commandNames.filter { $0.names.last == word }
     if deeper.count == 1 {

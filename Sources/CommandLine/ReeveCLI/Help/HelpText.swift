@@ -1,3 +1,4 @@
+import ReeveRuntime
 import ArgumentParser
 import Glibc
 import ReeveClient
@@ -8,7 +9,11 @@ struct HelpText {
   /// Whether only examples and common options are shown, as for `-h`.
   private let isShort: Bool
   private let width: Int
+  /// The commands that the page leaves out.
+  private var omitted: Set<String>
 
+  /// Commands that few users need. Only `reeve help all` lists them.
+  private static let rareCommands: Set = ["workflow", "driver", "bench", "simulate", "master", "rack"]
   /// Longer lines are hard to read, and shorter ones leave no room next to the labels.
   private static let lineWidthRange = 60...100
   /// A longer label gets a line of its own.
@@ -18,6 +23,7 @@ struct HelpText {
   init(_ path: CommandPath, isShort: Bool = false) {
     page = CommandPage(path)
     self.isShort = isShort
+    omitted = path.isRoot ? Self.rareCommands : []
     let columns = ClusterAddress.variable("COLUMNS").flatMap { Int($0) } ?? StandardError.width
     width = min(Self.lineWidthRange.upperBound, max(Self.lineWidthRange.lowerBound, columns))
   }
@@ -26,6 +32,11 @@ struct HelpText {
   /// - Throws: `UsageError` if the words name neither a command nor a topic.
   static func requestedPage(_ words: [String], root: any ParsableCommand.Type) throws(UsageError) -> String {
     if let topic = HelpTopic.all.first(where: { $0.name == words.first }) { return topic.text }
+    if words == ["all"] {
+      var help = HelpText(CommandPath(root))
+      help.omitted = []
+      return help.text
+    }
     let words = CommandAliases.expanded(words)
     let path = CommandPath(root, words)
     do { try path.checkSubcommand(in: words) } catch {
@@ -41,7 +52,10 @@ struct HelpText {
     var blocks = [[page.summary], page.examples]
     blocks.append(page.usage.enumerated().map { ($0 == 0 ? "Usage: " : "       ") + $1 })
     if !isShort { blocks += page.paragraphs.map(paragraph) }
-    blocks += lines(of: page.commands) + lines(of: shownGroups)
+    let commands = page.commands.map { group in
+      CommandPage.ItemGroup(title: group.title, items: group.items.filter { !omitted.contains($0.label) })
+    }
+    blocks += lines(of: commands) + lines(of: shownGroups)
     blocks.append(footer)
     return blocks.filter { !$0.isEmpty }.map { $0.joined(separator: "\n") + "\n" }.joined(separator: "\n")
   }
@@ -56,7 +70,9 @@ struct HelpText {
   private var footer: [String] {
     let name = page.path.name
     if page.path.isRoot {
-      let topics = HelpTopic.all.map { ("reeve help \($0.name)", $0.summary) }
+      let topics =
+        [("reeve help all", "All commands, also the rare ones")]
+        + HelpTopic.all.map { ("reeve help \($0.name)", $0.summary) }
       let items = ([("reeve <command> --help", "Examples and options of a command")] + topics).map {
         CommandPage.Item(label: $0, summary: $1)
       }

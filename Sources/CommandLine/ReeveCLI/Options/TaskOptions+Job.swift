@@ -8,7 +8,7 @@ extension TaskOptions {
     guard let program = command.first else {
       throw UsageError("missing command", hint: "write it after --, such as `reeve submit -- echo hello`")
     }
-    return try job(command: command, called: Self.lastPart(of: program))
+    return try job(command: command, called: Interpreters.script(of: command) ?? Self.lastPart(of: program))
   }
 
   /// Creates a job with one entry. `base` names its task, and also the job if there is no `--name`.

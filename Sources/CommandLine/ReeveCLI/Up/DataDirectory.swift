@@ -162,16 +162,14 @@ func wholePath(_ path: String) throws -> String {
 
 /// Creates a directory and its parents, accessible only to this user.
 func makeDirectory(_ path: String) throws {
-  do {
-    try FileManager.default.createDirectory(
-      atPath: path,
-      withIntermediateDirectories: true,
-      attributes: [.posixPermissions: 0o700]
-    )
-  } catch {
+  for end in path.indices.dropFirst().filter({ path[$0] == "/" }) + [path.endIndex] {
+    let part = String(path[..<end])
+    // With the slash, only a directory passes.
+    if mkdir(part, 0o700) == 0 || errno == EEXIST && access("\(part)/", F_OK) == 0 { continue }
     throw UsageError(
-      "can't create \(path.quoted): \(error.localizedDescription)",
-      hint: "check the path and its permissions"
+      "can't create the directory \(part.quoted): \(String(cString: strerror(errno)))",
+      hint: path.hasPrefix(ClusterAddress.dataDirectory())
+        ? "set REEVE_DATA to a directory that you can write" : "check the path and its permissions"
     )
   }
 }

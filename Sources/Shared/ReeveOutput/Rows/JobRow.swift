@@ -4,8 +4,22 @@ package import ReeveModel
 /// A job in `reeve ps` and `reeve show`.
 package struct JobRow: Row {
   package let job: Reeve_Api_V1_Job
+  private var showsUser = false
 
   package init(_ job: Reeve_Api_V1_Job) { self.job = job }
+
+  /// The rows of a list. A table names the users, unless all jobs belong to `user`. A wide one always does.
+  package static func rows(of jobs: [Reeve_Api_V1_Job], for user: String, _ format: Format) -> [JobRow] {
+    let showsUser = format == .table && jobs.contains { $0.user != user }
+    return jobs.map {
+      var row = JobRow($0)
+      row.showsUser = showsUser
+      return row
+    }
+  }
+
+  package static var optionalColumns: [String] { ["USER"] }
+  package var optionalCells: [String] { [showsUser ? job.user : ""] }
 
   package var selector: String { job.jobID }
   package var state: String { job.state.shown }

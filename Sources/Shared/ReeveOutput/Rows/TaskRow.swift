@@ -7,8 +7,11 @@ package struct TaskRow: Row {
   package let task: Reeve_Api_V1_Task
   /// The labels of the job.
   package let labels: [String: String]
+  /// Empty: the table doesn't show the user.
+  private let user: String
 
-  package init(_ task: Reeve_Api_V1_Task, labels: [String: String] = [:]) {
+  package init(_ task: Reeve_Api_V1_Task, labels: [String: String] = [:], user: String = "") {
+    self.user = user
     self.task = task
     self.labels = labels
   }
@@ -201,10 +204,10 @@ package struct TaskRow: Row {
     ]
   }
 
-  package static var optionalColumns: [String] { ["VALUE"] }
+  package static var optionalColumns: [String] { ["USER", "VALUE"] }
 
   /// Line breaks and escape sequences would damage the table.
-  package var optionalCells: [String] { [TailText.plain(task.arrayValuePreview[...])] }
+  package var optionalCells: [String] { [user, TailText.plain(task.arrayValuePreview[...])] }
 
   /// The exit code, or the number of the signal.
   package var exit: String {

@@ -18,6 +18,11 @@ from .upload import send_directory
 # Larger jobs are sent as a stream, because one message is limited to 64 MiB.
 _TASKS_PER_MESSAGE = 1_000
 _JOB_FIELDS = ("name", "labels", "role", "comment", "singleton", "hold", "allow_pending", "max_failures", "open")
+# After other options than -m, only a suffix tells a script from the value of the option.
+_SCRIPT = re.compile(
+    r"(python\S*|sh|bash|Rscript|julia|node|perl|ruby) ((-\S+ )*-m |(-\S+ )+(?=\S+\.(py|sh|R|jl|js|pl|rb)( |$)))?"
+    r"([^\s?]*/)?(?P<name>[A-Za-z][\w.-]*)( |$)"
+)
 
 
 def single_task(
@@ -27,9 +32,11 @@ def single_task(
     max_parallel: int,
     after: Dependencies,
 ) -> tuple[str, TaskSpec]:
-    """Returns the only task or array of a job, and its ID, which is the name of its program."""
+    """Returns the only task or array of a job, and its ID, which is the name of its program or script."""
     words = command.split() if isinstance(command, str) else command
     program = os.path.basename(str(words[0])) if words else ""
+    if script := _SCRIPT.match(" ".join([program, *(str(word).replace(" ", "?") for word in words[1:8])])):
+        program = script["name"]
     name = program if re.fullmatch(r"[A-Za-z][A-Za-z0-9_.-]{0,63}", program) else "task"
     others = spec.other_jobs(after)
     return name, TaskSpec(name, command, array=array, values=values, max_parallel=max_parallel, after=others)
