@@ -40,3 +40,13 @@ private func editDistance(_ a: [UInt8], _ b: [UInt8]) -> Int {
   }
   return last[b.count]
 }
+
+extension Refusal {
+  /// The warning for a custom resource that isn't among the `known` ones.
+  package static func unknownResource(_ name: String, known: Set<String>, field: String) -> Refusal {
+    let names = known.sorted() + ["cpus", "memory", "disk"]
+    let likely = names.first { $0.hasPrefix(name) } ?? nearest(to: name, among: names)
+    let hint = likely.map { "did you mean \($0.quoted)?" } ?? "list the resources with `reeve nodes -o wide`"
+    return Refusal(.noMatchingNode, field: field, "no node has the resource \(name.quoted)", hint: hint)
+  }
+}

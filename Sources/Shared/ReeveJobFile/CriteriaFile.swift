@@ -11,6 +11,12 @@ package func readCriteria(_ bytes: [UInt8]) throws(Refusal) -> PriorityCriteria 
   return try CriteriaReader(document: document).criteria()
 }
 
+/// Returns the keys that a file with criteria has.
+package func criteriaKeys(in bytes: [UInt8]) throws(Refusal) -> [CriteriaKey] {
+  let document = try Document.read(bytes)
+  return CriteriaKey.allCases.filter { document.member($0.rawValue, of: 0) != nil }
+}
+
 /// The keys of criteria.
 package enum CriteriaKey: String, CaseIterable {
   case terms, shares

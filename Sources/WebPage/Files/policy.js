@@ -47,30 +47,32 @@ export function drawPolicy(form, policy) {
   };
   form.onsubmit = (event) => {
     event.preventDefault();
-    changePolicy(form).catch((error) => say(error.message));
+    changePolicy(form, policy).catch((error) => say(error.message));
   };
 }
 
-// Criteria and weights can be set only on the command line. They stay if the new order uses them.
-async function changePolicy(form) {
+// Sends only the user's edits, and resets the settings that they leave without effect.
+async function changePolicy(form, shown) {
   const { order, placement, backfill, preempt } = form.elements;
-  const { terms, equalRanks, userShares, maxReservations, halfLife } = await call('GetPolicy');
-  const wanted = {
-    order: order.value,
-    placement: placement.value,
-    backfill: backfill.checked,
-    preempt: preempt.checked,
-    ...(backfill.checked && { maxReservations }),
-    ...(order.value === 'priority' && { terms, equalRanks, userShares, halfLife }),
-    ...(order.value === 'fair' && { userShares, halfLife }),
-  };
+  const { terms, userShares, maxReservations, halfLife } = await call('GetPolicy');
+  const wanted = { order: order.value, placement: placement.value, backfill: backfill.checked, preempt: preempt.checked };
+  const policy = Object.fromEntries(Object.entries(wanted).filter(([name, value]) => value !== shown[name]));
+  const isPlain = ['fcfs', 'sjf'].includes(policy.order);
+  const resetFields = [
+    ...(policy.preempt === false ? ['preempt'] : []),
+    ...(policy.backfill === false ? ['backfill', 'max_reservations'] : []),
+    ...(isPlain ? ['terms', 'user_shares', 'half_life'] : []),
+  ];
+  if (Object.keys(policy).length === 0) return say('The policy already has these settings.');
   const consequences = [
     'The new policy also applies to tasks that are already waiting.',
-    !wanted.terms && terms.some(({ factor }) => factor !== 'priority') && ' The criteria of the rank will be lost.',
-    !wanted.userShares && Object.keys(userShares).length > 0 && ' The weights of users will be lost.',
+    isPlain && terms.some(({ factor }) => factor !== 'priority') && ' The criteria of the rank will be lost.',
+    isPlain && Object.keys(userShares).length > 0 && ' The weights of users will be lost.',
+    isPlain && Boolean(halfLife) && ' The half-life will be lost.',
+    policy.backfill === false && maxReservations > 0 && ' The limit for reservations will be lost.',
   ];
   if (!(await confirmed(`${orders[wanted.order]}: change the policy?`, consequences, 'Change policy'))) return;
-  drawPolicy(form, await call('SetPolicy', wanted));
+  drawPolicy(form, await call('UpdatePolicy', { policy, resetFields }));
   say('Policy changed.');
 }
 

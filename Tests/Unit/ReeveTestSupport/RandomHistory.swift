@@ -210,7 +210,7 @@ package struct RandomHistory {
       .hold, .release, .priority(Int32.random(in: -2...2, using: &random)),
       .retry(alsoCancelled: Bool.random(using: &random)),
       .policy(PolicySetting(.priority)), .policy(PolicySetting(.sjf)), .policy(PolicySetting(.fair)),
-      .policy(PolicySetting(.fcfs, backfills: true)), .placement(.spread),
+      .policy(PolicySetting(.fcfs, backfills: true)), .policyChange(PolicyChange(placement: .spread)),
     ]
     let order = commands[Int.random(in: 0..<commands.count, using: &random)]
     story.turn(.ordered(story.request(), order, order.isOfCluster ? [] : [job]))

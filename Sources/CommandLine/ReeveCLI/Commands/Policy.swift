@@ -4,7 +4,7 @@ import ReeveClient
 import ReeveCommandClient
 import ReeveJobFile
 import ReeveMaster
-package import ReeveModel
+import ReeveModel
 import ReeveOutput
 import SwiftProtobuf
 
@@ -29,8 +29,7 @@ struct Policy: Command {
         fair      The user with the smallest share of the cluster first
 
       A new cluster has `priority --backfill`. A new policy applies at once, also to pending tasks. \
-      Running tasks continue, unless they are preempted. Options that you leave out are off, except \
-      --placement, which keeps its value.
+      Running tasks continue, unless they are preempted. Settings that you leave out stay as they are.
       """
   )
 
@@ -42,7 +41,7 @@ struct Policy: Command {
   @Option(
     help: ArgumentHelp(
       "YAML or JSON file with priority terms and user shares",
-      discussion: "Use - for standard input.",
+      discussion: "Use - for standard input, or `none` to remove both.",
       valueName: "file"
     ),
     completion: .file(extensions: ["yaml", "yml", "json"])
@@ -50,28 +49,37 @@ struct Policy: Command {
   var criteria: String?
 
   @Flag(
+    inversion: .prefixedNo,
+    exclusivity: .exclusive,
     help: ArgumentHelp(
       "Let tasks overtake earlier ones only if they don't delay them",
-      discussion: "Without this option, they overtake whenever they fit."
+      discussion: "With --no-backfill, they overtake whenever they fit."
     )
   )
-  var backfill = false
+  var backfill: Bool?
 
   @Option(
-    help: ArgumentHelp("Most nodes that --backfill reserves (default: no limit)", valueName: "n")
+    help: ArgumentHelp("Most nodes that --backfill reserves, or `none` for no limit", valueName: "n")
   )
-  var reservations: Int?
+  var reservations: String?
 
-  @Option(help: ArgumentHelp("Count past usage towards shares, halved after this time", valueName: "time"))
+  @Option(
+    help: ArgumentHelp(
+      "Count past usage towards shares, halved after this time, or `none`",
+      valueName: "time"
+    )
+  )
   var halfLife: String?
 
   @Flag(
+    inversion: .prefixedNo,
+    exclusivity: .exclusive,
     help: ArgumentHelp(
       "Stop and requeue less urgent tasks to make room",
       discussion: "This needs the policy priority."
     )
   )
-  var preempt = false
+  var preempt: Bool?
 
   @Option(
     help: ArgumentHelp(
@@ -88,88 +96,98 @@ struct Policy: Command {
   @OptionGroup var output: JSONOption
   @OptionGroup var connection: ConnectionOptions
 
-  @concurrent func perform() async throws -> Int32 {
-    let requestedPolicy = try newPolicy()
-    return try await connection.with { client in
-      let current =
-        if let requestedPolicy { try await client.setPolicy(requestedPolicy) } else {
-          try await client.policy()
-        }
-      let sheet = PolicySheet(current)
-      output.report(sheet.fields, line: sheet.text)
-      return ExitStatus.done
-    }
-  }
+  /// The option that removes a field of the policy.
+  private static let removals = [
+    "preempt": "--no-preempt", "terms": "--criteria none", "user_shares": "--criteria none",
+    "max_reservations": "--reservations none", "half_life": "--half-life none",
+  ]
 
-  /// The policy to set. `nil`: the policy is only shown.
-  private func newPolicy() throws -> Reeve_Api_V1_Policy? {
+  @concurrent func perform() async throws -> Int32 {
     guard verb == nil || verb == "set" else {
       throw UsageError(
         "unknown command \((verb ?? "").quoted) for `reeve policy`",
         hint: "use `reeve policy set POLICY`"
       )
     }
-    guard let policy else {
-      guard criteria == nil, reservations == nil, halfLife == nil, !backfill, !preempt else {
-        throw UsageError(
-          "--criteria, --reservations, --half-life, --backfill and --preempt need a policy",
-          hint: "name it, as in `reeve policy set priority --backfill`"
-        )
-      }
-      guard verb != nil else {
-        guard placement == nil else {
-          throw UsageError("--placement needs `set`", hint: "use `reeve policy set --placement spread`")
-        }
-        return nil
-      }
-      guard let placement else { throw UsageError("missing policy", hint: "use one of: \(QueueOrder.words)") }
-      return Reeve_Api_V1_Policy.with { $0.placement = Reeve_Api_V1_PlacementRule(placement) }
+    let request = try request()
+    let isEmpty = request == Reeve_Api_V1_UpdatePolicyRequest()
+    if isEmpty, verb != nil { throw UsageError("missing policy", hint: "use one of: \(QueueOrder.words)") }
+    if !isEmpty, verb == nil {
+      throw UsageError("changing the policy needs `set`", hint: "write the options after `reeve policy set`")
     }
-    var setting = try PolicySetting(
-      word: policy,
-      criteria: criteria,
-      backfills: backfill,
-      preempts: preempt
-    )
-    setting.placement = placement
-    setting.reservationsMax = reservations
-    try setting.validateReservations(field: "--reservations")
-    if let halfLife { setting.halfLife = try Quantity.duration(halfLife, field: "--half-life") }
-    try setting.validateHalfLife(field: "--half-life")
-    try setting.criteria.validate()
-    var message = Reeve_Api_V1_Policy(setting)
-    if placement == nil { message.placement = .unspecified }
-    return message
+    let current = isEmpty ? try await connection.with { try await $0.policy() } : try await send(request)
+    output.report(PolicySheet(current).fields, line: PolicySheet(current).text)
+    if current.order != .priority, !request.policy.terms.isEmpty {
+      StandardError.notice(
+        "the terms count only under the policy priority",
+        hint: "use `reeve policy set priority`"
+      )
+    }
+    return ExitStatus.done
   }
-}
 
-extension PolicySetting {
-  /// Creates a policy from options of the command line.
-  package init(word: String, criteria file: String?, backfills: Bool, preempts: Bool = false) throws {
-    guard let queueOrder = QueueOrder(word: word) else {
+  private func send(_ request: Reeve_Api_V1_UpdatePolicyRequest) async throws -> Reeve_Api_V1_Policy {
+    do {
+      return try await connection.change { try await $0.cluster.updatePolicy(request, options: $0.options) }
+    } catch var refusal as Refusal {
+      guard let (_, option) = Self.removals.first(where: { "policy.\($0.key)" == refusal.field }) else {
+        throw refusal
+      }
+      (refusal.field, refusal.hint) = ("", "use \(option), or see the current settings with `reeve policy`")
+      throw refusal
+    }
+  }
+
+  private func request() throws -> Reeve_Api_V1_UpdatePolicyRequest {
+    var request = Reeve_Api_V1_UpdatePolicyRequest()
+    let resets: [(String, Bool)] = [
+      ("backfill", backfill == false), ("preempt", preempt == false), ("terms", criteria == "none"),
+      ("user_shares", criteria == "none"), ("max_reservations", reservations == "none"),
+      ("half_life", halfLife == "none"),
+    ]
+    request.resetFields = resets.filter(\.1).map(\.0)
+    if backfill == true { request.policy.backfill = true }
+    if preempt == true { request.policy.preempt = true }
+    if let placement { request.policy.placement = Reeve_Api_V1_PlacementRule(placement) }
+    if let policy { request.policy.order = Reeve_Api_V1_QueueOrder(try order(named: policy)) }
+    if let reservations,
+      let count = try SetUser.number(reservations, in: PolicySetting.reservationLimits, "--reservations")
+    {
+      request.policy.maxReservations = Int32(count)
+    }
+    if let halfLife, halfLife != "none" {
+      let span = try Quantity.duration(halfLife, field: "--half-life")
+      var setting = PolicySetting.ofNewCluster
+      setting.halfLife = span
+      try setting.validateHalfLife(field: "--half-life")
+      request.policy.halfLife = Google_Protobuf_Duration(span)
+    }
+    guard let criteria, criteria != "none" else { return request }
+    let bytes = try readFile(criteria)
+    let (values, keys) = (try readCriteria(bytes), try criteriaKeys(in: bytes))
+    try values.validate()
+    if keys.contains(.terms) { request.policy.terms = values.terms.map { Reeve_Api_V1_PriorityTerm($0) } }
+    if keys.contains(.shares), values.shares.isEmpty { request.resetFields.append("user_shares") }
+    for share in values.shares { request.policy.userShares[share.user] = share.share }
+    return request
+  }
+
+  private func order(named word: String) throws(UsageError) -> QueueOrder {
+    guard let order = QueueOrder(word: word) else {
       throw UsageError("invalid policy \(word.quoted)", hint: "use one of: \(QueueOrder.words)")
     }
-    guard queueOrder == .priority || !preempts else {
+    guard order == .priority || preempt != true else {
       throw UsageError(
-        "--preempt has no effect under the policy \(queueOrder.word)",
+        "--preempt has no effect under the policy \(word)",
         hint: "leave it out, or use the policy priority"
       )
     }
-    guard let file else {
-      self.init(queueOrder, backfills: backfills, preempts: preempts)
-      return
-    }
-    guard queueOrder == .priority || queueOrder == .fair else {
+    guard order == .priority || order == .fair || criteria == nil || criteria == "none" else {
       throw UsageError(
-        "--criteria has no effect under the policy \(queueOrder.word)",
+        "--criteria has no effect under the policy \(word)",
         hint: "leave it out, or use the policy priority or fair"
       )
     }
-    self.init(
-      queueOrder,
-      backfills: backfills,
-      preempts: preempts,
-      criteria: try readCriteria(try readFile(file))
-    )
+    return order
   }
 }

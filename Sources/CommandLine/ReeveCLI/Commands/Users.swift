@@ -92,7 +92,8 @@ struct SetUser: Command {
         reeve users set ada --roles imaging,batch
         reeve users set bob --disable
 
-      The value `none` lifts a limit. Limits that you don't name stay as they are. Running tasks continue.
+      The value `none` lifts a limit, also as in --limit gpu=none. Limits and resources that you don't name \
+      stay as they are. Running tasks continue.
 
       Jobs and frameworks that name no role get the first one of --roles.
       """
@@ -150,13 +151,14 @@ struct SetUser: Command {
         "\ntasks without --memory get \(Amounts.size(user.limits.defaultMemoryBytes)); change that with --default-memory"
     }
     output.report(UserRow(user).fields, line: line)
+    for warning in user.warnings { StandardError.notice(warning) }
     return ExitStatus.done
   }
 
   private func limits() throws -> Reeve_Api_V1_UserLimits {
     var limits = Reeve_Api_V1_UserLimits()
     if let limit {
-      limits.resources = SetRole.message(of: try RoleChange.Quota(parsing: limit, field: "--limit"))
+      limits.resources = Reeve_Api_V1_Quota(try RoleChange.Quota(parsing: limit, field: "--limit").change)
     }
     if let maxPending {
       limits.maxPendingTasks = try Self.number(maxPending, in: Limits.amounts, "--max-pending") ?? -1
@@ -189,7 +191,7 @@ struct SetUser: Command {
     return limits
   }
 
-  private static func number<Number: FixedWidthInteger>(
+  static func number<Number: FixedWidthInteger>(
     _ text: String,
     in range: ClosedRange<Number>,
     _ option: String

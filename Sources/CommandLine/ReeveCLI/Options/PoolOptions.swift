@@ -109,6 +109,8 @@ struct PoolOptions: ParsableArguments {
     return givenOptions.filter { $0.1 != nil }.map(\.0)
   }
 
+  private static func isRemoval(_ pair: String) -> Bool { pair.drop { $0 != "=" } == "=" }
+
   /// Applies the options to a known pool or to a new one, and validates the result.
   func pool(named name: String, among existingPools: [MachinePool]) throws -> MachinePool {
     let existingPool = existingPools.first { $0.name == name }
@@ -125,10 +127,13 @@ struct PoolOptions: ParsableArguments {
     if let cpus { pool.resources.cpuMillis = cpus }
     if let memory { pool.resources.memory = memory }
     if let disk { pool.resources.disk = disk }
-    if !resource.isEmpty { pool.units = try UnitOptions.units(resource) }
-    if !attribute.isEmpty {
-      pool.attributes = try AttributeOptions.attributes(attribute).normalisedAttributes
-    }
+    let namedUnits = Set(resource.map { String($0.prefix { $0 != "=" }) })
+    pool.units.removeAll { namedUnits.contains($0.name) }
+    pool.units = (pool.units + (try UnitOptions.units(resource.filter { !Self.isRemoval($0) }))).inOrder
+    let namedAttributes = Set(attribute.map { String($0.prefix { $0 != "=" }) })
+    pool.attributes.removeAll { namedAttributes.contains($0.name) }
+    pool.attributes += try AttributeOptions.attributes(attribute.filter { !Self.isRemoval($0) })
+    pool.attributes = pool.attributes.normalisedAttributes
     if let max { pool.machinesMax = max }
     if let idle { pool.idle = idle }
     if let finishWithin { pool.finishWithin = finishWithin }

@@ -22,7 +22,8 @@ extension ClusterClient {
     var context = OptionContext()
     context.policyName = policy.order.shown
     context.looksAtPriorities =
-      policy.order == .priority && policy.terms.contains { $0.factor == .priority && $0.weight > 0 }
+      policy.preempt
+      || policy.order == .priority && policy.terms.contains { $0.factor == .priority && $0.weight != 0 }
     if let limits = try? await user(named: nil).limits, limits.hasMaxPriority {
       context.priorityMax = limits.maxPriority
     }

@@ -40,7 +40,7 @@ struct LeaderAPI: ClusterAPI {
     -> Int
   {
     try command.checkRecord()
-    if case .pools(.set(let pools)) = command {
+    if case .pools(.set(let pools, _)) = command {
       let existingPools: [PoolView] =
         if case .pools(let view) = await answer(.pools) { view.pools } else { [] }
       for (i, pool) in pools.enumerated() {

@@ -20,6 +20,16 @@ package struct PoolTable: Equatable, Sendable {
     for machine in snapshot.machines { apply(.machineSet(machine)) }
   }
 
+  /// Rejects new settings that were derived from outdated ones. A repeated command passes.
+  func check(_ previous: [MachinePool], before pools: [MachinePool]) throws(Refusal) {
+    for pool in pools {
+      let current = self[pool.name]?.pool
+      guard current != pool, current != previous.first(where: { $0.name == pool.name }) else { continue }
+      let problem = "pool \(pool.name.quoted) has changed meanwhile"
+      throw Refusal(.conflict, field: "previous", problem, hint: "read it again, and repeat your change")
+    }
+  }
+
   var snapshot: PoolSnapshot {
     var snapshot = PoolSnapshot()
     (snapshot.pools, snapshot.limit, snapshot.orders) = (records, limit, orders)

@@ -105,7 +105,7 @@ extension OperatorCommand {
     case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget,
       .removeFramework, .requeue, .control(.signal):
       .manageJob
-    case .policy, .placement, .role, .forgetRole, .user, .drain, .resume, .moveRack, .moveNodes, .pools,
+    case .policy, .policyChange, .role, .forgetRole, .user, .drain, .resume, .moveRack, .moveNodes, .pools,
       .control(.setSuspended):
       .manageCluster
     case .removeNode: .manageAccess
@@ -128,7 +128,7 @@ extension OperatorCommand {
     case .close: ("close", tasks)
     case .deleteFiles, .forget: ("delete-files", tasks)
     case .policy(let setting): ("set-policy", setting.order.word)
-    case .placement(let rule): ("set-placement", rule.word)
+    case .policyChange(let change): ("set-policy", change.order?.word ?? change.placement?.word ?? "")
     case .role(let change): ("set-role", change.name)
     case .user(let change): ("set-user", change.name)
     case .forgetRole(let name): ("forget-role", name)
@@ -138,7 +138,7 @@ extension OperatorCommand {
     case .moveRack(let rack, _): ("move-rack", rack)
     case .moveNodes(let nodes, _): ("move-nodes", Self.list(nodes))
     case .removeNode(let node): ("remove-node", node)
-    case .pools(.set(let pools)): ("set-pools", Self.list(pools.map(\.name)))
+    case .pools(.set(let pools, _)): ("set-pools", Self.list(pools.map(\.name)))
     case .pools(.remove(let name)): ("remove-pool", name)
     case .pools(.limit): ("limit-pools", "")
     }

@@ -29,7 +29,7 @@ extension OperatorCommand {
     case .close: "close"
     case .deleteFiles: "delete"
     case .forget: "delete --forget"
-    case .policy, .placement: "policy"
+    case .policy, .policyChange: "policy"
     case .role: "roles set"
     case .user: "users set"
     case .forgetRole: "roles forget"

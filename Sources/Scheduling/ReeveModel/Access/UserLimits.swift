@@ -99,9 +99,13 @@ package struct UserChange: Hashable, Sendable {
 
   package init(name: String) { self.name = name }
 
-  package func applied(to record: UserRecord) -> UserRecord {
+  /// The first own quota of a user starts from that of `defaults`, so that it lifts none of their amounts.
+  package func applied(to record: UserRecord, defaults: UserRecord? = nil) -> UserRecord {
     var record = record
-    record.limits = resets ? limits : limits.completed(by: record.limits)
+    if resets { record.limits = UserLimits() }
+    let quota = record.limits.resources ?? (defaults?.name == name ? nil : defaults?.limits.resources)
+    record.limits = limits.completed(by: record.limits)
+    if let change = limits.resources { record.limits.resources = (quota ?? .unlimited).changed(by: change) }
     record.isDisabled = isDisabled ?? record.isDisabled
     if isDisabled == false { record.revoked = .none }
     return record

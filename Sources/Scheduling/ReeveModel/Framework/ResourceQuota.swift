@@ -12,6 +12,29 @@ package struct ResourceQuota: Hashable, Sendable {
   /// A quota that names no resource.
   package static var unlimited: ResourceQuota { ResourceQuota() }
 
+  /// In a change of a quota, this amount removes its resource.
+  package static let removal: Int64 = -1
+
+  /// Takes the amounts that `change` names, and keeps the others. A change without amounts removes all.
+  package func changed(by change: ResourceQuota) -> ResourceQuota {
+    guard change != .unlimited else { return .unlimited }
+    func amount(_ old: Int64, _ new: Int64) -> Int64 { new == .max ? old : new == Self.removal ? .max : new }
+    let amounts = Resources(
+      cpuMillis: amount(standard.cpuMillis, change.standard.cpuMillis),
+      memory: amount(standard.memory, change.standard.memory),
+      disk: amount(standard.disk, change.standard.disk)
+    )
+    return ResourceQuota(
+      amounts,
+      custom: custom.merging(change.custom) { $1 }.filter { $0.value != Self.removal }
+    )
+  }
+
+  /// Rejects invalid names of custom resources, and too many of them.
+  package func validateNames(field: String) throws(Refusal) {
+    try custom.keys.sorted().map { CustomResourceAmount($0, 1) }.validate(field: field)
+  }
+
   package var sortedCustom: [ResourceSet.CustomSum] {
     custom.sorted { $0.key < $1.key }.map { ResourceSet.CustomSum(name: $0.key, millis: $0.value) }
   }

@@ -7,8 +7,16 @@ package struct RoleChange: Hashable, Sendable {
 
   package enum Quota: Hashable, Sendable {
     case none
-    /// The parts of a `ResourceQuota`.
     case amounts(Resources, custom: [String: Int64] = [:])
+
+    /// The argument for `ResourceQuota.changed(by:)`.
+    package var change: ResourceQuota {
+      if case .amounts(let amounts, let custom) = self {
+        ResourceQuota(amounts, custom: custom)
+      } else {
+        .unlimited
+      }
+    }
   }
 
   package init(name: String, weight: Double? = nil, guarantee: Quota? = nil, limit: Quota? = nil) {
@@ -21,16 +29,11 @@ package struct RoleChange: Hashable, Sendable {
   package func applied(to role: Role) -> Role {
     var role = role
     if let weight { role.weight = weight }
-    switch guarantee {
-    case .amounts(let amounts, let custom)?: role.guarantee = ResourceQuota(amounts, custom: custom)
-    case Quota.none?: role.guarantee = nil
-    case nil: break
+    if let guarantee {
+      let quota = (role.guarantee ?? .unlimited).changed(by: guarantee.change)
+      role.guarantee = quota == .unlimited ? nil : quota
     }
-    switch limit {
-    case .amounts(let amounts, let custom)?: role.limit = ResourceQuota(amounts, custom: custom)
-    case Quota.none?: role.limit = .unlimited
-    case nil: break
-    }
+    if let limit { role.limit = role.limit.changed(by: limit.change) }
     return role
   }
 
@@ -47,9 +50,9 @@ package struct RoleChange: Hashable, Sendable {
     }
     for (field, quota) in [("guarantee", guarantee), ("limit", limit)] {
       guard case .amounts(let amounts, let custom)? = quota else { continue }
-      try custom.keys.sorted().map { CustomResourceAmount($0, 1) }.validate(field: field)
+      try quota?.change.validateNames(field: field)
       for amount in [amounts.cpuMillis, amounts.memory, amounts.disk] + custom.values.sorted()
-      where amount != .max && !Limits.amounts.contains(amount) {
+      where amount != .max && amount != ResourceQuota.removal && !Limits.amounts.contains(amount) {
         throw Refusal(
           .invalid,
           field: field,
@@ -73,27 +76,30 @@ package struct RoleChange: Hashable, Sendable {
 }
 
 extension RoleChange.Quota {
-  /// Parses `none`, or amounts such as `cpus=64,memory=256GiB,gpu=4`.
+  /// Parses `none`, or amounts such as `cpus=64,memory=256GiB,gpu=none`.
   package init(parsing text: String, field: String) throws(Refusal) {
     if text == "none" {
       self = .none
       return
     }
-    var amounts = Resources.unlimited
-    var custom: [String: Int64] = [:]
+    var named: [String: Int64] = [:]
     for part in text.split(separator: ",", omittingEmptySubsequences: false) {
       let pair = part.split(separator: "=", maxSplits: 1).map(String.init)
       guard pair.count == 2 else { throw Self.notAmounts(text, field) }
-      switch pair[0] {
-      case "cpus": amounts.cpuMillis = try Quantity.cpuMillis(pair[1], field: "\(field).cpus")
-      case "memory": amounts.memory = try Quantity.bytes(pair[1], field: "\(field).memory")
-      case "disk": amounts.disk = try Quantity.bytes(pair[1], field: "\(field).disk")
-      // The option of tasks is `--gpus`. A limit with that name would have no effect on them.
-      case "gpus": throw Self.notAmounts(text, field)
-      case let name: custom[name] = try Quantity.unitMillis(pair[1], of: name, field: "\(field).\(name)")
+      let name = ["cpu": "cpus", "gpus": CustomResourceAmount.gpuName][pair[0]] ?? pair[0]
+      guard named[name] == nil else {
+        throw Refusal(.duplicate, field: field, "\(text.quoted) names \(name) twice", hint: "name it once")
+      }
+      switch name {
+      case _ where pair[1] == "none": named[name] = ResourceQuota.removal
+      case _ where pair[1].hasPrefix("-"): throw Self.notAmounts(text, field)
+      case "cpus": named[name] = try Quantity.cpuMillis(pair[1], field: "\(field).cpus")
+      case "memory", "disk": named[name] = try Quantity.bytes(pair[1], field: "\(field).\(name)")
+      default: named[name] = try Quantity.unitMillis(pair[1], of: name, field: "\(field).\(name)")
       }
     }
-    self = .amounts(amounts, custom: custom)
+    let standard = ["cpus", "memory", "disk"].map { named.removeValue(forKey: $0) ?? .max }
+    self = .amounts(Resources(cpuMillis: standard[0], memory: standard[1], disk: standard[2]), custom: named)
   }
 
   private static func notAmounts(_ text: String, _ field: String) -> Refusal {

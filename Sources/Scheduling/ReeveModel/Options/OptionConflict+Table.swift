@@ -122,10 +122,13 @@ extension OptionConflict {
   ]
 
   private static let ofCluster: [OptionConflict] = [
-    OptionConflict("priority", hint: "make it count with `reeve policy set priority --backfill`") {
+    OptionConflict("priority", hint: "ask an operator for the policy priority with the term \"priority\"") {
       task,
       context in
       guard task.priority != 0, !context.looksAtPriorities else { return nil }
+      if context.policyName == "priority" {
+        return "the priority has no effect, because no term of the criteria uses it"
+      }
       return "the priority has no effect under the policy \(context.policyName)"
     },
     OptionConflict("priority", hint: "an operator can change this with `reeve users set USER --max-priority`")

@@ -78,7 +78,8 @@ package struct PoolLimit: Hashable, Sendable {
 /// An operator's command for pools.
 package enum PoolCommand: Hashable, Sendable {
   /// Adds pools, or replaces those with the same names. Pools are tried in the order of their creation.
-  case set([MachinePool])
+  /// Unless `previous` is `nil`, it must have the current settings of those that exist.
+  case set([MachinePool], previous: [MachinePool]? = nil)
   /// Stops the pool's machines as they become idle, and then deletes the pool.
   case remove(String)
   /// Changes the limits that aren't `nil`. A machine time is counted from now on. Zero: no limit on the time.

@@ -155,7 +155,7 @@ extension PoolCommand {
   /// Rejects commands that are invalid on any cluster.
   package func validate() throws(Refusal) {
     switch self {
-    case .set(let pools): try Self.validate(pools)
+    case .set(let pools, _): try Self.validate(pools)
     case .remove(let name): try MachinePool.validate(name: name, field: "name")
     case .limit(nil, nil):
       throw Refusal(.invalid, field: "machines", "no limit given", hint: "limit the machines or the hours")

@@ -102,10 +102,13 @@ package struct PolicySetting: Hashable, Sendable {
   package static let ofNewCluster = PolicySetting(.priority, backfills: true)
 
   /// Whether a higher priority set by a user moves a task forward.
-  package var looksAtPriorities: Bool { favours(.priority) }
+  package var looksAtPriorities: Bool {
+    order == .priority && criteria.terms.contains { $0.factor == .priority && $0.weight > 0 }
+  }
 
-  /// Whether a higher value of a factor moves a task forward.
-  package func favours(_ factor: PriorityCriteria.Factor) -> Bool {
-    order == .priority && criteria.terms.contains { $0.factor == factor && $0.weight > 0 }
+  /// Whether a factor has any effect, be it through a negative weight or through preemption.
+  package func uses(_ factor: PriorityCriteria.Factor) -> Bool {
+    if factor == .priority, preempts { return true }
+    return order == .priority && criteria.terms.contains { $0.factor == factor && $0.weight != 0 }
   }
 }

@@ -24,8 +24,7 @@ package enum OperatorCommand: Hashable, Sendable {
   case forget
   /// Sets the scheduling policy of the cluster.
   case policy(PolicySetting)
-  /// Sets the placement rule of the cluster, without changing the rest of the policy.
-  case placement(PlacementRule)
+  indirect case policyChange(PolicyChange)
   case role(RoleChange)
   /// Returns a role to its default settings.
   case forgetRole(String)
@@ -52,7 +51,7 @@ package enum OperatorCommand: Hashable, Sendable {
   /// Whether the command applies to the whole cluster and selects no tasks.
   package var isOfCluster: Bool {
     switch self {
-    case .policy, .placement, .role, .forgetRole, .user, .removeFramework, .drain, .resume, .moveRack,
+    case .policy, .policyChange, .role, .forgetRole, .user, .removeFramework, .drain, .resume, .moveRack,
       .moveNodes,
       .removeNode, .pools:
       true

@@ -95,8 +95,10 @@ extension FrameworkInfo {
 }
 
 extension PolicySetting {
-  fileprivate func validate() throws(Refusal) {
+  func validate() throws(Refusal) {
     try criteria.validate()
+    try validateReservations(field: "max_reservations")
+    try validateHalfLife(field: "half_life")
     guard order == .priority || !preempts else {
       throw Refusal(
         .invalid,
@@ -121,11 +123,7 @@ extension OperatorCommand {
         )
       }
       if case .role(let change) = self { try change.validate() }
-      if case .policy(let setting) = self {
-        try setting.validate()
-        try setting.validateReservations(field: "reservations")
-        try setting.validateHalfLife(field: "half_life")
-      }
+      if case .policy(let setting) = self { try setting.validate() }
       if case .drain(let nodes, let span) = self {
         try Self.validate(nodes)
         guard (span ?? .zero) >= .zero, (span ?? .zero) <= Limits.timeLimit else {

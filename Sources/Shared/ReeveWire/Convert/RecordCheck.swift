@@ -44,6 +44,12 @@ extension JobSpec {
 extension OperatorCommand {
   /// Throws if the journal couldn't restore this command's settings.
   package func checkRecord() throws(Refusal) {
+    // A new cluster accepts each change that any cluster accepts. The core rejects the others.
+    if case .policyChange(let change) = self,
+      let policy = try? change.applied(to: PolicySetting.ofNewCluster)
+    {
+      return try OperatorCommand.policy(policy).checkRecord()
+    }
     do throws(WireError) {
       switch self {
       case .policy(let setting): _ = try PolicySetting(wire: Reeve_V1_PolicySet(setting))

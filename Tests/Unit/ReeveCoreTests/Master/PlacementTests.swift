@@ -22,10 +22,10 @@ import Testing
     connect(1)
     #expect(assigned == [.pack])
     master.turn(.rackRegistered(1, RackReport()))
-    master.order(.placement(.spread))
+    master.order(.policyChange(PolicyChange(placement: .spread)))
     let policy = PolicySetting(.priority, backfills: true, placement: .spread)
     #expect(master.newEntries == [.policySet(policy)] && sent == [.spread])
-    master.order(.placement(.spread))
+    master.order(.policyChange(PolicyChange(placement: .spread)))
     #expect(master.newEntries == [] && sent == [])
     connect(2)
     #expect(assigned == [.spread])
@@ -34,7 +34,7 @@ import Testing
 
   @Test mutating func `a policy changes the placement rule only if it contains one`() {
     master.connect()
-    master.order(.placement(.spread))
+    master.order(.policyChange(PolicyChange(placement: .spread)))
     master.order(.policy(PolicySetting(.sjf)))
     #expect(master.core.state.policy == PolicySetting(.sjf, placement: .spread))
     master.order(.policy(PolicySetting(.fcfs, placement: .pack)))

@@ -12,7 +12,7 @@ import Testing
 
   private func cluster(_ nodes: [Int]) -> LivingCluster {
     var cluster = LivingCluster(racksOf: nodes, .cores(4))
-    cluster.order(.placement(.spread))
+    cluster.order(.policyChange(PolicyChange(placement: .spread)))
     return cluster
   }
 

@@ -24,7 +24,9 @@ struct SetPools: Command {
         reeve pools set -f pools.yaml
 
       A new pool needs --provider, --cpus and --memory. An existing pool keeps the settings that you leave \
-      out. A file replaces all settings of the pools in it, and leaves other pools alone. Running machines \
+      out, and its other resources and attributes. Remove one with an empty value, as in --resource gpu=.
+
+      A file replaces all settings of the pools in it, and leaves other pools alone. Running machines \
       keep their size. A pool that has failed is retried at once.
       """
   )
@@ -53,7 +55,17 @@ struct SetPools: Command {
 
   @concurrent func perform() async throws -> Int32 {
     let filePools = try file.map(Self.read)
-    return try await connection.with { client in
+    for _ in 1..<Self.triesMax {
+      do { return try await set(filePools) } catch let refusal as Refusal where refusal.field == "previous" {}
+    }
+    return try await set(filePools)
+  }
+
+  /// A try fails if another command changes the pool between its reading and its writing.
+  private static let triesMax = 20
+
+  private func set(_ filePools: [MachinePool]?) async throws -> Int32 {
+    try await connection.with { client in
       let existing = try await client.pools()
       let existingPools = try existing.map { try MachinePool($0.spec, field: "pools") }
       let pools = try filePools ?? [settings.pool(named: pool ?? "", among: existingPools)]
@@ -62,7 +74,7 @@ struct SetPools: Command {
       where pool.agentArguments != existingPools.first(where: { $0.name == pool.name })?.agentArguments {
         try Self.checkAgentArguments(of: pool)
       }
-      try await Self.send(pools, client)
+      try await send(pools, replacing: existing, client)
       let isNew = pools.map { pool in !existingPools.contains { $0.name == pool.name } }
       output.report(
         [Field("pools", .strings(pools.map(\.name)))],
@@ -81,9 +93,14 @@ struct SetPools: Command {
   }
 
   /// Sets the pools. Errors name the keys of files.
-  private static func send(_ pools: [MachinePool], _ client: ClusterClient) async throws {
+  private func send(_ pools: [MachinePool], replacing existing: [Reeve_Api_V1_Pool], _ client: ClusterClient)
+    async throws
+  {
     try PoolCommand.set(pools).validate()
-    let request = Reeve_Api_V1_SetPoolsRequest.with { $0.pools = pools.map { Reeve_Api_V1_PoolSpec($0) } }
+    let request = Reeve_Api_V1_SetPoolsRequest.with {
+      $0.pools = pools.map { Reeve_Api_V1_PoolSpec($0) }
+      ($0.checkPrevious, $0.previous) = (file == nil, existing.map(\.spec).filter { $0.name == pool })
+    }
     do { try await client.change { try await $0.cluster.setPools(request, options: $0.options) } } catch var
       refusal as Refusal
     {

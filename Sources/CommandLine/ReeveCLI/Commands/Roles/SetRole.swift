@@ -18,7 +18,7 @@ struct SetRole: Command {
         reeve roles set research --limit none
 
       A role below its guarantee takes precedence over others, and no role gets more than its limit. \
-      Resources that you don't name aren't limited. The change applies at once.
+      Resources that you don't name keep their amounts, and gpu=none removes one. The change applies at once.
       """
   )
 
@@ -54,19 +54,15 @@ struct SetRole: Command {
     let request = Reeve_Api_V1_UpdateRoleRequest.with {
       $0.role = role
       if let weight = change.weight { $0.weight = weight }
-      if let quota = change.guarantee { $0.guarantee = Self.message(of: quota) }
-      if let quota = change.limit { $0.limit = Self.message(of: quota) }
+      if let quota = change.guarantee { $0.guarantee = Reeve_Api_V1_Quota(quota.change) }
+      if let quota = change.limit { $0.limit = Reeve_Api_V1_Quota(quota.change) }
     }
     let updatedRole = try await connection.change {
       try await $0.cluster.updateRole(request, options: $0.options)
     }
     output.report(RoleRow(updatedRole).fields, line: "updated role \(role)")
+    for warning in updatedRole.warnings { StandardError.notice(warning) }
     return ExitStatus.done
-  }
-
-  static func message(of quota: RoleChange.Quota) -> Reeve_Api_V1_Quota {
-    guard case .amounts(let standard, let custom) = quota else { return Reeve_Api_V1_Quota() }
-    return Reeve_Api_V1_Quota(ResourceQuota(standard, custom: custom))
   }
 
   private static func weight(_ text: String) throws -> Double {

@@ -15,7 +15,7 @@ extension ClusterMethods {
     .unary(Method.UpdatePoolLimit.descriptor, .manageCluster) { try await updatePoolLimit($0, $1) },
   ]
 
-  private static func poolsView(_ call: UserCall) async throws -> PoolsView {
+  static func poolsView(_ call: UserCall) async throws -> PoolsView {
     try await call.fetch(.pools) { if case .pools(let view) = $0 { view } else { nil } }
   }
 
@@ -30,7 +30,10 @@ extension ClusterMethods {
     -> Reeve_Api_V1_SetPoolsResponse
   {
     let pools = try request.pools.enumerated().map { try MachinePool($1, field: "pools[\($0)]") }
-    try await call.perform(.pools(.set(pools)), fields: Reeve_Api_V1_PoolSpec.fieldsByKey)
+    let previous = try request.previous.enumerated().map { try MachinePool($1, field: "previous[\($0)]") }
+    guard request.checkPrevious || previous.isEmpty else { throw Refusal.missing("check_previous") }
+    let command = PoolCommand.set(pools, previous: request.checkPrevious ? previous : nil)
+    try await call.perform(.pools(command), fields: Reeve_Api_V1_PoolSpec.fieldsByKey)
     let changedPools = try await poolsView(call).pools.filter { view in
       pools.contains { $0.name == view.pool.name }
     }

@@ -41,7 +41,21 @@ extension ClusterMethods {
     try await call.perform(.role(change))
     // Another operator may have reset the role meanwhile.
     let role = try await roles(call).first { $0.role.name == request.role }
-    return Reeve_Api_V1_Role(role ?? RoleView(role: Role(name: request.role)))
+    var message = Reeve_Api_V1_Role(role ?? RoleView(role: Role(name: request.role)))
+    message.warnings = try await warnings(for: [request.guarantee, request.limit], call)
+    return message
+  }
+
+  /// Names the resources of some quotas that no node or pool has.
+  private static func warnings(for quotas: [Reeve_Api_V1_Quota], _ call: UserCall) async throws -> [String] {
+    let names = Set(quotas.flatMap { $0.customResources.filter { $0.value >= 0 }.keys })
+    guard !names.isEmpty else { return [] }
+    let nodes: [NodeView] = try await call.fetch(.nodes) {
+      if case .nodes(let nodes) = $0 { nodes } else { nil }
+    }
+    let ofPools = try await poolsView(call).pools.flatMap(\.pool.units)
+    let known = Set((nodes.flatMap(\.status.units) + ofPools).map(\.name))
+    return names.subtracting(known).sorted().map { Refusal.unknownResource($0, known: known, field: "").text }
   }
 
   private static func resetRole(_ request: Reeve_Api_V1_ResetRoleRequest, _ call: UserCall) async throws
@@ -75,7 +89,9 @@ extension ClusterMethods {
     -> Reeve_Api_V1_User
   {
     try await call.perform(.user(try UserChange(request)))
-    return try await getUser(.with { $0.user = request.user }, call)
+    var user = try await getUser(.with { $0.user = request.user }, call)
+    user.warnings = try await warnings(for: [request.limits.resources], call)
+    return user
   }
 
   private static func listFrameworks(_ request: Reeve_Api_V1_ListFrameworksRequest, _ call: UserCall)

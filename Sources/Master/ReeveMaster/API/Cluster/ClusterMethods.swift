@@ -23,6 +23,7 @@ enum ClusterMethods {
       try await policy(call)
     },
     .unary(Method.SetPolicy.descriptor, .manageCluster) { try await setPolicy($0, $1) },
+    .unary(Method.UpdatePolicy.descriptor, .manageCluster) { try await updatePolicy($0, $1) },
     .unary(Method.ListMasters.descriptor, .view) { await listMasters($0, $1) },
     .unary(Method.PromoteMaster.descriptor, .manageCluster) { try await promoteMaster($0, $1) },
   ]
@@ -59,13 +60,30 @@ enum ClusterMethods {
     -> Reeve_Api_V1_Policy
   {
     guard request.hasPolicy else { throw Refusal.missing("policy") }
+    do throws(Refusal) { try await call.perform(try OperatorCommand(request.policy)) } catch {
+      throw belowPolicy(error)
+    }
+    return try await policy(call)
+  }
+
+  private static func updatePolicy(_ request: Reeve_Api_V1_UpdatePolicyRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_Policy
+  {
+    var change: PolicyChange
+    do throws(Refusal) { change = try PolicyChange(request.policy) } catch { throw belowPolicy(error) }
+    for field in request.resetFields { try change.reset(field) }
+    guard change != PolicyChange() else {
+      throw Refusal.missing("policy", hint: "set one of its fields, or turn one off with reset_fields")
+    }
+    do throws(Refusal) { try await call.perform(.policyChange(change)) } catch { throw belowPolicy(error) }
+    return try await policy(call)
+  }
+
+  private static func belowPolicy(_ refusal: Refusal) -> Refusal {
     let fields = [
       "shares": "user_shares", "per": "unit", "values": "label_values", "otherwise": "label_default",
     ]
-    do throws(Refusal) { try await call.perform(try OperatorCommand(request.policy), fields: fields) } catch {
-      throw error.field.isEmpty ? error : error.below("policy")
-    }
-    return try await policy(call)
+    return refusal.field.isEmpty ? refusal : refusal.renaming(fields).below("policy")
   }
 
   private static func listMasters(_ request: Reeve_Api_V1_ListMastersRequest, _ call: UserCall) async

@@ -62,12 +62,8 @@ extension UserLimits {
     }
     self.init()
     if message.hasResources {
-      resources = .unlimited
-      if case .amounts(let standard, let custom) = try RoleChange.Quota(message.resources, field: "resources")
-      {
-        try custom.keys.sorted().map { CustomResourceAmount($0, 1) }.validate(field: "resources")
-        resources = ResourceQuota(standard, custom: custom)
-      }
+      resources = try RoleChange.Quota(message.resources, field: "resources").change
+      try resources?.validateNames(field: "resources")
     }
     if message.hasMaxPendingTasks { pendingTasks = try amount(message.maxPendingTasks, "max_pending_tasks") }
     if message.hasMaxStoredBytes { storedBytes = try amount(message.maxStoredBytes, "max_stored_bytes") }

@@ -18,15 +18,24 @@ extension Reeve_Api_V1_Policy {
 extension OperatorCommand {
   /// The command that sets a policy. Errors name fields within the message.
   init(_ policy: Reeve_Api_V1_Policy) throws(Refusal) {
-    let rule = PlacementRule.allCases.first { Reeve_Api_V1_PlacementRule($0) == policy.placement }
-    if let rule, policy == .with({ $0.placement = policy.placement }) {
-      self = .placement(rule)
-      return
+    let change = try PolicyChange(policy)
+    if change.order != nil {
+      self = .policy(try change.applied(to: PolicySetting()))
+    } else if let rule = change.placement, change == PolicyChange(placement: rule) {
+      self = .policyChange(change)
+    } else {
+      throw .missing("order", hint: "use a value such as QUEUE_ORDER_PRIORITY, or call UpdatePolicy")
     }
-    guard let queueOrder = QueueOrder.allCases.first(where: { Reeve_Api_V1_QueueOrder($0) == policy.order })
-    else {
-      throw .missing("order", hint: "use a value such as QUEUE_ORDER_PRIORITY, or set only placement")
-    }
+  }
+}
+
+extension PolicyChange {
+  /// Takes the fields that a message sets.
+  init(_ policy: Reeve_Api_V1_Policy) throws(Refusal) {
+    if case .UNRECOGNIZED = policy.order { throw .invalidEnum(policy.order, field: "order") }
+    if case .UNRECOGNIZED = policy.placement { throw .invalidEnum(policy.placement, field: "placement") }
+    self.init(placement: PlacementRule.allCases.first { Reeve_Api_V1_PlacementRule($0) == policy.placement })
+    order = QueueOrder.allCases.first { Reeve_Api_V1_QueueOrder($0) == policy.order }
     var terms: [PriorityCriteria.WeightedFactor] = []
     for (i, term) in policy.terms.enumerated() {
       do throws(Refusal) { terms.append(try PriorityCriteria.WeightedFactor(term)) } catch {
@@ -37,37 +46,40 @@ extension OperatorCommand {
       throw Refusal(.invalid, field: "user_shares", "invalid user name \(user.quoted)", hint: "name a user")
     }
     if policy.equalRanks, !terms.isEmpty { throw .mutuallyExclusive("equal_ranks", and: "terms") }
-    let criteria = PriorityCriteria(
-      terms: terms.isEmpty && !policy.equalRanks ? PriorityCriteria.plain.terms : terms,
-      shares: policy.userShares.sorted { $0.key < $1.key }.map {
+    if !terms.isEmpty || policy.equalRanks { self.terms = terms }
+    if !policy.userShares.isEmpty {
+      shares = policy.userShares.sorted { $0.key < $1.key }.map {
         PriorityCriteria.UserShare(user: $0.key, share: $0.value)
       }
-    )
-    guard queueOrder == .priority || queueOrder == .fair || criteria == .plain else {
+    }
+    if policy.backfill { backfills = true }
+    if policy.preempt { preempts = true }
+    if policy.hasMaxReservations { reservationsMax = .some(Int(policy.maxReservations)) }
+    if policy.hasHalfLife { halfLife = .some(try TimeSpan(policy.halfLife, field: "half_life")) }
+  }
+
+  /// Adds an entry of `reset_fields`.
+  mutating func reset(_ field: String) throws(Refusal) {
+    switch field {
+    case "backfill" where backfills == nil: backfills = false
+    case "preempt" where preempts == nil: preempts = false
+    case "terms" where terms == nil: terms = PriorityCriteria.plain.terms
+    case "user_shares" where shares == nil: shares = []
+    case "max_reservations" where reservationsMax == nil: reservationsMax = .some(nil)
+    case "half_life" where halfLife == nil: halfLife = .some(nil)
+    default:
       throw Refusal(
         .invalid,
-        field: criteria.shares.isEmpty ? "terms" : "user_shares",
-        "the order \(queueOrder.word) uses neither terms nor shares",
-        hint: "clear them, or use QUEUE_ORDER_PRIORITY or QUEUE_ORDER_FAIR"
+        field: "reset_fields",
+        "the field \(field.quoted) is unknown, or the request already changes it",
+        hint: "use backfill, preempt, terms, user_shares, max_reservations or half_life"
       )
     }
-    var setting = PolicySetting(
-      queueOrder,
-      backfills: policy.backfill,
-      reservationsMax: policy.hasMaxReservations ? Int(policy.maxReservations) : nil,
-      preempts: policy.preempt,
-      criteria: criteria,
-      placement: rule
-    )
-    try setting.validateReservations(field: "max_reservations")
-    if policy.hasHalfLife { setting.halfLife = try TimeSpan(policy.halfLife, field: "half_life") }
-    try setting.validateHalfLife(field: "half_life")
-    self = .policy(setting)
   }
 }
 
 extension Reeve_Api_V1_QueueOrder {
-  init(_ queueOrder: QueueOrder) {
+  package init(_ queueOrder: QueueOrder) {
     switch queueOrder {
     case .priority: self = .priority
     case .fcfs: self = .fcfs
@@ -100,7 +112,7 @@ extension Reeve_Api_V1_PriorityFactor {
 }
 
 extension Reeve_Api_V1_PriorityTerm {
-  fileprivate init(_ term: PriorityCriteria.WeightedFactor) {
+  package init(_ term: PriorityCriteria.WeightedFactor) {
     self.init()
     (factor, weight, unit) = (Reeve_Api_V1_PriorityFactor(term.factor), term.weight, term.per)
     guard case .label(let name, let values) = term.factor else { return }

@@ -33,8 +33,9 @@ extension Reeve_Api_V1_Quota {
   package init(_ quota: ResourceQuota) {
     self.init()
     let amounts = quota.standard
-    customResources = quota.custom.mapValues { Double($0) / 1_000 }
-    if amounts.cpuMillis != .max { cpus = Double(amounts.cpuMillis) / 1_000 }
+    func units(_ millis: Int64) -> Double { millis == ResourceQuota.removal ? -1 : Double(millis) / 1_000 }
+    customResources = quota.custom.mapValues(units)
+    if amounts.cpuMillis != .max { cpus = units(amounts.cpuMillis) }
     if amounts.memory != .max { memoryBytes = amounts.memory }
     if amounts.disk != .max { diskBytes = amounts.disk }
   }
@@ -42,19 +43,22 @@ extension Reeve_Api_V1_Quota {
 
 extension RoleChange.Quota {
   init(_ quota: Reeve_Api_V1_Quota, field: String) throws(Refusal) {
-    let givenResources = try Resources(
-      .with { ($0.cpus, $0.memoryBytes, $0.diskBytes) = (quota.cpus, quota.memoryBytes, quota.diskBytes) },
-      in: Limits.amounts,
-      field: field
-    )
+    var message = Reeve_Api_V1_Resources()
+    if quota.cpus != -1 { message.cpus = quota.cpus }
+    if quota.memoryBytes != -1 { message.memoryBytes = quota.memoryBytes }
+    if quota.diskBytes != -1 { message.diskBytes = quota.diskBytes }
+    let cpuMillis = try Resources(message, in: Limits.amounts, field: field).cpuMillis
     let amounts = Resources(
-      cpuMillis: quota.hasCpus ? givenResources.cpuMillis : .max,
-      memory: quota.hasMemoryBytes ? givenResources.memory : .max,
-      disk: quota.hasDiskBytes ? givenResources.disk : .max
+      cpuMillis: quota.cpus == -1 ? ResourceQuota.removal : quota.hasCpus ? cpuMillis : .max,
+      memory: quota.hasMemoryBytes ? quota.memoryBytes : .max,
+      disk: quota.hasDiskBytes ? quota.diskBytes : .max
     )
     var custom: [String: Int64] = [:]
     for (name, amount) in quota.customResources.sorted(by: { $0.key < $1.key }) {
-      custom[name] = try Quantity.unitMillis("\(amount)", of: name, field: "\(field).custom_resources")
+      custom[name] =
+        amount == -1
+        ? ResourceQuota.removal
+        : try Quantity.unitMillis("\(amount)", of: name, field: "\(field).custom_resources")
     }
     self = amounts == .unlimited && custom.isEmpty ? .none : .amounts(amounts, custom: custom)
   }

@@ -23,7 +23,9 @@ extension MasterCore {
 
   /// Refuses guarantees that exceed the cluster, and a limit below the role's guarantee.
   private func check(_ role: Role) throws(Refusal) {
+    try role.limit.validateNames(field: "limit")
     guard let guarantee = role.guarantee else { return }
+    try guarantee.validateNames(field: "guarantee")
     for (name, minimum, maximum) in Self.amounts(guarantee.finite, role.limit) where minimum > maximum {
       throw Refusal(
         .invalid,
@@ -49,7 +51,8 @@ extension MasterCore {
         field: "guarantee",
         "not enough \(name) for all guarantees: they add up to \(totalGuarantee.words), but the cluster has "
           + "\(total.words)",
-        hint: "lower a guarantee"
+        hint: suggestion(for: name, among: available == 0 ? total.custom.map(\.name) : [])
+          ?? "lower a guarantee"
       )
     }
   }

@@ -25,6 +25,12 @@ struct LimitTable: Equatable, Sendable {
 
   subscript(user: String) -> UserRecord { records[user] ?? UserRecord(name: user) }
 
+  func record(after change: UserChange) throws(Refusal) -> UserRecord {
+    let record = change.applied(to: self[change.name], defaults: self[UserRecord.defaultName])
+    try record.limits.resources?.validateNames(field: "limits.resources")
+    return record
+  }
+
   /// The limits that apply to a user. For operators, only their own settings limit priorities, roles and requests.
   func limits(of record: UserRecord) -> UserLimits {
     var defaults = self[UserRecord.defaultName].limits

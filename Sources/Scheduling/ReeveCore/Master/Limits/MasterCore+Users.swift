@@ -8,7 +8,7 @@ extension MasterCore {
     for role in change.limits.roles ?? [] where role != UserLimits.anyRole {
       guard cluster.state.frameworks.hasRole(role) else { throw .unknownRole(role, field: "limits.roles") }
     }
-    let record = change.applied(to: cluster.state.limits[change.name])
+    let record = try cluster.state.limits.record(after: change)
     if let time = change.limits.defaultMicros, time != .max,
       let longest = cluster.state.limits.limits(of: record).longestMicros, time > longest
     {

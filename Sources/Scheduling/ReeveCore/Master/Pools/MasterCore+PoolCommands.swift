@@ -9,7 +9,8 @@ extension MasterCore {
   {
     let table = cluster.state.pools.table
     switch command {
-    case .set(let pools):
+    case .set(let pools, let previous):
+      if let previous { try table.check(previous, before: pools) }
       try check(pools)
       for pool in pools {
         var record = table[pool.name] ?? PoolRecord(pool)

@@ -53,3 +53,16 @@ extension NodeFeasibility {
     )
   }
 }
+
+extension Cluster {
+  /// Names the first resource of a job that no node or pool has. Only jobs that may wait for nodes get this far.
+  func unitWarnings(for spec: JobSpec) -> [Refusal] {
+    guard spec.mayWaitForNodes else { return [] }
+    let absent = spec.templates.flatMap { $0.placement.units.map(\.name) }.filter { total[$0] == 0 }
+    guard !absent.isEmpty else { return [] }
+    let ofNodes = racks.rows.flatMap { $0.nodes.values.flatMap(\.units) }
+    let known = Set((ofNodes + state.pools.table.records.flatMap(\.pool.units)).map(\.name))
+    guard let name = absent.first(where: { !known.contains($0) }) else { return [] }
+    return [.unknownResource(name, known: known, field: "resources")]
+  }
+}

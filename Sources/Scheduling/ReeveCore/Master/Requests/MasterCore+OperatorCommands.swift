@@ -39,7 +39,8 @@ extension MasterCore {
   ) throws(Refusal) -> Int {
     switch command {
     case .policy(let policy): return set(policy, at: now, into: &effects)
-    case .placement(let rule): return set(rule, at: now, into: &effects)
+    case .policyChange(let change):
+      return set(try change.applied(to: cluster.state.policy), at: now, into: &effects)
     case .role(let change): return try set(change, into: &effects)
     case .user(let change): return try set(change, at: now, into: &effects)
     case .forgetRole(let name): return try forgetRole(name, into: &effects)

@@ -27,7 +27,8 @@ extension MasterCore {
         tasks: spec.count,
         isDuplicate: duplicate && !isRepeatedCall(spec)
       )
-      submission.warnings = warnings + cluster.preferenceWarnings(for: spec)
+      submission.warnings = warnings + cluster.preferenceWarnings(for: spec) + cluster.unitWarnings(for: spec)
+      submission.warnings += cluster.state.dependencyWarnings(for: spec)
       effects.append(.submitted(request, .success(submission)))
     } catch { effects.append(.submitted(request, .failure(error))) }
   }
@@ -36,9 +37,7 @@ extension MasterCore {
     let (policy, limits) = (cluster.state.policy, cluster.state.limits)
     var context = OptionContext()
     (context.policyName, context.preempts) = (policy.order.word, policy.preempts)
-    (context.looksAtPriorities, context.looksAtDeadlines) = (
-      policy.looksAtPriorities, policy.favours(.deadline)
-    )
+    (context.looksAtPriorities, context.looksAtDeadlines) = (policy.uses(.priority), policy.uses(.deadline))
     context.submitted = now.machineWall
     guard !limits.records.isEmpty else { return context }
     context.priorityMax = limits.limits(of: limits[user]).priority ?? .max

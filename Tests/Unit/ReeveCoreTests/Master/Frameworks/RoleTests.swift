@@ -130,7 +130,7 @@ import Testing
     let quota = try RoleChange.Quota(parsing: "cpus=2.5,memory=1GiB", field: "limit")
     #expect(quota == .amounts(Resources(cpuMillis: 2_500, memory: 1 << 30, disk: .max)))
     #expect(try RoleChange.Quota(parsing: "none", field: "limit") == RoleChange.Quota.none)
-    for text in ["", "cpus", "cpus=2,", "gpus=1", "cpus=x"] {
+    for text in ["", "cpus", "cpus=2,", "cpu=1,cpus=2", "cpus=x"] {
       #expect(throws: Refusal.self) { try RoleChange.Quota(parsing: text, field: "limit") }
     }
   }
