@@ -128,11 +128,17 @@ static const unsigned char queue_js[] = {
 static const unsigned char resubmit_js[] = {
 #embed "Files/resubmit.js"
 };
+static const unsigned char results_js[] = {
+#embed "Files/results.js"
+};
 static const unsigned char rows_js[] = {
 #embed "Files/rows.js"
 };
 static const unsigned char sandbox_js[] = {
 #embed "Files/sandbox.js"
+};
+static const unsigned char scatter_js[] = {
+#embed "Files/scatter.js"
 };
 static const unsigned char search_js[] = {
 #embed "Files/search.js"
@@ -216,8 +222,10 @@ static const struct reeve_web_file files[] = {
     FILE("pulse.js", pulse_js),
     FILE("queue.js", queue_js),
     FILE("resubmit.js", resubmit_js),
+    FILE("results.js", results_js),
     FILE("rows.js", rows_js),
     FILE("sandbox.js", sandbox_js),
+    FILE("scatter.js", scatter_js),
     FILE("search.js", search_js),
     FILE("selection.js", selection_js),
     FILE("shares.js", shares_js),

@@ -26,7 +26,8 @@ package struct Reeve: ParsableCommand {
       CommandGroup(
         name: "Look at jobs",
         subcommands: [
-          Ps.self, Show.self, Logs.self, Explain.self, Exec.self, ListFiles.self, GetFiles.self,
+          Ps.self, Show.self, Logs.self, ListResults.self, Explain.self, Exec.self, ListFiles.self,
+          GetFiles.self,
           ShowUsage.self,
           Top.self, UI.self,
         ]

@@ -70,7 +70,9 @@ struct TaskEnvironment {
     filtersGPUs: Bool
   ) {
     let path = Self.searchPath(Self.defaultPath)
-    defaultVariables = ["PATH=\(path)"] + Self.agentVariables(["LANG", "TZ"] + Self.identity)
+    // Python would otherwise keep its lines in a buffer, and lose them when it is stopped.
+    defaultVariables =
+      ["PATH=\(path)", "PYTHONUNBUFFERED=1"] + Self.agentVariables(["LANG", "TZ"] + Self.identity)
     overridingVariables =
       ["REEVE_NODE=\(node)", "REEVE_LOGIN_SOCKET=\(TaskLogins.path(in: directory))"]
       + (socket.map { ["REEVE_SOCKET=\($0)"] } ?? [])
@@ -129,7 +131,9 @@ struct TaskEnvironment {
     }
     if !isExclusive { variables += inherited.unbinding }
     if let index = spawn.index { variables.append("REEVE_ARRAY_INDEX=\(index)") }
-    if let value = spawn.value { variables.append("REEVE_ARRAY_VALUE=\(value)") }
+    if let value = spawn.value {
+      variables += ["REEVE_ARRAY_VALUE=\(value)"] + ValueFields(of: value).variables
+    }
     if let rule = template.checkpoint {
       variables.append("REEVE_CHECKPOINT=\(sandbox)/\(rule.directory)")
     }

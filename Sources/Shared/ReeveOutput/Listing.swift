@@ -5,6 +5,7 @@ package struct Listing<R: Row>: Sendable {
   private let format: Format
   private let colours: Bool
   private let now: WallTime
+  private let optionalColumns: [String]
   private var table: Table
   private var count = 0
   /// The indices of the optional columns that the table has.
@@ -14,7 +15,10 @@ package struct Listing<R: Row>: Sendable {
   ///   - format: the output format.
   ///   - colours: whether to colour states, for terminals.
   ///   - now: the current time, for ages.
-  package init(_ format: Format, colours: Bool, now: WallTime) {
+  ///   - optionalColumns: the titles for `Row.optionalCells`.
+  package init(_ format: Format, colours: Bool, now: WallTime, optionalColumns: [String] = R.optionalColumns)
+  {
+    self.optionalColumns = optionalColumns
     self.format = format
     self.colours = colours
     self.now = now
@@ -58,13 +62,14 @@ package struct Listing<R: Row>: Sendable {
   private mutating func tablePage(_ rows: [R]) -> String {
     if rows.isEmpty { return "" }
     if count == 0 {
-      optionalIndices = R.optionalColumns.indices.filter { i in rows.contains { !$0.optionalCells[i].isEmpty }
+      optionalIndices = optionalColumns.indices.filter { i in rows.contains { !$0.optionalCells[i].isEmpty }
       }
-      table = Table(Self.columns(of: format) + optionalIndices.map { Table.Column(R.optionalColumns[$0]) })
+      table = Table(Self.columns(of: format) + optionalIndices.map { Table.Column(optionalColumns[$0]) })
     }
     var cells = rows.map { $0.cells(wide: format == .wide, at: now) }
-    for column in optionalIndices {
-      for i in rows.indices { cells[i].append(Cell.word(rows[i].optionalCells[column])) }
+    for i in rows.indices where !optionalIndices.isEmpty {
+      let optionalCells = rows[i].optionalCells
+      cells[i] += optionalIndices.map { Cell.word(optionalCells[$0]) }
     }
     return table.page(cells, colouredColumn: colours ? R.stateColumn : nil)
   }

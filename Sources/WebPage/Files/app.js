@@ -26,7 +26,7 @@ import tasks from './tasks.js';
 const routes = [
   [/^\/$/, overview],
   [/^\/jobs$/, jobs],
-  [/^\/jobs\/([^/]+)(?:\/(timeline|graph|tasks|efficiency|spec))?$/, job],
+  [/^\/jobs\/([^/]+)(?:\/(timeline|graph|tasks|results|efficiency|spec))?$/, job],
   [/^\/jobs\/([^/]+)\/tasks\/([^/]+)$/, task],
   [/^\/tasks$/, tasks],
   [/^\/queue$/, queue],

@@ -12,6 +12,7 @@ import { Listing } from './listing.js';
 import { orderButtons } from './orders.js';
 import { quoted, visit } from './page.js';
 import { Places } from './places.js';
+import { Results } from './results.js';
 import { specOf } from './spec.js';
 import { badge, bar, doneText, titleOf, withSkipped, workOf } from './states.js';
 import {
@@ -24,6 +25,13 @@ const views = {
   timeline: { label: 'Timeline', method: 'GetJobTimeline', create: (page, id) => new Timeline(page, id) },
   graph: { label: 'Graph', method: 'GetJobGraph', create: graphOf },
   tasks: { label: 'Tasks', method: 'ListTasks', create: tasksOf },
+  results: {
+    label: 'Results',
+    method: 'ListTasks',
+    fields: { includeDetails: true },
+    verb: 'results',
+    create: (page, id) => new Results(page, id),
+  },
   efficiency: { label: 'Efficiency', method: 'GetJobUsage', create: efficiencyOf },
   spec: { label: 'Spec', method: 'GetJobSpec', create: specOf },
 };
@@ -38,7 +46,8 @@ export default async function show(page, jobId, tab) {
   await loadSteps(page, known);
   page.title(titleOf(job));
   tab ??= job.taskCounts.total === 1 ? 'tasks' : 'timeline';
-  page.same(`reeve show ${quoted(jobId)}`, views[tab].method, { jobId });
+  const { verb = 'show', method, fields } = views[tab];
+  page.same(`reeve ${verb} ${quoted(jobId)}`, method, { jobId, ...fields });
   const view = views[tab].create(page, jobId, known);
   const [head, causes, links] = [h('section.head'), h('div.causes'), h('div')];
   page.element.append(head, causes, links);
@@ -111,7 +120,11 @@ async function loadSteps(page, known) {
 }
 
 function tabsOf({ job, steps }, current) {
-  const applies = { graph: steps.some((step) => step.after.length), spec: mayChange(job) && !job.frameworkId };
+  const applies = {
+    graph: steps.some((step) => step.after.length),
+    results: mayChange(job) && job.taskCounts.total > 1,
+    spec: mayChange(job) && !job.frameworkId,
+  };
   const names = Object.keys(views).filter((name) => name === current || applies[name] !== false);
   return tabs('Views', names.map((name) => [views[name].label, path('jobs', job.jobId, name), name === current]));
 }

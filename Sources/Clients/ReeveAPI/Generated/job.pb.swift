@@ -822,10 +822,10 @@ public nonisolated struct Reeve_Api_V1_TaskSpec: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-/// The indices of an array. Set `count`, `indices` or `values`. `values` can be combined with one of the others.
+/// The indices of an array. Set `count` or `indices`, or `values` or `grid`, or one of each pair.
 ///
 /// Each task finds its index in `%{index}` and $REEVE_ARRAY_INDEX, and its value in `%{value}` and
-/// $REEVE_ARRAY_VALUE.
+/// $REEVE_ARRAY_VALUE. If the value is a JSON object, its field "lr" is in `%{value.lr}` and $REEVE_VALUE_LR.
 public nonisolated struct Reeve_Api_V1_ArraySpec: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -842,6 +842,27 @@ public nonisolated struct Reeve_Api_V1_ArraySpec: Sendable {
 
   /// At most this many tasks of the array run at the same time. Default 0: no limit.
   public var maxParallel: Int32 = 0
+
+  /// One task for each combination of at most 32 axes. The last axis changes fastest. The value of a task is a JSON
+  /// object of at most 4 KiB, with a string for each axis.
+  public var grid: [Reeve_Api_V1_GridAxis] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// A parameter of a sweep, with the values to try.
+public nonisolated struct Reeve_Api_V1_GridAxis: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. Letters, digits, "_", "-" and ".".
+  public var name: String = String()
+
+  /// Required. 1 to 100,000 different texts.
+  public var values: [String] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2059,7 +2080,7 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_Api_V1_ArraySpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ArraySpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}count\0\u{1}indices\0\u{1}values\0\u{3}max_parallel\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}count\0\u{1}indices\0\u{1}values\0\u{3}max_parallel\0\u{2}t\u{1}grid\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2071,6 +2092,7 @@ nonisolated extension Reeve_Api_V1_ArraySpec: SwiftProtobuf.Message, SwiftProtob
       case 2: try { try decoder.decodeSingularStringField(value: &self.indices) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.values) }()
       case 4: try { try decoder.decodeSingularInt32Field(value: &self.maxParallel) }()
+      case 120: try { try decoder.decodeRepeatedMessageField(value: &self.grid) }()
       default: break
       }
     }
@@ -2089,6 +2111,9 @@ nonisolated extension Reeve_Api_V1_ArraySpec: SwiftProtobuf.Message, SwiftProtob
     if self.maxParallel != 0 {
       try visitor.visitSingularInt32Field(value: self.maxParallel, fieldNumber: 4)
     }
+    if !self.grid.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.grid, fieldNumber: 120)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2097,6 +2122,42 @@ nonisolated extension Reeve_Api_V1_ArraySpec: SwiftProtobuf.Message, SwiftProtob
     if lhs.indices != rhs.indices {return false}
     if lhs.values != rhs.values {return false}
     if lhs.maxParallel != rhs.maxParallel {return false}
+    if lhs.grid != rhs.grid {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_GridAxis: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".GridAxis"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}values\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.values) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.values.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.values, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_GridAxis, rhs: Reeve_Api_V1_GridAxis) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.values != rhs.values {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

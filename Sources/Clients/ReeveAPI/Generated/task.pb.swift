@@ -718,6 +718,23 @@ public nonisolated struct Reeve_Api_V1_CheckpointStatus: Sendable {
   fileprivate var _resumedSaveTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
+/// A named input of a task in an array.
+public nonisolated struct Reeve_Api_V1_TaskParameter: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The name of the axis or the field.
+  public var name: String = String()
+
+  /// The text that the task gets.
+  public var value: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
 /// The details of a task. Only the owner of the job and operators get the fields that are marked as private.
 public nonisolated struct Reeve_Api_V1_TaskDetails: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -757,6 +774,12 @@ public nonisolated struct Reeve_Api_V1_TaskDetails: @unchecked Sendable {
   public var hasArrayValue: Bool {_storage._arrayValue != nil}
   /// Clears the value of `arrayValue`. Subsequent reads from it will return its default value.
   public mutating func clearArrayValue() {_uniqueStorage()._arrayValue = nil}
+
+  /// Private. The fields of `array_value` in their order. A value without fields is one parameter named "value".
+  public var parameters: [Reeve_Api_V1_TaskParameter] {
+    get {_storage._parameters}
+    set {_uniqueStorage()._parameters = newValue}
+  }
 
   /// Private. The values that a completed task has set with `reeve task output KEY=VALUE`. At most 4 KiB in all.
   public var results: Dictionary<String,String> {
@@ -1835,9 +1858,44 @@ nonisolated extension Reeve_Api_V1_CheckpointStatus: SwiftProtobuf.Message, Swif
   }
 }
 
+nonisolated extension Reeve_Api_V1_TaskParameter: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".TaskParameter"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}value\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.value) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.value.isEmpty {
+      try visitor.visitSingularStringField(value: self.value, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_TaskParameter, rhs: Reeve_Api_V1_TaskParameter) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.value != rhs.value {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskDetails"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}redacted\0\u{1}command\0\u{1}env\0\u{3}array_value\0\u{1}results\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}dependencies\0\u{1}attempts\0\u{1}progress\0\u{3}progress_message\0\u{3}cancelling_user\0\u{3}time_limit\0\u{3}begin_time\0\u{3}max_memory_bytes\0\u{3}custom_resources\0\u{1}constraints\0\u{1}inputs\0\u{1}outputs\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}live_usage\0\u{1}checkpoint\0\u{3}power_cut_message\0\u{1}prefer\0\u{2}\"image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{3}settings_only\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{3}append_output\0\u{3}priority_source\0\u{3}inherited_priority\0\u{3}commit_time\0\u{3}queue_time\0\u{3}failure_hint\0\u{2}\u{4}comment\0\u{3}submit_directory\0\u{3}script_path\0\u{3}job_number\0\u{4}\u{7}rerun_message\0\u{2}\u{14}secrets\0\u{4}\u{a}same_rack\0\u{3}per_node\0\u{1}members\0\u{4}\u{d}resource_ids\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}redacted\0\u{1}command\0\u{1}env\0\u{3}array_value\0\u{1}results\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}dependencies\0\u{1}attempts\0\u{1}progress\0\u{3}progress_message\0\u{3}cancelling_user\0\u{3}time_limit\0\u{3}begin_time\0\u{3}max_memory_bytes\0\u{3}custom_resources\0\u{1}constraints\0\u{1}inputs\0\u{1}outputs\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}live_usage\0\u{1}checkpoint\0\u{3}power_cut_message\0\u{1}prefer\0\u{2}\"image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{3}settings_only\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{3}append_output\0\u{3}priority_source\0\u{3}inherited_priority\0\u{3}commit_time\0\u{3}queue_time\0\u{3}failure_hint\0\u{2}\u{4}comment\0\u{3}submit_directory\0\u{3}script_path\0\u{3}job_number\0\u{4}\u{7}rerun_message\0\u{2}\u{14}secrets\0\u{4}\u{a}same_rack\0\u{3}per_node\0\u{1}members\0\u{2}\u{7}parameters\0\u{4}\u{6}resource_ids\0")
 
   fileprivate class _StorageClass {
     var _redacted: Bool = false
@@ -1845,6 +1903,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
     var _env: Dictionary<String,String> = [:]
     var _secrets: [String] = []
     var _arrayValue: String? = nil
+    var _parameters: [Reeve_Api_V1_TaskParameter] = []
     var _results: Dictionary<String,String> = [:]
     var _message: String = String()
     var _stdoutTail: Data = Data()
@@ -1908,6 +1967,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
       _env = source._env
       _secrets = source._secrets
       _arrayValue = source._arrayValue
+      _parameters = source._parameters
       _results = source._results
       _message = source._message
       _stdoutTail = source._stdoutTail
@@ -2026,6 +2086,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
         case 120: try { try decoder.decodeSingularBoolField(value: &_storage._sameRack) }()
         case 121: try { try decoder.decodeSingularInt32Field(value: &_storage._perNode) }()
         case 122: try { try decoder.decodeRepeatedMessageField(value: &_storage._members) }()
+        case 129: try { try decoder.decodeRepeatedMessageField(value: &_storage._parameters) }()
         case 135: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._resourceIds) }()
         default: break
         }
@@ -2195,6 +2256,9 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
       if !_storage._members.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._members, fieldNumber: 122)
       }
+      if !_storage._parameters.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._parameters, fieldNumber: 129)
+      }
       if !_storage._resourceIds.isEmpty {
         try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._resourceIds, fieldNumber: 135)
       }
@@ -2212,6 +2276,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
         if _storage._env != rhs_storage._env {return false}
         if _storage._secrets != rhs_storage._secrets {return false}
         if _storage._arrayValue != rhs_storage._arrayValue {return false}
+        if _storage._parameters != rhs_storage._parameters {return false}
         if _storage._results != rhs_storage._results {return false}
         if _storage._message != rhs_storage._message {return false}
         if _storage._stdoutTail != rhs_storage._stdoutTail {return false}

@@ -9,7 +9,7 @@ struct LikelyMistake {
   /// Options of `reeve submit` that scripts rarely have themselves, unlike `--name` or `--output`.
   private static let submitOptions: Set = [
     "--after", "--array", "--constraint", "--cpus", "--dry-run", "--each-line", "--from-json", "--hold",
-    "--prefer",
+    "--prefer", "--grid", "--from-csv",
     "--id",
     "--memory", "--priority", "--resource", "--retries", "--time", "--upload", "--wait",
   ]
@@ -27,7 +27,7 @@ struct LikelyMistake {
   /// Finds the placeholder of `xargs` in a command that doesn't use its value.
   static func placeholder(in command: [String], _ arrayOptions: ArrayOptions) -> LikelyMistake? {
     func has(_ text: String) -> Bool { command.contains { $0.contains(text) } }
-    guard arrayOptions.eachLine != nil || arrayOptions.fromJson != nil, has("{}"), !has("%{value}"),
+    guard !arrayOptions.valueOptions.isEmpty, has("{}"), !has("%{value"), !has("REEVE_VALUE_"),
       !has("REEVE_ARRAY_VALUE")
     else { return nil }
     return LikelyMistake(message: "{} isn't replaced", hint: "write %{value} for the value of each task")

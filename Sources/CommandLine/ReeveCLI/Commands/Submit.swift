@@ -136,7 +136,9 @@ struct Submit: Command {
       for notice in notices { StandardError.notice(notice) }
       LikelyMistake.option(in: remainingWords)?.report()
     }
-    return try completedJob(job, addition)
+    job = try completedJob(job, addition)
+    try job.validatePlaceholders(onlyFields: true)
+    return job
   }
 
   /// Creates the job of a command. It may be empty if the task has an image.
@@ -320,7 +322,7 @@ struct SubmitOptions: ParsableArguments {
   func checkStandardInput(script: String) throws(UsageError) {
     let inputReaders = [
       ("the script", script == "-"), ("--stdin", stdin == "-"), ("--each-line", arrayOptions.eachLine == "-"),
-      ("--from-json", arrayOptions.fromJson == "-"),
+      ("--from-json", arrayOptions.fromJson == "-"), ("--from-csv", arrayOptions.fromCsv == "-"),
     ]
     let readers = inputReaders.filter(\.1).map(\.0)
     guard readers.count < 2 else {

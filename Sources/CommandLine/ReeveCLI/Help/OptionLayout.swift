@@ -19,7 +19,7 @@ struct OptionLayout {
       ("Job", "file param name id label role comment wait dry-run resume rerun keep open job"),
       ("Resources", "cpus memory gpus time memory-max disk resource exclusive"),
       ("Several nodes", "nodes per-node same-rack"),
-      ("Arrays", "array each-line from-json max-failures"),
+      ("Arrays", "array grid each-line from-json from-csv max-failures"),
       ("Environment", "directory sandbox env env-all secret stdin no-stdin pty"),
       ("Container", "image driver mount network pull"),
       ("Where it runs", "constraint prefer apart apart-by placement allow-pending"),
@@ -30,7 +30,7 @@ struct OptionLayout {
       ("Connection", "cluster connect-timeout"),
     ],
     common:
-      "file name id wait cpus memory gpus time resource array each-line directory env image after retries "
+      "file name id wait cpus memory gpus time resource array grid each-line directory env image after retries "
       + "upload quiet"
   )
 

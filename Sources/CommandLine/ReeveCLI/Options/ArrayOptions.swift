@@ -20,6 +20,15 @@ struct ArrayOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
+      "Run one task for each combination, such as lr=0.1,0.01",
+      discussion: "Repeat it for each parameter. %{value.lr} in the command is the task's value.",
+      valueName: "name=values"
+    )
+  )
+  var grid: [String] = []
+
+  @Option(
+    help: ArgumentHelp(
       "Run one task for each line of a file",
       discussion: "%{value} in the command is the line. Use - for standard input.",
       valueName: "file"
@@ -30,11 +39,21 @@ struct ArrayOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
       "Run one task for each element of a JSON list",
-      discussion: "%{value} in the command is the element. Use - for standard input.",
+      discussion:
+        "%{value} in the command is the element, and %{value.NAME} a field. Use - for standard input.",
       valueName: "file"
     )
   )
   var fromJson: String?
+
+  @Option(
+    help: ArgumentHelp(
+      "Run one task for each row of a CSV file with a header",
+      discussion: "%{value.NAME} in the command is the cell of a column. Use - for standard input.",
+      valueName: "file"
+    )
+  )
+  var fromCsv: String?
 
   @Option(
     help: ArgumentHelp("Stop the job after this many failed tasks (default: never)", valueName: "n")
@@ -42,9 +61,13 @@ struct ArrayOptions: ParsableArguments {
   var maxFailures: UInt32?
 
   /// The given options that only apply to a command on the command line.
-  var givenOptions: [String] {
+  var givenOptions: [String] { (array == nil ? [] : ["--array"]) + valueOptions }
+
+  /// The given options that are a source of values.
+  var valueOptions: [String] {
     let givenOptions: [(String, Bool)] = [
-      ("--array", array != nil), ("--each-line", eachLine != nil), ("--from-json", fromJson != nil),
+      ("--grid", !grid.isEmpty), ("--each-line", eachLine != nil), ("--from-json", fromJson != nil),
+      ("--from-csv", fromCsv != nil),
     ]
     return givenOptions.filter(\.1).map(\.0)
   }
@@ -57,26 +80,26 @@ struct ArrayOptions: ParsableArguments {
       }
       job.failuresMax = maxFailures
     }
-    if eachLine != nil, fromJson != nil { throw UsageError.conflict("--each-line", "--from-json") }
-    let values = try self.values()
-    guard array != nil || values != nil else { return }
-    var newArray = TaskArray(entry: 0, runs: [])
+    if valueOptions.count > 1 { throw UsageError.conflict(valueOptions[0], valueOptions[1]) }
+    guard !givenOptions.isEmpty else { return }
+    var newArray = TaskArray(entry: 0, runs: [], values: try values() ?? PackedStrings())
+    if !grid.isEmpty { newArray.grid = try Grid(grid.map { try Grid.Axis(parsing: $0) }, field: "--grid") }
     if let array { (newArray.runs, newArray.parallel) = try TaskArray.parse(array, field: "--array") }
-    if let values {
-      guard !values.isEmpty else {
+    if !valueOptions.isEmpty {
+      let count = newArray.valueCount
+      guard count > 0 else {
         throw UsageError(
-          "\((eachLine ?? fromJson ?? "").quoted) has no values",
+          "\((eachLine ?? fromJson ?? fromCsv ?? "").quoted) has no values",
           hint: "an array needs at least one value"
         )
       }
-      if newArray.runs.isEmpty { newArray.runs = [TaskArray.IndexRun(first: 0, count: UInt32(values.count))] }
-      guard newArray.count == values.count else {
+      if newArray.runs.isEmpty { newArray.runs = [TaskArray.IndexRun(first: 0, count: UInt32(count))] }
+      guard newArray.count == count else {
         throw UsageError(
-          "--array \(array ?? "") has \(newArray.count) indices for \(values.count) values",
+          "--array \(array ?? "") has \(newArray.count) indices for \(count) values",
           hint: "give one value for each index, or leave out --array"
         )
       }
-      newArray.values = values
     }
     job.arrays = [newArray]
   }
@@ -94,7 +117,29 @@ struct ArrayOptions: ParsableArguments {
       )
     }
     if let eachLine { return try PackedStrings(lines: try readFile(eachLine), of: eachLine) }
+    if let fromCsv { return try readCSVList(try readFile(fromCsv), field: "--from-csv") }
     return try fromJson.map { try readJSONList(try readFile($0), field: "--from-json") }
+  }
+}
+
+extension Grid.Axis {
+  /// Parses `lr=0.1,0.01`. Only commas have a meaning in the values.
+  fileprivate init(parsing text: String) throws(UsageError) {
+    let name = text.utf8.prefix { $0 != UInt8(ascii: "=") }
+    let values = text.utf8.dropFirst(name.count + 1).split(
+      separator: UInt8(ascii: ","),
+      omittingEmptySubsequences: false
+    )
+    if let i = values.firstIndex(where: \.isEmpty) {
+      throw UsageError(
+        "--grid \(text.quoted) has \(values.count == 1 ? "no values" : "an empty value at position \(i + 1)")",
+        hint: "write NAME=VALUE,VALUE, such as lr=0.1,0.01"
+      )
+    }
+    self.init(
+      String(decoding: name, as: UTF8.self),
+      PackedStrings(values.map { String(decoding: $0, as: UTF8.self) })
+    )
   }
 }
 

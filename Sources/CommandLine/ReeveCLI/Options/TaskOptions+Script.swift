@@ -123,7 +123,10 @@ extension TaskOptions {
 extension ArrayOptions {
   /// Takes options that weren't given here from `other`.
   fileprivate mutating func fill(from other: ArrayOptions) {
-    if givenOptions.isEmpty { (array, eachLine, fromJson) = (other.array, other.eachLine, other.fromJson) }
+    if givenOptions.isEmpty {
+      (array, grid, eachLine) = (other.array, other.grid, other.eachLine)
+      (fromJson, fromCsv) = (other.fromJson, other.fromCsv)
+    }
     maxFailures = maxFailures ?? other.maxFailures
   }
 }

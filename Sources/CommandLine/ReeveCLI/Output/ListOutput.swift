@@ -8,9 +8,11 @@ import Synchronization
 final class ListOutput<R: Row>: Sendable {
   private let listing: Mutex<Listing<R>>
 
-  init(_ format: Format) {
+  init(_ format: Format, optionalColumns: [String] = R.optionalColumns) {
     let colours = StandardOutput.isTerminal && getenv("NO_COLOR") == nil
-    listing = Mutex(Listing(format, colours: colours, now: BootClock().now().wall))
+    listing = Mutex(
+      Listing(format, colours: colours, now: BootClock().now().wall, optionalColumns: optionalColumns)
+    )
   }
 
   func page(_ rows: [R]) {

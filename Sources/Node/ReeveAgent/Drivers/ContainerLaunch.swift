@@ -19,7 +19,9 @@ struct ContainerLaunch {
   let drivers: NodeDrivers
 
   /// The variables for which the agent only has defaults.
-  private static let defaultVariableNames: Set<String> = ["PATH", "LANG", "TZ", "USER", "LOGNAME"]
+  private static let defaultVariableNames: Set<String> = [
+    "PATH", "LANG", "TZ", "USER", "LOGNAME", "PYTHONUNBUFFERED",
+  ]
   private static let agentUser = NSUserName()
 
   func apply(to request: inout SpawnRequest) throws {
@@ -133,7 +135,9 @@ struct ContainerLaunch {
         directory == nil,
         !name.hasPrefix("REEVE_"), !name.hasSuffix("_VISIBLE_DEVICES")
       {
-        if !container.image.isEmpty, TaskTemplate.machinePrefixes.contains(where: variable.hasPrefix) {
+        if !container.image.isEmpty, name != "PYTHONUNBUFFERED",
+          TaskTemplate.machinePrefixes.contains(where: variable.hasPrefix)
+        {
           continue
         }
         defaults.append(name)

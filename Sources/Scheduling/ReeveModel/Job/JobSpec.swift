@@ -167,9 +167,10 @@ extension JobSpec {
       sum + 32 + 24 * array.runs.count + array.values.bytes.count
         + Self.bytesMax(of: array.values.count, upTo: array.values.bytes.count)
     }
+    let gridsSize = arrays.reduce(0) { $0 + ($1.grid?.wireBytesMax ?? 0) }
     let external = externalDependencies.reduce(0) { $0 + 48 + $1.job.text.utf8.count + $1.task.utf8.count }
     let totalBytes = templates.reduce(
-      256 + texts + columns + arraysSize + external + Self.bytesMax(of: labels)
+      256 + texts + columns + arraysSize + gridsSize + external + Self.bytesMax(of: labels)
     ) {
       $0 + $1.wireBytesMax
     }

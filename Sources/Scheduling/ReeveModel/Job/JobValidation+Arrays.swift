@@ -37,11 +37,19 @@ extension JobSpec {
         hint: "list each index once, in ascending order"
       )
     }
-    if !array.values.isEmpty, array.values.count != array.count {
+    if array.grid != nil, !array.values.isEmpty {
       throw Refusal(
         .invalid,
-        field: "\(path).values",
-        "the array has \(array.values.count) values for \(array.count) tasks",
+        field: "\(path).grid",
+        "the array has both a grid and values",
+        hint: "make the values an axis"
+      )
+    }
+    if array.valueCount > 0, array.valueCount != array.count {
+      throw Refusal(
+        .invalid,
+        field: "\(path).\(array.grid == nil ? "values" : "grid")",
+        "the array has \(array.valueCount) values for \(array.count) tasks",
         hint: "give one value for each task"
       )
     }

@@ -3,8 +3,9 @@ extension JobSpec {
 
   /// Rejects placeholders that would reach a task unreplaced. The job's columns must match.
   ///
-  /// This isn't part of `validate`, because scripts for other schedulers must run unchanged.
-  package func validatePlaceholders() throws(Refusal) {
+  /// This isn't part of `validate`, because scripts for other schedulers must run unchanged. With `onlyFields`,
+  /// it rejects only fields that a value lacks.
+  package func validatePlaceholders(onlyFields: Bool = false) throws(Refusal) {
     let shared = templates.map(\.placeholderUses)
     let hasOwn = arguments.strings.bytes.hasPercent
     guard hasOwn || shared.contains(where: { !$0.isEmpty }) else { return }
@@ -16,6 +17,7 @@ extension JobSpec {
         for found in Placeholders.find(in: text) { uses.append(("command", found.name)) }
       }
       var values: Set<String>?
+      var fields: [String: String] = [:]
       for (key, name) in uses {
         if key != "prefer", name.utf8.contains(UInt8(ascii: ".")) {
           if references == nil {
@@ -26,9 +28,14 @@ extension JobSpec {
           if values == nil { values = Set(references?[entry].map(\.name) ?? []) }
           if values?.contains(name) == true { continue }
         }
-        guard let (message, hint) = problem(with: name, under: key, of: entry) else { continue }
+        if name.hasPrefix(ValueFields.prefix), array(ofEntry: entry)?.valueCount ?? 0 > 0 {
+          fields[String(name.dropFirst(ValueFields.prefix.count))] = key
+          continue
+        }
+        guard !onlyFields, let (message, hint) = problem(with: name, under: key, of: entry) else { continue }
         throw Refusal(.invalid, field: "tasks[\(entry)].\(key)", message, hint: hint)
       }
+      if !fields.isEmpty { try array(ofEntry: entry)?.require(fields) }
     }
   }
 
@@ -41,8 +48,10 @@ extension JobSpec {
         "%{index} has no value, because the task isn't an array", "add indices with --array or \"array\""
       )
     case "value":
-      if array(ofEntry: entry)?.values.isEmpty == false { return nil }
+      if array(ofEntry: entry)?.valueCount ?? 0 > 0 { return nil }
       return ("%{value} has no value, because the task has no list", "add one with --each-line or \"values\"")
+    case _ where name.hasPrefix(ValueFields.prefix):
+      return ("%{\(name)} has no value, because the task has no grid", "add one with --grid or \"grid\"")
     case _ where key == "prefer" && name != "job" && name != "task":
       return ("%{\(name)} has no value in a preference", "use %{value} or %{index}")
     case "node" where key == "inputs" || key == "outputs":
@@ -58,10 +67,33 @@ extension JobSpec {
         let tasks = dependencies[dependencyRange(entry)].map { taskNames[Int($0)] }
         known = (tasks + ["params"]).map { "\($0)\(name[dot...])" }.filter { $0 != name }
       }
+      if array(ofEntry: entry)?.fieldNames.contains(name) == true {
+        return ("unknown placeholder %{\(name)}", "use %{value.\(name)}")
+      }
       let escape = "to pass this text to your program, write %%{\(name)}"
       return (
         "unknown placeholder %{\(name)}",
         nearest(to: name, among: known).map { "use %{\($0)}; \(escape)" } ?? escape
+      )
+    }
+  }
+}
+
+extension TaskArray {
+  /// Checks that each value has some fields. `keys` has the key of the job file that uses each field.
+  fileprivate func require(_ keys: [String: String]) throws(Refusal) {
+    for element in 0..<(grid == nil ? values.count : 1) {
+      let text = value(at: element) ?? ""
+      let names = ValueFields(of: text).all.map(\.name)
+      guard let name = Set(keys.keys).subtracting(names).min(), let key = keys[name] else { continue }
+      let subject = grid == nil ? "value \(element + 1), \(TaskView.shortened(text).quoted)," : "the grid"
+      throw Refusal(
+        .invalid,
+        field: "tasks[\(entry)].\(key)",
+        "\(subject) has no field \(name.quoted) for %{value.\(name)}",
+        hint: names.isEmpty
+          ? "use %{value}, or JSON objects with 1 to \(ValueFields.countMax) fields"
+          : "add it, or use one of: \(names.prefix(20).map(\.quoted).joined(separator: ", "))"
       )
     }
   }

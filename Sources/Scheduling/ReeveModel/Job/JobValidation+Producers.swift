@@ -16,8 +16,10 @@ extension JobSpec {
     let (layout, targets) = (TaskLayout(of: self), ownTargets())
     func paths(_ names: KeyPath<TaskTemplate, [String]>, of task: Int) -> [String] {
       let texts = templates[Int(taskTemplates[layout.entry(at: task)])][keyPath: names]
-      guard !budget.isExhausted, budget.spend(on: texts) else { return [] }
-      let expanded = placeholders(at: task, layout).expand(all: texts)
+      guard !texts.isEmpty, !budget.isExhausted, budget.spend(on: texts) else { return [] }
+      let own = placeholders(at: task, layout)
+      let expanded = own.expand(all: texts)
+      budget.spend(steps: own.steps)
       return budget.spend(on: expanded) ? expanded.compactMap(PathPattern.ownPath) : []
     }
     var writers: [String: [Int]] = [:]

@@ -59,7 +59,7 @@ package struct LaunchCost: Sendable {
       var (count, valueBytes) = (1, 0)
       if !arrays.isEmpty, arrays[arrays.startIndex].entry == entry {
         let array = arrays.removeFirst()
-        count = array.count
+        (count, valueBytes) = (array.count, array.grid?.valueBytesMax ?? 0)
         for element in 0..<array.values.count {
           valueBytes = max(valueBytes, array.values.range(element).count)
         }

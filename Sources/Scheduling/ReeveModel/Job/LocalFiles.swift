@@ -45,21 +45,20 @@ extension TaskTemplate {
 }
 
 extension TaskArray {
-  /// Selects the words that differ between the tasks, and adds their value.
+  /// Selects the words that differ between the tasks, and adds their value and its fields.
   package func patterns(among words: [String]) -> [String] {
     words.filter { $0.utf8.contains(UInt8(ascii: "%")) && $0.utf8.count <= Limits.pathBytes }
-      + (values.isEmpty ? [] : ["%{value}"])
+      + (values.isEmpty ? [] : ["%{value}"]) + fieldNames.map { "%{value.\($0)}" }
   }
 
   /// Replaces `%{index}` and `%{value}` for one task.
   package func expand(_ patterns: [String], at element: Int) -> [String] {
-    let value = values.isEmpty ? nil : values[element]
-    return Placeholders(
+    Placeholders(
       job: JobID("%{job}"),
       task: "%{task}",
       attempt: .none,
       index: index(element),
-      value: value
+      value: value(at: element)
     )
     .expand(all: patterns)
   }

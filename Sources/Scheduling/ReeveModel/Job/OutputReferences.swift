@@ -139,6 +139,10 @@ private struct Finder {
   private lazy var index = NameIndex(of: spec.taskNames)
   private lazy var ownTargets = spec.ownTargets()
   private lazy var external = Set(spec.externalDependencies.lazy.filter(spec.isOwn).map(\.task))
+  /// In these entries, `%{value.lr}` is a field, even if a task has the name "value".
+  private lazy var entriesWithFields = Set(
+    spec.arrays.filter { !$0.fieldNames.isEmpty }.map { Int($0.entry) }
+  )
   private(set) var referred: [Int: Set<String>] = [:]
 
   init(_ spec: JobSpec) {
@@ -157,6 +161,7 @@ private struct Finder {
 
   /// Resolves a reference. `nil`: no task has this name.
   mutating func reference(_ name: String, from entry: Int) throws(Refusal) -> OutputReferences.Reference? {
+    if name.hasPrefix(ValueFields.prefix), entriesWithFields.contains(entry) { return nil }
     guard let (task, key) = Self.parts(of: name), let source = try source(task, key, for: name, from: entry)
     else { return nil }
     return OutputReferences.Reference(entry: entry, name: name, key: key, source: source)

@@ -8,8 +8,9 @@ package struct TaskArray: Hashable, Sendable {
   package var runs: [IndexRun] { didSet { starts = Self.starts(of: runs) } }
   /// Maximum number of tasks that are assigned or running at the same time. 0: no limit.
   package var parallel: UInt32
-  /// Values of the tasks, in the order of the indices. Empty: tasks have no values.
+  /// Values of the tasks, in the order of the indices. Empty: tasks have no values, or those of `grid`.
   package var values: PackedStrings
+  package var grid: Grid?
   /// Number of tasks before each run, followed by the total.
   private var starts: [Int]
 
@@ -44,6 +45,17 @@ package struct TaskArray: Hashable, Sendable {
 
   /// Number of tasks.
   package var count: Int { starts[runs.count] }
+
+  /// Number of values. In a valid array, it is 0 or `count`.
+  package var valueCount: Int { grid?.count ?? values.count }
+
+  /// The value of a task by its position. `nil`: the array has no values.
+  package func value(at element: Int) -> String? {
+    grid?[element].json ?? (values.isEmpty ? nil : values[element])
+  }
+
+  /// The fields of the first value.
+  var fieldNames: [String] { ValueFields(of: value(at: 0) ?? "").all.map(\.name) }
 
   /// The index of a task by its position in the array, counted from 0.
   package func index(_ element: Int) -> UInt32 {

@@ -85,8 +85,8 @@ extension JobSpec {
 
   /// The value of an array task. `nil`: it has none.
   package func arrayValue(at index: Int, _ layout: TaskLayout) -> String? {
-    guard let array = layout.array(at: index), !arrays[array].values.isEmpty else { return nil }
-    return arrays[array].values[index - layout.arrays[array].start]
+    guard let array = layout.array(at: index) else { return nil }
+    return arrays[array].value(at: index - layout.arrays[array].start)
   }
 
   /// Finds the task indices of an entry or of one array task.

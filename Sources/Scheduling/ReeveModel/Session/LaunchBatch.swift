@@ -109,7 +109,7 @@ package struct LaunchBatch: Hashable, Sendable {
       if let array = arrays.first, Int(array.entry) == entry {
         arrays.removeFirst()
         count = array.count
-        bytes += array.values.bytes.count + indexBytes * count
+        bytes += array.values.bytes.count + (indexBytes + (array.grid?.valueBytesMax ?? 0)) * count
       }
       bytes += (launchBytes + texts) * count
       guard bytes < bytesMax else { return false }
@@ -228,6 +228,9 @@ package struct LaunchBatch: Hashable, Sendable {
     if !job.arrays[array].values.isEmpty {
       padValues(to: launches.count - 1)
       values.append(element, of: job.arrays[array].values)
+    } else if let grid = job.arrays[array].grid {
+      padValues(to: launches.count - 1)
+      values.append(grid[element].json)
     } else if !values.isEmpty {
       values.append("")
     }

@@ -1,7 +1,7 @@
 /// Replaces placeholders in a command, environment or path when a task is launched.
 ///
-/// Placeholders are `%{index}`, `%{value}`, `%{job}`, `%{task}`, `%{attempt}`, `%{node}`, and `%{fetch.rows}` for an
-/// output of another task. `%%{name}` becomes `%{name}`. Any other `%` stays as it is.
+/// Placeholders are `%{index}`, `%{value}`, `%{value.lr}`, `%{job}`, `%{task}`, `%{attempt}`, `%{node}`, and
+/// `%{fetch.rows}` for an output of another task. `%%{name}` becomes `%{name}`. Any other `%` stays as it is.
 package struct Placeholders: Sendable {
   package var job: JobID
   private let task: String
@@ -10,7 +10,8 @@ package struct Placeholders: Sendable {
   private let value: String?
   /// The name of the node. `nil`: `%{node}` stays as it is.
   package var node: String?
-  private var outputs: [String: String] = [:]
+  /// The fields of the value and the outputs of other tasks, by their placeholders.
+  private var named: [String: String] = [:]
   /// The text of the launch's `InputBinding`.
   private var bindingText: String?
 
@@ -37,14 +38,20 @@ package struct Placeholders: Sendable {
     self.index = index
     self.value = value
     self.node = node
+    if let value {
+      for field in ValueFields(of: value).all { named[ValueFields.prefix + field.name] = field.value }
+    }
     for output in outputs {
       if output.name == InputBinding.key {
         bindingText = output.value
       } else {
-        self.outputs[output.name] = output.value
+        named[output.name] = output.value
       }
     }
   }
+
+  /// The work of reading the fields, for a `WorkBudget`. With a grid, the size of the job doesn't bound it.
+  package var steps: Int { named.isEmpty ? 0 : 8 * (value?.utf8.count ?? 0) }
 
   private func replacement(for name: String) -> String? {
     switch name {
@@ -54,7 +61,7 @@ package struct Placeholders: Sendable {
     case "task": task
     case "attempt": attempt == .none ? nil : "\(attempt)"
     case "node": node
-    default: outputs[name] ?? paddedNumber(name)
+    default: named[name] ?? paddedNumber(name)
     }
   }
 

@@ -9,6 +9,7 @@ struct TaskFields {
   var after: Int?
   var array: Int?
   var values: Int?
+  var grid: Int?
   /// The value of `gpus` in the object that is being read. It is applied to `template` after `resources`.
   var gpus: Int?
   /// Whether the task starts in its sandbox. `nil`: it hasn't chosen.

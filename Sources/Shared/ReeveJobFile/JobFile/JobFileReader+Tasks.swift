@@ -51,7 +51,7 @@ extension JobFileReader {
   }
 
   private mutating func appendArray(_ fields: TaskFields, _ owner: FieldOwner) throws(Refusal) {
-    guard fields.array != nil || fields.values != nil else { return }
+    guard fields.array != nil || fields.values != nil || fields.grid != nil else { return }
     var array = TaskArray(entry: UInt32(job.taskTemplates.count), runs: [])
     if let node = fields.array {
       let field = JobFileField(owner: owner, key: .array)
@@ -63,17 +63,36 @@ extension JobFileReader {
       }
     }
     if let node = fields.values {
-      guard document.kind(node) == .array, document.count(node) > 0 else {
-        throw invalidValue(
-          node,
-          JobFileField(owner: owner, key: .values),
-          "a list with at least one value, such as [\"a\", \"b\"]"
-        )
-      }
-      for (_, value) in document.children(of: node) { array.values.append(document.written(value)) }
-      if array.runs.isEmpty { array.runs = [TaskArray.IndexRun(first: 0, count: UInt32(array.values.count))] }
+      array.values = try list(node, JobFileField(owner: owner, key: .values).path)
     }
+    if let node = fields.grid { array.grid = try grid(node, JobFileField(owner: owner, key: .grid)) }
+    if array.runs.isEmpty { array.runs = [TaskArray.IndexRun(first: 0, count: UInt32(array.valueCount))] }
     job.arrays.append(array)
+  }
+
+  private func list(_ node: Int, _ path: String) throws(Refusal) -> PackedStrings {
+    let validForm = #"a list with at least one value, such as ["a", "b"]"#
+    guard document.kind(node) == .array else { throw invalidValue(node, path, validForm) }
+    guard document.count(node) > 0 else {
+      throw document.refusal(.invalid, at: node, field: path, "the list is empty", hint: "use \(validForm)")
+    }
+    var values = PackedStrings()
+    for (_, value) in document.children(of: node) { values.append(document.written(value)) }
+    return values
+  }
+
+  private func grid(_ node: Int, _ field: JobFileField) throws(Refusal) -> Grid {
+    guard document.kind(node) == .object else {
+      throw invalidValue(node, field, #"an object of lists, such as {"lr": [0.1, 0.01]}"#)
+    }
+    var axes: [Grid.Axis] = []
+    for (key, values) in document.children(of: node) {
+      let name = document.string(key)
+      axes.append(Grid.Axis(name, try list(values, "\(field.path).\(name)")))
+    }
+    do throws(Refusal) { return try Grid(axes, field: field.path) } catch {
+      throw document.refusal(error.code, at: node, field: error.field, error.message, hint: error.hint)
+    }
   }
 
   /// Adds the arguments of a command.

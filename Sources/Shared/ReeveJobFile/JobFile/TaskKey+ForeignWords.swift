@@ -13,6 +13,7 @@ extension TaskKey {
     case "name", "taskid": self = .id
     case "nnodes", "numnodes": self = .nodes
     case "ntaskspernode", "nprocpernode", "ranks": self = .perNode
+    case "matrix", "sweep": self = .grid
     case "retry": self = .retries
     default: return nil
     }

@@ -4,7 +4,8 @@ import ReeveModel
 ///
 /// Everything about a simple key stands in this file. The compiler finds missing parts.
 package enum TaskKey: String, CaseIterable {
-  case id, command, array, values, cpus, memory, disk, time, deadline, warning, priority, retries, env, after,
+  case id, command, array, values, grid, cpus, memory, disk, time, deadline, warning, priority, retries, env,
+    after,
     directory
   case begin, gpus, secrets, prefer
   case sandbox, stdin, grace, onNodeLoss, inputs, outputs, labels, constraints, placement, resources,
@@ -18,7 +19,7 @@ package enum TaskKey: String, CaseIterable {
   /// Whether the key is allowed under `defaults`.
   package var hasDefault: Bool {
     switch self {
-    case .id, .command, .after, .array, .values: false
+    case .id, .command, .after, .array, .values, .grid: false
     default: true
     }
   }
@@ -39,6 +40,7 @@ extension JobFileReader {
     case .after: fields.after = value
     case .array: fields.array = value
     case .values: fields.values = value
+    case .grid: fields.grid = value
     case .cpus: fields.template.resources.cpuMillis = try cpuMillis(of: value, field)
     case .memory: try readMemory(value, field, into: &fields.template)
     case .disk: fields.template.resources.disk = try bytes(of: value, field)
@@ -181,6 +183,12 @@ extension TaskKey {
         %{value} in command and env. Without \"array\", indices start at 0.
         """,
         "type": "array", "minItems": 1,
+      ]
+    case .grid:
+      [
+        "description":
+          "Lists by name. One task runs for each combination, and finds its part in %{value.NAME}.",
+        "type": "object", "additionalProperties": ["type": "array", "minItems": 1],
       ]
     case .warning:
       [

@@ -1,4 +1,5 @@
 import ReeveModel
+import SwiftProtobuf
 
 extension Reeve_V1_TaskArray {
   init(_ array: TaskArray) {
@@ -9,11 +10,21 @@ extension Reeve_V1_TaskArray {
     counts = array.runs.map(\.count)
     parallel = array.parallel
     if !array.values.isEmpty { values = Reeve_V1_PackedStrings(array.values) }
+    for axis in array.grid?.axes ?? [] {
+      grid.append(.with { ($0.name, $0.values) = (axis.name, Reeve_V1_PackedStrings(axis.values)) })
+    }
+  }
+
+  var estimatedBytes: Int {
+    func bytes(of texts: Reeve_V1_PackedStrings) -> Int { 64 + texts.data.count + 4 * texts.ends.count }
+    return grid.reduce(12 * firsts.count + bytes(of: values)) {
+      $0 + $1.name.utf8.count + bytes(of: $1.values)
+    }
   }
 }
 
 extension TaskArray {
-  /// Checks only lengths. The model rejects steps and counts of 0, and sums that overflow.
+  /// Checks only lengths and the grid. The model rejects steps and counts of 0, and sums that overflow.
   init(wire: Reeve_V1_TaskArray) throws(WireError) {
     let (firsts, steps, counts) = (wire.firsts, wire.steps, wire.counts)
     try check("steps", length: steps.count, is: firsts.count)
@@ -24,5 +35,11 @@ extension TaskArray {
       parallel: wire.parallel,
       values: try PackedStrings("values", wire: wire.values)
     )
+    guard !wire.grid.isEmpty else { return }
+    var axes: [Grid.Axis] = []
+    for axis in wire.grid { axes.append(Grid.Axis(axis.name, try PackedStrings("grid", wire: axis.values))) }
+    do throws(Refusal) { grid = try Grid(axes, field: "grid") } catch {
+      throw WireError("grid", error.message)
+    }
   }
 }

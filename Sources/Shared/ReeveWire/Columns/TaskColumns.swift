@@ -34,7 +34,7 @@ extension Reeve_V1_TaskColumns {
       + 4
       * (names.ends.count + templates.count + arguments.ends.count + arguments.strings.ends.count
         + dependencyEnds.count + dependencies.count) + dependencyKinds.count
-      + arrays.reduce(0) { $0 + 64 + 12 * $1.firsts.count + $1.values.data.count + 4 * $1.values.ends.count }
+      + arrays.reduce(0) { $0 + $1.estimatedBytes }
   }
 }
 

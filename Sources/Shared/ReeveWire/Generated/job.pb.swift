@@ -994,6 +994,32 @@ package nonisolated struct Reeve_V1_TaskArray: Sendable {
   /// Clears the value of `values`. Subsequent reads from it will return its default value.
   package mutating func clearValues() {self._values = nil}
 
+  /// instead of values
+  package var grid: [Reeve_V1_GridAxis] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _values: Reeve_V1_PackedStrings? = nil
+}
+
+package nonisolated struct Reeve_V1_GridAxis: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  package var values: Reeve_V1_PackedStrings {
+    get {_values ?? Reeve_V1_PackedStrings()}
+    set {_values = newValue}
+  }
+  /// Returns true if `values` has been explicitly set.
+  package var hasValues: Bool {self._values != nil}
+  /// Clears the value of `values`. Subsequent reads from it will return its default value.
+  package mutating func clearValues() {self._values = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2721,7 +2747,7 @@ nonisolated extension Reeve_V1_OuterDependency: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Reeve_V1_TaskArray: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskArray"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}entry\0\u{1}firsts\0\u{1}steps\0\u{1}counts\0\u{1}parallel\0\u{1}values\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}entry\0\u{1}firsts\0\u{1}steps\0\u{1}counts\0\u{1}parallel\0\u{1}values\0\u{2}r\u{1}grid\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2735,6 +2761,7 @@ nonisolated extension Reeve_V1_TaskArray: SwiftProtobuf.Message, SwiftProtobuf._
       case 4: try { try decoder.decodeRepeatedUInt32Field(value: &self.counts) }()
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.parallel) }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._values) }()
+      case 120: try { try decoder.decodeRepeatedMessageField(value: &self.grid) }()
       default: break
       }
     }
@@ -2763,6 +2790,9 @@ nonisolated extension Reeve_V1_TaskArray: SwiftProtobuf.Message, SwiftProtobuf._
     try { if let v = self._values {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
     } }()
+    if !self.grid.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.grid, fieldNumber: 120)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2772,6 +2802,46 @@ nonisolated extension Reeve_V1_TaskArray: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.steps != rhs.steps {return false}
     if lhs.counts != rhs.counts {return false}
     if lhs.parallel != rhs.parallel {return false}
+    if lhs._values != rhs._values {return false}
+    if lhs.grid != rhs.grid {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_GridAxis: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".GridAxis"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}values\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._values) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    try { if let v = self._values {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_GridAxis, rhs: Reeve_V1_GridAxis) -> Bool {
+    if lhs.name != rhs.name {return false}
     if lhs._values != rhs._values {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true

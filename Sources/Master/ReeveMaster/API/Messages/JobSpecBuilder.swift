@@ -143,6 +143,7 @@ package struct JobSpecBuilder: Sendable {
     if task.hasArray {
       let array = try TaskArray(task.array, entry: UInt32(entry))
       jobSizeBytes += array.values.bytes.count + array.values.count + 8 * array.runs.count
+      jobSizeBytes += array.grid?.wireBytesMax ?? 0
       job.arrays.append(array)
     }
     for (i, message) in task.dependencies.enumerated() {
@@ -183,17 +184,20 @@ extension TaskArray {
       in: 0...Int32(Limits.arrayIndex),
       field: "array.max_parallel"
     )
+    let axes = spec.grid.map { Grid.Axis($0.name, PackedStrings($0.values)) }
+    let grid = axes.isEmpty ? nil : try Grid(axes, field: "array.grid")
+    let valueCount = grid?.count ?? spec.values.count
     var parsed: (runs: [IndexRun], parallel: UInt32) = ([], 0)
     if spec.indices.isEmpty {
-      guard count > 0 || !spec.values.isEmpty else {
+      guard count > 0 || valueCount > 0 else {
         throw Refusal(
           .invalid,
           field: "array",
           "the array has no tasks",
-          hint: "set count, indices or values"
+          hint: "set count, indices, values or grid"
         )
       }
-      parsed.runs = [IndexRun(first: 0, count: count > 0 ? UInt32(count) : UInt32(spec.values.count))]
+      parsed.runs = [IndexRun(first: 0, count: count > 0 ? UInt32(count) : UInt32(valueCount))]
     } else {
       guard count == 0 else { throw .mutuallyExclusive("array.indices", and: "array.count") }
       parsed = try Self.parse(spec.indices, field: "array.indices")
@@ -203,6 +207,7 @@ extension TaskArray {
     }
     let limit = max(UInt32(parallel), parsed.parallel)
     self.init(entry: entry, runs: parsed.runs, parallel: limit, values: PackedStrings(spec.values))
+    self.grid = grid
   }
 }
 

@@ -85,6 +85,9 @@ extension Reeve_Api_V1_TaskSpec {
         run.count == 1 ? "\(run.first)" : "\(run.first)-\(run.last)\(run.step == 1 ? "" : ":\(run.step)")"
       }.joined(separator: ",")
       (array.values, array.maxParallel) = (own.values.strings, Int32(clamping: own.parallel))
+      for axis in own.grid?.axes ?? [] {
+        array.grid.append(.with { ($0.name, $0.values) = (axis.name, axis.values.strings) })
+      }
     }
     for edge in job.dependencyRange(entry) {
       addDependency(on: job.taskNames[Int(job.dependencies[edge])], of: "", job.dependencyKind(edge))

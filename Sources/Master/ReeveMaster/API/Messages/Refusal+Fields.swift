@@ -88,6 +88,6 @@ extension Refusal {
     "disk": "disk_bytes", "resources": "custom_resources", "time": "time_limit", "grace": "grace_period",
     "begin": "begin_time", "retries": "retry", "stdout": "stdout_path", "stderr": "stderr_path",
     "appendOutput": "append_output", "apartBy": "apart_by", "perNode": "per_node", "sameRack": "same_rack",
-    "onNodeLoss": "on_node_loss",
+    "onNodeLoss": "on_node_loss", "grid": "array.grid",
   ]
 }

@@ -99,6 +99,14 @@ extension Reeve_Api_V1_CheckpointStatus {
 }
 
 extension Reeve_Api_V1_TaskDetails {
+  private mutating func add(value: String) {
+    let fields = ValueFields(of: value).all
+    arrayValue = value
+    for field in fields.isEmpty ? [TaskTemplate.Variable(name: "value", value: value)] : fields {
+      parameters.append(.with { ($0.name, $0.value) = (field.name, field.value) })
+    }
+  }
+
   fileprivate init(_ details: TaskView.Details, of view: TaskView) {
     self.init()
     redacted = details.command.isEmpty && details.container == nil
@@ -107,7 +115,7 @@ extension Reeve_Api_V1_TaskDetails {
     env = details.environment.byName
     secrets = details.secrets
     resourceIds = details.units.idsByName
-    if let value = details.value { arrayValue = value }
+    if let value = details.value { add(value: value) }
     if let end = details.end {
       results = end.outputs.values.byName
       message = end.message

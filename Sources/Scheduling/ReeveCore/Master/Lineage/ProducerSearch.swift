@@ -128,9 +128,9 @@ struct ProducerSearch {
     let declared = state.templates[state.template(of: task).index].outputs
     guard !declared.isEmpty, !budget.isExhausted, budget.spend(on: declared) else { return false }
     let job = state.jobs[state.jobs.job(of: task)]
-    let paths = job.spec.placeholders(at: job.taskIndex(task), job.layout).expand(
-      all: declared.compactMap(PathPattern.ownPath)
-    )
+    let placeholders = job.spec.placeholders(at: job.taskIndex(task), job.layout)
+    let paths = placeholders.expand(all: declared.compactMap(PathPattern.ownPath))
+    budget.spend(steps: placeholders.steps)
     return budget.spend(on: paths)
       && paths.contains { text in
         // The master may lack the values in a name.

@@ -37,6 +37,7 @@ struct DetailLookup {
     )
     steps =
       referredValues.takeSteps() + 4 * (details.command.byteCount + JobSpec.bytesMax(of: details.environment))
+    steps += placeholders.steps
     details.command = placeholders.expand(all: details.command)
     details.environment = placeholders.expand(variables: details.environment)
     if view.isSkipped, view.state == .failed {

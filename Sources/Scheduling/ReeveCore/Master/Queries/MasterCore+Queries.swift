@@ -238,9 +238,7 @@ extension MasterCore {
     if let array = job.layout.array(at: taskIndex) {
       let element = taskIndex - job.layout.arrays[array].start
       view.index = job.spec.arrays[array].index(element)
-      if !job.spec.arrays[array].values.isEmpty {
-        view.shortValue = TaskView.shortened(job.spec.arrays[array].values[element])
-      }
+      if let value = job.spec.arrays[array].value(at: element) { view.shortValue = TaskView.shortened(value) }
     }
     if job.isForSlurm { cluster.state.nameOutputFiles(of: &view) }
     view.priority = job.priority(at: taskIndex)

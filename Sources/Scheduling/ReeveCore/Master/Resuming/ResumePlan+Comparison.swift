@@ -3,8 +3,9 @@ import ReeveModel
 // Compares the settings and the dependencies of both jobs.
 extension ResumePlan {
   static let indexWords = [
-    "%{index}", "%{task}", "REEVE_ARRAY_INDEX", "REEVE_TASK_ID", "SLURM_ARRAY_TASK_ID",
+    "%{index}", "%{index:", "%{task}", "REEVE_ARRAY_INDEX", "REEVE_TASK_ID", "SLURM_ARRAY_TASK_ID",
   ]
+  static let valueWords = ["%{value}", "REEVE_ARRAY_VALUE"]
   private static let jobWords = ["%{job}", "REEVE_JOB_ID"]
   static let slurmJobWords = ["%{job}", "SLURM_JOB_ID", "SLURM_JOBID", "SLURM_ARRAY_JOB_ID"]
   /// Generated variables that choose the work of a script, with the words that show their use.

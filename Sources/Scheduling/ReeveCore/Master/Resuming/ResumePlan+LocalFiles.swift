@@ -68,8 +68,9 @@ extension ResumePlan {
     let hasSlash = spec.arguments.strings.bytes.contains(UInt8(ascii: "/"))
     return oldEntries.indices.map { entry in
       if let answer = shared[Int(spec.taskTemplates[entry])] { return answer }
+      let lists = spec.array(ofEntry: entry).map { $0.grid?.axes.map(\.values) ?? [$0.values] } ?? []
       return hasSlash && spec.arguments[entry].contains(where: Self.hasLocalPath)
-        || spec.array(ofEntry: entry)?.values.bytes.contains(UInt8(ascii: "/")) == true
+        || lists.contains { $0.bytes.contains(UInt8(ascii: "/")) }
     }
   }
 

@@ -108,21 +108,16 @@ package struct ResumePlan: Sendable {
     let entry = Int(array.entry)
     let start = layout.indices(ofEntry: entry).lowerBound
     let oldStart = old.layout.indices(ofEntry: Int(oldArray.entry)).lowerBound
-    if array.runs == oldArray.runs, array.values == oldArray.values {
+    if array.runs == oldArray.runs, array.values == oldArray.values, array.grid == oldArray.grid {
       for i in 0..<array.count { counterparts[start + i] = Int32(oldStart + i) }
       return
     }
-    guard array.values.isEmpty == oldArray.values.isEmpty else { return }
-    var unused = Dictionary(grouping: (0..<oldArray.values.count).reversed()) { oldArray.values[$0] }
     let template = spec.templates[Int(spec.taskTemplates[entry])]
-    let usesIndex = Self.mentions(
-      Self.indexWords,
-      in: template.expandedTexts + template.logNames + spec.arguments[entry]
-    )
+    let texts = template.expandedTexts + template.logNames + spec.arguments[entry]
+    let usesIndex = Self.mentions(Self.indexWords, in: texts)
+    let findMatch = array.positions(in: oldArray, isOrderKept: Self.mentions(Self.valueWords, in: texts))
     for i in 0..<array.count {
-      let match =
-        array.values.isEmpty ? oldArray.element(ofIndex: array.index(i)) : unused[array.values[i]]?.popLast()
-      guard let match else { continue }
+      guard let match = findMatch(i) else { continue }
       counterparts[start + i] = Int32(oldStart + match)
       guard oldArray.index(match) != array.index(i) else { continue }
       if usesIndex { run(start + i..<start + i + 1, .moved) } else { movedEntries.insert(entry) }
@@ -152,6 +147,22 @@ package struct ResumePlan: Sendable {
       isEntryDone[entry] = true
       for edge in edges.wholeEdges { mark(layout.indices(ofEntry: Int(edge.entry))) }
     }
+  }
+}
+
+extension TaskArray {
+  /// Returns a function that finds a task's position in `old`, and takes each only once. A grid matches only a grid.
+  ///
+  /// With `isOrderKept`, the fields of both values must have the same order.
+  fileprivate func positions(in old: TaskArray, isOrderKept: Bool) -> (Int) -> Int? {
+    if valueCount == 0, old.valueCount == 0 { return { old.element(ofIndex: index($0)) } }
+    if let grid, let oldGrid = old.grid, !isOrderKept || grid.axes.map(\.name) == oldGrid.axes.map(\.name) {
+      return grid.positions(in: oldGrid)
+    }
+    guard !values.isEmpty else { return { _ in nil } }
+    func key(_ value: String) -> [UInt8] { isOrderKept ? Array(value.utf8) : ValueFields.unordered(value) }
+    var unused = Dictionary(grouping: (0..<old.values.count).reversed()) { key(old.values[$0]) }
+    return { unused[key(values[$0])]?.popLast() }
   }
 }
 

@@ -29,16 +29,18 @@ NODE_LOSS_ACTION_UNSPECIFIED: NodeLossAction
 NODE_LOSS_ACTION_WAIT: NodeLossAction
 
 class ArraySpec(_message.Message):
-    __slots__ = ["count", "indices", "max_parallel", "values"]
+    __slots__ = ["count", "grid", "indices", "max_parallel", "values"]
     COUNT_FIELD_NUMBER: _ClassVar[int]
+    GRID_FIELD_NUMBER: _ClassVar[int]
     INDICES_FIELD_NUMBER: _ClassVar[int]
     MAX_PARALLEL_FIELD_NUMBER: _ClassVar[int]
     VALUES_FIELD_NUMBER: _ClassVar[int]
     count: int
+    grid: _containers.RepeatedCompositeFieldContainer[GridAxis]
     indices: str
     max_parallel: int
     values: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, count: _Optional[int] = ..., indices: _Optional[str] = ..., values: _Optional[_Iterable[str]] = ..., max_parallel: _Optional[int] = ...) -> None: ...
+    def __init__(self, count: _Optional[int] = ..., indices: _Optional[str] = ..., values: _Optional[_Iterable[str]] = ..., max_parallel: _Optional[int] = ..., grid: _Optional[_Iterable[_Union[GridAxis, _Mapping]]] = ...) -> None: ...
 
 class CheckpointPolicy(_message.Message):
     __slots__ = ["directory", "interval", "warning"]
@@ -65,6 +67,14 @@ class Dependency(_message.Message):
     lenient: bool
     task_id: str
     def __init__(self, task_id: _Optional[str] = ..., job_id: _Optional[str] = ..., condition: _Optional[_Union[DependencyCondition, str]] = ..., each: bool = ..., alternative: bool = ..., lenient: bool = ...) -> None: ...
+
+class GridAxis(_message.Message):
+    __slots__ = ["name", "values"]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    VALUES_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    values: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, name: _Optional[str] = ..., values: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class Job(_message.Message):
     __slots__ = ["cancelling_users", "changed_input_repeats", "comment", "create_time", "data_warnings", "end_time", "exit_code", "files_expire_time", "framework_id", "job_id", "labels", "locality", "lost_output_repeats", "name", "number", "open", "option_warnings", "power_cut_task_count", "progress", "reason", "resume_report", "reused_by", "role", "signal", "state", "stopped", "task_counts", "user"]

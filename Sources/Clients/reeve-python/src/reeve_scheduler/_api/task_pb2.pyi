@@ -240,7 +240,7 @@ class Task(_message.Message):
     def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., array_index: _Optional[int] = ..., state: _Optional[_Union[TaskState, str]] = ..., pending_phase: _Optional[_Union[PendingPhase, str]] = ..., held: bool = ..., suspended: bool = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., node: _Optional[str] = ..., rack: _Optional[str] = ..., attempt_id: _Optional[str] = ..., attempt_count: _Optional[int] = ..., priority: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., start_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., usage: _Optional[_Union[TaskUsage, _Mapping]] = ..., details: _Optional[_Union[TaskDetails, _Mapping]] = ..., power_cut: bool = ..., awaits_node: bool = ..., array_value_preview: _Optional[str] = ..., reused_from: _Optional[str] = ..., node_count: _Optional[int] = ..., gpu_usage: _Optional[_Union[_common_pb2.GpuUsage, _Mapping]] = ..., hook: _Optional[_Union[TaskHook, str]] = ...) -> None: ...
 
 class TaskDetails(_message.Message):
-    __slots__ = ["apart", "apart_by", "append_output", "array_value", "attempts", "begin_time", "cancelling_user", "checkpoint", "command", "comment", "commit_time", "constraints", "custom_resources", "dependencies", "driver", "env", "exclusive", "failure_hint", "gpus", "image", "inherited_priority", "inputs", "job_number", "live_usage", "max_memory_bytes", "members", "message", "mounts", "network", "outputs", "per_node", "placement", "power_cut_message", "prefer", "priority_source", "progress", "progress_message", "pull", "queue_time", "redacted", "rerun_message", "resource_ids", "results", "same_rack", "script_path", "secrets", "settings_only", "stderr_path", "stderr_tail", "stdout_path", "stdout_tail", "submit_directory", "time_limit"]
+    __slots__ = ["apart", "apart_by", "append_output", "array_value", "attempts", "begin_time", "cancelling_user", "checkpoint", "command", "comment", "commit_time", "constraints", "custom_resources", "dependencies", "driver", "env", "exclusive", "failure_hint", "gpus", "image", "inherited_priority", "inputs", "job_number", "live_usage", "max_memory_bytes", "members", "message", "mounts", "network", "outputs", "parameters", "per_node", "placement", "power_cut_message", "prefer", "priority_source", "progress", "progress_message", "pull", "queue_time", "redacted", "rerun_message", "resource_ids", "results", "same_rack", "script_path", "secrets", "settings_only", "stderr_path", "stderr_tail", "stdout_path", "stdout_tail", "submit_directory", "time_limit"]
     class CustomResourcesEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -299,6 +299,7 @@ class TaskDetails(_message.Message):
     MOUNTS_FIELD_NUMBER: _ClassVar[int]
     NETWORK_FIELD_NUMBER: _ClassVar[int]
     OUTPUTS_FIELD_NUMBER: _ClassVar[int]
+    PARAMETERS_FIELD_NUMBER: _ClassVar[int]
     PER_NODE_FIELD_NUMBER: _ClassVar[int]
     PLACEMENT_FIELD_NUMBER: _ClassVar[int]
     POWER_CUT_MESSAGE_FIELD_NUMBER: _ClassVar[int]
@@ -352,6 +353,7 @@ class TaskDetails(_message.Message):
     mounts: _containers.RepeatedCompositeFieldContainer[_common_pb2.Mount]
     network: _common_pb2.NetworkMode
     outputs: _containers.RepeatedScalarFieldContainer[str]
+    parameters: _containers.RepeatedCompositeFieldContainer[TaskParameter]
     per_node: int
     placement: _common_pb2.PlacementRule
     power_cut_message: str
@@ -375,7 +377,7 @@ class TaskDetails(_message.Message):
     stdout_tail: bytes
     submit_directory: str
     time_limit: _duration_pb2.Duration
-    def __init__(self, redacted: bool = ..., command: _Optional[_Iterable[str]] = ..., env: _Optional[_Mapping[str, str]] = ..., secrets: _Optional[_Iterable[str]] = ..., array_value: _Optional[str] = ..., results: _Optional[_Mapping[str, str]] = ..., message: _Optional[str] = ..., stdout_tail: _Optional[bytes] = ..., stderr_tail: _Optional[bytes] = ..., dependencies: _Optional[_Iterable[str]] = ..., attempts: _Optional[_Iterable[_Union[Attempt, _Mapping]]] = ..., progress: _Optional[float] = ..., progress_message: _Optional[str] = ..., cancelling_user: _Optional[str] = ..., time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., begin_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., max_memory_bytes: _Optional[int] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., resource_ids: _Optional[_Mapping[str, str]] = ..., constraints: _Optional[_Iterable[_Union[_common_pb2.Constraint, _Mapping]]] = ..., prefer: _Optional[_Iterable[_Union[_common_pb2.Constraint, _Mapping]]] = ..., inputs: _Optional[_Iterable[str]] = ..., outputs: _Optional[_Iterable[str]] = ..., stdout_path: _Optional[str] = ..., stderr_path: _Optional[str] = ..., live_usage: _Optional[_Union[LiveUsage, _Mapping]] = ..., checkpoint: _Optional[_Union[CheckpointStatus, _Mapping]] = ..., power_cut_message: _Optional[str] = ..., image: _Optional[str] = ..., driver: _Optional[str] = ..., mounts: _Optional[_Iterable[_Union[_common_pb2.Mount, _Mapping]]] = ..., network: _Optional[_Union[_common_pb2.NetworkMode, str]] = ..., pull: _Optional[_Union[_common_pb2.PullPolicy, str]] = ..., gpus: _Optional[float] = ..., settings_only: bool = ..., placement: _Optional[_Union[_common_pb2.PlacementRule, str]] = ..., exclusive: bool = ..., apart: _Optional[str] = ..., apart_by: _Optional[_Union[_job_pb2.FailureDomain, str]] = ..., append_output: bool = ..., priority_source: _Optional[str] = ..., inherited_priority: _Optional[int] = ..., commit_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., queue_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., failure_hint: _Optional[str] = ..., rerun_message: _Optional[str] = ..., same_rack: bool = ..., per_node: _Optional[int] = ..., members: _Optional[_Iterable[_Union[TaskMember, _Mapping]]] = ..., comment: _Optional[str] = ..., submit_directory: _Optional[str] = ..., script_path: _Optional[str] = ..., job_number: _Optional[int] = ...) -> None: ...
+    def __init__(self, redacted: bool = ..., command: _Optional[_Iterable[str]] = ..., env: _Optional[_Mapping[str, str]] = ..., secrets: _Optional[_Iterable[str]] = ..., array_value: _Optional[str] = ..., parameters: _Optional[_Iterable[_Union[TaskParameter, _Mapping]]] = ..., results: _Optional[_Mapping[str, str]] = ..., message: _Optional[str] = ..., stdout_tail: _Optional[bytes] = ..., stderr_tail: _Optional[bytes] = ..., dependencies: _Optional[_Iterable[str]] = ..., attempts: _Optional[_Iterable[_Union[Attempt, _Mapping]]] = ..., progress: _Optional[float] = ..., progress_message: _Optional[str] = ..., cancelling_user: _Optional[str] = ..., time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., begin_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., max_memory_bytes: _Optional[int] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., resource_ids: _Optional[_Mapping[str, str]] = ..., constraints: _Optional[_Iterable[_Union[_common_pb2.Constraint, _Mapping]]] = ..., prefer: _Optional[_Iterable[_Union[_common_pb2.Constraint, _Mapping]]] = ..., inputs: _Optional[_Iterable[str]] = ..., outputs: _Optional[_Iterable[str]] = ..., stdout_path: _Optional[str] = ..., stderr_path: _Optional[str] = ..., live_usage: _Optional[_Union[LiveUsage, _Mapping]] = ..., checkpoint: _Optional[_Union[CheckpointStatus, _Mapping]] = ..., power_cut_message: _Optional[str] = ..., image: _Optional[str] = ..., driver: _Optional[str] = ..., mounts: _Optional[_Iterable[_Union[_common_pb2.Mount, _Mapping]]] = ..., network: _Optional[_Union[_common_pb2.NetworkMode, str]] = ..., pull: _Optional[_Union[_common_pb2.PullPolicy, str]] = ..., gpus: _Optional[float] = ..., settings_only: bool = ..., placement: _Optional[_Union[_common_pb2.PlacementRule, str]] = ..., exclusive: bool = ..., apart: _Optional[str] = ..., apart_by: _Optional[_Union[_job_pb2.FailureDomain, str]] = ..., append_output: bool = ..., priority_source: _Optional[str] = ..., inherited_priority: _Optional[int] = ..., commit_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., queue_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., failure_hint: _Optional[str] = ..., rerun_message: _Optional[str] = ..., same_rack: bool = ..., per_node: _Optional[int] = ..., members: _Optional[_Iterable[_Union[TaskMember, _Mapping]]] = ..., comment: _Optional[str] = ..., submit_directory: _Optional[str] = ..., script_path: _Optional[str] = ..., job_number: _Optional[int] = ...) -> None: ...
 
 class TaskMember(_message.Message):
     __slots__ = ["attempt", "live_usage", "usage"]
@@ -386,6 +388,14 @@ class TaskMember(_message.Message):
     live_usage: LiveUsage
     usage: TaskUsage
     def __init__(self, attempt: _Optional[_Union[Attempt, _Mapping]] = ..., usage: _Optional[_Union[TaskUsage, _Mapping]] = ..., live_usage: _Optional[_Union[LiveUsage, _Mapping]] = ...) -> None: ...
+
+class TaskParameter(_message.Message):
+    __slots__ = ["name", "value"]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    value: str
+    def __init__(self, name: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
 
 class TaskUsage(_message.Message):
     __slots__ = ["cpu_time", "peak_memory_bytes", "read_bytes", "write_bytes"]

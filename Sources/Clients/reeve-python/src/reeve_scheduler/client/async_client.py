@@ -109,6 +109,7 @@ class AsyncClient:
     logs = _awaitable(Client.logs)
     raw_logs = _awaitable(Client.raw_logs)
     results = _awaitable(Client.results)
+    result_rows = _awaitable(Client.result_rows)
     files = _awaitable(Client.files)
     download = _awaitable(Client.download)
     job = _awaitable(Client.job)

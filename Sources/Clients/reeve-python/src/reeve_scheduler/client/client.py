@@ -20,6 +20,7 @@ from .data import DataCopy, DataSet, decode_data_copy, decode_data_set
 from .files import Sandbox, TaskFile
 from .logs import LogReader
 from .resizing import Resize, encode_change
+from .results import private_details, rows_of
 from .spec import Command, Dependencies, FilePath, JobSettings, Settings, Target, TaskSpec, Time
 from .status import Job, Node, TaskStatus, decode_job, decode_node, decode_task, encode_word, encode_words
 from .upload import send_directory
@@ -77,6 +78,7 @@ class Client:
         *,
         array: int | range | str | None = None,
         values: Iterable[object] | None = None,
+        grid: Mapping[str, Iterable[object]] | None = None,
         max_parallel: int = 0,
         after: Dependencies = (),
         **settings: Unpack[JobSettings],
@@ -85,7 +87,9 @@ class Client:
 
         `after` names the jobs or tasks to wait for. `TaskSpec` and `JobSettings` describe the other arguments.
         """
-        name, task = submission.single_task(command, array, values, max_parallel, after)
+        name, task = submission.single_task(
+            command, after, array=array, values=values, grid=grid, max_parallel=max_parallel
+        )
         settings["name"] = settings.get("name") or name
         return self.submit_graph([task], **settings)
 
@@ -217,12 +221,16 @@ class Client:
 
     def results(self, target: Target) -> dict[str, dict[str, str]]:
         """Returns the values that each completed task has set with `task.output`, by task ID. It doesn't wait."""
-        results = {}
-        for task in self.tasks(target, state="completed", details=True):
-            if not task.details or task.details.redacted:
-                raise ReeveError("denied", f'job "{task.job_id}" belongs to another user')
-            results[task.id] = dict(task.details.results)
-        return results
+        tasks = self.tasks(target, state="completed", details=True)
+        return {task.id: dict(private_details(task).results) for task in tasks}
+
+    def result_rows(self, target: Target, *, numbers: bool = True) -> list[dict[str, Any]]:
+        """Returns a row for each task, like `reeve results`. You can pass the list to `pandas.DataFrame`.
+
+        Each row has `task`, `state`, `seconds`, the parameters and the results. A missing value is `None`.
+        If a column has only numbers, they become `int` or `float`. With `numbers=False`, you get the exact texts.
+        """
+        return rows_of(self.tasks(target, details=True), numbers)
 
     def files(self, task: Target, path: str = "") -> list[TaskFile]:
         """Lists the files that a task has written to its sandbox, like `reeve ls`.

@@ -1,5 +1,8 @@
 """Records the files that a job names, for a later resume. `LocalFileSearch` of the command line has the same rules."""
 
+import itertools
+import json
+import math
 import os
 import re
 import stat
@@ -88,17 +91,35 @@ def _words(
         yield command[0], directory, env.get("PATH", "")
     words = [*command, *env.values(), image, *(mount.source for mount in (*defaults.mounts, *task.mounts))]
     yield from ((word, directory, "") for word in (*parameters, *words) if word)
-    values = task.array.values
-    if patterns := [word for word in words if "%{" in word] + ["%{value}"] * bool(values):
-        for position, index in enumerate(_indices(task.array)):
-            value = values[position] if position < len(values) else ""
-            for word in patterns:
-                yield word.replace("%{index}", str(index)).replace("%{value}", value), directory, ""
+    patterns = [word for word in words if "%{" in word]
+    if patterns or task.array.values or task.array.grid:
+        for index, parts in zip(_indices(task.array), _value_parts(task.array), strict=False):
+            expanded = [_expand(word, parts | {"index": str(index)}) for word in patterns]
+            yield from ((word, directory, "") for word in (*expanded, *parts.values()))
+
+
+def _expand(word: str, texts: Mapping[str, str]) -> str:
+    return re.sub(r"%\{([\w.-]+)\}", lambda use: texts.get(use[1], use[0]), word)
+
+
+def _value_parts(array: job_pb2.ArraySpec) -> Iterator[dict[str, str]]:
+    """Yields the value and the fields of each task, by their placeholders. It never ends."""
+    if array.grid:
+        for texts in itertools.product(*(axis.values for axis in array.grid)):
+            yield {f"value.{axis.name}": text for axis, text in zip(array.grid, texts, strict=True)}
+    for value in array.values:
+        try:
+            fields = json.loads(value, parse_int=str, parse_float=str).items()
+        except (AttributeError, RecursionError, ValueError):
+            fields = ()
+        yield {"value": value} | {f"value.{name}": text for name, text in fields if isinstance(text, str)}
+    yield from itertools.repeat({})
 
 
 def _indices(array: job_pb2.ArraySpec) -> Iterator[int]:
     if not array.indices:
-        yield from range(array.count or len(array.values))
+        sizes = [len(axis.values) for axis in array.grid] or [len(array.values)]
+        yield from range(array.count or math.prod(sizes))
     for first, last, step in re.findall(r"(\d+)(?:-(\d+))?(?::([1-9]\d*))?", array.indices.partition("%")[0]):
         yield from range(int(first), int(last or first) + 1, int(step or 1))
 
@@ -152,6 +173,8 @@ def _task(
     task.command.extend(_texts(command if isinstance(command, list) else ["bash", command], params))
     task.array.indices = text("array")
     task.array.values.extend(_texts(keys.get("values", []), params))
+    for name, values in keys.get("grid", {}).items():
+        task.array.grid.add(name=name, values=_texts(values, params))
     has_files = request.submitter.uploads or any(keys.get(key) for key in ("inputs", "outputs", "checkpoint"))
     if "directory" in keys or text("sandbox") == "false" or not (text("sandbox") or has_files):
         task.directory = os.path.join(request.submitter.directory, text("directory"))

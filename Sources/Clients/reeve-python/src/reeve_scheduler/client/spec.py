@@ -209,7 +209,8 @@ class TaskSpec:
         id: The ID in the job. The tasks of the array "render" are "render.0", "render.1" and so on.
         command: A list with a program and its arguments, or a text for `bash -eo pipefail`.
         array: The number of tasks, a `range`, or indices such as "1-10,20". The command gets each as `%{index}`.
-        values: One task for each of these. The command gets it as `%{value}`.
+        values: One task for each of these. The command gets it as `%{value}`. A dictionary becomes JSON.
+        grid: One task for each combination, such as {"lr": [0.1, 0.01]}. The command gets `%{value.lr}`.
         max_parallel: The limit on tasks of the array that run at once (default: none).
         after: The tasks that must succeed first, or `After` for other conditions. A text is a task of the same job.
             For another job, pass its `Job`, a `TaskStatus` or "JOB/TASK".
@@ -225,6 +226,7 @@ class TaskSpec:
         *,
         array: int | range | str | None = None,
         values: Iterable[object] | None = None,
+        grid: Mapping[str, Iterable[object]] | None = None,
         max_parallel: int = 0,
         after: Dependencies = (),
         **settings: Unpack[Settings],
@@ -236,8 +238,10 @@ class TaskSpec:
             self._message.shell_command = command
         else:
             self._message.command.extend(map(_text, command))
-        if array is not None or values is not None or max_parallel:
+        if array is not None or values is not None or grid is not None or max_parallel:
             self._message.array.CopyFrom(_array(array, values, max_parallel))
+            for name, axis in (grid or {}).items():
+                self._message.array.grid.add(name=name, values=_values(axis, f"grid.{name}"))
         self._message.dependencies.extend(map(_dependency, dependencies(after)))
 
 
@@ -364,10 +368,14 @@ def _directory(own: Mapping[str, Any], defaults: Mapping[str, Any]) -> str:
     return "" if has_files else os.getcwd()
 
 
+def _values(values: Iterable[object], field: str) -> list[str]:
+    if isinstance(values, str | bytes) or not isinstance(values, Iterable):
+        raise ReeveError("invalid", f'"{_text(values)}" is a single text or number', field, "pass a list")
+    return [json.dumps(each, default=_text) if isinstance(each, dict) else _text(each) for each in values]
+
+
 def _array(indices: int | range | str | None, values: Iterable[object] | None, max_parallel: int) -> job_pb2.ArraySpec:
-    if isinstance(values, str):
-        raise ReeveError("invalid", f'"{values}" is a single text', "values", "pass a list")
-    array = job_pb2.ArraySpec(values=[_text(value) for value in (() if values is None else values)])
+    array = job_pb2.ArraySpec(values=_values(() if values is None else values, "values"))
     array.max_parallel = max_parallel
     if (values is not None and not array.values) or (indices is not None and not indices):
         raise ReeveError("invalid", "the array has no tasks", "array" if values is None else "values")

@@ -157,6 +157,8 @@ class TaskDetails:
     command: list[str]
     value: str | None
     """The task's entry in the `values` of its array."""
+    parameters: Mapping[str, str]
+    """The fields of `value`. A value without fields has the name "value"."""
     results: Mapping[str, str]
     """The values that a completed task has set with `task.output` or `reeve task output`."""
     message: str
@@ -341,6 +343,7 @@ def _decode_details(details: task_pb2.TaskDetails) -> TaskDetails:
     return TaskDetails(
         command=list(details.command),
         value=details.array_value if details.HasField("array_value") else None,
+        parameters={each.name: each.value for each in details.parameters},
         results=dict(sorted(details.results.items())),
         message=details.message,
         progress=details.progress if details.HasField("progress") else None,

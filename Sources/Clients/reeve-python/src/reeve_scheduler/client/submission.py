@@ -27,10 +27,8 @@ _SCRIPT = re.compile(
 
 def single_task(
     command: Command,
-    array: int | range | str | None,
-    values: Iterable[object] | None,
-    max_parallel: int,
     after: Dependencies,
+    **array: Any,
 ) -> tuple[str, TaskSpec]:
     """Returns the only task or array of a job, and its ID, which is the name of its program or script."""
     words = command.split() if isinstance(command, str) else command
@@ -39,7 +37,7 @@ def single_task(
         program = script["name"]
     name = program if re.fullmatch(r"[A-Za-z][A-Za-z0-9_.-]{0,63}", program) else "task"
     others = spec.other_jobs(after)
-    return name, TaskSpec(name, command, array=array, values=values, max_parallel=max_parallel, after=others)
+    return name, TaskSpec(name, command, after=others, **array)
 
 
 def prepare_tasks(
