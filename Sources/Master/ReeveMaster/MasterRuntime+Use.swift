@@ -40,7 +40,7 @@ extension MasterRuntime {
     }
     for i in running {
       guard let usage = usageByAttempt[views[i].attempt] else { continue }
-      views[i].usage = usage.total
+      (views[i].usage, views[i].gpuUse) = (usage.total, usage.gpuUse)
       if let last = views[i].details?.attempts.indices.last {
         views[i].details?.attempts[last].image = usage.image
       }
@@ -93,6 +93,7 @@ extension TaskView {
       sum.add(members[i].usage)
     }
     details?.members = members
+    gpuUse = GPUUse(combining: members.map { reports[$0.attempt]?.gpuUse })
     usage = members.allSatisfy { $0.isOver || $0.live != nil } ? sum : TaskEnd.Usage()
   }
 }

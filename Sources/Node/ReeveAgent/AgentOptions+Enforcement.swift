@@ -4,7 +4,7 @@ import ReeveModel
 import ReeveNode
 
 extension AgentOptions {
-  /// The node's attributes, including `enforces` and `share`. It logs the protections that the host lacks.
+  /// The node's attributes, including `enforces`, `hook` and `share`. It logs the protections that the host lacks.
   /// - Throws: if the operator has claimed a protection that the node lacks.
   func attributes(with controls: HostControls, _ gpuFilter: GPUFilter?, log: Logger) throws(Refusal)
     -> [TaskTemplate.Variable]
@@ -13,7 +13,8 @@ extension AgentOptions {
     let enforced = wanted.filter { controls.supports($0) && ($0 != .gpus || gpuFilter != nil) }
     logMissing(wanted.filter { !enforced.contains($0) }, controls, to: log)
     let names = shares.map { TaskTemplate.Variable(name: SharedFile.attribute, value: $0.set) }
-    return try (membership.attributes + names).adding(enforced: enforced)
+    let hooks = health.hooks.keys.map { TaskTemplate.Variable(name: "hook", value: $0.rawValue) }
+    return try (membership.attributes + names + hooks).adding(enforced: enforced)
   }
 
   /// The filter for the node's GPUs. `nil`: tasks can open all of them.

@@ -20,6 +20,7 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
   private let tasks: Tasks
   /// `nil`: the node has no files to lose.
   private let writeSyncer: WriteSyncer?
+  private let hooks: HookRunner?
   private let launches = Metric.launches.counter
   private let refusalCounter = Metric.refused.counter
   private let usageMeters = (
@@ -34,6 +35,7 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     fence: FencingRecord,
     acceptor: ConnectionAcceptor,
     writes: WriteSyncer? = nil,
+    hooks: HookRunner? = nil,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) {
@@ -43,6 +45,7 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     self.acceptor = acceptor
     tunnel = MasterTunnel(membership.dialer, servedBy: acceptor, log: log)
     self.writeSyncer = writes
+    self.hooks = hooks
     self.log = log
     self.post = post
   }
@@ -104,6 +107,7 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     case .searchStorage(let names): tasks.searchStorage(for: names)
     case .dropData(let names): tasks.drop(names)
     case .driver(let effect): tasks.perform(effect)
+    case .hook(let effect): hooks?.perform(effect)
     case .handOver: tasks.handOver()
     case .sync(let sync): writeSyncer?.perform(sync)
     case .disconnect(let session, let reason):

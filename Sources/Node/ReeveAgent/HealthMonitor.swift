@@ -7,7 +7,7 @@ package import ReeveModel
 import ReeveRuntime
 import Synchronization
 
-/// The settings of the health checks.
+/// The settings of the health checks, the prolog and the epilog.
 package struct HealthOptions: Sendable {
   /// A command of the user, for `/bin/sh -c`. `nil`: none.
   package var probe: String?
@@ -16,6 +16,9 @@ package struct HealthOptions: Sendable {
   package var timeout: TimeSpan
   /// The minimum free disk space in bytes. `nil`: the default.
   package var minFreeDisk: Int64?
+  /// Commands for `/bin/sh -c`.
+  package var hooks: [TaskHook: String] = [:]
+  package var hookTimeout = TimeSpan.seconds(300)
 
   package init(probe: String? = nil, interval: TimeSpan, timeout: TimeSpan, minFreeDisk: Int64? = nil) {
     self.probe = probe

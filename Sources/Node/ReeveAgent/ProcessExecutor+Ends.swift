@@ -115,6 +115,10 @@ extension ProcessExecutor {
       if end.reason != .none || !verdict.isClean { changes = .all }
     }
     end.locality = tag.locality
+    if let use = live.gpuSampler?.takeUse(of: attempt) {
+      end.detail = end.detail ?? TaskEnd.Detail()
+      end.detail?.gpuUse = use
+    }
     if mustFreeDisk { disk.clear(attempt) }
     sandboxes.giveBack(attempt, mustFreeDisk ? .all : changes, name: tag.name, hasFailed: end.reason != .none)
     disk.endingAttempts.remove(attempt)

@@ -73,6 +73,7 @@ final class ProcessExecutor: Executor {
 
   func close() {
     live.supervision.expectDisconnect()
+    live.gpuSampler?.close()
     supervisor.close()
   }
 

@@ -41,19 +41,14 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
     fence: opened.fence,
     acceptor: opened.acceptor,
     writes: opened.writes,
+    hooks: opened.hooks,
     log: log,
     post: post
   )
   let cleaner = FileCleaner(sandboxes, store, options, node: runtime.node, log: log, post: post)
   let listener = options.listener(for: opened, cleaner, log: log, post: post)
-  let watch = HealthMonitor(
-    options.health,
-    node: node,
-    directory: options.data,
-    processes.disk,
-    log: log,
-    post: post
-  )
+  let disk = processes.disk
+  let watch = HealthMonitor(options.health, node: node, directory: options.data, disk, log: log, post: post)
   let sandboxWatch = DiskUsageMonitor(processes: processes, cleaner: cleaner, post: post)
   let socketDirectories = [options.data, drivers.caller.files.sockets]
   try await serve(
@@ -63,7 +58,8 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
     finally: { await opened.writes.close() }
   ) { ownAddress in
     options.membership.address.value = NodeAddress(node, at: ownAddress)
-    let core = options.makeCore(at: ownAddress, of: opened, clock.now())
+    var core = options.makeCore(at: ownAddress, of: opened, clock.now())
+    opened.hooks?.recover(&core, supervisorState)
     loop.start("agent core", core: core) { for effect in $0 { runtime.perform(effect) } }
     live.interruptions.recover()
     let recoveredEnds = opened.writes.withoutDoubtedResults(supervisorState.ended)
@@ -102,6 +98,7 @@ private struct OpenedNode {
   let steps: StepServers
   let exec: NodeExecService
   let writes: WriteSyncer
+  let hooks: HookRunner?
   let acceptor = ConnectionAcceptor()
 
   init(
@@ -149,6 +146,7 @@ private struct OpenedNode {
       log: log,
       post: post
     )
+    hooks = HookRunner(options, accounts, log: log, post: post)
     steps = StepServers(in: options.data, supervisorState)
     let entering = supervisorState.isOutdated ? nil : supervisor
     exec = NodeExecService(supervisor: entering, live: live, drivers: drivers, directory: options.data)

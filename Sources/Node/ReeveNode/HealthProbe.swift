@@ -3,7 +3,6 @@ import ReeveProcess
 /// A user's health check for a node: a shell line. Exit code 0: the node is healthy.
 package struct HealthProbe: Sendable {
   private let command: ShellCommand
-  private let timeout: Duration
 
   /// - Parameters:
   ///   - line: the argument of `/bin/sh -c`.
@@ -11,28 +10,30 @@ package struct HealthProbe: Sendable {
   ///   - timeout: the maximum duration.
   package init(_ line: String, environment: [String: String], timeout: Duration) {
     command = ShellCommand(line, environment: environment, inheritsVariables: true, timeout: timeout)
-    self.timeout = timeout
   }
 
   /// Runs the check and waits for it. Takes slightly longer than the timeout at most.
   /// - Returns: one line that describes the problem. `nil`: the node is healthy.
-  package func run() -> String? {
-    switch command.run() {
-    case .ended(.code(0), output: _): nil
-    case .ended(let exit, let output): ProgramResult.lastLine(of: output) ?? Self.words(of: exit)
-    case .late: "the health check timed out after \(timeout.inWords)"
-    case .stuck(let group): "can't stop the previous health check (process \(group))"
-    case .notStarted(let error): "can't start the health check: \(error)"
-    }
-  }
+  package func run() -> String? { command.check("health check") }
 
   /// Kills the running check. Later checks are killed right after their start.
   package func close() { command.close() }
+}
 
-  private static func words(of exit: ProcessEnd.Exit) -> String {
-    switch exit {
-    case .code(let code): "the health check exited with \(code)"
-    case .signal(let signal): "the health check was killed by signal \(signal)"
+extension ShellCommand {
+  /// Runs a program that judges the node, and describes its failure in one line. `nil`: it has exited with 0.
+  package func check(_ name: String, started: (Int32) -> Void = { _ in }) -> String? {
+    switch run(started: started) {
+    case .ended(.code(0), output: _): nil
+    case .ended(.code(let code), let output):
+      ProgramResult.lastLine(of: output) ?? "the \(name) exited with \(code)"
+    case .ended(.signal(let signal), let output):
+      ProgramResult.lastLine(of: output) ?? "the \(name) was killed by signal \(signal)"
+    case .late(let output):
+      "the \(name) timed out after \(timeout.inWords)"
+        + (ProgramResult.lastLine(of: output).map { ": \($0)" } ?? "")
+    case .stuck(let group): "can't stop the previous \(name) (process \(group))"
+    case .notStarted(let error): "can't start the \(name): \(error)"
     }
   }
 }

@@ -4,6 +4,8 @@ struct ProcessStatus {
   let state: Character
   let parent: Int32
   let session: Int32
+  /// The time from the boot to its start.
+  let startTicks: UInt64
 
   /// Fails if the process is gone.
   /// - Parameters:
@@ -14,10 +16,11 @@ struct ProcessStatus {
     guard let text = Files.text("\(root)/proc/\(pid)/stat")?.utf8,
       let end = text.lastIndex(of: UInt8(ascii: ")"))
     else { return nil }
-    let fields = Substring(text[end...].dropFirst()).split(separator: " ", maxSplits: 4)
+    let fields = Substring(text[end...].dropFirst()).split(separator: " ", maxSplits: 20)
     guard fields.count > 3, let state = fields[0].first, let parent = Int32(fields[1]),
       let session = Int32(fields[3])
     else { return nil }
     (self.state, self.parent, self.session) = (state, parent, session)
+    startTicks = fields.dropFirst(19).first.flatMap { UInt64($0) } ?? 0
   }
 }

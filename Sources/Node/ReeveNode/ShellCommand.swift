@@ -17,7 +17,7 @@ package final class ShellCommand: Sendable {
   package enum Outcome: Sendable {
     /// Contains the last 4 KiB of output.
     case ended(ProcessEnd.Exit, output: [UInt8])
-    case late
+    case late(output: [UInt8])
     /// The process group of the previous run can't be killed.
     case stuck(Int32)
     case notStarted(FileError)
@@ -29,6 +29,7 @@ package final class ShellCommand: Sendable {
     var isClosed = false
   }
 
+  let timeout: Duration
   private let program: HelperProgram
   private let state = Mutex(State())
 
@@ -58,13 +59,15 @@ package final class ShellCommand: Sendable {
     )
     program.mergesErrors = true
     program.gracePeriod = gracePeriod
-    self.program = program
+    (self.program, self.timeout) = (program, timeout)
   }
 
   /// Runs the line and waits for it. Takes slightly longer than the timeout at most.
-  package func run() -> Outcome {
+  /// `started` gets the ID of the process group.
+  package func run(started: (Int32) -> Void = { _ in }) -> Outcome {
     if let stuck = state.withLock({ $0.group }), waitpid(stuck, nil, WNOHANG) == 0 { return .stuck(stuck) }
     let result = program.run(started: { group in
+      started(group)
       state.withLock { state in
         state.group = group
         if state.isClosed { kill(-group, SIGKILL) }
@@ -74,7 +77,7 @@ package final class ShellCommand: Sendable {
     return switch result.ending {
     case .exited(let code): .ended(.code(code), output: result.output)
     case .signalled(let signal): .ended(.signal(signal), output: result.output)
-    case .timedOut, .stopped, .printedTooMuch: .late
+    case .timedOut, .stopped, .printedTooMuch: .late(output: result.output)
     case .notStarted(let errno): .notStarted(FileError(action: "start /bin/sh", errno: errno))
     }
   }

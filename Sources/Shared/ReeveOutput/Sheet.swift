@@ -56,7 +56,8 @@ package enum Sheet {
 
   /// Fields with numbers of bytes.
   private static let byteCountFields: Set<String> = [
-    "memory", "memoryMax", "disk", "memoryPeak", "readBytes", "writeBytes", "memoryFree", "diskFree",
+    "memory", "memoryMax", "disk", "memoryPeak", "gpuMemoryPeak", "readBytes", "writeBytes", "memoryFree",
+    "diskFree",
     "dataBytes", "memoryUsed", "diskAvailable",
     "dataCached", "dataLocal", "dataFetched", "dataServed", "remoteBytes",
   ]

@@ -67,6 +67,10 @@ package struct Summary: Sendable {
     for warning in job.dataWarnings { add("data", warning) }
     // The live usage of a task on several nodes is that of the first.
     add("used", Self.use(task.usage, live: task.nodeCount > 1 ? .init() : details.liveUsage))
+    if task.hasGpuUsage {
+      let gpus = task.gpuUsage
+      add("GPUs used", "\(gpus.loadText) mean load, \(Amounts.size(gpus.peakMemoryBytes)) peak memory")
+    }
     add("ran with", details.attempts.last.map(Self.imageWords) ?? "")
     addAttempts(of: task)
     addCheckpoint(details.checkpoint)

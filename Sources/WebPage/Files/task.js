@@ -163,6 +163,10 @@ function drawDetails(holder, task) {
         `${span(usage.cpuTime)} of CPU time, up to ${size(usage.peakMemoryBytes)} of memory, `,
         `${size(usage.readBytes)} read, ${size(usage.writeBytes)} written`,
       ),
+      task.gpuUsage && fact(
+        'GPUs used',
+        `${Math.round(100 * task.gpuUsage.load)} % mean load, up to ${size(task.gpuUsage.peakMemoryBytes)} of memory`,
+      ),
       after.length > 0 && fact(
         'Dependencies',
         named(after.slice(0, 12).join(', ')),

@@ -39,6 +39,7 @@ export function taskBadge(task) {
   if (hasEnded(task) && skipReasons.includes(task.reason)) return badge('skipped');
   if (task.reusedFrom) return badge(task.state, 'reused');
   if (task.awaitsNode) return badge(task.state, 'waiting for its node');
+  if (['prolog', 'epilog'].includes(task.hook)) return badge(task.state, task.hook);
   if (task.suspended) return badge(task.state, 'suspended');
   return badge(task.state, isHeld(task) ? 'held' : phaseWords[task.pendingPhase]);
 }

@@ -135,6 +135,7 @@ extension AgentCore: Narrated {
     case .findShared(let spawn, let names): "find \(names) for \(spawn.attempt)"
     case .findObjects(let attempt, let names): "find \(names) for \(attempt)"
     case .handOver: "hand over"
+    case .hook: "hook"
     case .sync: "sync"
     case .searchStorage(let names): "search\(names.map { " \($0)" }.joined())"
     case .dropData(let names): "drop\(names.map { " \($0)" }.joined())"

@@ -42,6 +42,7 @@ struct OptionLayout {
         "Tasks",
         "limits user-processes run-as allow-root private-tmp no-gpu-isolation keep-output keep-finished"
       ),
+      ("Around each task", "prolog epilog hook-timeout"),
       ("Data", "storage share cache checkpoints allow-input"),
       ("Containers", "driver fetch-timeout keep-images image-cache"),
       ("Network and access", "master token-file advertise local-access http http-name http-cert http-key"),

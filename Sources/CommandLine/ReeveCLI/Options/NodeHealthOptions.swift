@@ -3,7 +3,7 @@ import ReeveAgent
 import ReeveModel
 import ReeveRuntime
 
-/// Options for the health checks of nodes. They also apply to agents that this process starts.
+/// Options for the health checks, prolog and epilog of nodes. They also apply to agents that this process starts.
 struct NodeHealthOptions: ParsableArguments {
   @Option(
     name: .customLong("health-check"),
@@ -43,43 +43,77 @@ struct NodeHealthOptions: ParsableArguments {
   )
   var minFreeDisk: Int64?
 
+  @Option(
+    help: ArgumentHelp(
+      "Shell command that the agent runs before each task",
+      discussion: "If it fails, the node is drained, and the task runs elsewhere.",
+      valueName: "command"
+    )
+  )
+  var prolog: String?
+
+  @Option(
+    help: ArgumentHelp(
+      "Shell command that the agent runs after each task",
+      discussion: "If it fails, the node is drained.",
+      valueName: "command"
+    )
+  )
+  var epilog: String?
+
+  @Option(
+    help: ArgumentHelp("Time limit for --prolog and for --epilog (default: 5m)", valueName: "time"),
+    transform: { try Quantity.duration($0, field: "") }
+  )
+  var hookTimeout: TimeSpan?
+
+  private var commands: [(String, String?)] {
+    [("--health-check", probe), ("--prolog", prolog), ("--epilog", epilog)]
+  }
+
+  private var times: [(String, TimeSpan?)] {
+    [("--health-interval", interval), ("--health-timeout", timeout), ("--hook-timeout", hookTimeout)]
+  }
+
   func validate() throws {
-    if let probe, probe.allSatisfy(\.isWhitespace) {
-      throw UsageError("--health-check is empty", hint: "give a shell command, such as 'test -d /scratch'")
+    for case (let name, let command?) in commands {
+      if command.allSatisfy(\.isWhitespace) {
+        throw UsageError("\(name) is empty", hint: "give a shell command, such as 'test -d /scratch'")
+      }
+      do { try FileTrust.check(command: command, field: name) } catch {
+        throw UsageError("\(error.field): \(error.message)", hint: error.hint)
+      }
     }
-    do { try FileTrust.check(command: probe ?? "", field: "--health-check") } catch {
-      throw UsageError("\(error.field): \(error.message)", hint: error.hint)
+    for case (let name, let time?) in times where time < .milliseconds(100) {
+      throw UsageError.outOfRange(name, Quantity.text(time), use: "100ms or more")
     }
-    for (name, time) in [("interval", interval), ("timeout", timeout)] {
-      guard let time, time < .milliseconds(100) else { continue }
-      throw UsageError.outOfRange("--health-\(name)", Quantity.text(time), use: "100ms or more")
+    if hookTimeout != nil, prolog == nil, epilog == nil {
+      throw UsageError("--hook-timeout needs a program to limit", hint: "add --prolog or --epilog")
     }
+  }
+
+  private var given: [(name: String, value: String)] {
+    var values = commands
+    for case (let name, let time?) in times { values.append((name, "\(time.microseconds)us")) }
+    values.append(("--min-free-disk", minFreeDisk.map { "\($0)B" }))
+    return values.compactMap { name, value in value.map { (name: name, value: $0) } }
   }
 
   /// The names of the given options.
-  var names: [String] {
-    [
-      ("--health-check", probe != nil), ("--health-interval", interval != nil),
-      ("--health-timeout", timeout != nil), ("--min-free-disk", minFreeDisk != nil),
-    ].filter(\.1).map(\.0)
-  }
+  var names: [String] { given.map(\.name) }
 
   /// The options for another process of this program.
-  var arguments: [String] {
-    var arguments: [String] = []
-    if let probe { arguments += ["--health-check", probe] }
-    if let interval { arguments += ["--health-interval", "\(interval.microseconds)us"] }
-    if let timeout { arguments += ["--health-timeout", "\(timeout.microseconds)us"] }
-    if let minFreeDisk { arguments += ["--min-free-disk", "\(minFreeDisk)B"] }
-    return arguments
-  }
+  var arguments: [String] { given.flatMap { [$0.name, $0.value] } }
 
   var options: HealthOptions {
-    HealthOptions(
+    var options = HealthOptions(
       probe: probe,
       interval: interval ?? .seconds(10),
       timeout: timeout ?? .seconds(10),
       minFreeDisk: minFreeDisk
     )
+    (options.hooks[.prolog], options.hooks[.epilog]) = (prolog, epilog)
+    if let hookTimeout { options.hookTimeout = hookTimeout }
+    return options
   }
 }

@@ -139,7 +139,9 @@ package final class FileHistory: Sendable {
   package func fill(_ views: inout [TaskView]) throws {
     let state = state.withLock { $0 }
     let indices = views.indices.filter { views[$0].needsOutcome }
-    let hasDetails = indices.map { views[$0].details != nil }
+    let hasDetails = indices.map {
+      views[$0].details != nil || views[$0].placement.units[CustomResourceAmount.gpuName] != nil
+    }
     try read(indices.map { views[$0].resultNumber }, state, withFiles: false, needsDetail: { hasDetails[$0] })
     { i, record in
       state.fill(&views[indices[i]], record.end, record.rack)
@@ -282,7 +284,7 @@ extension FileHistory.State {
     view.attempts = Int(end.earlier) + 1
     view.started = end.started
     view.ended = end.ended
-    view.usage = end.usage
+    (view.usage, view.gpuUse) = (end.usage, end.detail?.gpuUse)
     if view.details != nil {
       view.details?.attempts = attempts(end, rack)
       view.details?.members = (end.detail?.members ?? []).enumerated().map { rank, member in
@@ -299,6 +301,7 @@ extension FileHistory.State {
       detail?.members = []
       detail?.pastAttempts = []
       detail?.image = nil
+      detail?.gpuUse = nil
       detail?.inputDigest = 0
       view.details?.end = detail == TaskEnd.Detail() ? nil : detail
     }

@@ -10,6 +10,8 @@ import ReeveRuntime
 struct RunningTasks: Sendable {
   let running: LockedDictionary<AttemptID, AttemptMetadata>
   let usageSampler: UsageSampler
+  /// `nil`: GPUs aren't measured.
+  let gpuSampler: GPUSampler?
   let checkpoints: TaskCheckpoints
   /// The copies on other nodes. `nil`: all nodes share one store for checkpoints.
   let copies: CheckpointCopies?
@@ -60,6 +62,7 @@ struct RunningTasks: Sendable {
       driverUsage: { tags[$0]?.image == nil ? nil : DriverUsage(of: $0, in: driverFiles) },
       post: post
     )
+    gpuSampler = GPUSampler(options, tags, log: log)
     let store: any CheckpointStore
     (store, copies) = try options.checkpointStore(owners: sandboxes.owners, fence: fence, log: log)
     checkpoints = TaskCheckpoints(
@@ -123,6 +126,7 @@ struct RunningTasks: Sendable {
       usage?.image = image
     }
     usage?.live.checkpoint = checkpoints[attempt]
+    usage?.gpuUse = gpuSampler?[attempt]
     usage?.resources = running[attempt]?.resources
     usage?.live.progress = requestHandler.progress(of: attempt)
     return usage

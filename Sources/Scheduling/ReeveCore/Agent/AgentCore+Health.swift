@@ -10,7 +10,8 @@ extension AgentCore {
   mutating func healthChanged() {
     outbox.enqueue(health)
     guard !health.isHealthy else { return }
-    for name in queue.takeAll() + unprepareAll() { outbox.refuse(name) }
+    for name in queue.takeAll() { outbox.refuse(name) }
+    unprepareAll()
   }
 
   mutating func used(_ usage: NodeUse) {

@@ -14,6 +14,8 @@ package struct AgentCore: Core {
   var record = HealthTracker()
   var checkpoints = CheckpointSchedule()
   var files: AgentFiles
+  /// `nil`: the node has neither a prolog nor an epilog.
+  var hooks: HookTable?
   var turn = Turn()
 
   /// Effects that the events of a turn have caused. They leave together at its end.
@@ -114,6 +116,7 @@ package struct AgentCore: Core {
     case .used(let usage): used(usage)
     case .diskMeasured(let sample): measured(sample, at: now)
     case .driver(let event): handleDriverEvent(event, at: now)
+    case .hookEnded(let attempt, let outcome): hookEnded(attempt, outcome, at: now)
     case .interrupted(let cause, let time): interrupt(cause, within: time, at: now)
     case .interruptionWithdrawn: withdrawInterruption()
     case .handedOver: handedOver()
@@ -144,6 +147,7 @@ package struct AgentCore: Core {
       effects.append(warn(warning.attempt, with: warning.signal))
     }
     if !turn.forgotten.isEmpty { effects.append(.forget(turn.forgotten)) }
+    while let effect = hooks?.takeNext() { effects.append(.hook(effect)) }
     turn = Turn()
     reportTimeLeft(at: now.boot)
     syncWrites(at: now.boot, into: &effects)
@@ -196,10 +200,10 @@ extension AgentCore {
   private mutating func sendRegistration(at now: Now, into effects: inout [AgentEffect]) {
     guard let session = rack.session, let node = identity.node else { return }
     rack.synchronized()
-    _ = outbox.takeReport(at: nil)
     // Registrations don't contain launches that haven't started, so that the rack sends them again.
     queue.removeAll()
-    _ = unprepareAll()
+    unprepareAll()
+    _ = outbox.takeReport(at: nil)
     files.beginSession()
     identity.serial += 1
     var registration = NodeRegistration(
@@ -217,6 +221,7 @@ extension AgentCore {
       health: health
     )
     registration.writes = files.writes?.record.writes
+    omitWithdrawn(from: &registration)
     effects.append(.state(session, registration))
     if attempts.usableDisk != attempts.total.disk { outbox.enqueue(usableDisk: attempts.usableDisk) }
   }
@@ -242,6 +247,8 @@ extension AgentCore {
     if commands.recordedPowerCut != .none { acknowledgePowerCut(commands.recordedPowerCut) }
     for template in commands.launches.newTemplates { rack.add(template) }
     for i in commands.launches.launches.indices { launch(i, of: commands.launches, at: now) }
+    // The launches above were placed before the drain.
+    if commands.confirmsDrain { confirmDrain() }
     for killCommand in commands.kills { kill(killCommand, at: now) }
     for attempt in commands.recalled { _ = handBack(attempt, at: now) }
     if !commands.kills.isEmpty || !commands.recalled.isEmpty { stopUnwantedFetches() }
@@ -252,6 +259,7 @@ extension AgentCore {
   private mutating func launch(_ launchIndex: Int, of batch: LaunchBatch, at now: Now) {
     let launch = batch.launches[launchIndex]
     guard attempts[launch.attempt] == nil, !outbox.has(launch.attempt), !queue.has(launch.attempt) else {
+      hooks?.takenBack.remove(launch.attempt)
       return
     }
     guard health.isHealthy, let sharedTemplate = rack.templates[launch.template],
@@ -305,7 +313,7 @@ extension AgentCore {
     if !spawn.units.isEmpty, let device = attempts.units.sharedGPU(of: spawn.attempt) {
       outbox.enqueue(SharedGPUGrant(attempt: spawn.attempt, device: device))
     }
-    prepare(spawn, at: now)
+    if hooks?.beginProlog(of: spawn, at: now.boot) == nil { prepare(spawn, at: now) }
   }
 
   /// Stops an attempt. A launch that hasn't started is returned to the rack instead.
@@ -316,8 +324,11 @@ extension AgentCore {
   /// Returns a launch that hasn't started to the rack.
   /// - Returns: whether there was such a launch.
   private mutating func handBack(_ attempt: AttemptID, at now: Now) -> Bool {
-    guard let task = queue.remove(attempt) ?? unprepare(attempt) else { return false }
-    outbox.refuse(TaskAttempt(attempt: attempt, task: task))
+    if let task = queue.remove(attempt) {
+      outbox.refuse(TaskAttempt(attempt: attempt, task: task))
+    } else if !unprepare(attempt) {
+      return false
+    }
     startWaiting(at: now)
     return true
   }
@@ -328,6 +339,7 @@ extension AgentCore {
     var report = outbox.takeReport(at: now)
     report.data = files.takeReport(at: now)
     report.awaitingDriver = files.takeAwaitingDriver(at: now)
+    if hooks?.waits.takeChange(at: now) == true { report.awaitingHook = hooks?.waits.slow.sorted() }
     effects.append(.report(session, report))
     searchStorage(for: report.data.missingInputs, at: now, into: &effects)
     while files.cache.hasChanges {
@@ -352,39 +364,6 @@ extension AgentCore {
       endsWait: hasEnoughQueued ? settings.batchInterval : .zero
     )
     let data = files.reportDue(figuresInterval: settings.dataFiguresInterval)
-    return [updatesDue, data].compactMap(\.self).min()
-  }
-}
-
-// Events of the supervisor.
-extension AgentCore {
-  private mutating func recordStart(_ attempt: AttemptID, _ wall: WallTime, at now: Instant) {
-    endLinking(attempt)
-    guard let task = attempts.start(attempt, wall, at: now) else { return }
-    scheduleCheckpoints(of: attempt, at: now)
-    var start = TaskStart(attempt: attempt, task: task, node: identity.node ?? NodeNumber(0), started: wall)
-    start.units = attempts.units.withIDs(of: attempt)
-    outbox.start(start, at: now)
-  }
-
-  /// Keeps the result of an attempt. Results of unknown attempts are kept, too, because there may be no other
-  /// trace of them.
-  private mutating func recordEnd(_ end: TaskEnd, at now: Now) {
-    guard !outbox.has(end.attempt) else { return }
-    _ = attempts.end(end.attempt)
-    endLinking(end.attempt)
-    checkpoints.end(end.attempt)
-    files.cleanUps.end(end.attempt)
-    files.disk.end(end.attempt)
-    updateUsableDisk()
-    if end.reason == .imageMissing || end.reason == .driverFailed, let imageUse = end.detail?.image {
-      files.images.distrust(imageUse)
-    }
-    var end = end.on(identity.node ?? end.node)
-    // The supervisor has ended the attempt for the shutdown, which is part of the interruption.
-    if end.reason == .nodeLost, record.interruption != nil { end.reason = .interrupted }
-    end.epoch = files.writes?.noteEnd(of: end.attempt, at: now.boot) ?? .none
-    outbox.end(end, at: now.boot)
-    startWaiting(at: now)
+    return [updatesDue, data, hooks?.waits.reportDue].compactMap(\.self).min()
   }
 }

@@ -50,6 +50,7 @@ package enum AgentEvent: Sendable {
   /// The resources that the machine uses.
   case used(NodeUse)
   indirect case driver(DriverEvent)
+  case hookEnded(AttemptID, HookOutcome)
   /// The machine will be taken away after this time. `cause` says why and when, in one line.
   case interrupted(cause: String, within: TimeSpan)
   /// The machine stays after all.
@@ -100,6 +101,7 @@ package enum AgentEffect: Equatable, Sendable {
   /// Deletes files from the store.
   case dropData([DataName])
   indirect case driver(DriverEffect)
+  indirect case hook(HookEffect)
   /// Copies the last files of an interrupted node elsewhere. No attempt is left that could write more.
   case handOver
   /// Syncs the file systems in the background, and then stores a record.

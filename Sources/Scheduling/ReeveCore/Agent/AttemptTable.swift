@@ -11,6 +11,8 @@ package struct AttemptTable: Sendable {
   /// The number of attempts that have the node for themselves. More than one is possible only after a
   /// recovery.
   private var exclusiveCount = 0
+  /// The attempts with a part of a GPU that wait for their epilog. No launch may join them.
+  private var retiredFractions: Set<AttemptID> = []
   /// The ends of the time limits of started attempts.
   private var timeLimitDeadlines = AttemptDeadlines()
   /// The times at which started attempts get a warning.
@@ -111,6 +113,7 @@ package struct AttemptTable: Sendable {
     guard exclusiveCount == 0, sharedTemplate.template.resources.fits(in: free) else { return false }
     guard sharedTemplate.template.placement.claims else { return true }
     let request = sharedTemplate.template.placement
+    if !retiredFractions.isEmpty, request.units.contains(where: \.isFraction) { return false }
     return units.hasFree(request.units) && (!request.isExclusive || rows.isEmpty)
   }
 
@@ -225,6 +228,12 @@ package struct AttemptTable: Sendable {
     return row.suspension
   }
 
+  /// Lets an attempt without processes keep its resources. Limits and kill commands no longer apply to it.
+  mutating func retire(_ attempt: AttemptID) {
+    _ = kill(attempt, .interrupted)
+    if units.sharedGPU(of: attempt) != nil { retiredFractions.insert(attempt) }
+  }
+
   /// Removes an attempt and frees its resources.
   /// - Returns: whether it was known.
   package mutating func end(_ attempt: AttemptID) -> Bool {
@@ -232,6 +241,7 @@ package struct AttemptTable: Sendable {
     free += row.resources
     if row.isExclusive { exclusiveCount -= 1 }
     units.release(attempt)
+    if !retiredFractions.isEmpty { retiredFractions.remove(attempt) }
     if row.suspension.isSuspended { pauses[attempt] = nil }
     timeLimitDeadlines.prune(rows.count) { rows[$0] != nil }
     warningDeadlines.prune(rows.count) { rows[$0] != nil }

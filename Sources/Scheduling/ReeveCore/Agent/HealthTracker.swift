@@ -2,6 +2,8 @@ package import ReeveModel
 
 /// A check that an agent makes of its node.
 package enum HealthCheck: UInt8, Sendable, CaseIterable {
+  /// No prolog or epilog has failed since the master last drained the node. This problem takes precedence.
+  case hook
   /// The agent's directory is writable.
   case directory
   /// The disk has enough free space.
@@ -12,9 +14,11 @@ package enum HealthCheck: UInt8, Sendable, CaseIterable {
   case supervisor
   /// The master has recorded the last power cut.
   case powerCut
+  /// The attempts that ended under an earlier agent have had their epilog.
+  case earlierEpilogs
 
   /// A single result is reliable.
-  var isCertain: Bool { self == .supervisor || self == .powerCut }
+  var isCertain: Bool { self == .supervisor || self == .powerCut || self == .hook || self == .earlierEpilogs }
 }
 
 /// Derives the health of a node from its checks.
@@ -64,6 +68,7 @@ package struct HealthTracker: Sendable {
     streaks[Int(check.rawValue)] = streak
     let previousHealth = health
     healthFromChecks = NodeHealth(problem: streaks.first(where: \.isFailing)?.problem ?? "")
+    healthFromChecks.requestsDrain = isFailing(.hook)
     return health != previousHealth
   }
 }

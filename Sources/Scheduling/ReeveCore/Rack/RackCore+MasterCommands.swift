@@ -256,6 +256,7 @@ extension RackCore {
   private mutating func apply(_ change: ServiceChange) {
     nodes.serve(change)
     guard change.isDrained, let node = nodes.index(of: change.node) else { return }
+    if nodes[node].health.requestsDrain, nodes[node].isConnected { outbox.confirmDrain(on: node) }
     dropReservations(on: node)
     takeBackUnstarted(on: node)
   }

@@ -95,6 +95,8 @@ package struct NodeReport: Hashable, Sendable {
   /// All attempts that wait for their images or for a slow clean-up, sorted. `nil`: unchanged. A session
   /// starts with none.
   package var awaitingDriver: [AttemptID]?
+  /// The attempts in a slow prolog or epilog. `nil`: as before.
+  package var awaitingHook: [AttemptID]?
   /// The bytes of disk that all attempts together can request now, including the running ones. `nil`:
   /// unchanged. A session starts with the node's total.
   package var usableDisk: Int64?
@@ -115,7 +117,8 @@ package struct NodeReport: Hashable, Sendable {
 
   package var isEmpty: Bool {
     starts.isEmpty && ends.isEmpty && refused.isEmpty && data.isEmpty && health == nil
-      && usage == nil && resized.isEmpty && attributes == nil && awaitingDriver == nil && sharedGPUs.isEmpty
+      && usage == nil && resized.isEmpty && attributes == nil && awaitingDriver == nil && awaitingHook == nil
+      && sharedGPUs.isEmpty
       && usableDisk == nil && writes == nil
   }
 
@@ -161,6 +164,8 @@ package struct NodeCommands: Hashable, Sendable {
   package var data = NodeDataCommands()
   /// The last lost epoch of a power cut that the master has journaled. `.none`: no news.
   package var recordedPowerCut = WriteEpoch.none
+  /// Answers `NodeHealth.requestsDrain`.
+  package var confirmsDrain = false
 
   package init() {
     launches = LaunchBatch()
@@ -171,6 +176,6 @@ package struct NodeCommands: Hashable, Sendable {
 
   package var isEmpty: Bool {
     launches.isEmpty && kills.isEmpty && acknowledged.isEmpty && recalled.isEmpty && messages.isEmpty
-      && data.isEmpty && recordedPowerCut == .none && controls.isEmpty
+      && data.isEmpty && recordedPowerCut == .none && !confirmsDrain && controls.isEmpty
   }
 }

@@ -160,6 +160,8 @@ package struct NodeStatus: Hashable, Sendable {
   package var usage: NodeUse?
   /// Attempts that wait on the node for their images or for a slow clean-up, sorted.
   package var awaitingDriver: [AttemptID] = []
+  /// The attempts in a slow prolog or epilog.
+  package var awaitingHook: [AttemptID] = []
   /// `nil`: never reported.
   package var writes: NodeWrites?
   /// The last reported health.

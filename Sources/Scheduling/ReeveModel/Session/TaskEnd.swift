@@ -121,6 +121,8 @@ package struct TaskEnd: Hashable, Sendable {
     package var isDisconnected = false
     /// Whether the task has lost too many nodes, so that this loss counts as a failure. Set by the master.
     package var exceedsLosses = false
+    /// `nil`: no GPUs were measured.
+    package var gpuUse: GPUUse?
 
     package init(
       message: String = "",

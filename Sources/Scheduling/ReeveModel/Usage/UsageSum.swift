@@ -32,6 +32,9 @@ package struct UsageSum: Hashable, Sendable {
   package var usedCPU = 0.0
   /// The peak of each attempt counts for its whole run time.
   package var usedMemory = 0.0
+  /// These two divide the requested GPUs of the measured attempts.
+  package var usedGPU = 0.0
+  package var idleGPU = 0.0
 
   package init() {}
 
@@ -44,5 +47,7 @@ package struct UsageSum: Hashable, Sendable {
     wasted.add(other.wasted, times: factor)
     usedCPU += other.usedCPU * factor
     usedMemory += other.usedMemory * factor
+    usedGPU += other.usedGPU * factor
+    idleGPU += other.idleGPU * factor
   }
 }

@@ -27,6 +27,8 @@ package struct AttemptUse: Hashable, Sendable {
   package var resources: Resources?
   /// `nil`: the attempt has no driver.
   package var image: ImageUse?
+  /// `nil`: no GPUs were measured.
+  package var gpuUse: GPUUse?
 
   package init(attempt: AttemptID, total: TaskEnd.Usage, live: LiveUse) {
     self.attempt = attempt

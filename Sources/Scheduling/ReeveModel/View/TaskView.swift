@@ -47,6 +47,8 @@ package struct TaskView: Hashable, Sendable {
   package var isInBackOff = false
   /// Whether the task waits on a node for its image.
   package var isFetchingImage = false
+  /// The operator's program for which the task waits on its node.
+  package var hook: TaskHook?
   /// Whether the node went down after the end of the task, before its files were synced.
   package var isHitByPowerCut = false
   /// Labels of the task, without those of its job.
@@ -59,6 +61,8 @@ package struct TaskView: Hashable, Sendable {
   package var started: WallTime
   package var ended: WallTime
   package var usage: TaskEnd.Usage
+  /// `nil`: no GPUs were measured.
+  package var gpuUse: GPUUse?
   /// `nil`: not requested.
   package var details: Details? {
     get { if case .kept(let details) = boxedDetails { details } else { nil } }

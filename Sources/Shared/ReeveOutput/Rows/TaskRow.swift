@@ -69,7 +69,10 @@ package struct TaskRow: Row {
       Field("perNode", details.perNode > 0 ? .integer(details.perNode) : .null),
       Field("members", .list(details.members.enumerated().map { .object(AttemptFields.of($1, rank: $0)) })),
     ]
-    return fields + self.fields(of: details) + Self.liveFields(of: details) + launchFields
+    let gpuFields = task.gpuUsage.fields(isMeasured: task.hasGpuUsage)
+    return [fields, self.fields(of: details), Self.liveFields(of: details), launchFields, gpuFields].flatMap {
+      $0
+    }
   }
 
   private func fields(of details: Reeve_Api_V1_TaskDetails) -> [Field] {
@@ -150,6 +153,7 @@ package struct TaskRow: Row {
   /// Uses literals. Getting the name of a case by reflection costs a microsecond per row.
   var phase: String {
     if task.awaitsNode { return "waiting for its node" }
+    if task.hook != .unspecified { return task.hook == .prolog ? "prolog" : "epilog" }
     if task.suspended { return "suspended" }
     if task.held, task.state == .pending, !task.isAssigned { return "held" }
     if task.state == .completed { return "succeeded" }
@@ -187,7 +191,7 @@ package struct TaskRow: Row {
       task.usage.cpuTime.span == .zero ? "-" : Amounts.span(task.usage.cpuTime.span),
       task.usage.peakMemoryBytes == 0 ? "-" : Amounts.size(task.usage.peakMemoryBytes),
       // The reason of a running task belongs to an earlier attempt.
-      task.pendingPhase == .fetchingImage || task.suspended
+      task.pendingPhase == .fetchingImage || task.suspended || task.hook != .unspecified
         ? phase : Cell.word(task.state == .running ? "" : task.failure.code),
     ]
   }

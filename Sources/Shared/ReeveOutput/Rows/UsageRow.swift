@@ -17,17 +17,19 @@ package struct UsageRow: Row {
   package var state: String { "" }
   package static var stateColumn: Int { 1 }
 
-  /// In the order of the columns.
-  private var hours: [(name: String, amount: Double)] {
+  /// In the order of the columns. `nil`: not measured.
+  private var hours: [(name: String, amount: Double?)] {
     let (sum, gib) = (group.sum, Double(1 << 30))
-    let seconds: [(String, Double)] = [
+    let seconds: [(String, Double?)] = [
       ("cpuHours", sum.requestedCpuSeconds), ("usedCpuHours", sum.usedCpuSeconds),
       ("wastedCpuHours", sum.wastedCpuSeconds),
       ("gibHours", sum.requestedMemoryByteSeconds / gib), ("usedGibHours", sum.usedMemoryByteSeconds / gib),
-      ("gpuHours", sum.requestedGpuSeconds), ("wastedGibHours", sum.wastedMemoryByteSeconds / gib),
+      ("gpuHours", sum.requestedGpuSeconds), ("idleGpuHours", sum.hasGPULoad ? sum.idleGpuSeconds : nil),
+      ("usedGpuHours", sum.hasGPULoad ? sum.usedGpuSeconds : nil),
+      ("wastedGibHours", sum.wastedMemoryByteSeconds / gib),
       ("wastedGpuHours", sum.wastedGpuSeconds), ("runHours", sum.runSeconds),
     ]
-    return seconds.map { (name: $0.0, amount: $0.1 / 3_600) }
+    return seconds.map { name, amount in (name: name, amount: amount.map { $0 / 3_600 }) }
   }
 
   package var fields: [Field] {
@@ -35,22 +37,25 @@ package struct UsageRow: Row {
       Field("user", .word(group.user)), Field("role", .word(group.role)), Field("label", .word(group.label)),
       Field("since", .time(since)), Field("until", .time(until)),
     ]
-    return names + hours.map { Field($0.name, .millionths(rounding: $0.amount)) }
+    return names
+      + hours.map { name, amount in Field(name, amount.map { Value.millionths(rounding: $0) } ?? .null) }
   }
 
   package static var columns: [Table.Column] {
     [Table.Column("GROUP")]
-      + ["CPU HOURS", "CPU USED", "CPU WASTED", "GIB HOURS", "GIB USED", "GPU HOURS"].map {
+      + ["CPU HOURS", "CPU USED", "CPU WASTED", "GIB HOURS", "GIB USED", "GPU HOURS", "GPU IDLE"].map {
         Table.Column($0, isNumber: true)
       }
   }
 
   package static var wideColumns: [Table.Column] {
-    ["GIB WASTED", "GPU WASTED", "RUN HOURS"].map { Table.Column($0, isNumber: true) }
+    ["GPU USED", "GIB WASTED", "GPU WASTED", "RUN HOURS"].map { Table.Column($0, isNumber: true) }
   }
 
-  package func cells(at now: WallTime) -> [String] { [selector] + hours.dropLast(3).map { $0.amount.figure } }
-  package func wideCells(at now: WallTime) -> [String] { hours.suffix(3).map { $0.amount.figure } }
+  package func cells(at now: WallTime) -> [String] {
+    [selector] + hours.dropLast(4).map { $0.amount?.figure ?? "-" }
+  }
+  package func wideCells(at now: WallTime) -> [String] { hours.suffix(4).map { $0.amount?.figure ?? "-" } }
 }
 
 /// A step in `reeve usage JOB`.
@@ -73,30 +78,33 @@ package struct StepUsageRow: Row {
       Field("gpus", .thousandths(step.requestedGpus.millis)),
       Field("medianTime", .thousandths(step.medianDuration.span.milliseconds)),
       Field("longestTime", .thousandths(step.maxDuration.span.milliseconds)),
-    ]
+    ] + step.gpuUsage.fields(isMeasured: step.hasGpuUsage)
   }
 
   package static var columns: [Table.Column] {
     [Table.Column("STEP")]
-      + ["TASKS", "CPUS", "CPUS USED", "MEMORY", "MEMORY PEAK", "LONGEST TIME"].map {
+      + ["TASKS", "CPUS", "CPUS USED", "MEMORY", "MEMORY PEAK", "LONGEST TIME", "GPU LOAD"].map {
         Table.Column($0, isNumber: true)
       }
   }
 
   package static var wideColumns: [Table.Column] {
-    ["MEDIAN TIME", "GPUS"].map { Table.Column($0, isNumber: true) }
+    ["MEDIAN TIME", "GPUS", "GPU MEMORY"].map { Table.Column($0, isNumber: true) }
   }
 
   package func cells(at now: WallTime) -> [String] {
     [
       step.step, "\(step.taskCount)", Amounts.cpus(step.requested.cpuMillis), step.usedCpus.figure,
       Amounts.size(step.requested.memoryBytes), Amounts.size(step.maxMemoryBytes),
-      Amounts.span(step.maxDuration.span),
+      Amounts.span(step.maxDuration.span), step.hasGpuUsage ? step.gpuUsage.loadText : "-",
     ]
   }
 
   package func wideCells(at now: WallTime) -> [String] {
-    [Amounts.span(step.medianDuration.span), step.requestedGpus.figure]
+    [
+      Amounts.span(step.medianDuration.span), step.requestedGpus.figure,
+      step.hasGpuUsage ? Amounts.size(step.gpuUsage.peakMemoryBytes) : "-",
+    ]
   }
 }
 
@@ -109,7 +117,20 @@ extension Reeve_Api_V1_UsageReport {
   }
 }
 
+extension Reeve_Api_V1_GpuUsage {
+  var loadText: String { "\((load / 10).millis) %" }
+
+  func fields(isMeasured: Bool) -> [Field] {
+    [
+      Field("gpuLoad", isMeasured ? .thousandths(load.millis) : .null),
+      Field("gpuMemoryPeak", isMeasured ? .integer(peakMemoryBytes) : .null),
+    ]
+  }
+}
+
 extension Reeve_Api_V1_UsageSum {
+  fileprivate var hasGPULoad: Bool { usedGpuSeconds + idleGpuSeconds > 0 }
+
   /// Compares the requests of a job with its use.
   package var summary: String {
     guard runSeconds > 0 else { return "No attempt has ended yet." }
@@ -122,7 +143,10 @@ extension Reeve_Api_V1_UsageSum {
       "CPU hours    requested \(hours(requestedCpuSeconds)), used \(hours(usedCpuSeconds)), wasted \(hours(wastedCpuSeconds))",
     ]
     if requestedGpuSeconds > 0 {
-      lines.append("GPU hours    requested \(hours(requestedGpuSeconds)), wasted \(hours(wastedGpuSeconds))")
+      let load = hasGPULoad ? " used \(hours(usedGpuSeconds)), idle \(hours(idleGpuSeconds))," : ""
+      lines.append(
+        "GPU hours    requested \(hours(requestedGpuSeconds)),\(load) wasted \(hours(wastedGpuSeconds))"
+      )
     }
     return lines.joined(separator: "\n")
   }

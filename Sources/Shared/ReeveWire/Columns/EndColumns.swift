@@ -127,6 +127,7 @@ extension Reeve_V1_EndDetail {
     exceedsLosses = detail.exceedsLosses
     stdoutTail = Data(detail.stdoutTail)
     stderrTail = Data(detail.stderrTail)
+    if let use = detail.gpuUse { gpu = Reeve_V1_GpuUse(use) }
     if let imageUse = detail.image { image = Reeve_V1_ImageUse(imageUse) }
     if let counts = detail.locality { locality = Reeve_V1_LocalityCounts(counts) }
     past = detail.pastAttempts.map { Reeve_V1_PastAttempt($0) }
@@ -149,6 +150,7 @@ extension TaskEnd.Detail {
     members = try parts("members", Array(wire.members.prefix(Limits.gangNodes)), MemberResult.init(wire:))
     isDisconnected = wire.disconnected
     exceedsLosses = wire.exceedsLosses
+    if wire.hasGpu { gpuUse = GPUUse(wire: wire.gpu) }
     if wire.hasImage { image = ImageUse(wire: wire.image) }
     if wire.hasLocality { locality = try LocalityCounts("locality", wire: wire.locality) }
     missingInputs = try [DataName]("missing_inputs", wire: wire.missingInputs)

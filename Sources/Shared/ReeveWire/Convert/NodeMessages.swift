@@ -9,7 +9,7 @@ extension Reeve_V1_NodeReport {
     if !report.refused.isEmpty { refused = Reeve_V1_AttemptColumns(report.refused) }
     if !report.data.isEmpty { data = Reeve_V1_NodeData(report.data) }
     if let reportedHealth = report.health {
-      (health.problem, health.interruption, health.stopMicros) = reportedHealth.wire
+      (health.problem, health.interruption, health.stopMicros, health.requestsDrain) = reportedHealth.wire
     }
     if let nodeUsage = report.usage { use = Reeve_V1_NodeUse(nodeUsage) }
     resized = report.resized.map { Reeve_V1_ResizedAttempt($0) }
@@ -22,6 +22,7 @@ extension Reeve_V1_NodeReport {
     if let waitingAttempts = report.awaitingDriver {
       awaitingDriver.attempts = waitingAttempts.map(\.rawValue)
     }
+    if let attempts = report.awaitingHook { awaitingHook.attempts = attempts.map(\.rawValue) }
     if let bytes = report.usableDisk { usableDisk = bytes }
     if let nodeWrites = report.writes { writes = Reeve_V1_NodeWrites(nodeWrites) }
   }
@@ -29,11 +30,13 @@ extension Reeve_V1_NodeReport {
 
 extension NodeHealth {
   /// The fields that each message about a node has for its health.
-  var wire: (problem: String, interruption: String, stopMicros: Int64) {
-    (problem, interruption?.rawValue ?? "", stopTime.microseconds)
+  typealias WireFields = (problem: String, interruption: String, stopMicros: Int64, requestsDrain: Bool)
+
+  var wire: WireFields {
+    (problem, interruption?.rawValue ?? "", stopTime.microseconds, requestsDrain)
   }
 
-  init(wire: (problem: String, interruption: String, stopMicros: Int64)) throws(WireError) {
+  init(wire: WireFields) throws(WireError) {
     let stage = InterruptionStage(rawValue: wire.interruption)
     guard stage != nil || wire.interruption.isEmpty else {
       throw WireError("interruption", "unknown stage \(wire.interruption.quoted)")
@@ -43,6 +46,7 @@ extension NodeHealth {
       interruption: stage,
       stopTime: try WallTime("stop_micros", wire: wire.stopMicros)
     )
+    requestsDrain = wire.requestsDrain
   }
 }
 
@@ -70,7 +74,11 @@ extension NodeReport {
       ends: try [TaskEnd]("ends", wire: wire.ends),
       refused: try [TaskAttempt]("refused", wire: wire.refused),
       health: wire.hasHealth
-        ? try NodeHealth(wire: (wire.health.problem, wire.health.interruption, wire.health.stopMicros)) : nil
+        ? try NodeHealth(
+          wire: (
+            wire.health.problem, wire.health.interruption, wire.health.stopMicros, wire.health.requestsDrain
+          )
+        ) : nil
     )
     if wire.hasData { data = try NodeData("data", wire: wire.data) }
     if wire.hasUse { usage = NodeUse(wire: wire.use) }
@@ -80,6 +88,7 @@ extension NodeReport {
     }
     if wire.hasAttributes { attributes = try NodeRegistration.attributes(wire.attributes.attributes) }
     if wire.hasAwaitingDriver { awaitingDriver = wire.awaitingDriver.attempts.map { AttemptID($0) } }
+    if wire.hasAwaitingHook { awaitingHook = wire.awaitingHook.attempts.map { AttemptID($0) } }
     if wire.hasUsableDisk { usableDisk = wire.usableDisk.clamped(to: Limits.nodeAmounts) }
     if wire.hasWrites { writes = try NodeWrites("writes", wire: wire.writes) }
   }
@@ -93,6 +102,7 @@ extension Reeve_V1_NodeOrders {
     acknowledged = commands.acknowledged.map { $0.rawValue }
     recalled = commands.recalled.map { $0.rawValue }
     recordedPowerCut = commands.recordedPowerCut.rawValue
+    confirmsDrain = commands.confirmsDrain
     controls = commands.controls.map { Reeve_V1_AttemptControl($0) }
     if !commands.messages.isEmpty { messages = Reeve_V1_MessageColumns(commands.messages) }
     if !commands.data.isEmpty { data = Reeve_V1_NodeDataOrders(commands.data) }
@@ -107,6 +117,7 @@ extension NodeCommands {
     acknowledged = wire.acknowledged.map { AttemptID($0) }
     recalled = wire.recalled.map { AttemptID($0) }
     recordedPowerCut = WriteEpoch(wire.recordedPowerCut)
+    confirmsDrain = wire.confirmsDrain
     controls = try parts("controls", wire.controls, AttemptControl.init(wire:))
     messages = try TaskMessages("messages", wire: wire.messages)
     if wire.hasData { data = try NodeDataCommands("data", wire: wire.data) }

@@ -23,7 +23,7 @@ extension Reeve_V1_NodeStatement {
     }
     if !registration.ends.isEmpty { ends = Reeve_V1_EndColumns(registration.ends) }
     obeyed = Reeve_V1_Generation(registration.obeyed)
-    (problem, interruption, stopMicros) = registration.health.wire
+    (problem, interruption, stopMicros, requestsDrain) = registration.health.wire
     if let nodeWrites = registration.writes { writes = Reeve_V1_NodeWrites(nodeWrites) }
   }
 }
@@ -45,7 +45,7 @@ extension NodeRegistration {
       running: try Self.held(wire),
       ends: try [TaskEnd]("ends", wire: wire.ends),
       obeyed: try Generation("obeyed", wire: wire.obeyed),
-      health: try NodeHealth(wire: (wire.problem, wire.interruption, wire.stopMicros))
+      health: try NodeHealth(wire: (wire.problem, wire.interruption, wire.stopMicros, wire.requestsDrain))
     )
     if wire.hasWrites { writes = try NodeWrites("writes", wire: wire.writes) }
   }

@@ -58,8 +58,9 @@ extension Reeve_V1_NodeState {
     if status.data != DataFigures() { data = Reeve_V1_DataFigures(status.data) }
     if let newImages = status.images { images = Reeve_V1_NodeImages(newImages) }
     if let nodeUsage = status.usage { use = Reeve_V1_NodeUse(nodeUsage) }
-    (problem, interruption, stopMicros) = status.health.wire
+    (problem, interruption, stopMicros, requestsDrain) = status.health.wire
     doubt = status.trialReason
+    awaitingHook = status.awaitingHook.map(\.rawValue)
     awaitingDriver = status.awaitingDriver.map(\.rawValue)
     if let nodeWrites = status.writes { writes = Reeve_V1_NodeWrites(nodeWrites) }
     units = status.units.map { Reeve_V1_Units($0) }
@@ -80,13 +81,14 @@ extension NodeStatus {
       running: Int(wire.running),
       address: wire.address,
       attributes: wire.attributes.map { TaskTemplate.Variable(wire: $0) },
-      health: try NodeHealth(wire: (wire.problem, wire.interruption, wire.stopMicros)),
+      health: try NodeHealth(wire: (wire.problem, wire.interruption, wire.stopMicros, wire.requestsDrain)),
       trialReason: wire.doubt,
       units: try parts("units", wire.units, CustomResourceAmount.init(wire:)),
       unitsFree: try parts("units_free", wire.unitsFree, CustomResourceAmount.init(wire:))
     )
     silentSince = WallTime(microseconds: wire.silentSinceMicros)
     gpuRemainders = wire.gpuRemainders.map { Int64($0) }
+    awaitingHook = wire.awaitingHook.map { AttemptID($0) }
     awaitingDriver = wire.awaitingDriver.map { AttemptID($0) }
     if wire.hasWrites { writes = try NodeWrites("writes", wire: wire.writes) }
     if wire.hasData { data = try DataFigures("data", wire: wire.data) }

@@ -9,6 +9,7 @@ extension Reeve_V1_UsageSum {
       sum.wasted.memory,
       sum.wasted.gpu, sum.usedCPU, sum.usedMemory,
     ]
+    if sum.usedGPU != 0 || sum.idleGPU != 0 { amounts += [sum.usedGPU, sum.idleGPU] }
   }
 }
 
@@ -17,12 +18,13 @@ extension UsageSum {
     self.init()
     let amounts = wire.amounts
     guard !amounts.isEmpty else { return }
-    guard amounts.count == 9, amounts.allSatisfy(\.isFinite) else {
-      throw WireError("amounts", "expected 9 finite numbers")
+    guard amounts.count == 9 || amounts.count == 11, amounts.allSatisfy(\.isFinite) else {
+      throw WireError("amounts", "expected 9 or 11 finite numbers")
     }
     requested = ResourceTime(cpu: amounts[1], memory: amounts[2], gpu: amounts[3])
     wasted = ResourceTime(cpu: amounts[4], memory: amounts[5], gpu: amounts[6])
     (seconds, usedCPU, usedMemory) = (amounts[0], amounts[7], amounts[8])
+    if amounts.count > 9 { (usedGPU, idleGPU) = (amounts[9], amounts[10]) }
   }
 }
 

@@ -95,6 +95,7 @@ extension Reeve_V1_AttemptUse {
     writeBytes = usage.total.writeBytes
     live = Reeve_V1_LiveUse(usage.live)
     if let currentResources = usage.resources { resources = Reeve_V1_Resources(currentResources) }
+    if let use = usage.gpuUse { gpu = Reeve_V1_GpuUse(use) }
     if let imageUse = usage.image { image = Reeve_V1_ImageUse(imageUse) }
   }
 }
@@ -112,6 +113,20 @@ extension AttemptUse {
       live: LiveUse(wire: wire.live)
     )
     if wire.hasResources { resources = try Resources(wire: wire.resources) }
+    if wire.hasGpu { gpuUse = GPUUse(wire: wire.gpu) }
     if wire.hasImage { image = ImageUse(wire: wire.image) }
+  }
+}
+
+extension Reeve_V1_GpuUse {
+  init(_ use: GPUUse) {
+    self.init()
+    (loadMillis, peakMebibytes) = (UInt32(use.loadMillis), use.peakMebibytes)
+  }
+}
+
+extension GPUUse {
+  init(wire: Reeve_V1_GpuUse) {
+    self.init(loadMillis: Int(wire.loadMillis), peakMebibytes: wire.peakMebibytes)
   }
 }

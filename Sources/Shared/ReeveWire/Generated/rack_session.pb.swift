@@ -667,6 +667,18 @@ package nonisolated struct Reeve_V1_NodeState: @unchecked Sendable {
   /// Clears the value of `use`. Subsequent reads from it will return its default value.
   package mutating func clearUse() {_uniqueStorage()._use = nil}
 
+  /// the problem needs an operator
+  package var requestsDrain: Bool {
+    get {_storage._requestsDrain}
+    set {_uniqueStorage()._requestsDrain = newValue}
+  }
+
+  /// attempts in a slow prolog or epilog
+  package var awaitingHook: [UInt64] {
+    get {_storage._awaitingHook}
+    set {_uniqueStorage()._awaitingHook = newValue}
+  }
+
   /// absent: unchanged
   package var images: Reeve_V1_NodeImages {
     get {_storage._images ?? Reeve_V1_NodeImages()}
@@ -2046,7 +2058,7 @@ nonisolated extension Reeve_V1_NodeProfile: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeState"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{3}gpu_remainders\0\u{2}\u{9}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{3}awaiting_driver\0\u{1}interruption\0\u{1}writes\0\u{3}stop_micros\0\u{4}T\u{1}silent_since_micros\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{3}gpu_remainders\0\u{2}\u{9}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{3}awaiting_driver\0\u{1}interruption\0\u{1}writes\0\u{3}stop_micros\0\u{4}T\u{1}silent_since_micros\0\u{4}2requests_drain\0\u{3}awaiting_hook\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -2067,6 +2079,8 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
     var _stopMicros: Int64 = 0
     var _doubt: String = String()
     var _use: Reeve_V1_NodeUse? = nil
+    var _requestsDrain: Bool = false
+    var _awaitingHook: [UInt64] = []
     var _images: Reeve_V1_NodeImages? = nil
     var _awaitingDriver: [UInt64] = []
     var _writes: Reeve_V1_NodeWrites? = nil
@@ -2098,6 +2112,8 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       _stopMicros = source._stopMicros
       _doubt = source._doubt
       _use = source._use
+      _requestsDrain = source._requestsDrain
+      _awaitingHook = source._awaitingHook
       _images = source._images
       _awaitingDriver = source._awaitingDriver
       _writes = source._writes
@@ -2140,6 +2156,8 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         case 45: try { try decoder.decodeSingularMessageField(value: &_storage._writes) }()
         case 46: try { try decoder.decodeSingularInt64Field(value: &_storage._stopMicros) }()
         case 130: try { try decoder.decodeSingularInt64Field(value: &_storage._silentSinceMicros) }()
+        case 180: try { try decoder.decodeSingularBoolField(value: &_storage._requestsDrain) }()
+        case 181: try { try decoder.decodeRepeatedFixed64Field(value: &_storage._awaitingHook) }()
         default: break
         }
       }
@@ -2215,6 +2233,12 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       if _storage._silentSinceMicros != 0 {
         try visitor.visitSingularInt64Field(value: _storage._silentSinceMicros, fieldNumber: 130)
       }
+      if _storage._requestsDrain != false {
+        try visitor.visitSingularBoolField(value: _storage._requestsDrain, fieldNumber: 180)
+      }
+      if !_storage._awaitingHook.isEmpty {
+        try visitor.visitPackedFixed64Field(value: _storage._awaitingHook, fieldNumber: 181)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2242,6 +2266,8 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._stopMicros != rhs_storage._stopMicros {return false}
         if _storage._doubt != rhs_storage._doubt {return false}
         if _storage._use != rhs_storage._use {return false}
+        if _storage._requestsDrain != rhs_storage._requestsDrain {return false}
+        if _storage._awaitingHook != rhs_storage._awaitingHook {return false}
         if _storage._images != rhs_storage._images {return false}
         if _storage._awaitingDriver != rhs_storage._awaitingDriver {return false}
         if _storage._writes != rhs_storage._writes {return false}

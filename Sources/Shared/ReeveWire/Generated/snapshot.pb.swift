@@ -992,7 +992,7 @@ package nonisolated struct Reeve_V1_UsageSum: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Seconds; requested CPU, memory and GPU; wasted ones; used CPU and memory. Empty: all are 0.
+  /// Seconds; requested CPU, memory and GPU; wasted ones; used CPU, memory and GPU; idle GPU. Empty: all are 0.
   package var amounts: [Double] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()

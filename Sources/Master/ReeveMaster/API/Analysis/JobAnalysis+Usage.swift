@@ -11,13 +11,15 @@ extension JobAnalysis {
     var cpuMicroseconds = 0.0
     var runMicroseconds: [Int64] = []
     var memoryPeaks: [Int64] = []
+    var gpus = (measuredTime: 0.0, busyTime: 0.0, peakBytes: Int64(0))
 
     mutating func add(_ view: TaskView) {
       guard let runTime = view.runMicroseconds else { return }
       requested.cpuMillis = max(requested.cpuMillis, view.resources.cpuMillis)
       requested.memory = max(requested.memory, view.resources.memory)
       requested.disk = max(requested.disk, view.resources.disk)
-      gpuMillis = max(gpuMillis, view.placement.units[CustomResourceAmount.gpuName]?.millis ?? 0)
+      let millis = view.placement.units[CustomResourceAmount.gpuName]?.millis ?? 0
+      gpuMillis = max(gpuMillis, millis)
       for unit in view.placement.units where unit.name != CustomResourceAmount.gpuName {
         others[unit.name] = max(others[unit.name] ?? 0, unit.count)
       }
@@ -25,6 +27,9 @@ extension JobAnalysis {
       cpuMicroseconds += Double(view.usage.cpu.microseconds) / Double(view.nodes)
       runMicroseconds.append(runTime)
       memoryPeaks.append(view.usage.memoryPeak)
+      guard let use = view.gpuUse else { return }
+      let time = Double(runTime) * Double(millis) * Double(view.nodes)
+      gpus = (gpus.measuredTime + time, gpus.busyTime + time * use.load, max(gpus.peakBytes, use.peakBytes))
     }
   }
 
@@ -46,6 +51,10 @@ extension JobAnalysis {
       (message.highMemoryBytes, message.maxMemoryBytes) = (peaks[count * 95 / 100], peaks[count - 1])
       message.medianDuration = Google_Protobuf_Duration(TimeSpan(microseconds: times[count / 2]))
       message.maxDuration = Google_Protobuf_Duration(TimeSpan(microseconds: times[count - 1]))
+      if step.gpus.measuredTime > 0 {
+        message.gpuUsage.load = step.gpus.busyTime / step.gpus.measuredTime
+        message.gpuUsage.peakMemoryBytes = step.gpus.peakBytes
+      }
       response.steps.append(message)
     }
     return response

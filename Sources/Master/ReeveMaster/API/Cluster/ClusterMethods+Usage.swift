@@ -47,6 +47,7 @@ extension Reeve_Api_V1_UsageSum {
     runSeconds = max(0, sum.seconds)
     requestedCpuSeconds = max(0, sum.requested.cpu)
     usedCpuSeconds = max(0, sum.usedCPU)
+    (usedGpuSeconds, idleGpuSeconds) = (max(0, sum.usedGPU), max(0, sum.idleGPU))
     wastedCpuSeconds = max(0, sum.wasted.cpu)
     requestedMemoryByteSeconds = max(0, sum.requested.memory)
     usedMemoryByteSeconds = max(0, sum.usedMemory)

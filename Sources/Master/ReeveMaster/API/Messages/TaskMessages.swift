@@ -32,6 +32,8 @@ extension Reeve_Api_V1_Task {
     if view.started != .none { startTime = Google_Protobuf_Timestamp(view.started) }
     if view.ended != .none { endTime = Google_Protobuf_Timestamp(view.ended) }
     if view.usage != TaskEnd.Usage() { usage = Reeve_Api_V1_TaskUsage(view.usage) }
+    if let use = view.gpuUse { (gpuUsage.load, gpuUsage.peakMemoryBytes) = (use.load, use.peakBytes) }
+    if let awaited = view.hook { hook = awaited == .prolog ? .prolog : .epilog }
     if let own = view.details {
       details = Reeve_Api_V1_TaskDetails(own, of: view)
     } else if withSettings, view.hasSettings {

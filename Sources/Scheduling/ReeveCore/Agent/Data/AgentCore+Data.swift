@@ -50,7 +50,7 @@ extension AgentCore {
     }
   }
 
-  /// Prepares a launch again whose inputs were lost, unless a kill command has arrived meanwhile.
+  /// Prepares a launch after its prolog or after the loss of inputs, unless a kill command has arrived meanwhile.
   mutating func prepareAgain(_ spawn: AgentEffect.Spawn, at now: Now) {
     endLinking(spawn.attempt)
     guard let row = attempts[spawn.attempt], !files.staging.has(spawn.attempt) else { return }
@@ -144,7 +144,6 @@ extension AgentCore {
     missing: [DataName] = [],
     at now: Now
   ) {
-    _ = attempts.end(spawn.attempt)
     var end = TaskEnd(
       attempt: spawn.attempt,
       task: spawn.task,
@@ -155,27 +154,30 @@ extension AgentCore {
       detail: TaskEnd.Detail(message: message)
     )
     end.detail?.missingInputs = missing
+    if awaitsEpilog(end, at: now.boot) { return }
+    _ = attempts.end(spawn.attempt)
     outbox.end(end, at: now.boot)
   }
 
-  /// Removes a launch that waits for its inputs or its image.
-  /// - Returns: its task. `nil`: there is no such launch.
-  mutating func unprepare(_ attempt: AttemptID) -> TaskNumber? {
+  /// Withdraws a launch that waits for its prolog, its inputs or its image.
+  /// - Returns: whether there was such a launch.
+  mutating func unprepare(_ attempt: AttemptID) -> Bool {
     let waiting =
       files.staging.remove(attempt) ?? files.pacer.remove(attempt) ?? files.imageStaging.remove(attempt)
-    guard let spawn = waiting ?? files.searchingSpawns.removeValue(forKey: attempt) else { return nil }
-    unpin(spawn)
-    _ = attempts.end(attempt)
-    return spawn.task
+    if let spawn = waiting ?? files.searchingSpawns.removeValue(forKey: attempt) {
+      unpin(spawn)
+    } else {
+      guard case .prolog? = hooks?[attempt] else { return false }
+    }
+    withdraw(attempt)
+    return true
   }
 
-  /// Removes all launches that wait for their inputs or images. Their fetches continue, so that the files are
-  /// here when the launches return.
-  mutating func unprepareAll() -> [TaskAttempt] {
+  /// Withdraws all such launches. Their fetches continue, so that the files are here when the launches return.
+  mutating func unprepareAll() {
     let waiting = files.staging.attempts + files.pacer.attempts + files.imageStaging.attempts
-    return (waiting + files.searchingSpawns.keys.sorted()).compactMap { attempt in
-      unprepare(attempt).map { TaskAttempt(attempt: attempt, task: $0) }
-    }
+    for attempt in waiting + files.searchingSpawns.keys.sorted() { _ = unprepare(attempt) }
+    for attempt in hooks?.unstarted ?? [] { withdraw(attempt) }
   }
 }
 

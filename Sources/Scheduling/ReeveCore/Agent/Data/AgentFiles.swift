@@ -11,7 +11,7 @@ struct AgentFiles: Sendable {
   var shares = ShareReports()
   var images: ImageCache
   var imageStaging = ImageStaging()
-  var cleanUps = CleanUpTable()
+  var cleanUps = SlowWaits()
   var disk = DiskTracker()
   /// `nil`: the node has no files to lose.
   var writes: WriteTracker?

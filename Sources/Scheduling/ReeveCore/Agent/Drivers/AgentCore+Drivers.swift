@@ -30,9 +30,7 @@ extension AgentCore {
       ImageKey(driver: driver, name: container.image, owner: DriverSettings.usesEngine(driver) ? "" : user)
     }
     switch identity.drivers.choose(for: container, hasImage: { files.images.has(key($0)) }) {
-    case .lost:
-      _ = attempts.end(spawn.attempt)
-      outbox.refuse(TaskAttempt(attempt: spawn.attempt, task: spawn.task))
+    case .lost: withdraw(spawn.attempt)
     case .impossible(let reason, let message): abandon(spawn, reason, message, at: now)
     case .driver(let driver) where container.image.isEmpty:
       prepare(spawn, with: ImageUse(driver: driver), at: now)

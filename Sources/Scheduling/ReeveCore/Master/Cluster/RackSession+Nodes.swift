@@ -7,18 +7,39 @@ extension RackSession {
     if status.images == nil { status.images = nodes[status.number]?.images }
     remove(status.number)
     nodes[status.number] = status
-    for attempt in status.awaitingDriver { awaitingDriver[attempt] = status.number }
+    for attempt in status.awaitingDriver + status.awaitingHook { awaitingProgram[attempt] = status.number }
   }
 
   mutating func remove(_ node: NodeNumber) {
-    for attempt in nodes.removeValue(forKey: node)?.awaitingDriver ?? [] where awaitingDriver[attempt] == node
-    {
-      awaitingDriver[attempt] = nil
+    guard let status = nodes.removeValue(forKey: node) else { return }
+    for attempt in status.awaitingDriver + status.awaitingHook where awaitingProgram[attempt] == node {
+      awaitingProgram[attempt] = nil
     }
   }
 
   /// Forgets the images of all nodes, because a registration lists those that still exist.
   mutating func forgetImages() {
     for number in Array(nodes.keys) { nodes[number]?.images = nil }
+  }
+}
+
+extension Cluster {
+  /// Notes in a view that its attempt waits for an image, a prolog or an epilog.
+  func addAwaitedProgram(of active: ActiveTask, to view: inout TaskView) {
+    guard let node = racks[active.rack].awaitingProgram[active.attempt] else { return }
+    if racks[active.rack].nodes[node]?.awaitingHook.contains(active.attempt) == true {
+      view.hook = view.state == .assigned ? .prolog : .epilog
+    }
+    guard view.state == .assigned else { return }
+    (view.isFetchingImage, view.node) = (view.hook == nil, state.registry[node].name)
+  }
+
+  /// Describes a running task on one node.
+  func sentence(ofRunning view: TaskView) -> String {
+    let node = view.node.quoted
+    guard let active = state.active[view.number], racks[active.rack].awaitingProgram[active.attempt] != nil
+    else { return "The task is running on node \(node)." }
+    let program = view.hook?.rawValue ?? "driver"
+    return "The command has ended. Its result follows when the \(program) on node \(node) has cleaned up."
   }
 }

@@ -13,8 +13,8 @@ struct RackSession: Sendable {
   var nodes: [NodeNumber: NodeStatus] = [:]
   /// When each node last reported that it can't reach this rack scheduler, but another one.
   var unreachableFrom: [NodeNumber: Instant] = [:]
-  /// An index of `NodeStatus.awaitingDriver`.
-  var awaitingDriver: [AttemptID: NodeNumber] = [:]
+  /// An index of `NodeStatus.awaitingDriver` and `awaitingHook`.
+  var awaitingProgram: [AttemptID: NodeNumber] = [:]
   /// Commands of this turn that haven't been sent yet. Only `RackSessions` adds some.
   var commands = RackCommands()
   /// The nodes that the rack knows as reserved.

@@ -84,6 +84,7 @@ extension GangRecord {
       if detail.stderrTail.isEmpty { detail.stderrTail = cause.detail?.stderrTail ?? [] }
     }
     (detail.members, detail.isDisconnected) = (memberResults, false)
+    detail.gpuUse = GPUUse(combining: ends.map { $0.detail?.gpuUse })
     result.detail = detail
     if members[0].hasStarted { result.started = members[0].started }
     if !registry.has(result.node) { result.epoch = .none }

@@ -38,6 +38,8 @@ extension MasterCore {
       return Explanation(task: view, code: .running, sentence: "The task waits for an operator to resume it.")
     case .running: return running(view)
     case .assigned where view.awaitsNode: return awaitsNode(view)
+    case .assigned where view.hook != nil:
+      return Explanation(task: view, code: .starting, sentence: "Node \(view.node.quoted) runs its prolog.")
     case .assigned: return atRack(view)
     case .blocked, .queued: break
     }
@@ -86,13 +88,7 @@ extension MasterCore {
 
   private func running(_ view: TaskView) -> Explanation {
     if let gang = cluster.state.gangs[view.number] { return explainMembers(of: gang, view) }
-    let activeTask = cluster.state.active[view.number]
-    let isCleaning = activeTask.flatMap { cluster.racks[$0.rack].awaitingDriver[$0.attempt] } != nil
-    let sentence =
-      isCleaning
-      ? "The command has ended. Its result follows when the driver on node \(view.node.quoted) has cleaned up."
-      : "The task is running on node \(view.node.quoted)."
-    return Explanation(task: view, code: .running, sentence: sentence)
+    return Explanation(task: view, code: .running, sentence: cluster.sentence(ofRunning: view))
   }
 
   private func explainMembers(of gang: GangRecord, _ view: TaskView) -> Explanation {

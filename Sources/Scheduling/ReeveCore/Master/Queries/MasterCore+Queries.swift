@@ -272,12 +272,7 @@ extension MasterCore {
     if cluster.state.registry.has(activeTask.node) {
       view.node = cluster.state.registry[activeTask.node].name
     }
-    guard view.state == .assigned,
-      let node = cluster.racks[activeTask.rack].awaitingDriver[activeTask.attempt]
-    else {
-      return
-    }
-    (view.isFetchingImage, view.node) = (true, cluster.state.registry[node].name)
+    cluster.addAwaitedProgram(of: activeTask, to: &view)
   }
 
   private func nodeViews(withImages: Bool) -> [NodeView] {

@@ -12,6 +12,8 @@ extension ClusterState {
     var wastedSeconds = 0.0
     var usedCPU = 0.0
     var usedMemory = 0.0
+    var busyGPUSeconds = 0.0
+    var idleGPUSeconds = 0.0
   }
 
   /// A node's clock may be this far off. A time beyond that shows that the clock was set during the attempt.
@@ -83,6 +85,10 @@ extension ClusterState {
       if end.reason != .none, end.reason.outcome == .failed { run.wastedSeconds += seconds }
       run.usedCPU += seconds * Double(end.usage.cpu.microseconds) / Double(length)
       run.usedMemory += seconds * memory
+      if let load = end.detail?.gpuUse?.load {
+        run.busyGPUSeconds += seconds * load
+        run.idleGPUSeconds += seconds * (1 - load)
+      }
       last = day * dayLength
     }
   }
@@ -94,6 +100,7 @@ extension ClusterState {
     let (head, rate) = (jobs[run.job].head, UsageSum.ResourceTime(resources))
     var sum = UsageSum()
     (sum.seconds, sum.usedCPU, sum.usedMemory) = (run.seconds, run.usedCPU, run.usedMemory)
+    (sum.usedGPU, sum.idleGPU) = (rate.gpu * run.busyGPUSeconds, rate.gpu * run.idleGPUSeconds)
     sum.requested.add(rate, times: run.seconds)
     sum.wasted.add(rate, times: run.wastedSeconds)
     jobs[head].usage.add(sum)

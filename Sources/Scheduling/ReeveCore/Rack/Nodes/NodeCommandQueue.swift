@@ -53,6 +53,11 @@ package struct NodeCommandQueue: Sendable {
     hasCommands[node] = true
   }
 
+  mutating func confirmDrain(on node: Int) {
+    commands[node].confirmsDrain = true
+    hasCommands[node] = true
+  }
+
   /// Adds a message for a task. If too many are waiting, the message is dropped.
   package mutating func send(_ message: TaskMessage, on node: Int) {
     if commands[node].messages.add(message) { hasCommands[node] = true }
@@ -113,7 +118,8 @@ package struct NodeCommandQueue: Sendable {
     guard node < commands.count, hasCommands[node] else { return nil }
     if commands[node].launches.isEmpty, commands[node].kills.isEmpty, commands[node].messages.isEmpty,
       commands[node].data.isEmpty, commands[node].recalled.isEmpty, commands[node].recordedPowerCut == .none,
-      commands[node].controls.isEmpty, commands[node].acknowledged.count < Self.acknowledgementsMax
+      commands[node].controls.isEmpty, !commands[node].confirmsDrain,
+      commands[node].acknowledged.count < Self.acknowledgementsMax
     {
       let last = acknowledgementDeadlines[node] ?? now + acknowledgeWithin
       acknowledgementDeadlines[node] = last

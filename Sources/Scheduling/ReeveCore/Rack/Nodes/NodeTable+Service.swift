@@ -54,6 +54,11 @@ extension NodeTable {
     changed(node, .state)
   }
 
+  mutating func record(awaitingHook: [AttemptID], of node: Int) {
+    rows[node].awaitingHook = awaitingHook
+    changed(node, .state)
+  }
+
   mutating func record(_ writes: NodeWrites, of node: Int) {
     rows[node].writes = writes
     // Figures can arrive after results of an epoch that the master doesn't expect yet.

@@ -74,6 +74,7 @@ extension NodeTable {
     status.data = row.data
     status.writes = row.writes
     status.awaitingDriver = row.state == .lost ? [] : row.awaitingDriver
+    status.awaitingHook = row.state == .lost ? [] : row.awaitingHook
     status.usage = row.state == .lost ? nil : row.usage
     return status
   }

@@ -95,6 +95,7 @@ package struct NodeTable: Sendable {
     package internal(set) var usage: NodeUse?
     /// Attempts that wait on the node for their images or for a slow clean-up.
     var awaitingDriver: [AttemptID] = []
+    var awaitingHook: [AttemptID] = []
     var writes: NodeWrites?
 
     /// Whether the node may have forgotten launches that its registration lacks.
@@ -183,7 +184,7 @@ package struct NodeTable: Sendable {
     rows[node].serial = registration.serial
     rows[node].name = registration.name
     rows[node].address = registration.address
-    rows[node].awaitingDriver = []
+    (rows[node].awaitingDriver, rows[node].awaitingHook) = ([], [])
     rows[node].writes = registration.writes
     record(registration.health, of: node)
     rooms[node].resize(to: registration.total, units: registration.units)

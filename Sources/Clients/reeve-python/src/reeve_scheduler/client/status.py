@@ -211,6 +211,12 @@ class TaskStatus:
     """Set by `Client.task`, and by other methods with `details=True`."""
     node_count: int = 1
     """The number of nodes. Each has `cpus` and `memory`, and `node` is the first."""
+    gpu_load: float | None = None
+    """The mean load of its GPUs, 0 to 1. None: not measured. A running task has it only with `details`."""
+    peak_gpu_memory: int | None = None
+    """The highest memory usage of one GPU in bytes. None: not measured."""
+    hook: str | None = None
+    """`"prolog"` or `"epilog"` while the task waits for this program of its node."""
 
     @property
     def ended(self) -> bool:
@@ -336,6 +342,9 @@ def decode_task(task: task_pb2.Task) -> TaskStatus:
         peak_memory=usage.peak_memory_bytes,
         details=_decode_details(task.details) if has("details") else None,
         node_count=task.node_count,
+        gpu_load=task.gpu_usage.load if has("gpu_usage") else None,
+        peak_gpu_memory=task.gpu_usage.peak_memory_bytes if has("gpu_usage") else None,
+        hook={task_pb2.TASK_HOOK_PROLOG: "prolog", task_pb2.TASK_HOOK_EPILOG: "epilog"}.get(task.hook),
     )
 
 

@@ -1,13 +1,13 @@
 import ReeveModel
 
-/// The attempts whose processes have ended, and whose results wait until their drivers have cleaned up.
-struct CleanUpTable: Sendable {
-  /// The instants at which the clean-ups count as slow.
+/// The attempts that wait for a program of the node, such as a driver's clean-up or a prolog.
+struct SlowWaits: Sendable {
+  /// The instants at which the waits count as slow.
   private var becomesSlowAt: [AttemptID: Instant] = [:]
   private(set) var slow: Set<AttemptID> = []
   private var hasChanged = false
 
-  /// Faster clean-ups aren't reported, because each task with a driver would cost two more reports.
+  /// Shorter waits aren't reported, because each task would cost two more reports.
   private static let slowAfter = TimeSpan.seconds(1)
 
   mutating func begin(_ attempt: AttemptID, at now: Instant) { becomesSlowAt[attempt] = now + Self.slowAfter }
@@ -18,7 +18,7 @@ struct CleanUpTable: Sendable {
     if slow.remove(attempt) != nil { hasChanged = true }
   }
 
-  /// Notes that the rack knows of no clean-ups.
+  /// Notes that the rack knows of no waits.
   mutating func beginSession() { hasChanged = !slow.isEmpty }
 
   /// `nil`: there is nothing to report.

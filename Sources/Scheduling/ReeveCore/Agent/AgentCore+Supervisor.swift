@@ -1,0 +1,35 @@
+import ReeveModel
+
+// Events of the supervisor.
+extension AgentCore {
+  mutating func recordStart(_ attempt: AttemptID, _ wall: WallTime, at now: Instant) {
+    endLinking(attempt)
+    guard let task = attempts.start(attempt, wall, at: now) else { return }
+    scheduleCheckpoints(of: attempt, at: now)
+    var start = TaskStart(attempt: attempt, task: task, node: identity.node ?? NodeNumber(0), started: wall)
+    start.units = attempts.units.withIDs(of: attempt)
+    outbox.start(start, at: now)
+  }
+
+  /// Keeps the result of an attempt. Results of unknown attempts are kept, too, because there may be no other
+  /// trace of them.
+  mutating func recordEnd(_ end: TaskEnd, at now: Now) {
+    guard !outbox.has(end.attempt) else { return }
+    endLinking(end.attempt)
+    checkpoints.end(end.attempt)
+    files.cleanUps.end(end.attempt)
+    if awaitsEpilog(end, at: now.boot) { return }
+    _ = attempts.end(end.attempt)
+    files.disk.end(end.attempt)
+    updateUsableDisk()
+    if end.reason == .imageMissing || end.reason == .driverFailed, let imageUse = end.detail?.image {
+      files.images.distrust(imageUse)
+    }
+    var end = end.on(identity.node ?? end.node)
+    // The supervisor has ended the attempt for the shutdown, which is part of the interruption.
+    if end.reason == .nodeLost, record.interruption != nil { end.reason = .interrupted }
+    end.epoch = files.writes?.noteEnd(of: end.attempt, at: now.boot) ?? .none
+    outbox.end(end, at: now.boot)
+    startWaiting(at: now)
+  }
+}

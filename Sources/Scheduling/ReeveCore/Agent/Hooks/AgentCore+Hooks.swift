@@ -1,0 +1,66 @@
+package import ReeveModel
+
+// Prolog and epilog. Each prolog is followed by an epilog, and the attempt has its resources during both.
+// The rack hears of its end or refusal only afterwards, so that it counts these resources, too.
+extension AgentCore {
+  /// Turns both programs on, and continues the work of an earlier agent.
+  /// - Parameters:
+  ///   - unfinished: the attempts that still need their epilog.
+  ///   - ended: the attempts with a result that follows as an event.
+  ///   - failure: a failure that the master hasn't confirmed.
+  package mutating func useHooks(unfinished: [AttemptID], ended: Set<AttemptID>, failure: String?) {
+    var table = HookTable()
+    for attempt in unfinished {
+      table.recover(attempt, isRunning: attempts[attempt] != nil)
+      if attempts[attempt] == nil, !ended.contains(attempt) { _ = table.withdraw(attempt) }
+    }
+    hooks = table
+    checked(.hook, failure)
+    checked(.earlierEpilogs, table.orphans.isEmpty ? nil : "waiting for the epilog of earlier tasks")
+  }
+
+  mutating func hookEnded(_ attempt: AttemptID, _ outcome: HookOutcome, at now: Now) {
+    // This comes first, because it withdraws all launches that could get the attempt's resources.
+    if case .failed(let problem) = outcome, !record.isFailing(.hook) { checked(.hook, problem) }
+    switch (hooks?.finish(attempt, outcome), outcome) {
+    case (.prolog(let spawn)?, .rejected(let message)): abandon(spawn, .couldNotStart, message, at: now)
+    case (.prolog(let spawn)?, .passed): prepareAgain(spawn, at: now)
+    case (.epilog(let end?)?, _): if attempts[attempt] != nil { recordEnd(end, at: now) }
+    default: withdraw(attempt)
+    }
+    if hooks?.orphans.isEmpty == true { checked(.earlierEpilogs, nil) }
+    startWaiting(at: now)
+  }
+
+  /// Starts the epilog of an attempt that has ended.
+  /// - Returns: whether the result waits for it. That of an orphan can't, because a registration must have it.
+  mutating func awaitsEpilog(_ end: TaskEnd, at now: Instant) -> Bool {
+    guard let phase = hooks?[end.attempt] else { return false }
+    if case .prepared = phase { hooks?.beginEpilog(of: end, at: now) }
+    attempts.retire(end.attempt)
+    return attempts[end.attempt] != nil
+  }
+
+  /// Returns a launch that has its resources to the rack, now or after its epilog.
+  mutating func withdraw(_ attempt: AttemptID) {
+    guard let task = attempts[attempt]?.task else { return }
+    guard hooks?.withdraw(attempt) != true else { return attempts.retire(attempt) }
+    _ = attempts.end(attempt)
+    if hooks?.takenBack.remove(attempt) == nil { outbox.refuse(TaskAttempt(attempt: attempt, task: task)) }
+  }
+
+  /// Leaves the withdrawn launches out of a registration.
+  mutating func omitWithdrawn(from registration: inout NodeRegistration) {
+    guard let unstarted = hooks?.unstarted else { return }
+    let withdrawn = Set(unstarted.filter { attempts[$0] != nil })
+    registration.running.removeAll { withdrawn.contains($0.start.attempt) }
+    hooks?.takenBack = withdrawn
+    hooks?.waits.beginSession()
+  }
+
+  /// From now on, the master's drain keeps tasks away, until an operator ends it.
+  mutating func confirmDrain() {
+    checked(.hook, nil)
+    turn.fetches.append(.hook(.forgetFailure))
+  }
+}

@@ -1,0 +1,113 @@
+import OrderedCollections
+package import ReeveModel
+
+/// Work for the runner of the prolog and the epilog.
+package enum HookEffect: Equatable, Sendable {
+  case prolog(AgentEffect.Spawn)
+  case epilog(AttemptID, AttemptResult)
+  /// Deletes the stored failure, because the master has drained the node.
+  case forgetFailure
+
+  package enum AttemptResult: Equatable, Sendable {
+    case ended(FailureReason, status: Int32)
+    case notStarted
+    case unknown
+  }
+}
+
+/// The end of a prolog or an epilog.
+package enum HookOutcome: Equatable, Sendable {
+  case passed
+  case failed(String)
+  /// The prolog didn't run, because the owner of the task has no usable account.
+  case rejected(String)
+}
+
+/// The attempts between the start of their prolog and the end of their epilog.
+struct HookTable: Sendable {
+  enum Phase: Sendable {
+    case prolog(AgentEffect.Spawn)
+    /// The launch was withdrawn, but its prolog still runs. Stopping that could leave the node half prepared.
+    case withdrawn
+    case prepared
+    /// `nil`: the launch was withdrawn.
+    case epilog(TaskEnd?)
+  }
+
+  private var phases: [AttemptID: Phase] = [:]
+  private var queued: OrderedDictionary<AttemptID, HookEffect> = [:]
+  private var runningCount = 0
+  /// Withdrawn launches that the rack has taken back with a registration. A refusal could hit their next launch.
+  var takenBack: Set<AttemptID> = []
+  /// Attempts that ended under an earlier agent. Their resources are unknown, so the whole node waits for them.
+  private(set) var orphans: Set<AttemptID> = []
+  var waits = SlowWaits()
+
+  /// Otherwise a user could make the programs time out with many small tasks.
+  private static let runningMax = 16
+
+  subscript(attempt: AttemptID) -> Phase? { phases[attempt] }
+
+  /// The launches that are in their prolog or withdrawn, sorted.
+  var unstarted: [AttemptID] {
+    phases.filter { entry in
+      switch entry.value {
+      case .prolog, .withdrawn, .epilog(nil): true
+      case .prepared, .epilog: false
+      }
+    }.keys.sorted()
+  }
+
+  mutating func recover(_ attempt: AttemptID, isRunning: Bool) {
+    phases[attempt] = .prepared
+    if !isRunning { orphans.insert(attempt) }
+  }
+
+  mutating func beginProlog(of spawn: AgentEffect.Spawn, at now: Instant) {
+    (phases[spawn.attempt], queued[spawn.attempt]) = (.prolog(spawn), .prolog(spawn))
+    waits.begin(spawn.attempt, at: now)
+  }
+
+  mutating func beginEpilog(of end: TaskEnd, at now: Instant) {
+    phases[end.attempt] = .epilog(end)
+    queued[end.attempt] = .epilog(end.attempt, .ended(end.reason, status: end.status))
+    waits.begin(end.attempt, at: now)
+  }
+
+  /// Notes that an attempt won't run.
+  /// - Returns: whether it must wait for its epilog.
+  mutating func withdraw(_ attempt: AttemptID) -> Bool {
+    switch phases[attempt] {
+    case .prolog? where queued[attempt] != nil: remove(attempt)
+    case .prolog?: phases[attempt] = .withdrawn
+    case .prepared?:
+      phases[attempt] = .epilog(nil)
+      queued[attempt] = .epilog(attempt, orphans.contains(attempt) ? .unknown : .notStarted)
+    case .withdrawn?, .epilog?, nil: break
+    }
+    return phases[attempt] != nil
+  }
+
+  /// Removes and returns the next program that may start.
+  mutating func takeNext() -> HookEffect? {
+    guard !queued.isEmpty, runningCount < Self.runningMax else { return nil }
+    runningCount += 1
+    return queued.removeFirst().value
+  }
+
+  /// Notes the end of a program, and returns the phase in which it ran.
+  mutating func finish(_ attempt: AttemptID, _ outcome: HookOutcome) -> Phase? {
+    runningCount -= 1
+    waits.end(attempt)
+    let phase = phases.updateValue(.prepared, forKey: attempt)
+    if case .epilog? = phase { remove(attempt) }
+    if case .rejected = outcome { remove(attempt) }
+    return phase
+  }
+
+  private mutating func remove(_ attempt: AttemptID) {
+    (phases[attempt], queued[attempt]) = (nil, nil)
+    orphans.remove(attempt)
+    waits.end(attempt)
+  }
+}
