@@ -230,7 +230,7 @@ actor TaskRun {
   /// Kills tasks that the cluster is going to stop, so that their work starts elsewhere at once.
   private func leaveNodes() async throws {
     for await offers in framework.inverseOffers {
-      for offer in offers where offer.hasTimeLeft {
+      for offer in offers where offer.hasTimeLeft && offer.reason != .maintenance {
         try await framework.kill(offer.taskIds)
       }
     }

@@ -118,7 +118,7 @@ struct reeve_inverse_offer {
   const char *node;
   const char *const *tasks;
   size_t task_count;
-  const char *reason;   ///< `drain`, `interruption` or `reclaim`, or `unknown` from a newer cluster
+  const char *reason;   ///< `drain`, `maintenance`, `interruption`, `reclaim`, or `unknown` from a newer cluster
   int64_t left_micros;  ///< the time to the deadline, counted from when the master sent it. INT64_MAX: no deadline
   bool rescinded;       ///< this takes an earlier announcement back, for example because the drain was cancelled
 };

@@ -2,17 +2,70 @@
 package struct Drain: Hashable, Sendable {
   /// When tasks that still run on the node are stopped and requeued. `nil`: never.
   package var endsAt: WallTime?
+  package var record: DrainRecord
+  /// Whether the drain belongs to a maintenance window, and ends with it.
+  package var isMaintenance: Bool
 
-  package init(endsAt: WallTime? = nil) { self.endsAt = endsAt }
+  package init(endsAt: WallTime? = nil, record: DrainRecord = DrainRecord(), isMaintenance: Bool = false) {
+    (self.endsAt, self.record, self.isMaintenance) = (endsAt, record, isMaintenance)
+  }
 }
 
-/// Tells a rack that a node is drained, or in service again.
+/// The origin of a drain or a maintenance window.
+package struct DrainRecord: Hashable, Sendable {
+  package var reason: String
+  package var author: String
+  package var time: WallTime
+
+  package init(reason: String = "", author: String = "", time: WallTime = .none) {
+    (self.reason, self.author, self.time) = (reason, author, time)
+  }
+
+  static func validate(reason: String) throws(Refusal) {
+    guard reason.utf8.count <= NodeHealth.problemMax,
+      reason.unicodeScalars.allSatisfy({ $0 == " " || $0.isPrintable })
+    else {
+      let hint = "use one line of at most \(NodeHealth.problemMax) bytes, without control characters"
+      throw Refusal(.invalid, field: "reason", "invalid reason \(reason.quoted)", hint: hint)
+    }
+  }
+}
+
+/// A period in which a node runs no tasks. Each machine follows it by its own clock.
+package struct MaintenanceWindow: Hashable, Sendable {
+  package var period: Range<WallTime>
+  package var record: DrainRecord
+
+  /// The most windows of a node. Each change journals all of them.
+  package static let countMax = 16
+
+  package init(period: Range<WallTime>, record: DrainRecord) { (self.period, self.record) = (period, record) }
+}
+
+/// An operator's change of the maintenance windows of nodes.
+package enum WindowChange: Hashable, Sendable {
+  /// Adds a window, or replaces the one with the same start.
+  case plan(start: WallTime, duration: TimeSpan, reason: String)
+  /// Removes the windows that include a time. `nil`: all.
+  case cancel(at: WallTime?)
+
+  func validate() throws(Refusal) {
+    guard case .plan(_, let duration, let reason) = self else { return }
+    try DrainRecord.validate(reason: reason)
+    guard duration < .seconds(1) || duration > Limits.timeLimit else { return }
+    let message = "a window of \(Quantity.text(duration)) is out of range"
+    throw Refusal(.invalid, field: "duration", message, hint: "use 1s to 3650d")
+  }
+}
+
+/// Tells a rack whether a node is drained, and its maintenance windows.
 package struct ServiceChange: Hashable, Sendable {
   package var node: NodeNumber
   package var isDrained: Bool
+  /// Sorted by start.
+  package var windows: [Range<WallTime>]
 
-  package init(node: NodeNumber, isDrained: Bool) {
-    self.node = node
-    self.isDrained = isDrained
+  package init(node: NodeNumber, isDrained: Bool, windows: [Range<WallTime>] = []) {
+    (self.node, self.isDrained, self.windows) = (node, isDrained, windows)
   }
 }

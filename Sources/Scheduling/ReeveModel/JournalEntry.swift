@@ -72,6 +72,8 @@ package enum JournalEntry: Hashable, Sendable {
   /// An operator took the node out of service, or put it back.
   case nodeDrained(NodeNumber, Drain)
   case nodeResumed(NodeNumber)
+  /// Replaces the maintenance windows of a node. They are sorted by start.
+  case windowsSet(NodeNumber, [MaintenanceWindow])
   /// Whether the node stays in its rack, even if its agent names another one.
   case nodeKept(NodeNumber, Bool)
   /// An operator removed the node. Its name may return as a new node.

@@ -130,6 +130,7 @@ package struct SnapshotNode: Hashable, Sendable {
   package var isReturning: Bool
   package var isForgotten: Bool
   package var drain: Drain?
+  package var windows: [MaintenanceWindow]
   /// Whether the node stays in its rack, even if its agent names another one.
   package var isKept: Bool
 
@@ -142,6 +143,7 @@ package struct SnapshotNode: Hashable, Sendable {
     isReturning: Bool,
     isForgotten: Bool,
     drain: Drain?,
+    windows: [MaintenanceWindow] = [],
     isKept: Bool
   ) {
     self.node = node
@@ -151,7 +153,7 @@ package struct SnapshotNode: Hashable, Sendable {
     self.movedBefore = movedBefore
     self.isReturning = isReturning
     self.isForgotten = isForgotten
-    self.drain = drain
+    (self.drain, self.windows) = (drain, windows)
     self.isKept = isKept
   }
 }

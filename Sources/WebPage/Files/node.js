@@ -1,10 +1,10 @@
 // The page of one node: its resources, its state and its running tasks.
 
-import { count, decimal, percent, size } from './amounts.js';
+import { count, decimal, fullDate, percent, size } from './amounts.js';
 import { draw, fact, h, link, named, pairs } from './dom.js';
 import { taken } from './figure.js';
 import { List } from './list.js';
-import { isAbsent, nodeState, problemOf } from './nodes.js';
+import { isAbsent, nodeState, problemOf, windowText, windowVerbs } from './nodes.js';
 import { orderButtons } from './orders.js';
 import { quoted } from './page.js';
 import { CursorRows } from './rows.js';
@@ -30,6 +30,8 @@ export default async function show(page, name) {
   await page.every(2, renew);
 }
 
+const origin = ({ author, createTime }) => `by ${author}, ${fullDate(createTime)}`;
+
 function drawNode(holder, node, renew) {
   const { data } = node;
   const { enforces, ...attributes } = node.attributes;
@@ -45,12 +47,14 @@ function drawNode(holder, node, renew) {
       'div.title',
       h('h1', named(node.name)),
       nodeState(node),
-      orderButtons([node.drained ? 'resume' : 'drain'], node, renew),
+      orderButtons([node.drained ? 'resume' : 'drain', ...windowVerbs([node])], node, renew),
     ),
     problemOf(node) && h('p.message', named(problemOf(node))),
     node.occupancy && h('div.figures', node.occupancy.resources.map(figureOf)),
     h(
       'dl',
+      node.drained && fact('Drained', named(`${node.drainRecord.reason || 'No reason'} (${origin(node.drainRecord)})`)),
+      node.windows.map((one) => fact('Maintenance', named(`${windowText(one)} (${origin(one.record)})`))),
       node.plannedFor && fact('Planned for', named(node.plannedFor)),
       usage && fact('Load', decimal(usage.load)),
       waits && fact('Tasks wait for', waits),

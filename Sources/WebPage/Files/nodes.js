@@ -1,7 +1,7 @@
 // The table of all nodes, or of those in one rack.
 
 import { isOperator } from './access.js';
-import { count, decimal, percent, reservedText, resourceNoun, resourceTitle } from './amounts.js';
+import { count, decimal, percent, reservedText, resourceNoun, resourceTitle, fullDate } from './amounts.js';
 import { draw, h, link, named } from './dom.js';
 import { meter } from './figure.js';
 import { List } from './list.js';
@@ -29,6 +29,9 @@ const silences = {
 // The resources of such a node are unknown, although the API reports none as free.
 export const isAbsent = ({ state }) => state === 'lost' || state === 'unknown';
 export const problemOf = ({ problem, state }) => problem || silences[state] || '';
+export const windowText = ({ startTime, endTime, record: { reason } }) =>
+  `${fullDate(startTime)} to ${fullDate(endTime)}${reason && `: ${reason}`}`;
+export const windowVerbs = (nodes) => ['planWindow', nodes.some(({ windows }) => windows.length) && 'cancelWindows'];
 export const fullness = ({ name, reserved, total }) => `${percent(reserved, total)} ${resourceNoun(name)}`;
 
 // The end of a sentence that starts with the rack's name. `null`: the rack works, or has no nodes.
@@ -52,6 +55,11 @@ function reservation(prefix, resource, width) {
   return [prefix + resourceTitle(resource), width, cell, (node) => amountOf(node, resource)?.reserved ?? -1];
 }
 
+function noticeOf(node) {
+  const maintenance = node.windows.length ? `Maintenance ${windowText(node.windows[0])}` : '';
+  return node.inMaintenance ? maintenance : problemOf(node) || node.drainRecord?.reason || maintenance;
+}
+
 const busyCpus = (node) => (isAbsent(node) || !node.usage ? -1 : node.usage.cpus);
 
 const columnsOf = (nodes) => [
@@ -65,7 +73,7 @@ const columnsOf = (nodes) => [
   reservation('++#', 'memory', '9.5em'),
   nodes.some(othersText) && ['++Other', 'minmax(4em, 1.2fr)', (node) => othersText(node) || '–', othersText],
   ['++#CPUs busy', '5.5em', (node) => (busyCpus(node) < 0 ? '–' : decimal(busyCpus(node))), busyCpus],
-  ['+Problem', 'minmax(4em, 2.5fr)', (node) => named(problemOf(node) || '–'), problemOf],
+  ['+Problem', 'minmax(4em, 2.5fr)', (node) => named(noticeOf(node) || '–'), noticeOf],
 ].filter(Boolean);
 
 function runningCell({ name, runningTaskCount: running }) {
@@ -74,7 +82,7 @@ function runningCell({ name, runningTaskCount: running }) {
 
 function actions(nodes, done) {
   const verbs = [nodes.some((node) => !node.drained) && 'drain', nodes.some((node) => node.drained) && 'resume'];
-  return orderButtons(verbs, nodes, done);
+  return orderButtons([...verbs, ...windowVerbs(nodes)], nodes, done);
 }
 
 export default async function show(page) {

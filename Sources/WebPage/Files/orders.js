@@ -67,6 +67,21 @@ const orders = {
       'The node gets no new tasks. ' +
       'Tasks with a checkpoint move to other nodes. All other tasks can finish.',
     did: 'drained',
+    ask: () => drainFields(false),
+  },
+  planWindow: {
+    label: 'Plan maintenance of',
+    method: 'DrainNodes',
+    consequence: 'Tasks that still run are requeued just before the start. Afterwards, the node resumes by itself.',
+    did: 'scheduled for maintenance',
+    ask: () => drainFields(true),
+  },
+  cancelWindows: {
+    label: 'Cancel maintenance of',
+    method: 'ResumeNodes',
+    consequence: 'All current and planned windows are removed.',
+    did: 'no longer scheduled for maintenance',
+    ask: () => ({ read: () => ({ cancelWindows: true }) }),
   },
   resume: {
     label: 'Resume',
@@ -98,7 +113,7 @@ function orderButton(verb, targets, done, isMain) {
     if (!(await confirmed([`${label} `, named(name), '?'], consequence, button, fields.element))) return;
     const request = jobId
       ? { selectors: targets.map(({ jobId, taskId }) => ({ jobId, taskId })), ...fields.read?.() }
-      : { nodes: targets.map(({ name }) => name) };
+      : { nodes: targets.map(({ name }) => name), ...fields.read?.() };
     try {
       const { changedCount } = await call(method, request);
       say(jobId ? `${name}: ${did} ${count(changedCount, 'task')}.` : `${name} ${did}.`);
@@ -132,6 +147,21 @@ function limitFields() {
     return (memoryBytes || seconds) && { memoryBytes, timeLimit: seconds && `${seconds}s` };
   };
   return { element: h('div.raise', memory.parts, time.parts), read: () => ({ change: change() }) };
+}
+
+function drainFields(isWindow) {
+  const input = (id, more) => h('input', { id, name: id, autocomplete: 'off', ...more });
+  const reason = input('reason');
+  const start = input('start', { type: 'datetime-local', required: true });
+  const length = input('length', { placeholder: '4h', required: true });
+  const seconds = () => parseSpan(length.value.trim());
+  length.oninput = () => length.setCustomValidity(seconds() > 0 ? '' : 'Write a number with a unit, such as 4h.');
+  const fields = Object.entries({ ...(isWindow && { Start: start, Length: length }), Reason: reason });
+  const period = () => isWindow && { startTime: new Date(start.value).toISOString(), duration: `${seconds()}s` };
+  return {
+    element: h('div.raise', fields.flatMap(([label, field]) => [h('label', { for: field.id }, label), field])),
+    read: () => ({ reason: reason.value.trim(), ...period() }),
+  };
 }
 
 function signalField() {

@@ -212,7 +212,7 @@ extension RackAssignment {
       term: generation.term,
       generation: generation,
       nodes: nodes.map { RegisteredNode(number: $0, name: "n-\($0)") },
-      drained: drained,
+      services: drained.map { ServiceChange(node: $0, isDrained: true) },
       placement: placement,
       nodeTimeout: nodeTimeout
     )

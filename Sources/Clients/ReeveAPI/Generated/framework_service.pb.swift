@@ -122,6 +122,10 @@ public nonisolated enum Reeve_Api_V1_InverseOfferReason: SwiftProtobuf.Enum, Swi
   /// Another role is below its guarantee. You can also end other tasks that free as much on one node.
   /// If you end none, the rack chooses again at the deadline. Its choice is announced with no time left.
   case reclaim // = 3
+
+  /// The node has a maintenance window. The deadline is its start, which can be weeks away.
+  /// Tasks are stopped earlier, so that their grace period ends by then.
+  case maintenance // = 4
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -134,6 +138,7 @@ public nonisolated enum Reeve_Api_V1_InverseOfferReason: SwiftProtobuf.Enum, Swi
     case 1: self = .drain
     case 2: self = .interruption
     case 3: self = .reclaim
+    case 4: self = .maintenance
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -144,6 +149,7 @@ public nonisolated enum Reeve_Api_V1_InverseOfferReason: SwiftProtobuf.Enum, Swi
     case .drain: return 1
     case .interruption: return 2
     case .reclaim: return 3
+    case .maintenance: return 4
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -154,6 +160,7 @@ public nonisolated enum Reeve_Api_V1_InverseOfferReason: SwiftProtobuf.Enum, Swi
     .drain,
     .interruption,
     .reclaim,
+    .maintenance,
   ]
 
 }
@@ -1171,7 +1178,7 @@ nonisolated extension Reeve_Api_V1_RescindReason: SwiftProtobuf._ProtoNameProvid
 }
 
 nonisolated extension Reeve_Api_V1_InverseOfferReason: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0INVERSE_OFFER_REASON_UNSPECIFIED\0\u{1}INVERSE_OFFER_REASON_DRAIN\0\u{1}INVERSE_OFFER_REASON_INTERRUPTION\0\u{1}INVERSE_OFFER_REASON_RECLAIM\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0INVERSE_OFFER_REASON_UNSPECIFIED\0\u{1}INVERSE_OFFER_REASON_DRAIN\0\u{1}INVERSE_OFFER_REASON_INTERRUPTION\0\u{1}INVERSE_OFFER_REASON_RECLAIM\0\u{1}INVERSE_OFFER_REASON_MAINTENANCE\0")
 }
 
 nonisolated extension Reeve_Api_V1_OpenSessionRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {

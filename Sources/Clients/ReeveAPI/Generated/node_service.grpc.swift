@@ -342,7 +342,8 @@ extension Reeve_Api_V1_NodeService {
         /// > 
         /// > Tasks with a checkpoint are saved and continue on another node at once. Other tasks can finish.
         /// > If one of the nodes doesn't exist, the call fails with NOT_FOUND and changes nothing.
-        /// > A repeated call replaces the deadline.
+        /// > A repeated call keeps the deadline and the reason, unless it has new ones.
+        /// > With `start_time`, the call plans a maintenance window instead. It replaces a window with the same start.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_DrainNodesRequest` message.
@@ -365,7 +366,7 @@ extension Reeve_Api_V1_NodeService {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Puts drained nodes back into service. You can safely repeat the call.
+        /// > Puts drained nodes back into service, and ends their current maintenance windows. You can safely repeat the call.
         /// > 
         /// > If one of the nodes doesn't exist, the call fails with NOT_FOUND and changes nothing.
         ///
@@ -714,7 +715,8 @@ extension Reeve_Api_V1_NodeService {
         /// > 
         /// > Tasks with a checkpoint are saved and continue on another node at once. Other tasks can finish.
         /// > If one of the nodes doesn't exist, the call fails with NOT_FOUND and changes nothing.
-        /// > A repeated call replaces the deadline.
+        /// > A repeated call keeps the deadline and the reason, unless it has new ones.
+        /// > With `start_time`, the call plans a maintenance window instead. It replaces a window with the same start.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_DrainNodesRequest` message.
@@ -748,7 +750,7 @@ extension Reeve_Api_V1_NodeService {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Puts drained nodes back into service. You can safely repeat the call.
+        /// > Puts drained nodes back into service, and ends their current maintenance windows. You can safely repeat the call.
         /// > 
         /// > If one of the nodes doesn't exist, the call fails with NOT_FOUND and changes nothing.
         ///
@@ -1118,7 +1120,8 @@ extension Reeve_Api_V1_NodeService.ClientProtocol {
     /// > 
     /// > Tasks with a checkpoint are saved and continue on another node at once. Other tasks can finish.
     /// > If one of the nodes doesn't exist, the call fails with NOT_FOUND and changes nothing.
-    /// > A repeated call replaces the deadline.
+    /// > A repeated call keeps the deadline and the reason, unless it has new ones.
+    /// > With `start_time`, the call plans a maintenance window instead. It replaces a window with the same start.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_Api_V1_DrainNodesRequest` message.
@@ -1147,7 +1150,7 @@ extension Reeve_Api_V1_NodeService.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Puts drained nodes back into service. You can safely repeat the call.
+    /// > Puts drained nodes back into service, and ends their current maintenance windows. You can safely repeat the call.
     /// > 
     /// > If one of the nodes doesn't exist, the call fails with NOT_FOUND and changes nothing.
     ///
@@ -1506,7 +1509,8 @@ extension Reeve_Api_V1_NodeService.ClientProtocol {
     /// > 
     /// > Tasks with a checkpoint are saved and continue on another node at once. Other tasks can finish.
     /// > If one of the nodes doesn't exist, the call fails with NOT_FOUND and changes nothing.
-    /// > A repeated call replaces the deadline.
+    /// > A repeated call keeps the deadline and the reason, unless it has new ones.
+    /// > With `start_time`, the call plans a maintenance window instead. It replaces a window with the same start.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -1539,7 +1543,7 @@ extension Reeve_Api_V1_NodeService.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Puts drained nodes back into service. You can safely repeat the call.
+    /// > Puts drained nodes back into service, and ends their current maintenance windows. You can safely repeat the call.
     /// > 
     /// > If one of the nodes doesn't exist, the call fails with NOT_FOUND and changes nothing.
     ///

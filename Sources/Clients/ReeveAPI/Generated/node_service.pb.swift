@@ -361,11 +361,107 @@ public nonisolated struct Reeve_Api_V1_Node: @unchecked Sendable {
   /// Clears the value of `occupancy`. Subsequent reads from it will return its default value.
   public mutating func clearOccupancy() {_uniqueStorage()._occupancy = nil}
 
+  /// The origin of the drain. Absent: the node isn't drained.
+  public var drainRecord: Reeve_Api_V1_DrainRecord {
+    get {_storage._drainRecord ?? Reeve_Api_V1_DrainRecord()}
+    set {_uniqueStorage()._drainRecord = newValue}
+  }
+  /// Returns true if `drainRecord` has been explicitly set.
+  public var hasDrainRecord: Bool {_storage._drainRecord != nil}
+  /// Clears the value of `drainRecord`. Subsequent reads from it will return its default value.
+  public mutating func clearDrainRecord() {_uniqueStorage()._drainRecord = nil}
+
+  /// The maintenance windows that haven't ended, the earliest first.
+  public var windows: [Reeve_Api_V1_MaintenanceWindow] {
+    get {_storage._windows}
+    set {_uniqueStorage()._windows = newValue}
+  }
+
+  /// Whether the first of `windows` has begun.
+  public var inMaintenance: Bool {
+    get {_storage._inMaintenance}
+    set {_uniqueStorage()._inMaintenance = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The origin of a drain or a maintenance window.
+public nonisolated struct Reeve_Api_V1_DrainRecord: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The reason, as one line for people. Empty: none was given.
+  public var reason: String = String()
+
+  /// The user that gave the command, or the part of Reeve that did.
+  public var author: String = String()
+
+  /// When the command was given.
+  public var createTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_createTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_createTime = newValue}
+  }
+  /// Returns true if `createTime` has been explicitly set.
+  public var hasCreateTime: Bool {self._createTime != nil}
+  /// Clears the value of `createTime`. Subsequent reads from it will return its default value.
+  public mutating func clearCreateTime() {self._createTime = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _createTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+/// A period in which a node runs no tasks.
+public nonisolated struct Reeve_Api_V1_MaintenanceWindow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// When the grace period of the last task ends.
+  public var startTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_startTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_startTime = newValue}
+  }
+  /// Returns true if `startTime` has been explicitly set.
+  public var hasStartTime: Bool {self._startTime != nil}
+  /// Clears the value of `startTime`. Subsequent reads from it will return its default value.
+  public mutating func clearStartTime() {self._startTime = nil}
+
+  /// When the node resumes, if its health check passes.
+  public var endTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_endTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_endTime = newValue}
+  }
+  /// Returns true if `endTime` has been explicitly set.
+  public var hasEndTime: Bool {self._endTime != nil}
+  /// Clears the value of `endTime`. Subsequent reads from it will return its default value.
+  public mutating func clearEndTime() {self._endTime = nil}
+
+  /// The origin of the window.
+  public var record: Reeve_Api_V1_DrainRecord {
+    get {_record ?? Reeve_Api_V1_DrainRecord()}
+    set {_record = newValue}
+  }
+  /// Returns true if `record` has been explicitly set.
+  public var hasRecord: Bool {self._record != nil}
+  /// Clears the value of `record`. Subsequent reads from it will return its default value.
+  public mutating func clearRecord() {self._record = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _startTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _endTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _record: Reeve_Api_V1_DrainRecord? = nil
 }
 
 /// The running tasks of one framework and one user on a node.
@@ -673,7 +769,7 @@ public nonisolated struct Reeve_Api_V1_DrainNodesRequest: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Required. The names of the nodes.
+  /// The names of the nodes. Set exactly one of `nodes`, `racks` and `all`.
   public var nodes: [String] = []
 
   /// Tasks that still run after this time are stopped and requeued, which doesn't use up a retry.
@@ -687,11 +783,42 @@ public nonisolated struct Reeve_Api_V1_DrainNodesRequest: Sendable {
   /// Clears the value of `deadline`. Subsequent reads from it will return its default value.
   public mutating func clearDeadline() {self._deadline = nil}
 
+  /// Selects the present nodes of these racks.
+  public var racks: [String] = []
+
+  /// Selects all present nodes.
+  public var all: Bool = false
+
+  /// One line of at most 200 bytes, which all users can see.
+  public var reason: String = String()
+
+  /// The start of a maintenance window, within the next 3,650 days. It needs `duration`, and excludes `deadline`.
+  public var startTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_startTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_startTime = newValue}
+  }
+  /// Returns true if `startTime` has been explicitly set.
+  public var hasStartTime: Bool {self._startTime != nil}
+  /// Clears the value of `startTime`. Subsequent reads from it will return its default value.
+  public mutating func clearStartTime() {self._startTime = nil}
+
+  /// The length of the window, from 1 second to 3,650 days.
+  public var duration: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_duration ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_duration = newValue}
+  }
+  /// Returns true if `duration` has been explicitly set.
+  public var hasDuration: Bool {self._duration != nil}
+  /// Clears the value of `duration`. Subsequent reads from it will return its default value.
+  public mutating func clearDuration() {self._duration = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _deadline: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _startTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _duration: SwiftProtobuf.Google_Protobuf_Duration? = nil
 }
 
 /// The result of `DrainNodes`.
@@ -702,6 +829,9 @@ public nonisolated struct Reeve_Api_V1_DrainNodesResponse: Sendable {
 
   /// The number of tasks that still ran on the nodes.
   public var runningTaskCount: Int64 = 0
+
+  /// The names of the selected nodes.
+  public var nodes: [String] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -714,12 +844,33 @@ public nonisolated struct Reeve_Api_V1_ResumeNodesRequest: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Required. The names of the nodes.
+  /// The names of the nodes. Set exactly one of `nodes`, `racks` and `all`.
   public var nodes: [String] = []
+
+  /// Selects the present nodes of these racks.
+  public var racks: [String] = []
+
+  /// Selects all present nodes.
+  public var all: Bool = false
+
+  /// If true, the call removes current and planned maintenance windows. Other drains stay.
+  public var cancelWindows: Bool = false
+
+  /// Limits `cancel_windows` to the windows that include this time. If none does, the call fails with NOT_FOUND.
+  public var windowTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_windowTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_windowTime = newValue}
+  }
+  /// Returns true if `windowTime` has been explicitly set.
+  public var hasWindowTime: Bool {self._windowTime != nil}
+  /// Clears the value of `windowTime`. Subsequent reads from it will return its default value.
+  public mutating func clearWindowTime() {self._windowTime = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+
+  fileprivate var _windowTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 /// The result of `ResumeNodes`.
@@ -728,8 +879,11 @@ public nonisolated struct Reeve_Api_V1_ResumeNodesResponse: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// The number of nodes that were drained before the call.
+  /// The number of nodes that were drained before the call. With `cancel_windows`, those that lost a window.
   public var resumedCount: Int32 = 0
+
+  /// The names of the selected nodes.
+  public var nodes: [String] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1038,7 +1192,7 @@ nonisolated extension Reeve_Api_V1_DataState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Node"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}rack\0\u{1}state\0\u{1}problem\0\u{1}drained\0\u{3}drain_deadline_time\0\u{3}running_task_count\0\u{1}total\0\u{1}free\0\u{1}attributes\0\u{1}address\0\u{1}usage\0\u{1}data\0\u{3}custom_resources\0\u{3}free_custom_resources\0\u{3}free_gpus\0\u{1}loads\0\u{3}planned_for\0\u{2}p\u{1}occupancy\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}rack\0\u{1}state\0\u{1}problem\0\u{1}drained\0\u{3}drain_deadline_time\0\u{3}running_task_count\0\u{1}total\0\u{1}free\0\u{1}attributes\0\u{1}address\0\u{1}usage\0\u{1}data\0\u{3}custom_resources\0\u{3}free_custom_resources\0\u{3}free_gpus\0\u{1}loads\0\u{3}planned_for\0\u{2}p\u{1}occupancy\0\u{4}(drain_record\0\u{1}windows\0\u{3}in_maintenance\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -1060,6 +1214,9 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
     var _loads: [Reeve_Api_V1_NodeLoad] = []
     var _plannedFor: String = String()
     var _occupancy: Reeve_Api_V1_Occupancy? = nil
+    var _drainRecord: Reeve_Api_V1_DrainRecord? = nil
+    var _windows: [Reeve_Api_V1_MaintenanceWindow] = []
+    var _inMaintenance: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1089,6 +1246,9 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
       _loads = source._loads
       _plannedFor = source._plannedFor
       _occupancy = source._occupancy
+      _drainRecord = source._drainRecord
+      _windows = source._windows
+      _inMaintenance = source._inMaintenance
     }
   }
 
@@ -1126,6 +1286,9 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
         case 17: try { try decoder.decodeRepeatedMessageField(value: &_storage._loads) }()
         case 18: try { try decoder.decodeSingularStringField(value: &_storage._plannedFor) }()
         case 130: try { try decoder.decodeSingularMessageField(value: &_storage._occupancy) }()
+        case 170: try { try decoder.decodeSingularMessageField(value: &_storage._drainRecord) }()
+        case 171: try { try decoder.decodeRepeatedMessageField(value: &_storage._windows) }()
+        case 172: try { try decoder.decodeSingularBoolField(value: &_storage._inMaintenance) }()
         default: break
         }
       }
@@ -1195,6 +1358,15 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._occupancy {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 130)
       } }()
+      try { if let v = _storage._drainRecord {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 170)
+      } }()
+      if !_storage._windows.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._windows, fieldNumber: 171)
+      }
+      if _storage._inMaintenance != false {
+        try visitor.visitSingularBoolField(value: _storage._inMaintenance, fieldNumber: 172)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1223,10 +1395,101 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._loads != rhs_storage._loads {return false}
         if _storage._plannedFor != rhs_storage._plannedFor {return false}
         if _storage._occupancy != rhs_storage._occupancy {return false}
+        if _storage._drainRecord != rhs_storage._drainRecord {return false}
+        if _storage._windows != rhs_storage._windows {return false}
+        if _storage._inMaintenance != rhs_storage._inMaintenance {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_DrainRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".DrainRecord"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reason\0\u{1}author\0\u{3}create_time\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.author) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._createTime) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.reason.isEmpty {
+      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 1)
+    }
+    if !self.author.isEmpty {
+      try visitor.visitSingularStringField(value: self.author, fieldNumber: 2)
+    }
+    try { if let v = self._createTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_DrainRecord, rhs: Reeve_Api_V1_DrainRecord) -> Bool {
+    if lhs.reason != rhs.reason {return false}
+    if lhs.author != rhs.author {return false}
+    if lhs._createTime != rhs._createTime {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_MaintenanceWindow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".MaintenanceWindow"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}start_time\0\u{3}end_time\0\u{1}record\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._startTime) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._endTime) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._record) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._startTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._endTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._record {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_MaintenanceWindow, rhs: Reeve_Api_V1_MaintenanceWindow) -> Bool {
+    if lhs._startTime != rhs._startTime {return false}
+    if lhs._endTime != rhs._endTime {return false}
+    if lhs._record != rhs._record {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1747,7 +2010,7 @@ nonisolated extension Reeve_Api_V1_ListImagesResponse: SwiftProtobuf.Message, Sw
 
 nonisolated extension Reeve_Api_V1_DrainNodesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".DrainNodesRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}nodes\0\u{1}deadline\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}nodes\0\u{1}deadline\0\u{2}h\u{2}racks\0\u{1}all\0\u{1}reason\0\u{3}start_time\0\u{1}duration\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1757,6 +2020,11 @@ nonisolated extension Reeve_Api_V1_DrainNodesRequest: SwiftProtobuf.Message, Swi
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedStringField(value: &self.nodes) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._deadline) }()
+      case 170: try { try decoder.decodeRepeatedStringField(value: &self.racks) }()
+      case 171: try { try decoder.decodeSingularBoolField(value: &self.all) }()
+      case 172: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      case 173: try { try decoder.decodeSingularMessageField(value: &self._startTime) }()
+      case 174: try { try decoder.decodeSingularMessageField(value: &self._duration) }()
       default: break
       }
     }
@@ -1773,12 +2041,32 @@ nonisolated extension Reeve_Api_V1_DrainNodesRequest: SwiftProtobuf.Message, Swi
     try { if let v = self._deadline {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
+    if !self.racks.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.racks, fieldNumber: 170)
+    }
+    if self.all != false {
+      try visitor.visitSingularBoolField(value: self.all, fieldNumber: 171)
+    }
+    if !self.reason.isEmpty {
+      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 172)
+    }
+    try { if let v = self._startTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 173)
+    } }()
+    try { if let v = self._duration {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 174)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_DrainNodesRequest, rhs: Reeve_Api_V1_DrainNodesRequest) -> Bool {
     if lhs.nodes != rhs.nodes {return false}
     if lhs._deadline != rhs._deadline {return false}
+    if lhs.racks != rhs.racks {return false}
+    if lhs.all != rhs.all {return false}
+    if lhs.reason != rhs.reason {return false}
+    if lhs._startTime != rhs._startTime {return false}
+    if lhs._duration != rhs._duration {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1786,7 +2074,7 @@ nonisolated extension Reeve_Api_V1_DrainNodesRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Reeve_Api_V1_DrainNodesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".DrainNodesResponse"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}running_task_count\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}running_task_count\0\u{2}i\u{2}nodes\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1795,6 +2083,7 @@ nonisolated extension Reeve_Api_V1_DrainNodesResponse: SwiftProtobuf.Message, Sw
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularInt64Field(value: &self.runningTaskCount) }()
+      case 170: try { try decoder.decodeRepeatedStringField(value: &self.nodes) }()
       default: break
       }
     }
@@ -1804,11 +2093,15 @@ nonisolated extension Reeve_Api_V1_DrainNodesResponse: SwiftProtobuf.Message, Sw
     if self.runningTaskCount != 0 {
       try visitor.visitSingularInt64Field(value: self.runningTaskCount, fieldNumber: 1)
     }
+    if !self.nodes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.nodes, fieldNumber: 170)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_DrainNodesResponse, rhs: Reeve_Api_V1_DrainNodesResponse) -> Bool {
     if lhs.runningTaskCount != rhs.runningTaskCount {return false}
+    if lhs.nodes != rhs.nodes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1816,7 +2109,7 @@ nonisolated extension Reeve_Api_V1_DrainNodesResponse: SwiftProtobuf.Message, Sw
 
 nonisolated extension Reeve_Api_V1_ResumeNodesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ResumeNodesRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}nodes\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}nodes\0\u{2}i\u{2}racks\0\u{1}all\0\u{3}cancel_windows\0\u{3}window_time\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1825,20 +2118,44 @@ nonisolated extension Reeve_Api_V1_ResumeNodesRequest: SwiftProtobuf.Message, Sw
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedStringField(value: &self.nodes) }()
+      case 170: try { try decoder.decodeRepeatedStringField(value: &self.racks) }()
+      case 171: try { try decoder.decodeSingularBoolField(value: &self.all) }()
+      case 172: try { try decoder.decodeSingularBoolField(value: &self.cancelWindows) }()
+      case 173: try { try decoder.decodeSingularMessageField(value: &self._windowTime) }()
       default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.nodes.isEmpty {
       try visitor.visitRepeatedStringField(value: self.nodes, fieldNumber: 1)
     }
+    if !self.racks.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.racks, fieldNumber: 170)
+    }
+    if self.all != false {
+      try visitor.visitSingularBoolField(value: self.all, fieldNumber: 171)
+    }
+    if self.cancelWindows != false {
+      try visitor.visitSingularBoolField(value: self.cancelWindows, fieldNumber: 172)
+    }
+    try { if let v = self._windowTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 173)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_ResumeNodesRequest, rhs: Reeve_Api_V1_ResumeNodesRequest) -> Bool {
     if lhs.nodes != rhs.nodes {return false}
+    if lhs.racks != rhs.racks {return false}
+    if lhs.all != rhs.all {return false}
+    if lhs.cancelWindows != rhs.cancelWindows {return false}
+    if lhs._windowTime != rhs._windowTime {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1846,7 +2163,7 @@ nonisolated extension Reeve_Api_V1_ResumeNodesRequest: SwiftProtobuf.Message, Sw
 
 nonisolated extension Reeve_Api_V1_ResumeNodesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ResumeNodesResponse"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}resumed_count\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}resumed_count\0\u{2}i\u{2}nodes\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1855,6 +2172,7 @@ nonisolated extension Reeve_Api_V1_ResumeNodesResponse: SwiftProtobuf.Message, S
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularInt32Field(value: &self.resumedCount) }()
+      case 170: try { try decoder.decodeRepeatedStringField(value: &self.nodes) }()
       default: break
       }
     }
@@ -1864,11 +2182,15 @@ nonisolated extension Reeve_Api_V1_ResumeNodesResponse: SwiftProtobuf.Message, S
     if self.resumedCount != 0 {
       try visitor.visitSingularInt32Field(value: self.resumedCount, fieldNumber: 1)
     }
+    if !self.nodes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.nodes, fieldNumber: 170)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_ResumeNodesResponse, rhs: Reeve_Api_V1_ResumeNodesResponse) -> Bool {
     if lhs.resumedCount != rhs.resumedCount {return false}
+    if lhs.nodes != rhs.nodes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -357,7 +357,7 @@ struct TaskOptions: ParsableArguments {
   private static func cpuMillis(_ text: String) throws -> Int64 { try Quantity.cpuMillis(text, field: "") }
   private static func bytes(_ text: String) throws -> Int64 { try Quantity.bytes(text, field: "") }
   static func span(_ text: String) throws -> TimeSpan { try Quantity.duration(text, field: "") }
-  private static func begin(_ text: String) throws -> WallTime { try BeginTime.parse(text, field: "") }
+  static func begin(_ text: String) throws -> WallTime { try BeginTime.parse(text, field: "") }
 }
 
 extension NodeLossChoice: ExpressibleByArgument {

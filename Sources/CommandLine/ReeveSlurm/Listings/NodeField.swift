@@ -99,7 +99,10 @@ struct NodeField: Sendable {
     Self("STATE t StateCompact", .text { $0.slurmState.short }),
     Self("STATE T StateLong", .text { $0.slurmState.long }),
     Self("STATECOMPLETE StateComplete", .text { $0.slurmState.flags }),
-    Self("REASON E Reason", .text { $0.problem.nonEmpty ?? ($0.drained ? "drained" : "none") }),
+    Self(
+      "REASON E Reason",
+      .text { $0.drainRecord.reason.nonEmpty ?? $0.problem.nonEmpty ?? ($0.drained ? "drained" : "none") }
+    ),
     Self("GRES G Gres", .text { $0.genericResources($0.customResources) }),
     Self(
       "GRES_USED GresUsed",
@@ -120,7 +123,11 @@ struct NodeField: Sendable {
     Self("JOB_SIZE s Size", .constant("1-infinite")), Self("ROOT r Root", .constant("no")),
     Self("OVERSUBSCRIBE h OverSubscribe", .constant("NO")), Self("GROUPS g Groups", .constant("all")),
     Self("WEIGHT w Weight", .constant("1")), Self("CLUSTER V Cluster", .constant(SlurmVariable.clusterName)),
-    Self("USER u User", .constant("Unknown")), Self("TIMESTAMP H TimeStamp", .constant("Unknown")),
+    Self("USER u User", .text { $0.drainRecord.author.nonEmpty ?? "Unknown" }),
+    Self(
+      "TIMESTAMP H TimeStamp",
+      .text { (try? SlurmStyle(.scontrol))?.time($0.drainRecord.createTime.seconds * 1_000_000) ?? "Unknown" }
+    ),
   ]
 }
 
@@ -132,6 +139,7 @@ extension Reeve_Api_V1_Node {
     let (short, long) =
       usedCPUs == 0 ? ("idle", "idle") : usedCPUs < cpus ? ("mix", "mixed") : ("alloc", "allocated")
     return switch state {
+    case _ where inMaintenance: ("maint", "maint", long + "+drain+maintenance")
     case .up: (short, long, long)
     case .lost: ("down*", "down*", "down+not_responding")
     case .suspect, .unknown: (short + "*", long + "*", long + "+not_responding")

@@ -4,6 +4,7 @@ import ReeveClient
 import ReeveConsole
 import ReeveJobFile
 import ReeveModel
+import SwiftProtobuf
 
 /// Shows jobs, nodes and settings, and passes changes on.
 enum Scontrol: SlurmCommand {
@@ -15,6 +16,7 @@ enum Scontrol: SlurmCommand {
 
   private static let entities = [
     "config", "hostlist", "hostlistsorted", "hostnames", "jobs", "jobid", "nodes", "partitions",
+    "reservations",
   ]
   private static let verbs = ["show", "ping", "version"] + ScontrolChange.verbs
   static let usage = "[OPTIONS] \(verbs.joined(separator: "|")) ..."
@@ -57,6 +59,7 @@ enum Scontrol: SlurmCommand {
       StandardOutput.line(HostList.compress(keys.sorted { $0 < $1 }.map { $0.2 }))
     case "nodes": try await showNodes(name, in: cluster.client(), write)
     case "partitions": try showPartitions(name, of: await PartitionNodes.all(in: cluster.client()), write)
+    case "reservations": try await showReservations(name, in: cluster.client(), write)
     default: try await showJobs(name, in: cluster.client(), write)
     }
   }
@@ -135,13 +138,14 @@ enum Scontrol: SlurmCommand {
     let lines = try [
       "AvailableFeatures={f}", "ActiveFeatures={b}", "Gres={G}", "NodeAddr={o} NodeHostName={n}",
       "RealMemory={m} AllocMem={AllocMem} FreeMem={e} Sockets={X} Boards=1",
-      "CfgTRES=cpu={c},mem={m}M,billing={c}",
+      "CfgTRES=cpu={c},mem={m}M,billing={c}", "Reason={E} [{u}@{H}]",
     ].map { try template($0, NodeField.init(named:)) }
     for name in try list.map({ try HostList.expand($0) }) ?? byName.keys.sorted() {
       guard let node = byName[name] else { throw SlurmError(verbatim: "Node \(name) not found") }
       let line = PartitionNodes(partition: "", nodes: [node])
       let own = partitions.filter { $0.nodes.contains(name) }.map(\.name)
-      let texts = lines.map { parts in parts.map { $0.text + ($0.field?.text(of: line) ?? "") }.joined()
+      let texts = lines.dropLast(node.state == .up ? 1 : 0).map { parts in
+        parts.map { $0.text + ($0.field?.text(of: line) ?? "") }.joined()
       }
       write(
         [
@@ -151,6 +155,31 @@ enum Scontrol: SlurmCommand {
           "Partitions=\(own.joined(separator: ","))",
         ] + texts
       )
+    }
+  }
+
+  /// Shows the maintenance windows. The nodes of one command share a reservation.
+  private static func showReservations(_ name: String?, in client: ClusterClient, _ write: ([String]) -> Void)
+    async throws
+  {
+    var nodes: [Reeve_Api_V1_MaintenanceWindow: [String]] = [:]
+    for node in try await client.nodes() {
+      for window in node.windows where name == nil || name == "maint_\(window.startTime.seconds)" {
+        nodes[window, default: []].append(node.name)
+      }
+    }
+    if nodes.isEmpty, let name { throw SlurmError(verbatim: "Reservation \(name) not found") }
+    if nodes.isEmpty { StandardOutput.line("No reservations in the system") }
+    let style = try SlurmStyle(.scontrol)
+    for (window, names) in nodes.sorted(by: { $0.key.startTime.seconds < $1.key.startTime.seconds }) {
+      let (start, end) = (window.startTime.seconds * 1_000_000, window.endTime.seconds * 1_000_000)
+      write([
+        "ReservationName=maint_\(window.startTime.seconds) StartTime=\(style.time(start)) "
+          + "EndTime=\(style.time(end)) Duration=\(style.duration(end - start))",
+        "Nodes=\(HostList.compress(names)) NodeCnt=\(names.count) Flags=MAINT,SPEC_NODES",
+        "Users=\(window.record.author) State=\(start <= style.now ? "ACTIVE" : "INACTIVE")",
+        "Comment=\(window.record.reason)",
+      ])
     }
   }
 

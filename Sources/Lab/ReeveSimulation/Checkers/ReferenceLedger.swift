@@ -182,7 +182,8 @@ struct ReferenceLedger: Sendable {
     case .frameworkSubscribed(let framework):
       guard frameworkJobs.insert(framework.jobID).inserted else { return }
       add(framework.openJob(before: TaskNumber(UInt64(tasks.count)), TemplateNumber(0)))
-    case .nodeMarked, .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted, .filesRecorded,
+    case .nodeMarked, .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .windowsSet, .filesDeleted,
+      .filesRecorded,
       .sharesPinned,
       .jobsArchived,
       .jobUnarchived, .jobsForgotten, .nodeKept,

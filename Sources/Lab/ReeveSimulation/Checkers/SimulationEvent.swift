@@ -161,7 +161,8 @@ extension InvariantChecks {
       let urgencies = ledger.urgencies
       if !ledger.tasksAtLimit.isEmpty { tally[.passedLimitedUser] += 1 }
       tally[.inherited] += tasks.count { urgencies[$0.index - 1] > ledger.tasks[$0.index - 1].priority }
-    case .termBegan, .started, .nodePlaced, .nodeMarked, .nodeResumed, .filesDeleted, .filesRecorded,
+    case .termBegan, .started, .nodePlaced, .nodeMarked, .nodeResumed, .windowsSet, .filesDeleted,
+      .filesRecorded,
       .sharesPinned,
       .nodeKept,
       .nodeForgotten,

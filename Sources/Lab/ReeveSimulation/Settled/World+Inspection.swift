@@ -115,7 +115,7 @@ extension World {
         observe(.assignedWithoutReservations(first: first))
       case .calledOff, .endOrdered, .held, .prioritySet, .resized, .roundBegan, .policySet, .roleSet,
         .limitChanged,
-        .nodeDrained, .nodeResumed, .filesDeleted,
+        .nodeDrained, .nodeResumed, .windowsSet, .filesDeleted,
         .nodePlaced, .rackGranted:
         noteCommand()
       case .ended(let ends), .retried(let ends):

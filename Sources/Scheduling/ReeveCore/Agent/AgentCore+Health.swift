@@ -4,6 +4,7 @@ import ReeveModel
 extension AgentCore {
   mutating func checked(_ check: HealthCheck, _ problem: String?) {
     if record.recordCheck(check, problem: problem, settings) { healthChanged() }
+    if check == .probe, !record.maintenance.hasBegun { checked(.maintenance, nil) }
   }
 
   /// Reports the health. If the node is unhealthy, waiting launches return to the rack.

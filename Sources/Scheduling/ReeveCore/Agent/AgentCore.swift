@@ -128,6 +128,7 @@ package struct AgentCore: Core {
   }
 
   package mutating func decide(at now: Now, into effects: inout [AgentEffect]) {
+    followMaintenance(at: now, into: &effects)
     for name in queue.takeOverdue(at: now.boot) { outbox.refuse(name) }
     startWaiting(at: now)
     if !files.staging.isEmpty || !files.pacer.isEmpty { fetchInputs(at: now) }
@@ -160,7 +161,7 @@ package struct AgentCore: Core {
       attempts.nextDeadline, checkpoints.nextDeadline, queue.nextDeadline, record.interruption?.nextDeadline,
       rack.isSynchronized ? reportDue : nil, identity.timeLeft?.nextDeadline,
       files.staging.nextDeadline, files.pacer.nextDeadline(staged: files.staging.inputCounts),
-      files.writes?.nextDeadline,
+      files.writes?.nextDeadline, record.maintenance.nextDeadline,
     ].compactMap(\.self).min()
   }
 
@@ -220,6 +221,7 @@ extension AgentCore {
       obeyed: rack.obeyed,
       health: health
     )
+    registration.knowsWindows = !record.maintenance.windows.isEmpty
     registration.writes = files.writes?.record.writes
     omitWithdrawn(from: &registration)
     effects.append(.state(session, registration))
@@ -243,6 +245,7 @@ extension AgentCore {
   }
 
   private mutating func apply(_ commands: NodeCommands, at now: Now) {
+    if let windows = commands.windows { record.maintenance.windows = windows }
     if !commands.data.isEmpty { apply(commands.data, at: now) }
     if commands.recordedPowerCut != .none { acknowledgePowerCut(commands.recordedPowerCut) }
     for template in commands.launches.newTemplates { rack.add(template) }
@@ -295,6 +298,8 @@ extension AgentCore {
 
   private mutating func start(_ spawn: consuming AgentEffect.Spawn, at now: Now) {
     let sharedTemplate = spawn.shared
+    guard record.maintenance.windows.isEmpty || record.maintenance.admits(sharedTemplate.template, at: now)
+    else { return outbox.refuse(TaskAttempt(attempt: spawn.attempt, task: spawn.task)) }
     spawn.units = attempts.hold(
       spawn.attempt,
       AttemptTable.Attempt(
@@ -317,7 +322,7 @@ extension AgentCore {
   }
 
   /// Stops an attempt. A launch that hasn't started is returned to the rack instead.
-  private mutating func kill(_ command: KillCommand, at now: Now) {
+  mutating func kill(_ command: KillCommand, at now: Now) {
     if !handBack(command.attempt, at: now) { turn.kills.append(command) }
   }
 

@@ -16,9 +16,11 @@ package enum HealthCheck: UInt8, Sendable, CaseIterable {
   case powerCut
   /// The attempts that ended under an earlier agent have had their epilog.
   case earlierEpilogs
+  /// The node is in no maintenance window, and its probe has run since the last one.
+  case maintenance
 
   /// A single result is reliable.
-  var isCertain: Bool { self == .supervisor || self == .powerCut || self == .hook || self == .earlierEpilogs }
+  var isCertain: Bool { self != .directory && self != .disk && self != .probe }
 }
 
 /// Derives the health of a node from its checks.
@@ -31,6 +33,7 @@ package struct HealthTracker: Sendable {
   private var healthFromChecks = NodeHealth.healthy
   /// Set while the machine is about to be taken away. The checks don't matter then.
   var interruption: InterruptionSchedule?
+  var maintenance = MaintenanceSchedule()
 
   package var health: NodeHealth { interruption?.health ?? healthFromChecks }
 
@@ -46,6 +49,14 @@ package struct HealthTracker: Sendable {
   package init() {}
 
   func isFailing(_ check: HealthCheck) -> Bool { streaks[Int(check.rawValue)].isFailing }
+
+  /// Lets the next failure of the probe count at once.
+  /// - Returns: whether the node has a probe.
+  mutating func doubtProbe() -> Bool {
+    let index = Int(HealthCheck.probe.rawValue)
+    streaks[index].hasEverPassed = false
+    return streaks[index].passes + streaks[index].failures > 0
+  }
 
   /// Notes the result of a check, as one line. `nil`: it has passed.
   /// - Returns: whether the health of the node has changed.

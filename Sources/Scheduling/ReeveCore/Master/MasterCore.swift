@@ -178,7 +178,7 @@ package struct MasterCore: Core {
     answerPendingNodeLookups(at: now, into: &effects)
     balanceRacks(at: now, into: &effects)
     balanceNodes(into: &effects)
-    evict(at: now)
+    followDrains(at: now, into: &effects)
     forgetInterruptedNodes(at: now, into: &effects)
     removeExpiredFrameworks(at: now, into: &effects)
     reviewAbsentNodes(at: now.boot)
@@ -206,7 +206,8 @@ package struct MasterCore: Core {
       subscriptions.nextDeadline, backlogDeadline, acknowledgeDeadline, queue.backoffs.nextDeadline,
       queue.beginTimes.nextDeadline, (nextReassignment?.due).map(leadership.clock.step), frameworkDeadline,
       allocator.nextDeadline, queue.powerCuts.nextDeadline, cluster.archive.nextDeadline,
-      membership.nextEviction, membership.nextLookupDeadline, data.nextDeadline,
+      membership.nextEviction, membership.windows.nextDeadline, membership.nextLookupDeadline,
+      data.nextDeadline,
       membership.scaler.nextDeadline,
     ]
     var earliest: Instant?
@@ -226,7 +227,7 @@ package struct MasterCore: Core {
     cluster.apply(entry, queued: &queue.pending)
     noteUrgency(entry)
     cluster.archive.needsReview = true
-    frameworks.evictions.recordEntry(entry, drains: cluster.state.registry.drains)
+    frameworks.evictions.recordEntry(entry, in: cluster.state.registry)
     effects.append(.record(entry))
   }
 

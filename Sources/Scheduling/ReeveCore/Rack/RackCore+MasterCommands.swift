@@ -15,7 +15,7 @@ extension RackCore {
     nodes.constraints.rename(rack: assignment.name)
     for node in assignment.removed { expel(node, into: &effects) }
     for node in nodes.expect(assignment.nodes, at: now) { disown(node) }
-    nodes.drain(assignment.drained)
+    for change in nodes.changes(to: assignment.services) { serve(change) }
     nodes.rule = assignment.placement
     if previousGeneration != assignment.generation {
       requireRegistrations(hadRack: previousGeneration != nil, at: now, into: &effects)
@@ -254,11 +254,20 @@ extension RackCore {
   /// Drains a node or returns it to service. A drained node returns its unstarted launches and keeps its
   /// running attempts.
   private mutating func apply(_ change: ServiceChange) {
-    nodes.serve(change)
+    serve(change)
     guard change.isDrained, let node = nodes.index(of: change.node) else { return }
     if nodes[node].health.requestsDrain, nodes[node].isConnected { outbox.confirmDrain(on: node) }
     dropReservations(on: node)
     takeBackUnstarted(on: node)
+  }
+
+  private mutating func serve(_ change: ServiceChange) {
+    if let node = nodes.index(of: change.node), nodes[node].isConnected,
+      nodes.windows(of: node) != change.windows
+    {
+      outbox.send(windows: change.windows, on: node)
+    }
+    nodes.serve(change)
   }
 
   /// Recalls the launches that haven't started on a node.

@@ -51,6 +51,8 @@ extension RackCore {
     for reportedAttempt in registration.running { reconcile(reportedAttempt, on: node, at: now) }
     for end in registration.ends { receive(end, from: node, at: now) }
     repeatKills(on: node)
+    let windows = nodes.windows(of: node)
+    if registration.knowsWindows || !windows.isEmpty { outbox.send(windows: windows, on: node) }
     for reportedAttempt in registration.running {
       for control in attempts.takeControls(of: reportedAttempt.start.attempt) {
         outbox.send(control, on: node)
@@ -151,16 +153,17 @@ extension RackCore {
     else { return }
     let wasAhead = !nodes.rooms[node].free.isNonNegative
     let wasKillRequested = attempts[index].kill != .none
-    takeBack(index)
+    // Only the master knows which tasks end before a maintenance window.
+    takeBack(index, toMaster: !wasAhead && !nodes.windows(of: node).isEmpty)
     guard !wasKillRequested else { return }
     if wasAhead { nodes.wasTooSlow(node) } else { nodes.pause(node, until: now + settings.refusalPause) }
   }
 
   /// Returns a launch that didn't start to the backlog. Members and stopped launches return to the master.
-  private mutating func takeBack(_ index: Int) {
+  private mutating func takeBack(_ index: Int, toMaster: Bool = false) {
     let row = attempts[index]
     free(index)
-    guard row.kill == .none, row.taskNodes == 1 else { return forget(index, returned: true) }
+    guard row.kill == .none, row.taskNodes == 1, !toMaster else { return forget(index, returned: true) }
     locality.catalogue.unexpect(row.inputs, on: row.node)
     attempts.takeBack(index)
     backlog.push(index, sequence: row.sequence, shape: row.shape, inputs: row.inputs)

@@ -203,6 +203,7 @@ extension ObservedNode {
   /// Whether the node counts as capacity. A suspect node does, because most of them answer again.
   var takesTasks: Bool {
     (status.state == .up || status.state == .suspect) && status.health.isHealthy && !isDrained
+      && !awaitsMaintenance
   }
 
   func canRun(_ shape: Shape) -> Bool {

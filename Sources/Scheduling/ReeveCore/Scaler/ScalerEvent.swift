@@ -56,6 +56,8 @@ package struct ObservedNode: Sendable {
   /// Whether an attempt has ended on the node since the last observation, or may be about to start there.
   package var wasUsed = false
   package var isDrained = false
+  /// Whether a maintenance window keeps waiting tasks from the node.
+  var awaitsMaintenance = false
   /// Whether the node is drained, and no launch from before the drain can start there any more.
   package var isFenced = false
   /// The files that only this node has and that are still needed, such as `has outputs of job "a"`. Empty:

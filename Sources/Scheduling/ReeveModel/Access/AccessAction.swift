@@ -105,7 +105,8 @@ extension OperatorCommand {
     case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget,
       .removeFramework, .requeue, .control(.signal):
       .manageJob
-    case .policy, .policyChange, .role, .forgetRole, .user, .drain, .resume, .moveRack, .moveNodes, .pools,
+    case .policy, .policyChange, .role, .forgetRole, .user, .drain, .windows, .resume, .moveRack, .moveNodes,
+      .pools,
       .control(.setSuspended):
       .manageCluster
     case .removeNode: .manageAccess
@@ -133,7 +134,9 @@ extension OperatorCommand {
     case .user(let change): ("set-user", change.name)
     case .forgetRole(let name): ("forget-role", name)
     case .removeFramework(let id): ("remove-framework", id.text)
-    case .drain(let nodes, _): ("drain", Self.list(nodes))
+    case .drain(let nodes, _, _): ("drain", Self.list(nodes))
+    case .windows(let nodes, .plan): ("plan-window", Self.list(nodes))
+    case .windows(let nodes, .cancel): ("cancel-windows", Self.list(nodes))
     case .resume(let nodes): ("resume", Self.list(nodes))
     case .moveRack(let rack, _): ("move-rack", rack)
     case .moveNodes(let nodes, _): ("move-nodes", Self.list(nodes))

@@ -206,6 +206,7 @@ package struct FrameworkOffer: Hashable, Sendable {
 package struct FrameworkInverseOffer: Hashable, Sendable {
   package enum Cause: Hashable, Sendable {
     case drain
+    case maintenance
     case interruption
     /// Another role is below its guarantee.
     case reclaim

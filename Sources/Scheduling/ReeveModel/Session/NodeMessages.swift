@@ -21,6 +21,8 @@ package struct NodeRegistration: Hashable, Sendable {
   package var health: NodeHealth
   /// `nil`: the node has no files to lose.
   package var writes: NodeWrites?
+  /// Whether the agent has maintenance windows, which may have been cancelled meanwhile.
+  package var knowsWindows = false
 
   /// A running attempt with its resources.
   package struct HeldAttempt: Hashable, Sendable {
@@ -166,6 +168,8 @@ package struct NodeCommands: Hashable, Sendable {
   package var recordedPowerCut = WriteEpoch.none
   /// Answers `NodeHealth.requestsDrain`.
   package var confirmsDrain = false
+  /// The maintenance windows of the node, sorted by start. `nil`: unchanged.
+  package var windows: [Range<WallTime>]?
 
   package init() {
     launches = LaunchBatch()
@@ -176,6 +180,6 @@ package struct NodeCommands: Hashable, Sendable {
 
   package var isEmpty: Bool {
     launches.isEmpty && kills.isEmpty && acknowledged.isEmpty && recalled.isEmpty && messages.isEmpty
-      && data.isEmpty && recordedPowerCut == .none && !confirmsDrain && controls.isEmpty
+      && data.isEmpty && recordedPowerCut == .none && !confirmsDrain && controls.isEmpty && windows == nil
   }
 }

@@ -32,8 +32,8 @@ package struct RackAssignment: Hashable, Sendable {
   package var term: Term
   package var generation: Generation
   package var nodes: [RegisteredNode]
-  /// Drained nodes of the rack.
-  package var drained: [NodeNumber]
+  /// Nodes of the rack with a drain or a maintenance window.
+  package var services: [ServiceChange]
   /// Placement rule for tasks that don't set one.
   package var placement: PlacementRule
   /// Silence after which a node is lost.
@@ -47,7 +47,7 @@ package struct RackAssignment: Hashable, Sendable {
     term: Term,
     generation: Generation,
     nodes: [RegisteredNode],
-    drained: [NodeNumber] = [],
+    services: [ServiceChange] = [],
     placement: PlacementRule = .pack,
     nodeTimeout: TimeSpan = Limits.defaultNodeTimeout,
     removed: [NodeNumber] = []
@@ -57,7 +57,7 @@ package struct RackAssignment: Hashable, Sendable {
     self.term = term
     self.generation = generation
     self.nodes = nodes
-    self.drained = drained
+    self.services = services
     self.placement = placement
     self.nodeTimeout = nodeTimeout
     self.removed = removed
@@ -247,7 +247,7 @@ package struct RackCommands: Hashable, Sendable {
   package var releases: [ReservationID]
   /// Role and priority of running attempts: after a registration, and after changes.
   package var attemptFacts: [AttemptFacts]
-  /// Drained and resumed nodes, in order.
+  /// Changed drains and windows, in order.
   package var services: [ServiceChange]
   /// Nodes that now belong to the rack.
   package var arrivals: [RegisteredNode]

@@ -46,6 +46,7 @@ package struct NodeView: Hashable, Sendable {
   package var rack: String
   /// `nil`: the node isn't drained.
   package var drain: Drain?
+  package var windows: [MaintenanceWindow] = []
   /// The task on several nodes that waits for the node, as `JOB/TASK`, or its framework. Empty: none.
   package var plannedFor = ""
   /// Only the query `nodeLoads` sets them.

@@ -34,8 +34,10 @@ package enum OperatorCommand: Hashable, Sendable {
   /// Stops placing tasks on these nodes. After `within`, running tasks are stopped and requeued.
   ///
   /// `nil`: running tasks may finish.
-  case drain([String], within: TimeSpan?)
-  /// Returns drained nodes to service.
+  case drain([String], within: TimeSpan?, reason: String = "")
+  /// Plans or cancels maintenance windows of these nodes.
+  case windows([String], WindowChange)
+  /// Returns drained nodes to service, and ends their current windows.
   case resume([String])
   /// Assigns a rack to the rack scheduler at an address.
   case moveRack(String, to: String)
@@ -51,7 +53,8 @@ package enum OperatorCommand: Hashable, Sendable {
   /// Whether the command applies to the whole cluster and selects no tasks.
   package var isOfCluster: Bool {
     switch self {
-    case .policy, .policyChange, .role, .forgetRole, .user, .removeFramework, .drain, .resume, .moveRack,
+    case .policy, .policyChange, .role, .forgetRole, .user, .removeFramework, .drain, .windows, .resume,
+      .moveRack,
       .moveNodes,
       .removeNode, .pools:
       true

@@ -124,7 +124,12 @@ extension OperatorCommand {
       }
       if case .role(let change) = self { try change.validate() }
       if case .policy(let setting) = self { try setting.validate() }
-      if case .drain(let nodes, let span) = self {
+      if case .windows(let nodes, let change) = self {
+        try Self.validate(nodes)
+        try change.validate()
+      }
+      if case .drain(let nodes, let span, let reason) = self {
+        try DrainRecord.validate(reason: reason)
         try Self.validate(nodes)
         guard (span ?? .zero) >= .zero, (span ?? .zero) <= Limits.timeLimit else {
           throw Refusal(.invalid, field: "within", "the deadline is out of range", hint: "use 0s to 3650d")

@@ -25,7 +25,31 @@ package struct NodeRow: Row {
       Field("attributes", .variables(node.attributes)),
       Field("address", .word(node.address)),
       Field("problem", .word(node.problem)),
-    ] + use + data + [Field("plannedFor", .word(node.plannedFor))]
+    ] + use + data + [Field("plannedFor", .word(node.plannedFor))] + drain
+  }
+
+  private var drain: [Field] {
+    let windows: [Value] = node.windows.map {
+      .object([
+        Field("start", .time($0.startTime.wall)), Field("end", .time($0.endTime.wall)),
+        Field("reason", .word($0.record.reason)), Field("author", .word($0.record.author)),
+        Field("planned", .time($0.record.createTime.wall)),
+      ])
+    }
+    return [
+      Field("drainReason", .word(node.drainRecord.reason)),
+      Field("drainAuthor", .word(node.drainRecord.author)),
+      Field("drainTime", .time(node.drainRecord.createTime.wall)), Field("windows", .list(windows)),
+    ]
+  }
+
+  /// The current or next window. Empty: none.
+  private var maintenance: String {
+    guard let window = node.windows.first else { return "" }
+    let times = [window.startTime, window.endTime].map { "\(Timestamp.text($0.wall).prefix(16))Z" }
+    let reason = window.record.reason.isEmpty ? "" : ": \(window.record.reason)"
+    let more = node.windows.count > 1 ? " (and \(node.windows.count - 1) more)" : ""
+    return "\(node.inMaintenance ? "until" : "\(times[0]) to") \(times[1])\(reason)\(more)"
   }
 
   private var freeUnits: [Field] {
@@ -75,7 +99,7 @@ package struct NodeRow: Row {
   package func cells(at now: WallTime) -> [String] {
     [node.name, Cell.word(node.rack), state, "\(node.runningTaskCount)"]
       + CapacityFields.cells(total: node.total, free: node.free)
-      + [Cell.word(node.problem)]
+      + [Cell.word(node.problem.isEmpty ? node.drainRecord.reason : node.problem)]
   }
 
   package func wideCells(at now: WallTime) -> [String] {
@@ -86,11 +110,13 @@ package struct NodeRow: Row {
     ]
   }
 
-  package static var optionalColumns: [String] { CapacityFields.customColumns + ["ENFORCES", "PLANNED FOR"] }
+  package static var optionalColumns: [String] {
+    CapacityFields.customColumns + ["ENFORCES", "PLANNED FOR", "MAINTENANCE"]
+  }
   package var optionalCells: [String] {
     CapacityFields.customCells(node.occupancy) + [
       node.attributes[Enforcement.attribute] ?? "",
-      node.plannedFor,
+      node.plannedFor, maintenance,
     ]
   }
 

@@ -50,6 +50,8 @@ extension Reeve_V1_Fact {
     case .nodeMarked(let node, let isLost): (nodeMarked.node, nodeMarked.lost) = (node.rawValue, isLost)
     case .nodeAwaited(let attempts): nodeAwaited = Reeve_V1_LostColumns(attempts)
     case .nodeReturned(let tasks): nodeReturned.tasks = tasks.map { $0.rawValue }
+    case .windowsSet(let node, let windows):
+      (windowsSet.node, windowsSet.windows) = (node.rawValue, windows.map { Reeve_V1_MaintenanceWindow($0) })
     case .nodeDrained(let node, let drain):
       (nodeDrained.node, nodeDrained.drain) = (node.rawValue, Reeve_V1_Drain(drain))
     case .sharesPinned(let pins): sharesPinned = Reeve_V1_SharePins(pins)
@@ -76,7 +78,8 @@ extension JournalEntry {
   package init(wire: Reeve_V1_Fact) throws(WireError) {
     switch wire.fact {
     case .termBegan(let began): self = .termBegan(try Term("term_began.term", wire: began.term))
-    case .jobSubmitted(let job): self = .jobSubmitted(try part("job_submitted", job, SubmittedJob.init(wire:)))
+    case .jobSubmitted(let job):
+      self = .jobSubmitted(try part("job_submitted", job, SubmittedJob.init(wire:)))
     case .assigned(let row): self = try part("assigned", row, JournalEntry.init(assigned:))
     case .gangAssigned(let gang): self = try JournalEntry(gang: gang)
     case .membersStarted(let rows): self = .membersStarted(try [TaskStart]("members_started", wire: rows))
@@ -116,6 +119,8 @@ extension JournalEntry {
     case .nodeMarked(let markedNode): self = .nodeMarked(NodeNumber(markedNode.node), lost: markedNode.lost)
     case .nodeAwaited(let columns): self = .nodeAwaited(try [LostAttempt]("node_awaited", wire: columns))
     case .nodeReturned(let row): self = .nodeReturned(try .init("node_returned.tasks", wire: row.tasks))
+    case .windowsSet(let row):
+      self = .windowsSet(NodeNumber(row.node), try parts("windows", row.windows, MaintenanceWindow.init))
     case .nodeDrained(let drained):
       let drain = try part("node_drained.drain") { () throws(WireError) in try Drain(wire: drained.drain) }
       self = .nodeDrained(NodeNumber(drained.node), drain)

@@ -103,6 +103,7 @@ extension Reeve_V1_NodeOrders {
     recalled = commands.recalled.map { $0.rawValue }
     recordedPowerCut = commands.recordedPowerCut.rawValue
     confirmsDrain = commands.confirmsDrain
+    if let periods = commands.windows { windows.periods = periods.map { Reeve_V1_WallPeriod($0) } }
     controls = commands.controls.map { Reeve_V1_AttemptControl($0) }
     if !commands.messages.isEmpty { messages = Reeve_V1_MessageColumns(commands.messages) }
     if !commands.data.isEmpty { data = Reeve_V1_NodeDataOrders(commands.data) }
@@ -118,6 +119,7 @@ extension NodeCommands {
     recalled = wire.recalled.map { AttemptID($0) }
     recordedPowerCut = WriteEpoch(wire.recordedPowerCut)
     confirmsDrain = wire.confirmsDrain
+    if wire.hasWindows { windows = try parts("windows", wire.windows.periods, Range<WallTime>.init(period:)) }
     controls = try parts("controls", wire.controls, AttemptControl.init(wire:))
     messages = try TaskMessages("messages", wire: wire.messages)
     if wire.hasData { data = try NodeDataCommands("data", wire: wire.data) }

@@ -24,6 +24,8 @@ extension Reeve_V1_NodeStatement {
     if !registration.ends.isEmpty { ends = Reeve_V1_EndColumns(registration.ends) }
     obeyed = Reeve_V1_Generation(registration.obeyed)
     (problem, interruption, stopMicros, requestsDrain) = registration.health.wire
+    (problem, interruption, stopMicros) = registration.health.wire
+    knowsWindows = registration.knowsWindows
     if let nodeWrites = registration.writes { writes = Reeve_V1_NodeWrites(nodeWrites) }
   }
 }
@@ -47,6 +49,7 @@ extension NodeRegistration {
       obeyed: try Generation("obeyed", wire: wire.obeyed),
       health: try NodeHealth(wire: (wire.problem, wire.interruption, wire.stopMicros, wire.requestsDrain))
     )
+    knowsWindows = wire.knowsWindows
     if wire.hasWrites { writes = try NodeWrites("writes", wire: wire.writes) }
   }
 

@@ -49,7 +49,7 @@ extension RackCommands {
       ReservationID(try check("releases", number: id))
     }
     attemptFacts = try [AttemptFacts]("known", wire: wire.known)
-    services = wire.services.map { ServiceChange(wire: $0) }
+    services = try parts("services", wire.services, ServiceChange.init(wire:))
     arrivals = try parts("arrivals", wire.arrivals, RegisteredNode.init(wire:))
     departures = wire.departures.map { NodeNumber($0) }
     removals = wire.removals.map { NodeNumber($0) }

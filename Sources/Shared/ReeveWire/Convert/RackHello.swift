@@ -33,7 +33,7 @@ extension Reeve_V1_RackAssignment {
     generation = Reeve_V1_Generation(assignment.generation)
     roster = assignment.nodes.map { Reeve_V1_RosterNode($0) }
     removed = assignment.removed.map(\.rawValue)
-    drained = assignment.drained.map(\.rawValue)
+    services = assignment.services.map { Reeve_V1_ServiceChange($0) }
     placement = (assignment.placement as PlacementRule?).number
     nodeTimeoutMicros = assignment.nodeTimeout.microseconds
   }
@@ -47,7 +47,7 @@ extension RackAssignment {
       term: try Term("term", wire: wire.term),
       generation: try Generation("generation", wire: wire.generation),
       nodes: try parts("roster", wire.roster, RegisteredNode.init(wire:)),
-      drained: wire.drained.map { NodeNumber($0) },
+      services: try parts("services", wire.services, ServiceChange.init(wire:)),
       placement: try PlacementRule.numbered("placement", wire.placement) ?? .pack,
       nodeTimeout: try TimeSpan.limit("node_timeout_micros", wire: wire.nodeTimeoutMicros)
         ?? Limits.defaultNodeTimeout,

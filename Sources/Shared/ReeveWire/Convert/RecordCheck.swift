@@ -17,7 +17,8 @@ extension JournalEntry {
     case .termBegan, .policySet, .frameworkSubscribed, .frameworkRemoved, .roleSet, .roleForgotten,
       .limitChanged, .receiptIssued,
       .jobClosed, .accessChanged, .poolChanged, .writesSettled, .resized, .repeatsCounted,
-      .rackGranted, .nodePlaced, .nodeMarked, .nodeDrained, .nodeResumed, .filesDeleted, .nodeKept,
+      .rackGranted, .nodePlaced, .nodeMarked, .nodeDrained, .nodeResumed, .windowsSet, .filesDeleted,
+      .nodeKept,
       .nodeForgotten:
       _ = try JournalEntry(wire: Reeve_V1_Fact(self))
     }

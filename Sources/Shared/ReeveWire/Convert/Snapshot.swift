@@ -195,6 +195,7 @@ extension Reeve_V1_SnapshotNode {
     returning = node.isReturning
     forgotten = node.isForgotten
     if let drain = node.drain { self.drain = Reeve_V1_Drain(drain) }
+    windows = node.windows.map { Reeve_V1_MaintenanceWindow($0) }
   }
 }
 
@@ -209,6 +210,7 @@ extension SnapshotNode {
       isReturning: wire.returning,
       isForgotten: wire.forgotten,
       drain: wire.hasDrain ? try part("drain") { () throws(WireError) in try Drain(wire: wire.drain) } : nil,
+      windows: try parts("windows", wire.windows, MaintenanceWindow.init(wire:)),
       isKept: wire.kept
     )
   }

@@ -295,6 +295,11 @@ package nonisolated struct Reeve_V1_NodeStatement: @unchecked Sendable {
     set {_uniqueStorage()._ticket = newValue}
   }
 
+  package var knowsWindows: Bool {
+    get {_storage._knowsWindows}
+    set {_uniqueStorage()._knowsWindows = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -716,11 +721,33 @@ package nonisolated struct Reeve_V1_NodeOrders: @unchecked Sendable {
     set {_uniqueStorage()._confirmsDrain = newValue}
   }
 
+  /// absent: unchanged
+  package var windows: Reeve_V1_NodeWindows {
+    get {_storage._windows ?? Reeve_V1_NodeWindows()}
+    set {_uniqueStorage()._windows = newValue}
+  }
+  /// Returns true if `windows` has been explicitly set.
+  package var hasWindows: Bool {_storage._windows != nil}
+  /// Clears the value of `windows`. Subsequent reads from it will return its default value.
+  package mutating func clearWindows() {_uniqueStorage()._windows = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct Reeve_V1_NodeWindows: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var periods: [Reeve_V1_WallPeriod] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct Reeve_V1_NodeDataOrders: Sendable {
@@ -1730,7 +1757,7 @@ nonisolated extension Reeve_V1_NodeDown: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatement"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}protocol\0\u{1}cluster\0\u{1}node\0\u{1}name\0\u{1}incarnation\0\u{1}address\0\u{1}total\0\u{1}running\0\u{1}held\0\u{1}ends\0\u{1}obeyed\0\u{1}rack\0\u{1}serial\0\u{1}attributes\0\u{1}units\0\u{1}claims\0\u{2}\u{18}problem\0\u{2}\u{4}interruption\0\u{1}writes\0\u{3}stop_micros\0\u{2}\u{4}ticket\0\u{4}B\u{2}requests_drain\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}protocol\0\u{1}cluster\0\u{1}node\0\u{1}name\0\u{1}incarnation\0\u{1}address\0\u{1}total\0\u{1}running\0\u{1}held\0\u{1}ends\0\u{1}obeyed\0\u{1}rack\0\u{1}serial\0\u{1}attributes\0\u{1}units\0\u{1}claims\0\u{2}\u{18}problem\0\u{2}\u{4}interruption\0\u{1}writes\0\u{3}stop_micros\0\u{2}\u{4}ticket\0\u{4}x\u{1}knows_windows\0\u{4}\u{a}requests_drain\0")
 
   fileprivate class _StorageClass {
     var _protocol: UInt32 = 0
@@ -1755,6 +1782,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
     var _writes: Reeve_V1_NodeWrites? = nil
     var _requestsDrain: Bool = false
     var _ticket: String = String()
+    var _knowsWindows: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1787,6 +1815,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
       _writes = source._writes
       _requestsDrain = source._requestsDrain
       _ticket = source._ticket
+      _knowsWindows = source._knowsWindows
     }
   }
 
@@ -1826,6 +1855,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
         case 45: try { try decoder.decodeSingularMessageField(value: &_storage._writes) }()
         case 46: try { try decoder.decodeSingularInt64Field(value: &_storage._stopMicros) }()
         case 50: try { try decoder.decodeSingularStringField(value: &_storage._ticket) }()
+        case 170: try { try decoder.decodeSingularBoolField(value: &_storage._knowsWindows) }()
         case 180: try { try decoder.decodeSingularBoolField(value: &_storage._requestsDrain) }()
         default: break
         }
@@ -1902,6 +1932,9 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
       if !_storage._ticket.isEmpty {
         try visitor.visitSingularStringField(value: _storage._ticket, fieldNumber: 50)
       }
+      if _storage._knowsWindows != false {
+        try visitor.visitSingularBoolField(value: _storage._knowsWindows, fieldNumber: 170)
+      }
       if _storage._requestsDrain != false {
         try visitor.visitSingularBoolField(value: _storage._requestsDrain, fieldNumber: 180)
       }
@@ -1936,6 +1969,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
         if _storage._writes != rhs_storage._writes {return false}
         if _storage._requestsDrain != rhs_storage._requestsDrain {return false}
         if _storage._ticket != rhs_storage._ticket {return false}
+        if _storage._knowsWindows != rhs_storage._knowsWindows {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2417,7 +2451,7 @@ nonisolated extension Reeve_V1_NodeWelcome: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeOrders"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalled\0\u{2}\u{b}messages\0\u{2}\u{5}data\0\u{3}recorded_power_cut\0\u{2}1controls\0\u{4}n\u{1}confirms_drain\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalled\0\u{2}\u{b}messages\0\u{2}\u{5}data\0\u{3}recorded_power_cut\0\u{2}1controls\0\u{2}d\u{1}windows\0\u{4}\u{a}confirms_drain\0")
 
   fileprivate class _StorageClass {
     var _launches: Reeve_V1_LaunchColumns? = nil
@@ -2429,6 +2463,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
     var _data: Reeve_V1_NodeDataOrders? = nil
     var _recordedPowerCut: UInt32 = 0
     var _confirmsDrain: Bool = false
+    var _windows: Reeve_V1_NodeWindows? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2448,6 +2483,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
       _data = source._data
       _recordedPowerCut = source._recordedPowerCut
       _confirmsDrain = source._confirmsDrain
+      _windows = source._windows
     }
   }
 
@@ -2474,6 +2510,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._data) }()
         case 21: try { try decoder.decodeSingularUInt32Field(value: &_storage._recordedPowerCut) }()
         case 70: try { try decoder.decodeRepeatedMessageField(value: &_storage._controls) }()
+        case 170: try { try decoder.decodeSingularMessageField(value: &_storage._windows) }()
         case 180: try { try decoder.decodeSingularBoolField(value: &_storage._confirmsDrain) }()
         default: break
         }
@@ -2511,6 +2548,9 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._controls.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._controls, fieldNumber: 70)
       }
+      try { if let v = _storage._windows {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 170)
+      } }()
       if _storage._confirmsDrain != false {
         try visitor.visitSingularBoolField(value: _storage._confirmsDrain, fieldNumber: 180)
       }
@@ -2532,10 +2572,41 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._data != rhs_storage._data {return false}
         if _storage._recordedPowerCut != rhs_storage._recordedPowerCut {return false}
         if _storage._confirmsDrain != rhs_storage._confirmsDrain {return false}
+        if _storage._windows != rhs_storage._windows {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_NodeWindows: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".NodeWindows"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}periods\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.periods) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.periods.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.periods, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_NodeWindows, rhs: Reeve_V1_NodeWindows) -> Bool {
+    if lhs.periods != rhs.periods {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -251,8 +251,8 @@ package nonisolated struct Reeve_V1_RackAssignment: Sendable {
   /// the rack's
   package var name: String = String()
 
-  /// its draining nodes
-  package var drained: [UInt32] = []
+  /// its nodes with a drain or a window
+  package var services: [Reeve_V1_ServiceChange] = []
 
   /// the cluster's rule: 1 pack, 2 spread; 0: pack
   package var placement: UInt32 = 0
@@ -899,7 +899,7 @@ package nonisolated struct Reeve_V1_RecordedPowerCut: Sendable {
   package init() {}
 }
 
-/// A node starts or stops draining.
+/// The drain and the maintenance windows of a node.
 package nonisolated struct Reeve_V1_ServiceChange: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -908,6 +908,8 @@ package nonisolated struct Reeve_V1_ServiceChange: Sendable {
   package var node: UInt32 = 0
 
   package var drained: Bool = false
+
+  package var windows: [Reeve_V1_WallPeriod] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1509,7 +1511,7 @@ nonisolated extension Reeve_V1_Generation: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_RackAssignment: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RackAssignment"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}rack\0\u{1}term\0\u{1}generation\0\u{1}roster\0\u{1}name\0\u{1}drained\0\u{1}placement\0\u{3}node_timeout_micros\0\u{1}removed\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}rack\0\u{1}term\0\u{1}generation\0\u{1}roster\0\u{1}name\0\u{2}\u{2}placement\0\u{3}node_timeout_micros\0\u{1}removed\0\u{2}`\u{2}services\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1523,10 +1525,10 @@ nonisolated extension Reeve_V1_RackAssignment: SwiftProtobuf.Message, SwiftProto
       case 4: try { try decoder.decodeSingularMessageField(value: &self._generation) }()
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.roster) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 7: try { try decoder.decodeRepeatedUInt32Field(value: &self.drained) }()
       case 8: try { try decoder.decodeSingularUInt32Field(value: &self.placement) }()
       case 9: try { try decoder.decodeSingularInt64Field(value: &self.nodeTimeoutMicros) }()
       case 10: try { try decoder.decodeRepeatedUInt32Field(value: &self.removed) }()
+      case 170: try { try decoder.decodeRepeatedMessageField(value: &self.services) }()
       default: break
       }
     }
@@ -1555,9 +1557,6 @@ nonisolated extension Reeve_V1_RackAssignment: SwiftProtobuf.Message, SwiftProto
     if !self.name.isEmpty {
       try visitor.visitSingularStringField(value: self.name, fieldNumber: 6)
     }
-    if !self.drained.isEmpty {
-      try visitor.visitPackedUInt32Field(value: self.drained, fieldNumber: 7)
-    }
     if self.placement != 0 {
       try visitor.visitSingularUInt32Field(value: self.placement, fieldNumber: 8)
     }
@@ -1566,6 +1565,9 @@ nonisolated extension Reeve_V1_RackAssignment: SwiftProtobuf.Message, SwiftProto
     }
     if !self.removed.isEmpty {
       try visitor.visitPackedUInt32Field(value: self.removed, fieldNumber: 10)
+    }
+    if !self.services.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.services, fieldNumber: 170)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1577,7 +1579,7 @@ nonisolated extension Reeve_V1_RackAssignment: SwiftProtobuf.Message, SwiftProto
     if lhs._generation != rhs._generation {return false}
     if lhs.roster != rhs.roster {return false}
     if lhs.name != rhs.name {return false}
-    if lhs.drained != rhs.drained {return false}
+    if lhs.services != rhs.services {return false}
     if lhs.placement != rhs.placement {return false}
     if lhs.nodeTimeoutMicros != rhs.nodeTimeoutMicros {return false}
     if lhs.removed != rhs.removed {return false}
@@ -2541,7 +2543,7 @@ nonisolated extension Reeve_V1_RecordedPowerCut: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_V1_ServiceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}drained\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}drained\0\u{2}h\u{2}windows\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2551,6 +2553,7 @@ nonisolated extension Reeve_V1_ServiceChange: SwiftProtobuf.Message, SwiftProtob
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt32Field(value: &self.node) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.drained) }()
+      case 170: try { try decoder.decodeRepeatedMessageField(value: &self.windows) }()
       default: break
       }
     }
@@ -2563,12 +2566,16 @@ nonisolated extension Reeve_V1_ServiceChange: SwiftProtobuf.Message, SwiftProtob
     if self.drained != false {
       try visitor.visitSingularBoolField(value: self.drained, fieldNumber: 2)
     }
+    if !self.windows.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.windows, fieldNumber: 170)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_ServiceChange, rhs: Reeve_V1_ServiceChange) -> Bool {
     if lhs.node != rhs.node {return false}
     if lhs.drained != rhs.drained {return false}
+    if lhs.windows != rhs.windows {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

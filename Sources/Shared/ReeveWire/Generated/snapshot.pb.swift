@@ -497,51 +497,73 @@ package nonisolated struct Reeve_V1_SnapshotUnacknowledged: Sendable {
   package init() {}
 }
 
-package nonisolated struct Reeve_V1_SnapshotNode: Sendable {
+package nonisolated struct Reeve_V1_SnapshotNode: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   package var placed: Reeve_V1_NodePlaced {
-    get {_placed ?? Reeve_V1_NodePlaced()}
-    set {_placed = newValue}
+    get {_storage._placed ?? Reeve_V1_NodePlaced()}
+    set {_uniqueStorage()._placed = newValue}
   }
   /// Returns true if `placed` has been explicitly set.
-  package var hasPlaced: Bool {self._placed != nil}
+  package var hasPlaced: Bool {_storage._placed != nil}
   /// Clears the value of `placed`. Subsequent reads from it will return its default value.
-  package mutating func clearPlaced() {self._placed = nil}
+  package mutating func clearPlaced() {_uniqueStorage()._placed = nil}
 
-  package var lost: Bool = false
+  package var lost: Bool {
+    get {_storage._lost}
+    set {_uniqueStorage()._lost = newValue}
+  }
 
-  package var forgotten: Bool = false
+  package var forgotten: Bool {
+    get {_storage._forgotten}
+    set {_uniqueStorage()._forgotten = newValue}
+  }
 
   /// an attempt
-  package var lostBefore: UInt64 = 0
+  package var lostBefore: UInt64 {
+    get {_storage._lostBefore}
+    set {_uniqueStorage()._lostBefore = newValue}
+  }
 
-  package var returning: Bool = false
+  package var returning: Bool {
+    get {_storage._returning}
+    set {_uniqueStorage()._returning = newValue}
+  }
+
+  package var windows: [Reeve_V1_MaintenanceWindow] {
+    get {_storage._windows}
+    set {_uniqueStorage()._windows = newValue}
+  }
 
   /// absent: in service
   package var drain: Reeve_V1_Drain {
-    get {_drain ?? Reeve_V1_Drain()}
-    set {_drain = newValue}
+    get {_storage._drain ?? Reeve_V1_Drain()}
+    set {_uniqueStorage()._drain = newValue}
   }
   /// Returns true if `drain` has been explicitly set.
-  package var hasDrain: Bool {self._drain != nil}
+  package var hasDrain: Bool {_storage._drain != nil}
   /// Clears the value of `drain`. Subsequent reads from it will return its default value.
-  package mutating func clearDrain() {self._drain = nil}
+  package mutating func clearDrain() {_uniqueStorage()._drain = nil}
 
   /// it stays in its rack even if its agent names another
-  package var kept: Bool = false
+  package var kept: Bool {
+    get {_storage._kept}
+    set {_uniqueStorage()._kept = newValue}
+  }
 
   /// the first attempt after its last move to another rack
-  package var movedBefore: UInt64 = 0
+  package var movedBefore: UInt64 {
+    get {_storage._movedBefore}
+    set {_uniqueStorage()._movedBefore = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _placed: Reeve_V1_NodePlaced? = nil
-  fileprivate var _drain: Reeve_V1_Drain? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// One entry a job in every column.
@@ -1915,68 +1937,125 @@ nonisolated extension Reeve_V1_SnapshotUnacknowledged: SwiftProtobuf.Message, Sw
 
 nonisolated extension Reeve_V1_SnapshotNode: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotNode"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placed\0\u{1}lost\0\u{1}forgotten\0\u{3}lost_before\0\u{1}returning\0\u{1}drain\0\u{1}kept\0\u{3}moved_before\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placed\0\u{1}lost\0\u{1}forgotten\0\u{3}lost_before\0\u{1}returning\0\u{1}drain\0\u{1}kept\0\u{3}moved_before\0\u{2}b\u{2}windows\0")
+
+  fileprivate class _StorageClass {
+    var _placed: Reeve_V1_NodePlaced? = nil
+    var _lost: Bool = false
+    var _forgotten: Bool = false
+    var _lostBefore: UInt64 = 0
+    var _returning: Bool = false
+    var _windows: [Reeve_V1_MaintenanceWindow] = []
+    var _drain: Reeve_V1_Drain? = nil
+    var _kept: Bool = false
+    var _movedBefore: UInt64 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _placed = source._placed
+      _lost = source._lost
+      _forgotten = source._forgotten
+      _lostBefore = source._lostBefore
+      _returning = source._returning
+      _windows = source._windows
+      _drain = source._drain
+      _kept = source._kept
+      _movedBefore = source._movedBefore
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._placed) }()
-      case 2: try { try decoder.decodeSingularBoolField(value: &self.lost) }()
-      case 3: try { try decoder.decodeSingularBoolField(value: &self.forgotten) }()
-      case 4: try { try decoder.decodeSingularFixed64Field(value: &self.lostBefore) }()
-      case 5: try { try decoder.decodeSingularBoolField(value: &self.returning) }()
-      case 6: try { try decoder.decodeSingularMessageField(value: &self._drain) }()
-      case 7: try { try decoder.decodeSingularBoolField(value: &self.kept) }()
-      case 8: try { try decoder.decodeSingularFixed64Field(value: &self.movedBefore) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._placed) }()
+        case 2: try { try decoder.decodeSingularBoolField(value: &_storage._lost) }()
+        case 3: try { try decoder.decodeSingularBoolField(value: &_storage._forgotten) }()
+        case 4: try { try decoder.decodeSingularFixed64Field(value: &_storage._lostBefore) }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._returning) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._drain) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._kept) }()
+        case 8: try { try decoder.decodeSingularFixed64Field(value: &_storage._movedBefore) }()
+        case 170: try { try decoder.decodeRepeatedMessageField(value: &_storage._windows) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._placed {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if self.lost != false {
-      try visitor.visitSingularBoolField(value: self.lost, fieldNumber: 2)
-    }
-    if self.forgotten != false {
-      try visitor.visitSingularBoolField(value: self.forgotten, fieldNumber: 3)
-    }
-    if self.lostBefore != 0 {
-      try visitor.visitSingularFixed64Field(value: self.lostBefore, fieldNumber: 4)
-    }
-    if self.returning != false {
-      try visitor.visitSingularBoolField(value: self.returning, fieldNumber: 5)
-    }
-    try { if let v = self._drain {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-    } }()
-    if self.kept != false {
-      try visitor.visitSingularBoolField(value: self.kept, fieldNumber: 7)
-    }
-    if self.movedBefore != 0 {
-      try visitor.visitSingularFixed64Field(value: self.movedBefore, fieldNumber: 8)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._placed {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if _storage._lost != false {
+        try visitor.visitSingularBoolField(value: _storage._lost, fieldNumber: 2)
+      }
+      if _storage._forgotten != false {
+        try visitor.visitSingularBoolField(value: _storage._forgotten, fieldNumber: 3)
+      }
+      if _storage._lostBefore != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._lostBefore, fieldNumber: 4)
+      }
+      if _storage._returning != false {
+        try visitor.visitSingularBoolField(value: _storage._returning, fieldNumber: 5)
+      }
+      try { if let v = _storage._drain {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+      if _storage._kept != false {
+        try visitor.visitSingularBoolField(value: _storage._kept, fieldNumber: 7)
+      }
+      if _storage._movedBefore != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._movedBefore, fieldNumber: 8)
+      }
+      if !_storage._windows.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._windows, fieldNumber: 170)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_SnapshotNode, rhs: Reeve_V1_SnapshotNode) -> Bool {
-    if lhs._placed != rhs._placed {return false}
-    if lhs.lost != rhs.lost {return false}
-    if lhs.forgotten != rhs.forgotten {return false}
-    if lhs.lostBefore != rhs.lostBefore {return false}
-    if lhs.returning != rhs.returning {return false}
-    if lhs._drain != rhs._drain {return false}
-    if lhs.kept != rhs.kept {return false}
-    if lhs.movedBefore != rhs.movedBefore {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._placed != rhs_storage._placed {return false}
+        if _storage._lost != rhs_storage._lost {return false}
+        if _storage._forgotten != rhs_storage._forgotten {return false}
+        if _storage._lostBefore != rhs_storage._lostBefore {return false}
+        if _storage._returning != rhs_storage._returning {return false}
+        if _storage._windows != rhs_storage._windows {return false}
+        if _storage._drain != rhs_storage._drain {return false}
+        if _storage._kept != rhs_storage._kept {return false}
+        if _storage._movedBefore != rhs_storage._movedBefore {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

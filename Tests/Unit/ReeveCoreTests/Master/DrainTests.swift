@@ -126,7 +126,9 @@ import Testing
 
   @Test mutating func `a new rack scheduler learns of drained nodes, also from the next leader`() {
     func drained(_ sent: [MasterEffect]) -> [[NodeNumber]] {
-      sent.compactMap { if case .assign(_, let assignment) = $0 { assignment.drained } else { nil } }
+      sent.compactMap {
+        if case .assign(_, let assignment) = $0 { assignment.services.map(\.node) } else { nil }
+      }
     }
     master.order(.drain(["n1"], within: .zero))
     master.turn(.rackConnected(2, RackHello(rack: "r", address: "r", incarnation: 8)))

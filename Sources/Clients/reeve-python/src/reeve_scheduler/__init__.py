@@ -17,9 +17,11 @@ if TYPE_CHECKING:
     from .client.files import TaskFile
     from .client.spec import After, Checkpoint, JobSettings, Resume, Retry, Settings, Signal, TaskSpec
     from .client.status import (
+        DrainRecord,
         FailureReason,
         Job,
         JobState,
+        MaintenanceWindow,
         Node,
         NodeState,
         ResumeReport,
@@ -46,6 +48,7 @@ _MODULES = {
     "DataSet": "client.data",
     "DataState": "client.data",
     "Demand": "model",
+    "DrainRecord": "client.status",
     "FailureReason": "client.status",
     "FileLocation": "model",
     "Framework": "framework",
@@ -55,6 +58,7 @@ _MODULES = {
     "Job": "client.status",
     "JobSettings": "client.spec",
     "JobState": "client.status",
+    "MaintenanceWindow": "client.status",
     "Node": "client.status",
     "NodeState": "client.status",
     "Offer": "model",
@@ -89,6 +93,7 @@ __all__ = [
     "DataSet",
     "DataState",
     "Demand",
+    "DrainRecord",
     "FailureReason",
     "FileLocation",
     "Framework",
@@ -98,6 +103,7 @@ __all__ = [
     "Job",
     "JobSettings",
     "JobState",
+    "MaintenanceWindow",
     "Node",
     "NodeState",
     "Offer",

@@ -108,6 +108,8 @@ class InverseOfferReason(enum.StrEnum):
 
     DRAIN = "drain"
     INTERRUPTION = "interruption"
+    MAINTENANCE = "maintenance"
+    """The deadline is the start of a window, which can be weeks away. The grace period ends by then."""
     RECLAIM = "reclaim"
     UNKNOWN = "unknown"
 

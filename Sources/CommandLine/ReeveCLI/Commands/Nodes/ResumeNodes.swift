@@ -2,6 +2,7 @@ import ArgumentParser
 import ReeveAPI
 import ReeveClient
 import ReeveCommandClient
+import ReeveMaster
 import ReeveModel
 import ReeveOutput
 import SwiftProtobuf
@@ -11,28 +12,46 @@ struct ResumeNodes: Command {
     commandName: "resume",
     abstract: "Let drained nodes get tasks again",
     discussion: """
-      Example:
-        reeve nodes resume node-1
+      Examples:
+        reeve nodes resume node-1                  End its drain or its current window
+        reeve nodes resume --all --cancel-windows  Call off all maintenance
       """
   )
 
-  @Argument(
-    help: ArgumentHelp("Names of nodes, as `reeve nodes` lists them", valueName: "node"),
-    completion: .nodes
+  @OptionGroup var selection: NodeSelection
+
+  @Flag(help: "Cancel current and planned windows, and leave other drains")
+  var cancelWindows = false
+
+  @Option(
+    help: ArgumentHelp("Cancel only the windows that include this time", valueName: "time"),
+    transform: TaskOptions.begin
   )
-  var nodes: [String]
+  var at: WallTime?
 
   @OptionGroup var output: JSONOption
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let request = Reeve_Api_V1_ResumeNodesRequest.with { $0.nodes = nodes.unpacked }
-    let resumed = try await connection.change {
-      Int(try await $0.nodes.resumeNodes(request, options: $0.options).resumedCount)
+    try selection.check()
+    guard cancelWindows || at == nil else {
+      throw UsageError(
+        "--at needs --cancel-windows",
+        hint: "plan a window with `reeve nodes drain --at --for`"
+      )
     }
+    let request = Reeve_Api_V1_ResumeNodesRequest.with {
+      ($0.nodes, $0.racks, $0.all) = (selection.nodes.unpacked, selection.rack.unpacked, selection.all)
+      $0.cancelWindows = cancelWindows
+      if let at { $0.windowTime = Google_Protobuf_Timestamp(at) }
+    }
+    let response = try await connection.change(fields: ["window_time": "--at"]) {
+      try await $0.nodes.resumeNodes(request, options: $0.options)
+    }
+    let count = Int(response.resumedCount)
     output.report(
-      [Field("nodes", .strings(nodes.unpacked)), Field("resumed", .integer(resumed))],
-      line: "resumed \(Amounts.count(resumed, "node"))"
+      [Field("nodes", .strings(response.nodes)), Field("resumed", .integer(count))],
+      line: "\(cancelWindows ? "cancelled windows of" : "resumed") \(Amounts.count(count, "node"))"
     )
     return ExitStatus.done
   }

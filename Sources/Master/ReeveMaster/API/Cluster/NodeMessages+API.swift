@@ -18,6 +18,15 @@ extension Reeve_Api_V1_Node {
       problem = "silent for \(Amounts.span(.microseconds(silence))), \(problem)"
     }
     if state != .lost, state != .unknown { occupancy = Reeve_Api_V1_Occupancy(node.occupancy) }
+    if let drain = node.drain { drainRecord = Reeve_Api_V1_DrainRecord(drain.record) }
+    inMaintenance = node.windows.first?.period.contains(.machine) ?? false
+    windows = node.windows.map { window in
+      .with {
+        $0.startTime = Google_Protobuf_Timestamp(window.period.lowerBound)
+        $0.endTime = Google_Protobuf_Timestamp(window.period.upperBound)
+        $0.record = Reeve_Api_V1_DrainRecord(window.record)
+      }
+    }
     runningTaskCount = Int32(clamping: status.running)
     (total, free) = (Reeve_Api_V1_Resources(status.total), Reeve_Api_V1_Resources(status.free))
     attributes = status.attributes.joinedByName.byName
@@ -28,6 +37,13 @@ extension Reeve_Api_V1_Node {
       customResources[unit.name] = unit.count
       freeCustomResources[unit.name] = status.unitsFree[unit.name]?.count ?? 0
     }
+  }
+}
+
+extension Reeve_Api_V1_DrainRecord {
+  fileprivate init(_ record: DrainRecord) {
+    self.init()
+    (reason, author, createTime) = (record.reason, record.author, Google_Protobuf_Timestamp(record.time))
   }
 }
 

@@ -97,18 +97,51 @@ enum NodeMethods {
     -> Reeve_Api_V1_DrainNodesResponse
   {
     let deadline = request.hasDeadline ? try TimeSpan(request.deadline, field: "deadline") : nil
-    let running = try await call.perform(
-      .drain(request.nodes, within: deadline),
-      fields: ["within": "deadline"]
-    )
-    return .with { $0.runningTaskCount = Int64(running) }
+    let names = try await select(request.nodes, racks: request.racks, all: request.all, call)
+    var command = OperatorCommand.drain(names, within: deadline, reason: request.reason)
+    if request.hasStartTime || request.hasDuration {
+      guard !request.hasDeadline else { throw Refusal.mutuallyExclusive("deadline", and: "start_time") }
+      guard request.hasStartTime, request.hasDuration else {
+        throw Refusal.missing(
+          request.hasDuration ? "start_time" : "duration",
+          hint: "give a window a start and a length"
+        )
+      }
+      let start = try WallTime(request.startTime, field: "start_time")
+      let duration = try TimeSpan(request.duration, field: "duration")
+      command = .windows(names, .plan(start: start, duration: duration, reason: request.reason))
+    }
+    let running = try await call.perform(command, fields: ["within": "deadline"])
+    return .with { ($0.runningTaskCount, $0.nodes) = (Int64(running), names) }
+  }
+
+  /// The names of the nodes that a request selects.
+  private static func select(_ names: [String], racks: [String], all: Bool, _ call: UserCall) async throws
+    -> [String]
+  {
+    guard all || !racks.isEmpty else { return names }
+    guard names.isEmpty else { throw Refusal.mutuallyExclusive(all ? "all" : "racks", and: "nodes") }
+    guard !all || racks.isEmpty else { throw Refusal.mutuallyExclusive("all", and: "racks") }
+    let byRack = Dictionary(grouping: try await nodes(call, .nodes)) { $0.rack }
+    if let i = racks.firstIndex(where: { byRack[$0] == nil }) {
+      let message = "no node found in rack \(racks[i].quoted)"
+      throw Refusal(.notFound, field: "racks[\(i)]", message, hint: "list all racks with `reeve racks`")
+    }
+    return byRack.filter { all || racks.contains($0.key) }.values.joined().map { $0.status.name }.sorted()
   }
 
   private static func resumeNodes(_ request: Reeve_Api_V1_ResumeNodesRequest, _ call: UserCall) async throws
     -> Reeve_Api_V1_ResumeNodesResponse
   {
-    let resumed = try await call.perform(.resume(request.nodes))
-    return .with { $0.resumedCount = Int32(clamping: resumed) }
+    guard request.cancelWindows || !request.hasWindowTime else {
+      throw Refusal.missing("cancel_windows", hint: "set it, or leave out window_time")
+    }
+    let time = request.hasWindowTime ? try WallTime(request.windowTime, field: "window_time") : nil
+    let names = try await select(request.nodes, racks: request.racks, all: request.all, call)
+    let count = try await call.perform(
+      request.cancelWindows ? .windows(names, .cancel(at: time)) : .resume(names)
+    )
+    return .with { ($0.resumedCount, $0.nodes) = (Int32(clamping: count), names) }
   }
 
   private static func moveNodes(_ request: Reeve_Api_V1_MoveNodesRequest, _ call: UserCall) async throws

@@ -289,6 +289,7 @@ extension Reeve_Api_V1_InverseOffer {
     if let span = offer.timeLeft { timeLeft = Google_Protobuf_Duration(span) }
     switch offer.cause {
     case .drain: reason = .drain
+    case .maintenance: reason = .maintenance
     case .interruption: reason = .interruption
     case .reclaim: reason = .reclaim
     }

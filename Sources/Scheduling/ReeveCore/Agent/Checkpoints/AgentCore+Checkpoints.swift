@@ -24,6 +24,11 @@ extension AgentCore {
     if let signal = checkpoints.close(command.attempt, at: now) {
       effects.append(warn(command.attempt, with: signal))
     }
+    guard let start = record.maintenance.start else { return }
+    // After a short notice, the save gets at least half of the remaining time.
+    let end = max(start - grace, now + .microseconds((start - now).microseconds / 2))
+    let save = max(end - TimeNeed.saveTime, now + .microseconds((end - now).microseconds / 2))
+    checkpoints.limitStopDelay(command.attempt, saveBy: save, endBy: end)
   }
 
   mutating func makeCheckpoints(at now: Instant, into effects: inout [AgentEffect]) {

@@ -65,6 +65,7 @@ extension AgentCore {
 
   /// The grace period of an attempt that is stopped now.
   func grace(_ requestedGrace: TimeSpan, at now: Instant) -> TimeSpan {
-    record.interruption?.limit(grace: requestedGrace, at: now) ?? requestedGrace
+    let grace = record.interruption?.limit(grace: requestedGrace, at: now) ?? requestedGrace
+    return record.maintenance.start.map { min(grace, max(.zero, $0 - now)) } ?? grace
   }
 }

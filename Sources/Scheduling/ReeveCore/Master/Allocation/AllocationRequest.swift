@@ -39,6 +39,8 @@ struct AllocationRequest: Sendable {
   var scope = NodeScope()
   /// `nil`: the request may use the room of idle GPUs.
   var gpuDuty: GPUDuty?
+  /// Only set while nodes have maintenance windows.
+  var timeNeed = TimeNeed()
 
   var shape: ShapeNumber { key.shape }
   /// Index in `ShareTree`.
@@ -53,6 +55,8 @@ struct NodeScope: Sendable {
   var nodes: Set<Int>?
   /// The nodes that its framework has declined for some time.
   var refusedNodes: Set<Int> = []
+  /// The nodes on which a maintenance window would stop it.
+  var barredNodes = NodeBitset()
   /// The racks that a gang prefers.
   var nearRacks: Set<RackNumber> = []
   /// The nodes that a gang prefers, and until when it waits for them.
@@ -83,13 +87,15 @@ enum WaitReason: Error, Sendable {
   case heldNode(Int, for: RequestKey)
   /// The task fits only into room that idle GPUs need.
   case gpuRoom(Int, for: RequestKey)
+  /// The task fits only on nodes on which a maintenance window would stop it.
+  case maintenance(Int, TimeNeed)
   /// A gang fits, but its plan has fewer racks.
   case awaitingRack
   case noRoom
 
   var concernsNodes: Bool {
     switch self {
-    case .heldNode, .gpuRoom, .awaitingRack, .noRoom: true
+    case .heldNode, .gpuRoom, .maintenance, .awaitingRack, .noRoom: true
     case .limit, .heldLimit, .paused, .locatingInputs, .awaitingInputNodes, .awaitingPreferredNodes: false
     }
   }

@@ -76,7 +76,9 @@ extension Allocator {
       $0.preference.inputShares = nodes.reduce(into: [:]) { $0[$1] = 1 }
       $0.profileVersion = version
     }
+    let barredNodes = request.scope.barredNodes
     request.scope = scope(of: request.key, &cluster, frameworks)
+    request.scope.barredNodes = barredNodes
   }
 
   private func pinnedSlicesLeft(for framework: FrameworkNumber) -> Int {

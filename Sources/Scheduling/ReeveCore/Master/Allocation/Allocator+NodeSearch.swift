@@ -33,13 +33,15 @@ extension Allocator {
   ) throws(WaitReason) -> NodeSearch {
     let rule = cluster.rule(for: request.shape)
     var candidates = cluster.nodes.fittingNodes(for: request.shape, in: cluster.shapes, by: rule)
-    guard !candidates.isEmpty else { throw .noRoom }
-    if request.scope.isRestricted || !request.scope.refusedNodes.isEmpty
+    guard let fittingNode = candidates.first?.index else { throw .noRoom }
+    if request.scope.isRestricted || !request.scope.refusedNodes.isEmpty || !request.scope.barredNodes.isEmpty
       || cluster.shapes[request.shape].placement.rackAntiAffinity != nil
     {
       candidates.removeAll { !cluster.isAllowed($0.index, for: request) }
     }
-    guard let firstNode = candidates.first?.index else { throw .noRoom }
+    guard let firstNode = candidates.first?.index else {
+      throw request.scope.barredNodes[fittingNode] ? .maintenance(fittingNode, request.timeNeed) : .noRoom
+    }
     refreshGangPlans(&cluster, queue, frameworks)
     if !round.unreserved.isEmpty {
       // A request that the present holds already stop passes no other.
@@ -86,6 +88,7 @@ extension Allocator {
 
   /// The reason why a request can't use a node on which it fits.
   func obstacle(to request: AllocationRequest, on node: Int, _ cluster: inout Cluster) -> WaitReason {
+    if request.scope.barredNodes[node] { return .maintenance(node, request.timeNeed) }
     if let room = holds.gpuRooms[node], countBesideGPURoom(of: request, on: node, &cluster) == 0 {
       return .gpuRoom(node, for: room.owner)
     }
@@ -121,6 +124,7 @@ extension Allocator {
 
   /// Number of tasks that can start on a node of the search.
   mutating func room(on node: Int, in search: inout NodeSearch, _ cluster: inout Cluster) -> Int {
+    guard !search.request.scope.barredNodes[node] else { return 0 }
     var count = cluster.nodes.limit(cluster.nodes.rooms[node].count(of: search.needs), on: node)
     if search.request.gpuDuty != nil {
       count = min(count, countBesideGPURoom(of: search.request, on: node, &cluster))

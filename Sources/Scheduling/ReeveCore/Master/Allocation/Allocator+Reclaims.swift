@@ -147,7 +147,8 @@ extension Allocator {
   ) -> [ReservationTable.Reservation] {
     var surplus = surplus
     let (racks, suitable) = (
-      racks(with: surplus, for: request, &cluster), cluster.suitableNodes(for: request.shape)
+      racks(with: surplus, for: request, &cluster),
+      cluster.suitableNodes(for: request.shape).subtracting(request.scope.barredNodes)
     )
     // Several requests of a role share its guarantee, so they share their victims, too.
     var rows: [ReservationTable.Reservation] = []

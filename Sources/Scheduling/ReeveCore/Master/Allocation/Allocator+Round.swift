@@ -33,6 +33,10 @@ extension Allocator {
     round = AllocationRound(at: now.boot, wallTime: now.wall)
     round.formerLimitHolds = limitHolds
     refreshNodes(at: now.boot, &cluster)
+    if !holds.maintenance.isEmpty || !cluster.state.registry.windows.isEmpty {
+      let opened = holds.maintenance.refresh(at: now, &cluster)
+      holds.changedNodes += opened
+    }
     queue.ready.beginRound()
     data.beginRound(queue.ready, cluster.racks, at: now.boot)
     round.grants = reservations.all { $0.key == nil && $0.node != nil }.reversed()
@@ -89,9 +93,10 @@ extension Allocator {
     _ data: inout DataLocality
   ) {
     do throws(WaitReason) {
+      var request = request
+      try applyMaintenance(to: &request, &cluster, queue, frameworks)
       let count = min(turnLength, try allowance(for: request, &cluster, &queue, frameworks))
       try checkPace(of: request, &cluster, queue)
-      var request = request
       applyGPURooms(to: &request, &cluster, queue, frameworks)
       if request.key.demandKey != nil {
         try offerSlices(count, to: request, &cluster, &queue, &frameworks, &data)

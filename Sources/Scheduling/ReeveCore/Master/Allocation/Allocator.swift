@@ -112,6 +112,7 @@ extension Allocator {
     forgetGangVictims(on: rack, at: now, &cluster)
     dropReservations(&cluster, &frameworks) { $0.rack == rack }
     for node in cluster.nodes.nodes(of: rack) { holds.release(node) }
+    holds.maintenance.open(cluster.nodes.nodes(of: rack))
     holds.replaceGPURooms(by: holds.gpuRooms.filter { cluster.nodes.rows[$0.key].rack != rack })
   }
 

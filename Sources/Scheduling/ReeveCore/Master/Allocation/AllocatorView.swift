@@ -13,6 +13,16 @@ struct AllocatorView {
     allocator.holds.byOwner.values.sorted { $0.number < $1.number }.compactMap { $0.plan }
   }
 
+  /// Tells the scaler which nodes gangs wait for, and which are kept from waiting tasks.
+  func noteHolds(on nodes: inout [ObservedNode]) {
+    let planned = Set(plannedGangs.flatMap { $0.nodes })
+    let closed = Set(allocator.holds.maintenance.closedNodes.members().map { cluster.nodes.rooms[$0].number })
+    for i in nodes.indices {
+      if planned.contains(nodes[i].status.number) { nodes[i].wasUsed = true }
+      nodes[i].awaitsMaintenance = closed.contains(nodes[i].status.number)
+    }
+  }
+
   /// The gangs of `plans`. The task is `nil` if it belongs to a framework, the start if it is unknown.
   var plannedGangs: [(task: TaskNumber?, start: Instant?, nodes: [NodeNumber])] {
     plans.map { plan in

@@ -53,6 +53,7 @@ extension Allocator {
   /// The nodes for which a request can wait.
   func holdableNodes(for request: AllocationRequest, _ cluster: inout Cluster) -> NodeBitset {
     var nodes = cluster.suitableNodes(for: request.shape)
+    nodes.subtract(request.scope.barredNodes)
     if let duty = request.gpuDuty { nodes.subtract(duty.excludedNodes) }
     return nodes
   }

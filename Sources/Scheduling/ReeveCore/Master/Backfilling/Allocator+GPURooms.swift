@@ -14,6 +14,8 @@ struct GPUDemand: Sendable {
   var key: RequestKey
   var priority: Int32
   var count: Int
+  /// The nodes that any of the tasks may use.
+  var nodes = NodeBitset()
 }
 
 // Keeps GPUs from being stranded (Verma et al., "Large-scale cluster management at Google with Borg", §3.2).
@@ -37,9 +39,7 @@ extension Allocator {
       idle.append((node, cluster.nodes.rooms[node].withOnlyClaims))
     }
     for demand in round.gpuDemands where !idle.isEmpty {
-      let (needs, suitable) = (
-        cluster.shapes.needs(of: demand.key.shape), cluster.suitableNodes(for: demand.key.shape)
-      )
+      let (needs, suitable) = (cluster.shapes.needs(of: demand.key.shape), demand.nodes)
       let memberCount = cluster.shapes[demand.key.shape].nodes
       var nodes: [(holder: Int, shortage: Double, index: Int)] = []
       for index in idle.indices where suitable[idle[index].node] {
@@ -75,7 +75,8 @@ extension Allocator {
     _ frameworks: FrameworkSessions
   ) {
     var (indices, planned) = ([ShapeNumber: Int](), round.formerLimitHolds.mapValues { $0.amounts })
-    for request in gpuRequests(&cluster, &queue) {
+    for var request in gpuRequests(&cluster, &queue) {
+      do { try applyMaintenance(to: &request, &cluster, queue, frameworks) } catch { continue }
       let wantedCount = min(waitingCount(of: request, &cluster, queue, frameworks), NodeCapacity.countMax)
       guard wantedCount > 0, gangs.waiting[request.key]?.obstacle == nil,
         indices[request.shape] != nil
@@ -92,6 +93,8 @@ extension Allocator {
       }
       indices[request.shape] = index
       round.gpuDemands[index].count += count
+      let nodes = holdableNodes(for: request, &cluster)
+      round.gpuDemands[index].nodes.formUnion(nodes)
       if priority > round.gpuDemands[index].priority {
         (round.gpuDemands[index].key, round.gpuDemands[index].priority) = (request.key, priority)
       }
@@ -160,7 +163,7 @@ extension Allocator {
       return
     }
     let resources = cluster.shapes.needs(of: request.shape)
-    var (usable, excluded) = (cluster.suitableNodes(for: request.shape), NodeBitset())
+    var (usable, excluded) = (holdableNodes(for: request, &cluster), NodeBitset())
     for (spare, nodes) in nodesBySpareRoom(&cluster)
     where priority <= spare.priority
       && (resources.isExclusive || !resources.resources.fits(in: spare.resources))
@@ -186,7 +189,7 @@ extension Allocator {
     for demand in round.gpuDemands {
       let needs = cluster.shapes.needs(of: demand.key.shape)
       var restCount = demand.count * cluster.shapes[demand.key.shape].nodes
-      for node in cluster.suitableNodes(for: demand.key.shape).members(besides: filled) where restCount > 0 {
+      for node in demand.nodes.members(besides: filled) where restCount > 0 {
         let count = min(
           restCount,
           demand.count,

@@ -50,6 +50,7 @@ struct HoldTable: Sendable {
   private var lastNumber: UInt64 = 0
   /// The room that idle GPUs need now, by node.
   private(set) var gpuRooms: [Int: GPURoom] = [:]
+  var maintenance = MaintenanceHolds()
   /// The number of open offers for gangs on each node.
   private var offerCounts: [Int: Int] = [:]
   /// Nodes that were reserved or released since the racks were told.
@@ -72,10 +73,15 @@ struct HoldTable: Sendable {
   /// Whether only the master may place tasks on a node.
   func isClosedToRack(_ node: Int) -> Bool {
     nodes[node] || hasOffers && offerCounts[node] != nil || gpuRooms[node] != nil
+      || maintenance.closedNodes[node]
   }
 
   /// The nodes that a backlog can't count on.
-  var closedNodes: NodeBitset { gpuRooms.keys.reduce(into: nodes) { $0[$1] = true } }
+  var closedNodes: NodeBitset {
+    var closed = gpuRooms.keys.reduce(into: nodes) { $0[$1] = true }
+    closed.formUnion(maintenance.closedNodes)
+    return closed
+  }
 
   mutating func replaceGPURooms(by rooms: [Int: GPURoom]) {
     changedNodes += Set(gpuRooms.keys).symmetricDifference(rooms.keys)

@@ -209,6 +209,8 @@ struct ReturnedTasks: Sendable {
 
   func count(of shape: ShapeNumber) -> Int { queues.first { $0.shape == shape }?.tasks.count ?? 0 }
 
+  func front(of shape: ShapeNumber) -> ReadyTaskRange? { queues.first { $0.shape == shape }?.tasks.front }
+
   mutating func add(_ run: ReadyTaskRange, shape: ShapeNumber) {
     if let i = queues.firstIndex(where: { $0.shape == shape }) { return queues[i].tasks.push(run) }
     var tasks = ReadyTasks()

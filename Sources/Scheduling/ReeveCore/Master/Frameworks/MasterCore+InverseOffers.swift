@@ -1,4 +1,3 @@
-import OrderedCollections
 import ReeveModel
 
 // Tells frameworks which of their tasks are going to be stopped.
@@ -23,43 +22,17 @@ extension MasterCore {
             || cluster.state.member(name.task, name.attempt) != nil)
       }
       // After the deadline, the kill commands are on their way.
-      var offers = inverseOffers(for: spared, at: now).filter { $0.timeLeft != .zero }
+      var offers = cluster.state.inverseOffers(for: spared, at: now).filter { $0.timeLeft != .zero }
       for i in offers.indices { (offers[i].isRescinded, offers[i].timeLeft) = (true, nil) }
-      offers += inverseOffers(for: current.filter { known[$0.key] != $0.value }, at: now)
+      offers += cluster.state.inverseOffers(for: current.filter { known[$0.key] != $0.value }, at: now)
       if !offers.isEmpty { effects.append(.inverseOffered(session, offers)) }
     }
   }
 
-  private func inverseOffers(for evictions: [TaskAttempt: EvictionTable.Eviction], at now: Now)
-    -> [FrameworkInverseOffer]
-  {
-    var groups: OrderedDictionary<EvictionTable.Eviction, [TaskNumber]> = [:]
-    let sorted = evictions.sorted { ($0.key.task, $0.key.attempt) < ($1.key.task, $1.key.attempt) }
-    for (name, eviction) in sorted { groups[eviction, default: []].append(name.task) }
-    return groups.map { inverseOffer(for: $0.key, of: $0.value, at: now) }
-  }
-
-  private func inverseOffer(for eviction: EvictionTable.Eviction, of tasks: [TaskNumber], at now: Now)
-    -> FrameworkInverseOffer
-  {
-    let names = tasks.map { task in
-      let job = cluster.state.jobs.job(of: task)
-      return cluster.state.jobs[job].name(at: cluster.state.jobs[job].taskIndex(task))
-    }
-    // Nodes don't know the time of the journal.
-    let wall = eviction.cause == .interruption ? now.machineWall : now.wall
-    return FrameworkInverseOffer(
-      node: cluster.state.registry[eviction.node].name,
-      tasks: names,
-      cause: eviction.cause,
-      timeLeft: eviction.deadline.map { .microseconds(max(0, $0.microseconds - wall.microseconds)) }
-    )
-  }
-
   /// The running attempts of connected frameworks that have an eviction, in no particular order.
   private func evictedAttempts() -> [FrameworkNumber: [EvictedAttempt]] {
-    let drains = cluster.state.registry.drains
-    guard !drains.isEmpty || !frameworks.evictions.isEmpty,
+    let registry = cluster.state.registry
+    guard !registry.drains.isEmpty || !registry.windows.isEmpty || !frameworks.evictions.isEmpty,
       cluster.state.frameworks.live.contains(where: { frameworks[$0].session != nil })
     else { return [:] }
     var evicted: [FrameworkNumber: [EvictedAttempt]] = [:]
@@ -67,7 +40,7 @@ extension MasterCore {
     {
       let framework = cluster.state.jobs[active.job].framework
       guard frameworks[framework].session != nil,
-        let eviction = frameworks.evictions.eviction(of: active.attempt, on: active.node, drains: drains)
+        let eviction = frameworks.evictions.eviction(of: active.attempt, on: active.node, in: registry)
       else { continue }
       evicted[framework, default: []].append((TaskAttempt(attempt: active.attempt, task: task), eviction))
     }

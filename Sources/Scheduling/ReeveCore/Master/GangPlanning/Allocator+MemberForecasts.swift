@@ -29,6 +29,11 @@ extension Allocator {
           continue
         }
         forecast.ready = forecast.ready.map { max($0, now) }
+        if let window = holds.maintenance.start(on: cluster.nodes.rooms[node].number),
+          window <= (forecast.ready ?? now) + request.timeNeed.span
+        {
+          continue
+        }
         forecasts.append(
           isPromised(node, before: request, &cluster) ? MemberForecast(node: node, shortage: 1) : forecast
         )

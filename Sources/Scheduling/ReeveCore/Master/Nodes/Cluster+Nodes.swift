@@ -53,7 +53,7 @@ extension Cluster {
   /// Whether a request may use a node and its rack.
   func isAllowed(_ node: Int, for shape: ShapeNumber, within scope: NodeScope) -> Bool {
     let rack = nodes.rows[node].rack
-    guard !scope.refusedNodes.contains(node) else { return false }
+    guard !scope.refusedNodes.contains(node), !scope.barredNodes[node] else { return false }
     return (scope.racks.isEmpty || scope.racks.contains(rack)) && scope.nodes?.contains(node) ?? true
       && antiAffinityLimit(shape, on: rack) > 0
   }

@@ -35,6 +35,12 @@ struct NodeBitset: Sendable {
     for index in other.words.indices { words[index] |= other.words[index] }
   }
 
+  func subtracting(_ other: NodeBitset) -> NodeBitset {
+    var rest = self
+    rest.subtract(other)
+    return rest
+  }
+
   mutating func subtract(_ other: NodeBitset) {
     for index in 0..<min(words.count, other.words.count) { words[index] &= ~other.words[index] }
   }

@@ -7,10 +7,7 @@ extension MasterCore {
     if membership.observer.takeExpiry(at: now.boot) { releaseExpiredFiles(at: now.wall, into: &effects) }
     var observation = ScalerObservation()
     observation.nodes = membership.observer.observe(cluster, at: now.wall)
-    let planned = Set(plannedGangs.flatMap { $0.nodes })
-    for i in observation.nodes.indices where planned.contains(observation.nodes[i].status.number) {
-      observation.nodes[i].wasUsed = true
-    }
+    allocation.noteHolds(on: &observation.nodes)
     noteNeededFiles(on: &observation.nodes, at: now, into: &effects)
     if !leadership.isDiskLow {
       var usageByRole: [String: ResourceSet] = [:]
@@ -39,7 +36,8 @@ extension MasterCore {
       case .record(let change): commit(.poolChanged(change), into: &effects)
       case .call(let call): effects.append(.provider(call))
       // Both calls only fail for unknown nodes, and the scaler has just observed these.
-      case .drain(let node): _ = try? drain([node], within: nil, at: now, into: &effects)
+      case .drain(let node):
+        _ = try? drain([node], within: nil, reason: "idle", by: "pool", at: now, into: &effects)
       case .resume(let node): _ = try? resume([node], into: &effects)
       case .remove(let node): _ = expel(node, at: now, into: &effects)
       }

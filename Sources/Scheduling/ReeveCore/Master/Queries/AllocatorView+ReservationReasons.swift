@@ -122,9 +122,37 @@ extension AllocatorView {
         .reserved,
         "Node \(name(of: node)) keeps CPUs and memory for \(ownerName(of: owner)), which can use its idle GPUs."
       )
+    case .maintenance(let node, let need):
+      let rule =
+        need.isLimited
+        ? "By its time limit, the task needs \(Quantity.text(need.span)) before that."
+        : "With a time limit that ends before it, the task could start there."
+      return sentence(aboutWindowOf: cluster.nodes.rooms[node].number).map { (.reserved, "\($0) \(rule)") }
     case .awaitingRack: return (.gathering, "It waits for nodes in fewer racks.")
     case .noRoom: return nil
     }
+  }
+
+  /// Names the current or next maintenance window of a node. `nil`: it has none.
+  func sentence(aboutWindowOf node: NodeNumber) -> String? {
+    guard let window = cluster.state.registry.windows[node]?.first else { return nil }
+    let (now, period) = (allocator.holds.maintenance.now.machineWall, window.period)
+    func wait(_ time: WallTime) -> String {
+      Amounts.span(.microseconds(time.microseconds - now.microseconds))
+    }
+    let reason = window.record.reason.isEmpty ? "" : " (\(window.record.reason))"
+    let start = now < period.lowerBound ? "starts in \(wait(period.lowerBound)) and " : ""
+    return "Node \(cluster.state.registry[node].name.quoted) has a maintenance window\(reason) that "
+      + "\(start)ends in \(wait(period.upperBound))."
+  }
+
+  /// Whether the last round has passed over such tasks because of a maintenance window.
+  func awaitsMaintenance(_ shape: Shape, _ need: TimeNeed) -> Bool {
+    let number = cluster.shapes.existingNumber(shape)
+    for case (let key, .maintenance(_, need)) in allocator.round.reasons where key.shape == number {
+      return true
+    }
+    return false
   }
 
   private func sentence(aboutHoldOn node: Int, for request: RequestKey) -> String {

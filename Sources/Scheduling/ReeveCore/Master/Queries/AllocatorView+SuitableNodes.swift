@@ -8,6 +8,8 @@ struct SuitableNodes {
   /// The largest request for GPUs that fits on one of `shortOfGPUs`, in thousandths.
   var largestGPURequest: Int64 = 0
   var drained: [String] = []
+  /// A sentence about the window or the reason of the first drained node, after a space.
+  var drainCause = ""
   var interrupted: [String] = []
   var unhealthy: [String] = []
 
@@ -25,7 +27,7 @@ struct SuitableNodes {
 
   /// Sentences about the nodes that get no tasks, each after a space.
   var outOfService: String {
-    Self.join([(drained, "drained"), (interrupted, "interrupted"), (unhealthy, "unhealthy")])
+    Self.join([(drained, "drained"), (interrupted, "interrupted"), (unhealthy, "unhealthy")]) + drainCause
   }
 
   /// Sentences about all nodes if none has room for the task, each after a space.
@@ -68,6 +70,14 @@ extension AllocatorView {
           }
         }
       }
+    }
+    if let name = suitable.drained.min(), let node = cluster.state.registry.node(named: name),
+      let drain = cluster.state.registry.drains[node]
+    {
+      let reason =
+        drain.record.reason.isEmpty ? nil : "The reason for \(name.quoted) is: \(drain.record.reason)."
+      suitable.drainCause =
+        (drain.isMaintenance ? sentence(aboutWindowOf: node) : reason).map { " " + $0 } ?? ""
     }
     return suitable
   }

@@ -280,6 +280,7 @@ extension MasterCore {
     return cluster.nodeViews.map { view in
       var view = view
       if !withImages { view.status.images = nil }
+      view.windows = cluster.state.registry.windows[number] ?? []
       view.plannedFor = allocation.plannedOwner(of: view.status.number)
       return view
     }

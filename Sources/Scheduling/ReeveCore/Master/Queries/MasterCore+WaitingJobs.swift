@@ -60,7 +60,7 @@ extension MasterCore {
 
   func spans(for query: SpanQuery, at now: Now) -> SpanPage {
     SpanScan.page(for: query, in: cluster.state, queue: queue, at: (now.wall, now.machineWall)) {
-      awaitsRacks(at: now) || canStart($0, at: now)
+      awaitsRacks(at: now) || canStart($0, at: now) && !allocation.awaitsMaintenance($0, $1)
     }
   }
 

@@ -12,18 +12,18 @@ struct SpanScan {
   private let state: ClusterState
   private let queue: SchedulingQueue?
   private let now: (wall: WallTime, machine: WallTime)
-  private let canStart: (Shape) -> Bool
+  private let canStart: (Shape, TimeNeed) -> Bool
   private var query: SpanQuery
   private var page = SpanPage()
   private var room = Cost.page
-  private var startableShapes: [Shape: Bool] = [:]
+  private var startableShapes: [TimeNeed: [Shape: Bool]] = [:]
 
   static func page(
     for query: SpanQuery,
     in state: ClusterState,
     queue: SchedulingQueue?,
     at now: (wall: WallTime, machine: WallTime),
-    canStart: @escaping (Shape) -> Bool
+    canStart: @escaping (Shape, TimeNeed) -> Bool
   ) -> SpanPage {
     var scan = SpanScan(state: state, queue: queue, now: now, canStart: canStart, query: query)
     let isComplete = query.keys == nil ? scan.addAllJobs() : scan.addNamedJobs()
@@ -171,9 +171,10 @@ struct SpanScan {
       return .throttled
     }
     let shape = state.shape(of: job.template(at: index))
-    if let isStartable = startableShapes[shape] { return isStartable ? .queued : .unschedulable }
-    let isStartable = canStart(shape)
-    startableShapes[shape] = isStartable
+    let need = state.templates[job.template(at: index).submitted.index].timeNeed
+    if let isStartable = startableShapes[need]?[shape] { return isStartable ? .queued : .unschedulable }
+    let isStartable = canStart(shape, need)
+    startableShapes[need, default: [:]][shape] = isStartable
     room -= Cost.shape
     return isStartable ? .queued : .unschedulable
   }
@@ -232,6 +233,6 @@ package struct ArchivedSpans: Sendable {
   package init(_ job: ArchivedJob) { state.insert(job) }
 
   package func page(for query: SpanQuery) -> SpanPage {
-    SpanScan.page(for: query, in: state, queue: nil, at: (.none, .none)) { _ in true }
+    SpanScan.page(for: query, in: state, queue: nil, at: (.none, .none)) { _, _ in true }
   }
 }

@@ -6,6 +6,8 @@ package struct ReadyQueue: Sendable {
   private(set) var backfills = false
   private var priorityTerm = (weight: 0.0, per: 1.0)
   private(set) var distinguishesUsers = false
+  /// Whether the tasks of a lane have the same `TimeNeed`. It stays set after the last maintenance window.
+  var distinguishesTimeNeeds = false
   /// Orders the queues, and the frameworks that compete with them.
   var shares = ShareTree()
   /// Number of ready tasks for each shape.
@@ -78,6 +80,7 @@ package struct ReadyQueue: Sendable {
   ///   - limit: time limit of each task.
   ///   - hasAffinity: whether the tasks have an `Affinity`.
   ///   - isLimited: whether the tasks can wait for their user's limit or pace, so that they need their own lane.
+  ///   - timeNeed: the time that each task needs before a maintenance window.
   package mutating func add(
     _ run: ReadyTaskRange,
     shape: ShapeNumber,
@@ -86,10 +89,12 @@ package struct ReadyQueue: Sendable {
     in role: String = Role.batchName,
     limit: TimeSpan?,
     hasAffinity: Bool = false,
-    isLimited: Bool = false
+    isLimited: Bool = false,
+    timeNeed: TimeNeed? = nil
   ) {
     let queue = queue(of: shares.account(of: distinguishesUsers ? user : UserNumber(0), in: role))
     var kind = UserQueue.LaneKey(shape: shape, limit: backfills ? limit : nil, hasAffinity: hasAffinity)
+    kind.timeNeed = timeNeed
     if isLimited { kind.limitedUser = user }
     queues[queue].add(run, of: kind, resources)
     while readyCountsByShape.count <= shape.index { readyCountsByShape.append(0) }

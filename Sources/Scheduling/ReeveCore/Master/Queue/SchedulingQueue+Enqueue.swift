@@ -180,7 +180,8 @@ extension SchedulingQueue {
       in: cluster.state.role(ofJob: run.job),
       limit: kind.limit,
       hasAffinity: kind.hasAffinity,
-      isLimited: kind.limitedUser != nil
+      isLimited: kind.limitedUser != nil,
+      timeNeed: kind.timeNeed
     )
   }
 
@@ -198,7 +199,8 @@ extension SchedulingQueue {
         || !cluster.state.templates[index].preferences.isEmpty
         || cluster.state.templates[index].preferredImage(under: cluster.state.policy.placement ?? .pack)
           != nil,
-      limitedUser: isLimited ? cluster.state.jobs.user(of: job) : nil
+      limitedUser: isLimited ? cluster.state.jobs.user(of: job) : nil,
+      timeNeed: ready.distinguishesTimeNeeds ? cluster.state.templates[index].timeNeed : nil
     )
   }
 }

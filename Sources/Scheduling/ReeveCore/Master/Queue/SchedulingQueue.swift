@@ -24,6 +24,7 @@ extension SchedulingQueue {
   /// Rebuilds the queue from the state.
   mutating func rebuild(from state: ClusterState, at now: Now) {
     ready.begin(state.policy)
+    ready.distinguishesTimeNeeds = !state.registry.windows.isEmpty
     factors = RankFactors()
     beginTimes = BeginTimes()
     if state.policy.looksAtPriorities { factors.priorities.rebuild(from: state) }

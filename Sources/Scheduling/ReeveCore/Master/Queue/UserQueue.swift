@@ -14,6 +14,8 @@ struct UserQueue: Sendable {
     var hasAffinity: Bool
     /// The owner, if that has a limit. Otherwise its tasks could block those of others in a common queue.
     var limitedUser: UserNumber?
+    /// `nil`: the cluster has no maintenance windows.
+    var timeNeed: TimeNeed?
   }
 
   struct Lane: Sendable {

@@ -8,63 +8,74 @@ extension MasterCore {
   mutating func drain(
     _ names: [String],
     within span: TimeSpan?,
+    reason: String,
+    by author: String,
     at now: Now,
     into effects: inout [MasterEffect]
   ) throws(Refusal) -> Int {
-    let nodes = try nodes(names)
-    let drain = Drain(endsAt: span.map { WallTime(microseconds: now.wall.microseconds + $0.microseconds) })
-    for node in nodes where cluster.state.registry.drains[node] != drain {
-      commit(.nodeDrained(node, drain), into: &effects)
-      membership.forgetEviction(of: node)
-      sendService(of: node)
-    }
+    let nodes = try cluster.state.registry.numbers(of: names)
+    let end = span.map { WallTime(microseconds: now.wall.microseconds + $0.microseconds) }
+    let drain = Drain(endsAt: end, record: DrainRecord(reason: reason, author: author, time: now.machineWall))
+    for node in nodes { serve(node, cluster.state.registry.entries(draining: node, drain), into: &effects) }
     let drained = Set(nodes)
     evict { drained.contains($0.node) }
-    return Set(cluster.state.attemptsOnNodes.filter { drained.contains($0.attempt.node) }.map { $0.task })
-      .count
+    return cluster.state.taskCount(on: drained)
   }
 
-  /// Returns nodes to service.
+  /// Returns nodes to service, and ends their windows that include a time.
   /// - Returns: the number of nodes that were drained.
-  mutating func resume(_ names: [String], into effects: inout [MasterEffect]) throws(Refusal) -> Int {
-    let nodes = try nodes(names).filter { cluster.state.registry.drains[$0] != nil }
+  mutating func resume(_ names: [String], at time: WallTime = .none, into effects: inout [MasterEffect])
+    throws(Refusal) -> Int
+  {
+    let nodes = try cluster.state.registry.numbers(of: names).filter {
+      cluster.state.registry.drains[$0] != nil
+    }
     for node in nodes {
-      commit(.nodeResumed(node), into: &effects)
-      membership.forgetEviction(of: node)
-      sendService(of: node)
+      serve(node, cluster.state.registry.entries(resuming: node, endingWindowsAt: time), into: &effects)
     }
     return nodes.count
   }
 
-  /// The nodes with these names.
-  /// - Throws: a refusal if any name is unknown.
-  func nodes(_ names: [String]) throws(Refusal) -> [NodeNumber] {
-    var nodes: [NodeNumber] = []
-    for (i, name) in names.enumerated() {
-      guard let node = cluster.state.registry.node(named: name) else {
-        throw Refusal(
-          .notFound,
-          field: "nodes[\(i)]",
-          "node \(name.quoted) not found",
-          hint: "list all nodes with `reeve nodes`"
-        )
-      }
-      if !nodes.contains(node) { nodes.append(node) }
-    }
-    return nodes
+  /// - Returns: the number of tasks on the nodes, or the number of nodes that have lost a window.
+  mutating func apply(
+    _ change: WindowChange,
+    to names: [String],
+    by user: String,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) throws(Refusal) -> Int {
+    let nodes = try cluster.state.registry.numbers(of: names)
+    let rows = try cluster.state.registry.windows(of: nodes, after: change, by: user, at: now.machineWall)
+    for (node, windows) in rows { serve(node, [.windowsSet(node, windows)], into: &effects) }
+    guard case .plan = change else { return rows.count }
+    if !queue.ready.distinguishesTimeNeeds { rebuildQueue(at: now) }
+    recallAll()
+    return cluster.state.taskCount(on: Set(nodes))
   }
 
-  /// Tells a node's rack whether the node is drained. Each new session repeats it.
+  private mutating func serve(
+    _ node: NodeNumber,
+    _ entries: [JournalEntry],
+    into effects: inout [MasterEffect]
+  ) {
+    guard !entries.isEmpty else { return }
+    for entry in entries { commit(entry, into: &effects) }
+    membership.forgetEviction(of: node)
+    sendService(of: node)
+  }
+
+  /// Tells a node's rack about its drain and its windows. Each new session repeats it.
   mutating func sendService(of node: NodeNumber) {
-    let change = ServiceChange(node: node, isDrained: cluster.state.registry.drains[node] != nil)
-    cluster.racks.announce(change, on: cluster.state.registry[node].rack)
+    cluster.racks.announce(cluster.state.registry.service(of: node), on: cluster.state.registry[node].rack)
   }
 
-  /// Stops all attempts on nodes whose drain has reached its deadline.
-  mutating func evict(at now: Now) {
-    for node in membership.takeEvictions(cluster.state.registry.drains, at: now) {
-      evict { $0.node == node }
+  /// Begins and ends windows, and stops all attempts on nodes whose drain has reached its deadline.
+  mutating func followDrains(at now: Now, into effects: inout [MasterEffect]) {
+    for (node, entries) in membership.windows.takeDueEntries(in: cluster.state.registry, at: now) {
+      serve(node, entries, into: &effects)
     }
+    let nodes = membership.takeEvictions(cluster.state.registry.drains, at: now)
+    if !nodes.isEmpty { evict { nodes.contains($0.node) } }
   }
 
   /// Repeats the stop commands for a rack that has registered, because earlier ones may not have arrived.

@@ -67,7 +67,9 @@ extension MasterCore {
       // From now on the lost node is expected again. Its rack can start tasks there before the master hears
       // that it is up.
       commit(.nodePlaced(RegisteredNode(number: node, name: name), rack), into: &effects)
-      if cluster.state.registry.drains[node] != nil { sendService(of: node) }
+      if cluster.state.registry.service(of: node) != .init(node: node, isDrained: false) {
+        sendService(of: node)
+      }
     }
     membership.noteLocated(node, isPinned: label != nil || keepsRack)
     let location = NodeLocation(

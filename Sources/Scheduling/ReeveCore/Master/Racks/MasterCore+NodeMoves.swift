@@ -10,7 +10,7 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) throws(Refusal) -> Int {
-    let nodes = try nodes(names)
+    let nodes = try cluster.state.registry.numbers(of: names)
     guard let name else {
       let keptNodes = nodes.filter { cluster.state.registry[$0].isKept }
       for node in keptNodes { commit(.nodeKept(node, false), into: &effects) }

@@ -97,7 +97,7 @@ extension MasterCore {
           term: cluster.state.term,
           generation: cluster.state.registry[rack].generation,
           nodes: cluster.state.registry.expected(in: rack),
-          drained: cluster.state.registry.drained.filter { cluster.state.registry[$0].rack == rack },
+          services: cluster.state.registry.services(in: rack),
           placement: cluster.state.policy.placement ?? .pack,
           nodeTimeout: settings.nodeTimeout,
           removed: cluster.state.registry.removed

@@ -4,6 +4,7 @@ import ReeveModel
 struct Membership: Sendable {
   var scaler = ScalerCore()
   var observer = NodeObserver()
+  var windows = WindowTimer()
   /// Nodes that have asked this leader for their rack without naming one. The master may move them.
   private var unpinned: Set<NodeNumber> = []
   /// Whether nodes have changed since the racks were last found even. This avoids a check in each turn.
@@ -101,24 +102,25 @@ extension Membership {
   /// Starts a new deadline for a node that was drained again or resumed.
   mutating func forgetEviction(of node: NodeNumber) {
     evictedNodes.remove(node)
+    windows.noteChange()
     observer.forgetFence(of: node)
   }
 
   /// Takes the nodes whose drain has reached its deadline since the last call.
-  mutating func takeEvictions(_ drains: [NodeNumber: Drain], at now: Now) -> [NodeNumber] {
+  mutating func takeEvictions(_ drains: [NodeNumber: Drain], at now: Now) -> Set<NodeNumber> {
     nextEviction = nil
-    var dueNodes: [NodeNumber] = []
+    var dueNodes: Set<NodeNumber> = []
     for (node, drain) in drains where !evictedNodes.contains(node) {
       guard let end = drain.endsAt else { continue }
       if end <= now.wall {
         evictedNodes.insert(node)
-        dueNodes.append(node)
+        dueNodes.insert(node)
       } else {
         let next = now.boot + TimeSpan(microseconds: end.microseconds - now.wall.microseconds)
         nextEviction = min(nextEviction ?? next, next)
       }
     }
-    return dueNodes.sorted()
+    return dueNodes
   }
 
   /// The attempts that must leave their node now, among those that meet a condition, by task.
@@ -155,6 +157,12 @@ extension Membership {
     let canMove = cluster.mayRunInService(template.shape)
     movableByTemplate[activeTask.template] = canMove
     return canMove
+  }
+}
+
+extension ClusterState {
+  func taskCount(on nodes: Set<NodeNumber>) -> Int {
+    Set(attemptsOnNodes.filter { nodes.contains($0.attempt.node) }.map { $0.task }).count
   }
 }
 

@@ -20,7 +20,7 @@ extension MasterCore {
       default: break
       }
       let holds = command == .hold ? try runs(selectors) : []
-      let count = try apply(command, selectors, at: now, into: &effects)
+      let count = try apply(command, selectors, by: user, at: now, into: &effects)
       protectHolds(of: holds, by: user, into: &effects)
       if command == .cancel {
         record.cancelled = effects[countBefore...].cancelledTasks(in: cluster.state)
@@ -34,6 +34,7 @@ extension MasterCore {
   private mutating func apply(
     _ command: OperatorCommand,
     _ selectors: [TaskSelector],
+    by user: String,
     at now: Now,
     into effects: inout [MasterEffect]
   ) throws(Refusal) -> Int {
@@ -45,8 +46,11 @@ extension MasterCore {
     case .user(let change): return try set(change, at: now, into: &effects)
     case .forgetRole(let name): return try forgetRole(name, into: &effects)
     case .removeFramework(let id): return try removeFramework(id, at: now, into: &effects)
-    case .drain(let nodes, let span): return try drain(nodes, within: span, at: now, into: &effects)
-    case .resume(let nodes): return try resume(nodes, into: &effects)
+    case .drain(let nodes, let span, let reason):
+      return try drain(nodes, within: span, reason: reason, by: user, at: now, into: &effects)
+    case .windows(let nodes, let change):
+      return try apply(change, to: nodes, by: user, at: now, into: &effects)
+    case .resume(let nodes): return try resume(nodes, at: now.machineWall, into: &effects)
     case .moveNodes(let nodes, let rack): return try moveNodes(nodes, to: rack, at: now, into: &effects)
     case .moveRack(let rack, let address): return try moveRack(rack, to: address, at: now, into: &effects)
     case .removeNode(let node): return try removeNode(node, at: now, into: &effects)

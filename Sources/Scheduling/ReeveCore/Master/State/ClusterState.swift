@@ -144,6 +144,7 @@ package struct ClusterState: Equatable, Sendable {
     case .nodePlaced(let node, let rack): place(node, in: rack)
     case .nodeMarked(let node, let isLost): registry.mark(node, lost: isLost, before: firstFreeAttempt)
     case .nodeDrained(let node, let drain): registry.drain(node, drain)
+    case .windowsSet(let node, let windows): registry.setWindows(windows, of: node)
     case .nodeResumed(let node): registry.drain(node, nil)
     case .nodeKept(let node, let isKept): registry.setKept(node, isKept)
     case .nodeForgotten(let node):

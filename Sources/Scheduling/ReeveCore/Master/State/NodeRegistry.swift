@@ -86,6 +86,8 @@ package struct NodeRegistry: Equatable, Sendable {
   package private(set) var nodes: [NodeEntry] = []
   /// Drained nodes. They are a table of their own because each turn reads them, and mostly it is empty.
   package private(set) var drains: [NodeNumber: Drain] = [:]
+  /// The maintenance windows of the nodes that have any, sorted by start.
+  package private(set) var windows: [NodeNumber: [MaintenanceWindow]] = [:]
   private var rackNumbers: [String: RackNumber] = [:]
   private var nodeNumbers: [String: NodeNumber] = [:]
 
@@ -160,11 +162,15 @@ package struct NodeRegistry: Equatable, Sendable {
     let i = node.index - 1
     nodes[i].isForgotten = true
     nodeNumbers[nodes[i].name] = nil
-    drains[node] = nil
+    (drains[node], windows[node]) = (nil, nil)
     self[nodes[i].rack].nodeCount -= 1
   }
 
   package mutating func drain(_ node: NodeNumber, _ drain: Drain?) { drains[node] = drain }
+
+  mutating func setWindows(_ all: [MaintenanceWindow], of node: NodeNumber) {
+    windows[node] = all.isEmpty ? nil : all
+  }
 
   package mutating func setKept(_ node: NodeNumber, _ isKept: Bool) { nodes[node.index - 1].isKept = isKept }
 
@@ -179,9 +185,6 @@ package struct NodeRegistry: Equatable, Sendable {
     for node in nodes where !node.isForgotten && !node.isLostForGood { counts[node.rack.index - 1] += 1 }
     return counts
   }
-
-  /// Drained nodes, by number.
-  package var drained: [NodeNumber] { drains.keys.sorted() }
 
   /// Removed and forgotten nodes, by number.
   var removed: [NodeNumber] {

@@ -157,6 +157,7 @@ package struct Restoration: Sendable {
       if node.isReturning { registry.place(node.node, in: node.rack) }
       registry.noteMove(of: node.node.number, before: node.movedBefore)
       registry.drain(node.node.number, node.drain)
+      registry.setWindows(node.windows, of: node.node.number)
       registry.setKept(node.node.number, node.isKept)
       if node.isForgotten { registry.forget(node.node.number) }
     }

@@ -68,6 +68,11 @@ package struct NodeCommandQueue: Sendable {
     hasCommands[node] = true
   }
 
+  mutating func send(windows: [Range<WallTime>], on node: Int) {
+    commands[node].windows = windows
+    hasCommands[node] = true
+  }
+
   package mutating func locate(_ location: DataLocation, for node: Int) {
     commands[node].data.located.append(location)
     hasCommands[node] = true
@@ -118,7 +123,7 @@ package struct NodeCommandQueue: Sendable {
     guard node < commands.count, hasCommands[node] else { return nil }
     if commands[node].launches.isEmpty, commands[node].kills.isEmpty, commands[node].messages.isEmpty,
       commands[node].data.isEmpty, commands[node].recalled.isEmpty, commands[node].recordedPowerCut == .none,
-      commands[node].controls.isEmpty, !commands[node].confirmsDrain,
+      commands[node].controls.isEmpty, commands[node].windows == nil, !commands[node].confirmsDrain,
       commands[node].acknowledged.count < Self.acknowledgementsMax
     {
       let last = acknowledgementDeadlines[node] ?? now + acknowledgeWithin

@@ -4,7 +4,7 @@ package import ReeveModel
 extension NodeTable {
   /// Drains a node or returns it to service.
   package mutating func serve(_ change: ServiceChange) {
-    if change.isDrained { drained.insert(change.node) } else { drained.remove(change.node) }
+    services[change.node] = change.isDrained || !change.windows.isEmpty ? change : nil
     guard let node = indexOf[change.node], rows[node].isDrained != change.isDrained else { return }
     rows[node].isDrained = change.isDrained
     refreshOpen(node)
@@ -12,11 +12,13 @@ extension NodeTable {
     hasGrown = true
   }
 
-  /// Drains these nodes and returns all others to service.
-  package mutating func drain(_ numbers: [NodeNumber]) {
-    for node in drained.subtracting(numbers).sorted() { serve(ServiceChange(node: node, isDrained: false)) }
-    for node in numbers { serve(ServiceChange(node: node, isDrained: true)) }
+  /// The changes after which only some nodes have drains and windows.
+  func changes(to wanted: [ServiceChange]) -> [ServiceChange] {
+    let others = Set(services.keys).subtracting(wanted.map { $0.node }).sorted()
+    return others.map { ServiceChange(node: $0, isDrained: false) } + wanted
   }
+
+  func windows(of node: Int) -> [Range<WallTime>] { services[rows[node].number]?.windows ?? [] }
 
   package mutating func record(_ health: NodeHealth, of node: Int) {
     let previousHealth = rows[node].health

@@ -8,8 +8,8 @@ package struct NodeTable: Sendable {
   package internal(set) var rooms = CapacityIndex()
   var rows: [Node] = []
   var indexOf: [NodeNumber: Int] = [:]
-  /// Drained nodes, including those that haven't connected yet.
-  var drained: Set<NodeNumber> = []
+  /// Drains and maintenance windows, also of nodes that haven't connected yet.
+  var services: [NodeNumber: ServiceChange] = [:]
   /// Number of nodes that are excluded or on trial.
   package internal(set) var distrusted = 0
   var failures = FailureTracker()
@@ -355,7 +355,7 @@ package struct NodeTable: Sendable {
   private mutating func add(_ number: NodeNumber, name: String, at now: Instant) -> Int {
     indexOf[number] = rows.count
     rows.append(Node(number: number, name: name, lastHeardAt: now))
-    rows[rows.count - 1].isDrained = drained.contains(number)
+    rows[rows.count - 1].isDrained = services[number]?.isDrained ?? false
     rooms.append(NodeCapacity(number: number, total: .zero))
     let node = rows.count - 1
     constraints.recordNode(node, name: name, attributes: [])

@@ -20,7 +20,8 @@ extension RackCore {
       row.node.map { [$0] }
       ?? nodes.indices.filter {
         nodes.mayBeHeld($0, for: row.shape)
-          && (!nodes[$0].isReserved || row.preemption == nil || nodes[$0].number == row.suggestedNode)
+          && (!nodes[$0].isReserved || row.preemption == nil && nodes.windows(of: $0).isEmpty
+            || nodes[$0].number == row.suggestedNode)
       }
     let sites = suitable.map {
       preemptionSite($0, with: attemptsByNode[$0], for: reservationIndex, remainingLimits, at: now)

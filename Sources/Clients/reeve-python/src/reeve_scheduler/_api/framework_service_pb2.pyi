@@ -12,6 +12,7 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 DESCRIPTOR: _descriptor.FileDescriptor
 INVERSE_OFFER_REASON_DRAIN: InverseOfferReason
 INVERSE_OFFER_REASON_INTERRUPTION: InverseOfferReason
+INVERSE_OFFER_REASON_MAINTENANCE: InverseOfferReason
 INVERSE_OFFER_REASON_RECLAIM: InverseOfferReason
 INVERSE_OFFER_REASON_UNSPECIFIED: InverseOfferReason
 RESCIND_REASON_BEYOND_LIMIT: RescindReason

@@ -65,18 +65,40 @@ class DataSet(_message.Message):
     def __init__(self, name: _Optional[str] = ..., state: _Optional[_Union[DataState, str]] = ..., node_count: _Optional[int] = ..., size_bytes: _Optional[int] = ..., file_count: _Optional[int] = ..., copies: _Optional[float] = ..., conflict_count: _Optional[int] = ...) -> None: ...
 
 class DrainNodesRequest(_message.Message):
-    __slots__ = ["deadline", "nodes"]
+    __slots__ = ["all", "deadline", "duration", "nodes", "racks", "reason", "start_time"]
+    ALL_FIELD_NUMBER: _ClassVar[int]
     DEADLINE_FIELD_NUMBER: _ClassVar[int]
+    DURATION_FIELD_NUMBER: _ClassVar[int]
     NODES_FIELD_NUMBER: _ClassVar[int]
+    RACKS_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    START_TIME_FIELD_NUMBER: _ClassVar[int]
+    all: bool
     deadline: _duration_pb2.Duration
+    duration: _duration_pb2.Duration
     nodes: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, nodes: _Optional[_Iterable[str]] = ..., deadline: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ...) -> None: ...
+    racks: _containers.RepeatedScalarFieldContainer[str]
+    reason: str
+    start_time: _timestamp_pb2.Timestamp
+    def __init__(self, nodes: _Optional[_Iterable[str]] = ..., deadline: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., racks: _Optional[_Iterable[str]] = ..., all: bool = ..., reason: _Optional[str] = ..., start_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., duration: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ...) -> None: ...
 
 class DrainNodesResponse(_message.Message):
-    __slots__ = ["running_task_count"]
+    __slots__ = ["nodes", "running_task_count"]
+    NODES_FIELD_NUMBER: _ClassVar[int]
     RUNNING_TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
+    nodes: _containers.RepeatedScalarFieldContainer[str]
     running_task_count: int
-    def __init__(self, running_task_count: _Optional[int] = ...) -> None: ...
+    def __init__(self, running_task_count: _Optional[int] = ..., nodes: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class DrainRecord(_message.Message):
+    __slots__ = ["author", "create_time", "reason"]
+    AUTHOR_FIELD_NUMBER: _ClassVar[int]
+    CREATE_TIME_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    author: str
+    create_time: _timestamp_pb2.Timestamp
+    reason: str
+    def __init__(self, reason: _Optional[str] = ..., author: _Optional[str] = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
 
 class ForgetNodeRequest(_message.Message):
     __slots__ = ["node"]
@@ -200,6 +222,16 @@ class LocateDataResponse(_message.Message):
     copies: _containers.RepeatedCompositeFieldContainer[DataCopy]
     def __init__(self, copies: _Optional[_Iterable[_Union[DataCopy, _Mapping]]] = ...) -> None: ...
 
+class MaintenanceWindow(_message.Message):
+    __slots__ = ["end_time", "record", "start_time"]
+    END_TIME_FIELD_NUMBER: _ClassVar[int]
+    RECORD_FIELD_NUMBER: _ClassVar[int]
+    START_TIME_FIELD_NUMBER: _ClassVar[int]
+    end_time: _timestamp_pb2.Timestamp
+    record: DrainRecord
+    start_time: _timestamp_pb2.Timestamp
+    def __init__(self, start_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., record: _Optional[_Union[DrainRecord, _Mapping]] = ...) -> None: ...
+
 class MoveNodesRequest(_message.Message):
     __slots__ = ["as_labelled", "nodes", "rack"]
     AS_LABELLED_FIELD_NUMBER: _ClassVar[int]
@@ -231,7 +263,7 @@ class MoveRackResponse(_message.Message):
     def __init__(self, moved: bool = ...) -> None: ...
 
 class Node(_message.Message):
-    __slots__ = ["address", "attributes", "custom_resources", "data", "drain_deadline_time", "drained", "free", "free_custom_resources", "free_gpus", "loads", "name", "occupancy", "planned_for", "problem", "rack", "running_task_count", "state", "total", "usage"]
+    __slots__ = ["address", "attributes", "custom_resources", "data", "drain_deadline_time", "drain_record", "drained", "free", "free_custom_resources", "free_gpus", "in_maintenance", "loads", "name", "occupancy", "planned_for", "problem", "rack", "running_task_count", "state", "total", "usage", "windows"]
     class AttributesEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -259,9 +291,11 @@ class Node(_message.Message):
     DATA_FIELD_NUMBER: _ClassVar[int]
     DRAINED_FIELD_NUMBER: _ClassVar[int]
     DRAIN_DEADLINE_TIME_FIELD_NUMBER: _ClassVar[int]
+    DRAIN_RECORD_FIELD_NUMBER: _ClassVar[int]
     FREE_CUSTOM_RESOURCES_FIELD_NUMBER: _ClassVar[int]
     FREE_FIELD_NUMBER: _ClassVar[int]
     FREE_GPUS_FIELD_NUMBER: _ClassVar[int]
+    IN_MAINTENANCE_FIELD_NUMBER: _ClassVar[int]
     LOADS_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     OCCUPANCY_FIELD_NUMBER: _ClassVar[int]
@@ -272,15 +306,18 @@ class Node(_message.Message):
     STATE_FIELD_NUMBER: _ClassVar[int]
     TOTAL_FIELD_NUMBER: _ClassVar[int]
     USAGE_FIELD_NUMBER: _ClassVar[int]
+    WINDOWS_FIELD_NUMBER: _ClassVar[int]
     address: str
     attributes: _containers.ScalarMap[str, str]
     custom_resources: _containers.ScalarMap[str, int]
     data: NodeDataStats
     drain_deadline_time: _timestamp_pb2.Timestamp
+    drain_record: DrainRecord
     drained: bool
     free: _common_pb2.Resources
     free_custom_resources: _containers.ScalarMap[str, int]
     free_gpus: float
+    in_maintenance: bool
     loads: _containers.RepeatedCompositeFieldContainer[NodeLoad]
     name: str
     occupancy: _common_pb2.Occupancy
@@ -291,7 +328,8 @@ class Node(_message.Message):
     state: NodeState
     total: _common_pb2.Resources
     usage: NodeUsage
-    def __init__(self, name: _Optional[str] = ..., rack: _Optional[str] = ..., state: _Optional[_Union[NodeState, str]] = ..., problem: _Optional[str] = ..., drained: bool = ..., drain_deadline_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., running_task_count: _Optional[int] = ..., total: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., attributes: _Optional[_Mapping[str, str]] = ..., address: _Optional[str] = ..., usage: _Optional[_Union[NodeUsage, _Mapping]] = ..., data: _Optional[_Union[NodeDataStats, _Mapping]] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., free_custom_resources: _Optional[_Mapping[str, int]] = ..., free_gpus: _Optional[float] = ..., loads: _Optional[_Iterable[_Union[NodeLoad, _Mapping]]] = ..., planned_for: _Optional[str] = ..., occupancy: _Optional[_Union[_common_pb2.Occupancy, _Mapping]] = ...) -> None: ...
+    windows: _containers.RepeatedCompositeFieldContainer[MaintenanceWindow]
+    def __init__(self, name: _Optional[str] = ..., rack: _Optional[str] = ..., state: _Optional[_Union[NodeState, str]] = ..., problem: _Optional[str] = ..., drained: bool = ..., drain_deadline_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., running_task_count: _Optional[int] = ..., total: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., attributes: _Optional[_Mapping[str, str]] = ..., address: _Optional[str] = ..., usage: _Optional[_Union[NodeUsage, _Mapping]] = ..., data: _Optional[_Union[NodeDataStats, _Mapping]] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., free_custom_resources: _Optional[_Mapping[str, int]] = ..., free_gpus: _Optional[float] = ..., loads: _Optional[_Iterable[_Union[NodeLoad, _Mapping]]] = ..., planned_for: _Optional[str] = ..., occupancy: _Optional[_Union[_common_pb2.Occupancy, _Mapping]] = ..., drain_record: _Optional[_Union[DrainRecord, _Mapping]] = ..., windows: _Optional[_Iterable[_Union[MaintenanceWindow, _Mapping]]] = ..., in_maintenance: bool = ...) -> None: ...
 
 class NodeDataStats(_message.Message):
     __slots__ = ["cached_bytes", "fetched_bytes", "file_count", "local_bytes", "served_bytes", "stored_bytes"]
@@ -391,16 +429,26 @@ class RemoveNodeResponse(_message.Message):
     def __init__(self, running_task_count: _Optional[int] = ...) -> None: ...
 
 class ResumeNodesRequest(_message.Message):
-    __slots__ = ["nodes"]
+    __slots__ = ["all", "cancel_windows", "nodes", "racks", "window_time"]
+    ALL_FIELD_NUMBER: _ClassVar[int]
+    CANCEL_WINDOWS_FIELD_NUMBER: _ClassVar[int]
     NODES_FIELD_NUMBER: _ClassVar[int]
+    RACKS_FIELD_NUMBER: _ClassVar[int]
+    WINDOW_TIME_FIELD_NUMBER: _ClassVar[int]
+    all: bool
+    cancel_windows: bool
     nodes: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, nodes: _Optional[_Iterable[str]] = ...) -> None: ...
+    racks: _containers.RepeatedScalarFieldContainer[str]
+    window_time: _timestamp_pb2.Timestamp
+    def __init__(self, nodes: _Optional[_Iterable[str]] = ..., racks: _Optional[_Iterable[str]] = ..., all: bool = ..., cancel_windows: bool = ..., window_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
 
 class ResumeNodesResponse(_message.Message):
-    __slots__ = ["resumed_count"]
+    __slots__ = ["nodes", "resumed_count"]
+    NODES_FIELD_NUMBER: _ClassVar[int]
     RESUMED_COUNT_FIELD_NUMBER: _ClassVar[int]
+    nodes: _containers.RepeatedScalarFieldContainer[str]
     resumed_count: int
-    def __init__(self, resumed_count: _Optional[int] = ...) -> None: ...
+    def __init__(self, resumed_count: _Optional[int] = ..., nodes: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class NodeState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

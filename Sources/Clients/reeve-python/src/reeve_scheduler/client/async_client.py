@@ -121,6 +121,8 @@ class AsyncClient:
     release = _awaitable(Client.release)
     requeue = _awaitable(Client.requeue)
     signal = _awaitable(Client.signal)
+    drain_nodes = _awaitable(Client.drain_nodes)
+    resume_nodes = _awaitable(Client.resume_nodes)
     suspend = _awaitable(Client.suspend)
     resume = _awaitable(Client.resume)
     resize = _awaitable(Client.resize)

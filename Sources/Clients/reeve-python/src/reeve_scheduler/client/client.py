@@ -333,6 +333,46 @@ class Client:
         for page in self._pages("NodeService/ListNodes", request, nodes_pb.ListNodesResponse):
             yield from map(decode_node, page.nodes)
 
+    def drain_nodes(
+        self,
+        *nodes: str,
+        rack: str | None = None,
+        all: bool = False,
+        reason: str = "",
+        deadline: Time | None = None,
+        at: datetime | None = None,
+        duration: Time | None = None,
+    ) -> int:
+        """Drains nodes, or plans a maintenance window with `at` and `duration`. Returns the number of their tasks."""
+        request = nodes_pb.DrainNodesRequest(
+            nodes=nodes,
+            racks=[] if rack is None else [rack],
+            all=all,
+            reason=reason,
+            deadline=None if deadline is None else spec.duration(deadline, "deadline"),
+            start_time=None if at is None else spec.timestamp(at),
+            duration=None if duration is None else spec.duration(duration, "duration"),
+        )
+        return self._connection.call("NodeService/DrainNodes", request, nodes_pb.DrainNodesResponse).running_task_count
+
+    def resume_nodes(
+        self,
+        *nodes: str,
+        rack: str | None = None,
+        all: bool = False,
+        cancel_windows: bool = False,
+        at: datetime | None = None,
+    ) -> int:
+        """Resumes nodes, or cancels their windows: all, or those that include `at`. Returns how many have changed."""
+        request = nodes_pb.ResumeNodesRequest(
+            nodes=nodes,
+            racks=[] if rack is None else [rack],
+            all=all,
+            cancel_windows=cancel_windows,
+            window_time=None if at is None else spec.timestamp(at),
+        )
+        return self._connection.call("NodeService/ResumeNodes", request, nodes_pb.ResumeNodesResponse).resumed_count
+
     def data_sets(self) -> Iterator[DataSet]:
         """Yields the directories that nodes share, ordered by name."""
         request = nodes_pb.ListDataSetsRequest()

@@ -228,6 +228,24 @@ class TaskStatus:
 
 
 @dataclass(frozen=True, slots=True)
+class DrainRecord:
+    """The origin of a drain or a maintenance window."""
+
+    reason: str
+    author: str
+    time: datetime
+
+
+@dataclass(frozen=True, slots=True)
+class MaintenanceWindow:
+    """A period in which a node runs no tasks."""
+
+    start: datetime
+    end: datetime
+    record: DrainRecord
+
+
+@dataclass(frozen=True, slots=True)
 class Node:
     """A machine that runs tasks. Memory is in bytes."""
 
@@ -246,6 +264,9 @@ class Node:
     free_memory: int
     attributes: Mapping[str, str]
     """Several values of one attribute are comma-separated."""
+    drain: DrainRecord | None
+    """`None`: the node isn't drained."""
+    windows: tuple[MaintenanceWindow, ...]
 
 
 def _words(wire: Any) -> dict[str, int]:
@@ -366,6 +387,10 @@ def _decode_details(details: task_pb2.TaskDetails) -> TaskDetails:
     )
 
 
+def _record(record: node_service_pb2.DrainRecord) -> DrainRecord:
+    return DrainRecord(record.reason, record.author, _time(record.create_time))
+
+
 def decode_node(node: node_service_pb2.Node) -> Node:
     """Converts a message of the API."""
     return Node(
@@ -381,4 +406,9 @@ def decode_node(node: node_service_pb2.Node) -> Node:
         memory=node.total.memory_bytes,
         free_memory=node.free.memory_bytes,
         attributes=dict(node.attributes),
+        drain=_record(node.drain_record) if node.drained else None,
+        windows=tuple(
+            MaintenanceWindow(_time(window.start_time), _time(window.end_time), _record(window.record))
+            for window in node.windows
+        ),
     )

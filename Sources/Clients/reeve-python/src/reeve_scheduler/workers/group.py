@@ -5,6 +5,7 @@ import itertools
 import logging
 import re
 import secrets
+import time
 from collections import Counter
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from contextlib import AsyncExitStack, suppress
@@ -36,6 +37,8 @@ _RETRY_SECONDS = 2
 _EAGER_PAUSES = 10
 # This outlasts the election of a leader.
 _TEAR_DOWN_SECONDS_MAX = 20
+# Workers retire this long before a maintenance window, so that they can hand over their work.
+_MAINTENANCE_LEAD_SECONDS = 120
 _POLL_SECONDS = 0.02
 # The most tasks that a job can have.
 _WORKERS_MAX = 10_000_000
@@ -272,7 +275,15 @@ class WorkerGroup:
         async for offer in self.framework.inverse_offers():
             for id in self.workers.keys() & offer.tasks:
                 self.workers[id].deadline = offer.deadline
-            self.retire(() if offer.rescinded else offer.tasks)
+                if offer.reason == "maintenance" and offer.deadline is not None:
+                    self.workers[id]._background.append(self._spawn(self._retire_by(offer.deadline, self.workers[id])))
+            self.retire(() if offer.rescinded or offer.reason == "maintenance" else offer.tasks)
+
+    async def _retire_by(self, deadline: float, worker: Worker) -> None:
+        await asyncio.sleep(deadline - _MAINTENANCE_LEAD_SECONDS - time.monotonic())
+        # A new worker has found no better node, and neither would its replacement.
+        if worker.deadline == deadline and worker.is_ready:
+            self.retire([worker.id])
 
     async def _retire(self, worker: Worker) -> None:
         try:

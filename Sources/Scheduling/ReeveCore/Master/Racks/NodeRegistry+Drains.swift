@@ -1,0 +1,113 @@
+import ReeveModel
+
+// The journal entries for drains and maintenance windows. During a window, its node has a drain.
+extension NodeRegistry {
+  /// The nodes with these names.
+  /// - Throws: a refusal if any name is unknown.
+  func numbers(of names: [String]) throws(Refusal) -> [NodeNumber] {
+    var nodes: [NodeNumber] = []
+    for (i, name) in names.enumerated() {
+      guard let node = node(named: name) else {
+        throw Refusal(
+          .notFound,
+          field: "nodes[\(i)]",
+          "node \(name.quoted) not found",
+          hint: "list all nodes with `reeve nodes`"
+        )
+      }
+      if !nodes.contains(node) { nodes.append(node) }
+    }
+    return nodes
+  }
+
+  func service(of node: NodeNumber) -> ServiceChange {
+    ServiceChange(node: node, isDrained: drains[node] != nil, windows: windows[node]?.map { $0.period } ?? [])
+  }
+
+  func services(in rack: RackNumber) -> [ServiceChange] {
+    Set(drains.keys).union(windows.keys).filter { self[$0].rack == rack }.sorted().map { service(of: $0) }
+  }
+
+  /// A drained node keeps its deadline and its record, unless it gets another deadline or reason.
+  func entries(draining node: NodeNumber, _ drain: Drain) -> [JournalEntry] {
+    var drain = drain
+    if let former = drains[node], !former.isMaintenance {
+      drain.endsAt = drain.endsAt ?? former.endsAt
+      if ["", former.record.reason].contains(drain.record.reason) { drain.record = former.record }
+    }
+    return drains[node] == drain ? [] : [.nodeDrained(node, drain)]
+  }
+
+  func entries(resuming node: NodeNumber, endingWindowsAt time: WallTime) -> [JournalEntry] {
+    let rest = windows[node]?.filter { !$0.period.contains(time) }
+    return (rest == windows[node] ? [] : [.windowsSet(node, rest ?? [])]) + [.nodeResumed(node)]
+  }
+
+  /// The new windows of the nodes that a change affects.
+  func windows(of nodes: [NodeNumber], after change: WindowChange, by author: String, at now: WallTime)
+    throws(Refusal) -> [(node: NodeNumber, windows: [MaintenanceWindow])]
+  {
+    let hint = "list the windows with `reeve nodes show NODE`"
+    var rows = nodes.map { (node: $0, windows: windows[$0] ?? []) }
+    for i in rows.indices {
+      switch change {
+      case .cancel(let time): rows[i].windows.removeAll { time.map($0.period.contains) ?? true }
+      case .plan(let start, let duration, let reason):
+        try Self.check(start: start, at: now)
+        let period = start..<WallTime(microseconds: start.microseconds + duration.microseconds)
+        let record = DrainRecord(reason: reason, author: author, time: now)
+        rows[i].windows.removeAll { $0.period.lowerBound == start }
+        rows[i].windows.append(MaintenanceWindow(period: period, record: record))
+        rows[i].windows.sort { $0.period.lowerBound < $1.period.lowerBound }
+        guard rows[i].windows.count > MaintenanceWindow.countMax else { continue }
+        let message = "node \(self[nodes[i]].name.quoted) already has \(MaintenanceWindow.countMax) windows"
+        throw Refusal(.conflict, field: "start_time", message, hint: hint + ", and cancel one")
+      }
+    }
+    rows.removeAll { $0.windows == windows[$0.node] ?? [] }
+    guard rows.isEmpty, case .cancel(.some) = change else { return rows }
+    throw Refusal(.notFound, field: "window_time", "these nodes have no window at that time", hint: hint)
+  }
+
+  private static func check(start: WallTime, at now: WallTime) throws(Refusal) {
+    let wait = start.microseconds - now.microseconds
+    guard wait <= 0 || wait > Limits.timeLimit.microseconds else { return }
+    throw Refusal(
+      .invalid,
+      field: "start_time",
+      "the window starts \(Amounts.span(.microseconds(abs(wait)))) in the \(wait > 0 ? "future" : "past")",
+      hint: "use a time within the next 3650d, such as now+1m"
+    )
+  }
+
+  /// Begins and ends the windows of a node. A drain for another reason stays as it is.
+  fileprivate func dueEntries(of node: NodeNumber, at now: WallTime) -> [JournalEntry] {
+    let rest = windows[node]?.filter { now < $0.period.upperBound }
+    let entries: [JournalEntry] = rest == windows[node] ? [] : [.windowsSet(node, rest ?? [])]
+    let drain = rest?.first { $0.period.contains(now) }.map {
+      Drain(endsAt: $0.period.lowerBound, record: $0.record, isMaintenance: true)
+    }
+    guard drains[node]?.isMaintenance ?? true, drains[node] != drain else { return entries }
+    return entries + [drain.map { .nodeDrained(node, $0) } ?? .nodeResumed(node)]
+  }
+}
+
+/// Finds the windows that begin or end, without a pass over all of them in each turn.
+struct WindowTimer: Sendable {
+  /// The period in which none does. `nil`: unknown.
+  private var quiet: Range<WallTime>?
+  private(set) var nextDeadline: Instant?
+
+  mutating func takeDueEntries(in registry: NodeRegistry, at now: Now) -> [(NodeNumber, [JournalEntry])] {
+    let time = now.machineWall
+    defer { nextDeadline = registry.windows.isEmpty ? nil : quiet.map { now.nextCheck(for: $0.upperBound) } }
+    guard quiet?.contains(time) != true else { return [] }
+    let edges = registry.windows.values.joined().flatMap { [$0.period.lowerBound, $0.period.upperBound] }
+    quiet = time..<(edges.filter { time < $0 }.min() ?? WallTime(microseconds: .max / 2))
+    return Set(registry.windows.keys).union(registry.drains.keys).sorted().map {
+      ($0, registry.dueEntries(of: $0, at: time))
+    }
+  }
+
+  mutating func noteChange() { quiet = nil }
+}
