@@ -66,7 +66,7 @@ struct HookRunner: Sendable {
     let account: Account?
     do { account = try accounts.account(of: spawn.shared.user) } catch { return .rejected("\(error)") }
     var values = [
-      "REEVE_NODE": node, "REEVE_JOB_ID": "\(spawn.job)", "REEVE_TASK_ID": spawn.name,
+      "REEVE_NODE": node, "REEVE_JOB_ID": Self.plain(spawn.job.plain.text), "REEVE_TASK_ID": Self.plain(spawn.name),
       "REEVE_ATTEMPT": "\(spawn.attempt)", "REEVE_JOB_USER": spawn.shared.user,
     ]
     values["REEVE_JOB_UID"] = "\(account?.user ?? geteuid())"
@@ -75,6 +75,16 @@ struct HookRunner: Sendable {
     values["REEVE_GPU_IDS"] = spawn.units.gpuIDs.joined(separator: ",")
     variables.insert(values, for: spawn.attempt)
     return run(.prolog, of: spawn.attempt, with: values)
+  }
+
+  /// Makes a name that a user has chosen safe as an unquoted argument, and as the name of a file.
+  private static func plain(_ name: String) -> String {
+    String(
+      name.enumerated().map { i, character -> Character in
+        let isAlphanumeric = character.isASCII && (character.isLetter || character.isNumber)
+        return isAlphanumeric || i > 0 && "-.".contains(character) ? character : "_"
+      }
+    )
   }
 
   private func runEpilog(of attempt: AttemptID, after result: HookEffect.AttemptResult) -> HookOutcome {
