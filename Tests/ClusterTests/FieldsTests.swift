@@ -18,7 +18,7 @@ extension ClusterTests.ParallelTests {
       "inheritedFrom",
       "cpusUsed", "memoryUsed", "processes", "cpusHistory", "memoryHistory",
       "progress", "progressMessage", "checkpointed", "checkpointBytes", "resumedFrom", "checkpointProblem",
-      "container", "perNode", "members", "resourceIds",
+      "container", "perNode", "members", "resourceIds", "gpuLoad", "gpuMemoryPeak",
     ]
     private let job: Set = [
       "id", "name", "user", "labels", "state", "submitted", "ended", "tasks", "pending", "running",

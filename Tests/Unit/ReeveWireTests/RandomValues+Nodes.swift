@@ -3,11 +3,13 @@ import ReeveModel
 /// Messages between a node and its rack.
 extension RandomValues {
   mutating func health() -> NodeHealth {
-    NodeHealth(
+    var health = NodeHealth(
       problem: word(),
       interruption: some { $0.one(of: InterruptionStage.allCases) },
       stopTime: wall()
     )
+    health.requestsDrain = bool()
+    return health
   }
 
   mutating func epochs() -> ClosedRange<WriteEpoch> {
@@ -57,6 +59,7 @@ extension RandomValues {
     )
     report.data = nodeData()
     report.attributes = some { _ in [TaskTemplate.Variable(name: "driver", value: "jail")] }
+    report.awaitingHook = some { $0.list { $0.attempt() } }
     report.awaitingDriver = some { $0.list { $0.attempt() } }
     report.usage = some { $0.nodeUse() }
     report.usableDisk = some { Int64($0.count(1...9)) << 30 }
@@ -72,6 +75,7 @@ extension RandomValues {
     orders.kills = list { $0.kill() }
     orders.acknowledged = list { $0.attempt() }
     orders.recalled = list { $0.attempt() }
+    orders.confirmsDrain = bool()
     orders.recordedPowerCut = WriteEpoch(u32())
     (orders.messages, orders.controls) = (messages(), controls())
     orders.data = nodeDataOrders()

@@ -261,6 +261,7 @@ extension RandomValues {
   private mutating func usageSum() -> UsageSum {
     var sum = UsageSum()
     (sum.seconds, sum.usedCPU, sum.usedMemory) = (Double(u32()), 0.5, 2)
+    (sum.usedGPU, sum.idleGPU) = (3, 4)
     sum.requested = .init(cpu: 3, memory: 4, gpu: 5)
     sum.wasted = .init(cpu: 6, memory: 7, gpu: 8)
     return sum

@@ -97,6 +97,7 @@ extension RandomValues {
     detail.inputDigest = bits(64)
     (detail.members, detail.isDisconnected) = (list(0...2) { $0.memberResult() }, bool())
     detail.exceedsLosses = bool()
+    detail.gpuUse = some { GPUUse(loadMillis: 250, peakMebibytes: $0.u32()) }
     return detail
   }
 

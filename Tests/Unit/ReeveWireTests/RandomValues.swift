@@ -297,6 +297,7 @@ extension RandomValues {
     status.data = some { $0.dataFigures() } ?? DataFigures()
     status.usage = some { $0.nodeUse() }
     status.images = some { $0.list { $0.nodeImage() } }
+    status.awaitingHook = list { $0.attempt() }
     status.awaitingDriver = list { $0.attempt() }
     status.writes = some { $0.nodeWrites() }
     return status
