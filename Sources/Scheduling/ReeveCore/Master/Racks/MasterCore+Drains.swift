@@ -22,6 +22,13 @@ extension MasterCore {
     return cluster.state.taskCount(on: drained)
   }
 
+  /// Drains a node at its own request. The rack confirms that to the agent, also if nothing has changed.
+  mutating func drain(failed node: NodeStatus, at now: Now, into effects: inout [MasterEffect]) {
+    let name = cluster.state.registry[node.number].name
+    _ = try? drain([name], within: nil, reason: node.health.problem, by: "agent", at: now, into: &effects)
+    sendService(of: node.number)
+  }
+
   /// Returns nodes to service, and ends their windows that include a time.
   /// - Returns: the number of nodes that were drained.
   mutating func resume(_ names: [String], at time: WallTime = .none, into effects: inout [MasterEffect])

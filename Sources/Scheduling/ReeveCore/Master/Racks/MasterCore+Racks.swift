@@ -112,8 +112,7 @@ extension MasterCore {
     return Generation(term: cluster.state.term, number: last.term == cluster.state.term ? last.number + 1 : 1)
   }
 
-  /// Handles a rack's registration. It lists all attempts of the rack, so that a launch it lacks never
-  /// arrived and never will.
+  /// Handles a rack's registration. It lists all attempts, so a launch that it lacks will never arrive.
   mutating func handle(
     registration: RackReport,
     on session: SessionNumber,
@@ -390,6 +389,7 @@ extension MasterCore {
       cluster.racks[rack].recordStatus(node)
       membership.noteInterruption(of: node)
       frameworks.evictions.recordStatus(node)
+      if node.health.requestsDrain, node.state == .up { drain(failed: node, at: now, into: &effects) }
       noteWrites(of: node, on: rack, at: now, into: &effects)
       if nodeEntry.isLost != (node.state == .lost) || nodeEntry.isReturning {
         commit(.nodeMarked(node.number, lost: node.state == .lost), into: &effects)
