@@ -26,6 +26,8 @@ package enum CoverageMark: Int, Sendable, CaseIterable {
   case passedLimitedUser
   /// Nodes that were taken out of service.
   case drained
+  /// Ticks of agents inside a maintenance window.
+  case insideWindow
   /// Nodes that became unhealthy, and healthy again.
   case unwell
   case wellAgain

@@ -149,6 +149,7 @@ struct AgentProcess: Sendable {
   /// The number of successive failed health checks since the start, and the time of the last one.
   var failedChecks = 0
   var checkedAt = Instant(microseconds: 0)
+  var windows = WindowCheck()
 
   init(_ node: Workload.Node) { self.node = node }
 
@@ -217,7 +218,7 @@ extension World {
   }
 
   /// 2026-01-01, in microseconds since 1970.
-  private static var epoch: Int64 { 1_767_225_600_000_000 }
+  static var epoch: Int64 { 1_767_225_600_000_000 }
 
   subscript(process: ProcessID) -> Lifecycle {
     _read {

@@ -60,6 +60,8 @@ package struct SimulationOptions: Sendable {
   var hasArchive: Bool { bug == nil && seed % 5 == 4 || hasReplicas }
   /// Whether three masters have disks and archives of their own, which fail.
   var hasReplicas: Bool { bug == nil ? seed % 10 == 9 : bug?.invariant == Replicas.invariant }
+  /// Whether an operator plans maintenance windows.
+  var hasWindows: Bool { faults && (bug == nil ? seed % 7 == 6 : bug == .dropsWindows) }
   /// Whether two users compete for a node with equal tasks.
   var hasRivals: Bool { bug == .favoursUser || seed.isMultiple(of: 20) }
 

@@ -303,6 +303,7 @@ extension World {
     guard agents[agentIndex].lifecycle.isTickDue else { return }
     agents[agentIndex].lifecycle.isTickDue = false
     checkHealth(of: agentIndex, time, &effects)
+    if options.hasWindows { checkWindows(of: agentIndex) }
     for process in agents[agentIndex].machine.running where process.mayGrowMemory {
       let nearlyAll = process.resources.memory / 100 * 95
       agents[agentIndex].core?.handle(.usesMemory(process.spawn.attempt, nearlyAll), at: time, into: &effects)

@@ -121,6 +121,7 @@ struct World {
     }
     if random.chance(0.8) { snapshotNowAndThen() }
     for fault in faults.schedule { queue.schedule(.fault(fault.fault), at: fault.time) }
+    if options.hasWindows { planWindows() }
     stepReplicas()
     queue.schedule(.heal, at: faults.healsAt)
     queue.schedule(.inspection, at: faults.settlesAt)

@@ -1,7 +1,7 @@
 // The table of all nodes, or of those in one rack.
 
 import { isOperator } from './access.js';
-import { count, decimal, percent, reservedText, resourceNoun, resourceTitle, fullDate } from './amounts.js';
+import { count, decimal, fullDate, percent, reservedText, resourceNoun, resourceTitle } from './amounts.js';
 import { draw, h, link, named } from './dom.js';
 import { meter } from './figure.js';
 import { List } from './list.js';

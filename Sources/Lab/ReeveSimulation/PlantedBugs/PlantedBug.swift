@@ -65,6 +65,8 @@ package enum PlantedBug: String, Sendable, CaseIterable {
   case startsWithoutInputs
   /// Agents don't receive the results of health checks.
   case hidesIllness
+  /// Agents don't learn of maintenance windows, so that only the leader stops their tasks.
+  case dropsWindows
   /// Updates to frameworks are lost, although the stream stays open.
   case losesUpdates
   /// The master doesn't get the keys of submissions, so it can't recognise a repeated call.
@@ -108,6 +110,7 @@ package enum PlantedBug: String, Sendable, CaseIterable {
     switch self {
     case .hidesFreeCPUs: IdleNodeCheck.invariant
     case .hidesArchiveDamage, .trustsOutdatedArchive: Replicas.invariant
+    case .dropsWindows: WindowCheck.invariant
     case .hidesVictims: PreemptionCheck.victimInvariant
     case .dropsGrants: PreemptionCheck.startInvariant
     case .preventsReservations: PassingCheck.invariant

@@ -31,6 +31,7 @@ extension World {
     if let violations = scheduling.preemptions.inspect(cluster, &invariants.tally) {
       reportViolation(violations.invariant, violations.sentence)
     }
+    if options.hasWindows { checkNodesAreBack() }
     if options.hasGangs { inspectGangs(cluster) }
     if let passingViolation = scheduling.passing.inspect(cluster) {
       reportViolation(PassingCheck.invariant, passingViolation)

@@ -24,7 +24,6 @@ extension Reeve_V1_NodeStatement {
     if !registration.ends.isEmpty { ends = Reeve_V1_EndColumns(registration.ends) }
     obeyed = Reeve_V1_Generation(registration.obeyed)
     (problem, interruption, stopMicros, requestsDrain) = registration.health.wire
-    (problem, interruption, stopMicros) = registration.health.wire
     knowsWindows = registration.knowsWindows
     if let nodeWrites = registration.writes { writes = Reeve_V1_NodeWrites(nodeWrites) }
   }
