@@ -20,6 +20,9 @@ static const unsigned char attention_js[] = {
 static const unsigned char causes_js[] = {
 #embed "Files/causes.js"
 };
+static const unsigned char channels_js[] = {
+#embed "Files/channels.js"
+};
 static const unsigned char cluster_css[] = {
 #embed "Files/cluster.css"
 };
@@ -186,6 +189,7 @@ static const struct reeve_web_file files[] = {
     FILE("app.js", app_js),
     FILE("attention.js", attention_js),
     FILE("causes.js", causes_js),
+    FILE("channels.js", channels_js),
     FILE("cluster.css", cluster_css),
     FILE("cluster.js", cluster_js),
     FILE("data.js", data_js),

@@ -26,7 +26,7 @@ LIBRARIES = $(shell pkg-config --libs libprotobuf-c yaml-0.1) -lgrpc -lgpr -lcry
 GENERATED = $(BUILD)/generated
 PROTO = ../../../proto
 # The internal files have the protocol between a task and its node.
-PROTOS = $(addprefix reeve/api/v1/,analysis common file_service framework_service http job job_service task task_service) \
+PROTOS = $(addprefix reeve/api/v1/,analysis channel common file_service framework_service http job job_service task task_service) \
   reeve/internal/v1/job reeve/internal/v1/task google/protobuf/duration google/protobuf/timestamp
 PB_C = $(PROTOS:%=$(GENERATED)/%.pb-c.c)
 PB_H = $(PB_C:.c=.h)

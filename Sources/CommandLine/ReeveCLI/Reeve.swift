@@ -38,7 +38,7 @@ package struct Reeve: ParsableCommand {
           Nodes.self, ListDataSets.self, Pools.self, Racks.self, Masters.self, Policy.self, Users.self,
           Roles.self,
           Frameworks.self,
-          Offers.self, Tokens.self, Store.self,
+          Offers.self, Tokens.self, Channels.self, Store.self,
         ]
       ),
       CommandGroup(

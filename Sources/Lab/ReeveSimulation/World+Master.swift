@@ -142,7 +142,7 @@ extension World {
     observeCancelled(effect)
     if losesAnswer(effect) { return }
     switch effect {
-    case .record, .receiptFound: break
+    case .record, .receiptFound, .deliver: break
     case .assign(let session, let assignment): notify(session, .assignment(assignment))
     case .order(let session, let commands): notify(session, .rackOrders(commands))
     case .refuseRack(let session, _):

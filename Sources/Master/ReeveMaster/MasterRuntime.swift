@@ -35,6 +35,7 @@ final class MasterRuntime: Sendable {
   let subscribers = LockedDictionary<SessionNumber, PendingSubscription>()
   private let frameworkRequests = LockedDictionary<RequestNumber, PendingRequest>()
   let nodes = NodeTunnels()
+  let deliveries = Outbox<(OutboundMessage, MessageChannel?)>()
   let shareCalls = ShareCalls()
   /// `nil`: the cluster has no object storage.
   let storage: ClusterStorage?
@@ -301,6 +302,7 @@ final class MasterRuntime: Sendable {
     case .located(let request, let nodeLocation): locations.remove(request)?.fulfill(nodeLocation)
     case .provider(let call): callProvider(call)
     case .saveFiles(let request): saveFiles(request)
+    case .deliver(let message, let channel): deliveries.post((message, channel))
     case .holdersFound(let request, let checkpointHolders):
       holders.remove(request)?.fulfill(checkpointHolders)
     case .submitted(let request, let result): answer(request, result)

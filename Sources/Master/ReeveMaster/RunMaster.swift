@@ -140,6 +140,7 @@ private struct MasterEnding {
     runtime.listeningGroup.value = (ownAddress, cluster.masterGroup)
     log.info("listening", metadata: ["address": "\(ownAddress)", "http": "\(http)"])
     group.addTask { await health.run() }
+    group.addTask { await entrances.messageSender(page: page).run() }
     defer { group.cancelAll() }
     try await group.next()
     entrances.health.stop()

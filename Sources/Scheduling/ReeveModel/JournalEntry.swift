@@ -85,6 +85,7 @@ package enum JournalEntry: Hashable, Sendable {
   /// A command has succeeded. It has caused the last `changes` entries.
   indirect case receiptIssued(CommandReceipt, changes: Int)
   indirect case poolChanged(PoolChange)
+  indirect case messagesChanged(MessageChange)
 }
 
 extension JournalEntry {

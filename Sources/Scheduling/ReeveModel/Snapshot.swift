@@ -30,6 +30,8 @@ package enum SnapshotPart: Hashable, Sendable {
   case sharePins(SharePins)
   /// Pools with their machines. A cluster that never had a pool or a limit lacks this part.
   case pools(PoolSnapshot)
+  /// Channels, events and messages, after all jobs.
+  case messages(MessageChange)
   /// Nodes with unsynced or lost files of tasks, in the order of their numbers.
   case writes([SnapshotWrites])
 }

@@ -92,7 +92,7 @@ package enum TailText {
 
 extension Reeve_Api_V1_JobFailures {
   /// Each group with its cause and an example, for people.
-  var text: String {
+  package var text: String {
     let lines = groups.flatMap { group -> [String] in
       let (task, tasks) = (group.example, Amounts.count(Int(group.taskCount), "task"))
       let nodes = group.nodeCount > 1 ? "\(group.nodeCount) nodes" : task.node

@@ -38,6 +38,16 @@ package struct Summary: Sendable {
     addTime("kept until", job.filesExpireTime.wall)
   }
 
+  /// Adds the results of a job's latest messages.
+  package func adding(_ messages: [MessageRow]) -> Summary {
+    var summary = self
+    summary.add(
+      "notify",
+      messages.prefix(Self.memberLines).reversed().map { $0.sentence }.joined(separator: "\n")
+    )
+    return summary
+  }
+
   /// Summarises a task, which must have its details.
   package init(_ task: Reeve_Api_V1_Task, of job: Reeve_Api_V1_Job, at now: WallTime) {
     let (row, details) = (TaskRow(task, labels: job.labels), task.details)

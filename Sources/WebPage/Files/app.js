@@ -3,6 +3,7 @@
 
 import { caller, identify, maySubmit } from './access.js';
 import { logOut } from './api.js';
+import channels from './channels.js';
 import cluster from './cluster.js';
 import data from './data.js';
 import { draw, h, named } from './dom.js';
@@ -36,6 +37,7 @@ const routes = [
   [/^\/nodes\/([^/]+)$/, node],
   [/^\/data(?:\/([^/]+))?$/, data],
   [/^\/pools$/, pools],
+  [/^\/messages$/, channels],
   [/^\/submit$/, submit],
   [/^/, notFound],
 ];

@@ -4,6 +4,7 @@ import { mayChange } from './access.js';
 import { between, count, percent } from './amounts.js';
 import { path } from './api.js';
 import { failures, waiting } from './causes.js';
+import { deliveries } from './channels.js';
 import { draw, h, link, named, tabs, time } from './dom.js';
 import { efficiencyOf } from './efficiency.js';
 import { Graph } from './graph.js';
@@ -58,6 +59,7 @@ export default async function show(page, jobId, tab) {
       causes,
       failed > 0 && known.failures && failures(known.job, known.failures),
       pending > 0 && known.waiting && waiting(known.job, known.waiting),
+      deliveries('Undelivered messages', known.messages?.filter(({ problem }) => problem) ?? []),
     );
     draw(links, tabsOf(known, tab));
   };
@@ -78,9 +80,14 @@ export default async function show(page, jobId, tab) {
     known.waiting = pending && (await page.call('ExplainJobs', { jobId })).jobs[0];
     paint();
   };
+  const loadMessages = async () => {
+    known.messages = (await page.call('ListMessages', { jobId })).messages;
+    paint();
+  };
   paint();
   page.watch({ jobIds: [jobId] }, { job: receive });
   const loads = [follow(page, known, loadCauses), follow(page, known, () => view.refresh())];
+  if (mayChange(job)) loads.push(page.every(5, loadMessages));
   page.element.append(view.element);
   await Promise.all(loads);
 }

@@ -7,11 +7,12 @@ import { field, jobForm, variablesOf } from './form.js';
 import { quoted } from './page.js';
 import { resubmit } from './resubmit.js';
 
-// Except for `job`, `name` and `role`, these are the keys of a task in a job file.
+// Except for `job`, `name`, `role` and the messages, these are the keys of a task in a job file.
 const common = 'command job name array cpus memory disk gpus time priority role retries after directory env secrets'.split(' ');
 const container = ['image', 'driver', 'mounts', 'network', 'pull'];
 const gang = ['nodes', 'perNode', 'sameRack'];
-const lists = ['after', 'mounts', 'secrets'];
+const messages = ['notify', 'notifyChannel', 'notifyTo'];
+const lists = ['after', 'notify', 'notifyTo', 'mounts', 'secrets'];
 const numbers = ['cpus', 'gpus', 'priority', 'retries', 'nodes', 'perNode'];
 // The options of `reeve submit` that aren't named like their field.
 const options = { job: 'id', mounts: 'mount', secrets: 'secret' };
@@ -33,7 +34,7 @@ export default function show(page) {
   const fields = (names) => h('div.fields', names.map((name) => field(name)));
   const folded = (title, names) => h('details.card', h('summary', title), fields(names));
   const one = jobForm(
-    [h('div.card', fields(common)), folded('Container', container), folded('Several nodes', gang)],
+    [h('div.card', fields(common)), folded('Container', container), folded('Several nodes', gang), folded('Messages', messages)],
     () => ({ jobFile: jobFileOf(one) }),
     ({ field }) => (/^job_(file\.)?id$/.test(field) ? 'job' : /^job_file\.(?:tasks\[0\]\.)?(\w+)/.exec(field)?.[1]),
   );
@@ -75,10 +76,11 @@ function valuesOf(form) {
 }
 
 function jobFileOf(form) {
-  const { job, name, role, after, ...task } = valuesOf(form);
+  const { job, name, role, after, notify: events, notifyChannel: channel, notifyTo: recipients, ...task } = valuesOf(form);
+  const notify = (events ?? channel ?? recipients) && { events, channel, recipients };
   const script = task.command?.match(/^(?:python\S*|sh|bash|Rscript|julia|node|perl|ruby) (?:-[um] )*(?:\S*\/)?(\w[\w.-]*)(?: |$)/);
   const id = name?.replace(/[\s/]+/g, '-') ?? script?.[1] ?? task.command?.match(/^[\w.-]+/)?.[0];
-  return JSON.stringify({ id: job, name, role, tasks: [{ id, ...task, after: after?.map((job) => ({ job })) }] });
+  return JSON.stringify({ id: job, name, role, notify, tasks: [{ id, ...task, after: after?.map((job) => ({ job })) }] });
 }
 
 function commandOf(form) {

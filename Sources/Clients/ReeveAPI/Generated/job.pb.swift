@@ -252,79 +252,127 @@ public nonisolated enum Reeve_Api_V1_JobState: SwiftProtobuf.Enum, Swift.CaseIte
 /// A job that runs `work 0` to `work 99`, in Python:
 ///
 ///     JobSpec(tasks=[TaskSpec(command=["work", "%{index}"], array=ArraySpec(count=100))])
-public nonisolated struct Reeve_Api_V1_JobSpec: Sendable {
+public nonisolated struct Reeve_Api_V1_JobSpec: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// A name for people, which needn't be unique. One line of at most 256 bytes. Default: none.
-  public var name: String = String()
+  public var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
   /// Labels by which you can find the job and its tasks. At most 64.
-  public var labels: Dictionary<String,String> = [:]
+  public var labels: Dictionary<String,String> {
+    get {_storage._labels}
+    set {_uniqueStorage()._labels = newValue}
+  }
 
   /// When this many tasks have failed, the other tasks are cancelled. 0 to 10,000,000. Default 0: no limit.
-  public var maxFailures: Int32 = 0
+  public var maxFailures: Int32 {
+    get {_storage._maxFailures}
+    set {_uniqueStorage()._maxFailures = newValue}
+  }
 
   /// If true, no task starts before JobService.ReleaseJob.
-  public var hold: Bool = false
+  public var hold: Bool {
+    get {_storage._hold}
+    set {_uniqueStorage()._hold = newValue}
+  }
 
   /// If true, tasks that fit on no current node wait for one. By default, such a job is rejected.
-  public var allowPending: Bool = false
+  public var allowPending: Bool {
+    get {_storage._allowPending}
+    set {_uniqueStorage()._allowPending = newValue}
+  }
 
   /// If true, JobService.AddTasks can add tasks, and the job doesn't end before JobService.CloseJob.
-  public var `open`: Bool = false
+  public var `open`: Bool {
+    get {_storage._open}
+    set {_uniqueStorage()._open = newValue}
+  }
 
   /// If true, the command runs in a terminal, and starts when you attach to it with FileService.Exec. The job must have
   /// only one task, without input, output files or retries. That task fails if its node is lost.
-  public var terminal: Bool = false
+  public var terminal: Bool {
+    get {_storage._terminal}
+    set {_uniqueStorage()._terminal = newValue}
+  }
 
   /// Settings for all tasks. A task's own settings take precedence. The defaults can't have `task_id`,
   /// `command`, `shell_command`, `array` or `dependencies`.
   public var defaults: Reeve_Api_V1_TaskSpec {
-    get {_defaults ?? Reeve_Api_V1_TaskSpec()}
-    set {_defaults = newValue}
+    get {_storage._defaults ?? Reeve_Api_V1_TaskSpec()}
+    set {_uniqueStorage()._defaults = newValue}
   }
   /// Returns true if `defaults` has been explicitly set.
-  public var hasDefaults: Bool {self._defaults != nil}
+  public var hasDefaults: Bool {_storage._defaults != nil}
   /// Clears the value of `defaults`. Subsequent reads from it will return its default value.
-  public mutating func clearDefaults() {self._defaults = nil}
+  public mutating func clearDefaults() {_uniqueStorage()._defaults = nil}
 
   /// The tasks and arrays of the job. Required, unless the job is open. At most 10,000,000 tasks in all.
-  public var tasks: [Reeve_Api_V1_TaskSpec] = []
+  public var tasks: [Reeve_Api_V1_TaskSpec] {
+    get {_storage._tasks}
+    set {_uniqueStorage()._tasks = newValue}
+  }
 
   /// Your files that the tasks name. Default: none, so that you get a warning when you resume the job.
   public var localFiles: Reeve_Api_V1_LocalFiles {
-    get {_localFiles ?? Reeve_Api_V1_LocalFiles()}
-    set {_localFiles = newValue}
+    get {_storage._localFiles ?? Reeve_Api_V1_LocalFiles()}
+    set {_uniqueStorage()._localFiles = newValue}
   }
   /// Returns true if `localFiles` has been explicitly set.
-  public var hasLocalFiles: Bool {self._localFiles != nil}
+  public var hasLocalFiles: Bool {_storage._localFiles != nil}
   /// Clears the value of `localFiles`. Subsequent reads from it will return its default value.
-  public mutating func clearLocalFiles() {self._localFiles = nil}
+  public mutating func clearLocalFiles() {_uniqueStorage()._localFiles = nil}
 
   /// The role whose share, guarantee and limit apply to the tasks. It must be among your `UserLimits.roles`.
   /// Default: your default role, or the role of the job that you resume.
-  public var role: String = String()
+  public var role: String {
+    get {_storage._role}
+    set {_uniqueStorage()._role = newValue}
+  }
 
   /// A note that all users can read. One line of at most 4,095 bytes. Default: none.
-  public var comment: String = String()
+  public var comment: String {
+    get {_storage._comment}
+    set {_uniqueStorage()._comment = newValue}
+  }
 
   /// The directory from which you submit the job. It is only shown. At most 4,095 bytes. Default: none.
-  public var submitDirectory: String = String()
+  public var submitDirectory: String {
+    get {_storage._submitDirectory}
+    set {_uniqueStorage()._submitDirectory = newValue}
+  }
 
   /// The file from which you have read the command. It is only shown. At most 4,095 bytes. Default: none.
-  public var scriptPath: String = String()
+  public var scriptPath: String {
+    get {_storage._scriptPath}
+    set {_uniqueStorage()._scriptPath = newValue}
+  }
 
   /// If true, the job starts after your earlier jobs with its name have ended. It must have one task or one array.
-  public var singleton: Bool = false
+  public var singleton: Bool {
+    get {_storage._singleton}
+    set {_uniqueStorage()._singleton = newValue}
+  }
+
+  /// Messages about the start or the end of the job. Default: none.
+  public var notify: Reeve_Api_V1_NotifySpec {
+    get {_storage._notify ?? Reeve_Api_V1_NotifySpec()}
+    set {_uniqueStorage()._notify = newValue}
+  }
+  /// Returns true if `notify` has been explicitly set.
+  public var hasNotify: Bool {_storage._notify != nil}
+  /// Clears the value of `notify`. Subsequent reads from it will return its default value.
+  public mutating func clearNotify() {_uniqueStorage()._notify = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _defaults: Reeve_Api_V1_TaskSpec? = nil
-  fileprivate var _localFiles: Reeve_Api_V1_LocalFiles? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// The files on your machine that a job names. When you resume the job, the tasks of changed files run again.
@@ -1493,103 +1541,174 @@ nonisolated extension Reeve_Api_V1_JobState: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{3}max_failures\0\u{1}hold\0\u{3}allow_pending\0\u{1}open\0\u{1}defaults\0\u{1}tasks\0\u{3}local_files\0\u{1}role\0\u{2}F\u{1}comment\0\u{3}submit_directory\0\u{3}script_path\0\u{1}singleton\0\u{2}\u{1b}terminal\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{3}max_failures\0\u{1}hold\0\u{3}allow_pending\0\u{1}open\0\u{1}defaults\0\u{1}tasks\0\u{3}local_files\0\u{1}role\0\u{2}F\u{1}comment\0\u{3}submit_directory\0\u{3}script_path\0\u{1}singleton\0\u{2}\u{1b}terminal\0\u{2}2notify\0")
+
+  fileprivate class _StorageClass {
+    var _name: String = String()
+    var _labels: Dictionary<String,String> = [:]
+    var _maxFailures: Int32 = 0
+    var _hold: Bool = false
+    var _allowPending: Bool = false
+    var _open: Bool = false
+    var _terminal: Bool = false
+    var _defaults: Reeve_Api_V1_TaskSpec? = nil
+    var _tasks: [Reeve_Api_V1_TaskSpec] = []
+    var _localFiles: Reeve_Api_V1_LocalFiles? = nil
+    var _role: String = String()
+    var _comment: String = String()
+    var _submitDirectory: String = String()
+    var _scriptPath: String = String()
+    var _singleton: Bool = false
+    var _notify: Reeve_Api_V1_NotifySpec? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _name = source._name
+      _labels = source._labels
+      _maxFailures = source._maxFailures
+      _hold = source._hold
+      _allowPending = source._allowPending
+      _open = source._open
+      _terminal = source._terminal
+      _defaults = source._defaults
+      _tasks = source._tasks
+      _localFiles = source._localFiles
+      _role = source._role
+      _comment = source._comment
+      _submitDirectory = source._submitDirectory
+      _scriptPath = source._scriptPath
+      _singleton = source._singleton
+      _notify = source._notify
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 2: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.labels) }()
-      case 3: try { try decoder.decodeSingularInt32Field(value: &self.maxFailures) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.hold) }()
-      case 5: try { try decoder.decodeSingularBoolField(value: &self.allowPending) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.`open`) }()
-      case 7: try { try decoder.decodeSingularMessageField(value: &self._defaults) }()
-      case 8: try { try decoder.decodeRepeatedMessageField(value: &self.tasks) }()
-      case 9: try { try decoder.decodeSingularMessageField(value: &self._localFiles) }()
-      case 10: try { try decoder.decodeSingularStringField(value: &self.role) }()
-      case 80: try { try decoder.decodeSingularStringField(value: &self.comment) }()
-      case 81: try { try decoder.decodeSingularStringField(value: &self.submitDirectory) }()
-      case 82: try { try decoder.decodeSingularStringField(value: &self.scriptPath) }()
-      case 83: try { try decoder.decodeSingularBoolField(value: &self.singleton) }()
-      case 110: try { try decoder.decodeSingularBoolField(value: &self.terminal) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._labels) }()
+        case 3: try { try decoder.decodeSingularInt32Field(value: &_storage._maxFailures) }()
+        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._hold) }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._allowPending) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._open) }()
+        case 7: try { try decoder.decodeSingularMessageField(value: &_storage._defaults) }()
+        case 8: try { try decoder.decodeRepeatedMessageField(value: &_storage._tasks) }()
+        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._localFiles) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._role) }()
+        case 80: try { try decoder.decodeSingularStringField(value: &_storage._comment) }()
+        case 81: try { try decoder.decodeSingularStringField(value: &_storage._submitDirectory) }()
+        case 82: try { try decoder.decodeSingularStringField(value: &_storage._scriptPath) }()
+        case 83: try { try decoder.decodeSingularBoolField(value: &_storage._singleton) }()
+        case 110: try { try decoder.decodeSingularBoolField(value: &_storage._terminal) }()
+        case 160: try { try decoder.decodeSingularMessageField(value: &_storage._notify) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
-    }
-    if !self.labels.isEmpty {
-      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.labels, fieldNumber: 2)
-    }
-    if self.maxFailures != 0 {
-      try visitor.visitSingularInt32Field(value: self.maxFailures, fieldNumber: 3)
-    }
-    if self.hold != false {
-      try visitor.visitSingularBoolField(value: self.hold, fieldNumber: 4)
-    }
-    if self.allowPending != false {
-      try visitor.visitSingularBoolField(value: self.allowPending, fieldNumber: 5)
-    }
-    if self.`open` != false {
-      try visitor.visitSingularBoolField(value: self.`open`, fieldNumber: 6)
-    }
-    try { if let v = self._defaults {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-    } }()
-    if !self.tasks.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.tasks, fieldNumber: 8)
-    }
-    try { if let v = self._localFiles {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
-    } }()
-    if !self.role.isEmpty {
-      try visitor.visitSingularStringField(value: self.role, fieldNumber: 10)
-    }
-    if !self.comment.isEmpty {
-      try visitor.visitSingularStringField(value: self.comment, fieldNumber: 80)
-    }
-    if !self.submitDirectory.isEmpty {
-      try visitor.visitSingularStringField(value: self.submitDirectory, fieldNumber: 81)
-    }
-    if !self.scriptPath.isEmpty {
-      try visitor.visitSingularStringField(value: self.scriptPath, fieldNumber: 82)
-    }
-    if self.singleton != false {
-      try visitor.visitSingularBoolField(value: self.singleton, fieldNumber: 83)
-    }
-    if self.terminal != false {
-      try visitor.visitSingularBoolField(value: self.terminal, fieldNumber: 110)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
+      }
+      if !_storage._labels.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._labels, fieldNumber: 2)
+      }
+      if _storage._maxFailures != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._maxFailures, fieldNumber: 3)
+      }
+      if _storage._hold != false {
+        try visitor.visitSingularBoolField(value: _storage._hold, fieldNumber: 4)
+      }
+      if _storage._allowPending != false {
+        try visitor.visitSingularBoolField(value: _storage._allowPending, fieldNumber: 5)
+      }
+      if _storage._open != false {
+        try visitor.visitSingularBoolField(value: _storage._open, fieldNumber: 6)
+      }
+      try { if let v = _storage._defaults {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      } }()
+      if !_storage._tasks.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._tasks, fieldNumber: 8)
+      }
+      try { if let v = _storage._localFiles {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      } }()
+      if !_storage._role.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._role, fieldNumber: 10)
+      }
+      if !_storage._comment.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._comment, fieldNumber: 80)
+      }
+      if !_storage._submitDirectory.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._submitDirectory, fieldNumber: 81)
+      }
+      if !_storage._scriptPath.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._scriptPath, fieldNumber: 82)
+      }
+      if _storage._singleton != false {
+        try visitor.visitSingularBoolField(value: _storage._singleton, fieldNumber: 83)
+      }
+      if _storage._terminal != false {
+        try visitor.visitSingularBoolField(value: _storage._terminal, fieldNumber: 110)
+      }
+      try { if let v = _storage._notify {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 160)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_JobSpec, rhs: Reeve_Api_V1_JobSpec) -> Bool {
-    if lhs.name != rhs.name {return false}
-    if lhs.labels != rhs.labels {return false}
-    if lhs.maxFailures != rhs.maxFailures {return false}
-    if lhs.hold != rhs.hold {return false}
-    if lhs.allowPending != rhs.allowPending {return false}
-    if lhs.`open` != rhs.`open` {return false}
-    if lhs.terminal != rhs.terminal {return false}
-    if lhs._defaults != rhs._defaults {return false}
-    if lhs.tasks != rhs.tasks {return false}
-    if lhs._localFiles != rhs._localFiles {return false}
-    if lhs.role != rhs.role {return false}
-    if lhs.comment != rhs.comment {return false}
-    if lhs.submitDirectory != rhs.submitDirectory {return false}
-    if lhs.scriptPath != rhs.scriptPath {return false}
-    if lhs.singleton != rhs.singleton {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._labels != rhs_storage._labels {return false}
+        if _storage._maxFailures != rhs_storage._maxFailures {return false}
+        if _storage._hold != rhs_storage._hold {return false}
+        if _storage._allowPending != rhs_storage._allowPending {return false}
+        if _storage._open != rhs_storage._open {return false}
+        if _storage._terminal != rhs_storage._terminal {return false}
+        if _storage._defaults != rhs_storage._defaults {return false}
+        if _storage._tasks != rhs_storage._tasks {return false}
+        if _storage._localFiles != rhs_storage._localFiles {return false}
+        if _storage._role != rhs_storage._role {return false}
+        if _storage._comment != rhs_storage._comment {return false}
+        if _storage._submitDirectory != rhs_storage._submitDirectory {return false}
+        if _storage._scriptPath != rhs_storage._scriptPath {return false}
+        if _storage._singleton != rhs_storage._singleton {return false}
+        if _storage._notify != rhs_storage._notify {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

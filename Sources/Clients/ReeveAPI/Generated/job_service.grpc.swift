@@ -371,6 +371,71 @@ public enum Reeve_Api_V1_JobService: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "SetChannel" metadata.
+        public enum SetChannel: Sendable {
+            /// Request type for "SetChannel".
+            public typealias Input = Reeve_Api_V1_SetChannelRequest
+            /// Response type for "SetChannel".
+            public typealias Output = Reeve_Api_V1_Channel
+            /// Descriptor for "SetChannel".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "SetChannel",
+                type: .unary
+            )
+        }
+        /// Namespace for "ListChannels" metadata.
+        public enum ListChannels: Sendable {
+            /// Request type for "ListChannels".
+            public typealias Input = Reeve_Api_V1_ListChannelsRequest
+            /// Response type for "ListChannels".
+            public typealias Output = Reeve_Api_V1_ListChannelsResponse
+            /// Descriptor for "ListChannels".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "ListChannels",
+                type: .unary
+            )
+        }
+        /// Namespace for "DeleteChannel" metadata.
+        public enum DeleteChannel: Sendable {
+            /// Request type for "DeleteChannel".
+            public typealias Input = Reeve_Api_V1_DeleteChannelRequest
+            /// Response type for "DeleteChannel".
+            public typealias Output = Reeve_Api_V1_DeleteChannelResponse
+            /// Descriptor for "DeleteChannel".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "DeleteChannel",
+                type: .unary
+            )
+        }
+        /// Namespace for "TestChannel" metadata.
+        public enum TestChannel: Sendable {
+            /// Request type for "TestChannel".
+            public typealias Input = Reeve_Api_V1_TestChannelRequest
+            /// Response type for "TestChannel".
+            public typealias Output = Reeve_Api_V1_TestChannelResponse
+            /// Descriptor for "TestChannel".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "TestChannel",
+                type: .unary
+            )
+        }
+        /// Namespace for "ListMessages" metadata.
+        public enum ListMessages: Sendable {
+            /// Request type for "ListMessages".
+            public typealias Input = Reeve_Api_V1_ListMessagesRequest
+            /// Response type for "ListMessages".
+            public typealias Output = Reeve_Api_V1_ListMessagesResponse
+            /// Descriptor for "ListMessages".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "ListMessages",
+                type: .unary
+            )
+        }
         /// Namespace for "RunJobs" metadata.
         public enum RunJobs: Sendable {
             /// Request type for "RunJobs".
@@ -413,6 +478,11 @@ public enum Reeve_Api_V1_JobService: Sendable {
             SetSecret.descriptor,
             ListSecrets.descriptor,
             DeleteSecret.descriptor,
+            SetChannel.descriptor,
+            ListChannels.descriptor,
+            DeleteChannel.descriptor,
+            TestChannel.descriptor,
+            ListMessages.descriptor,
             RunJobs.descriptor
         ]
     }
@@ -1084,6 +1154,121 @@ extension Reeve_Api_V1_JobService {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Secret>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Secret>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "SetChannel" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Adds a channel for `JobSpec.notify`, or replaces all its settings. Only operators may. At most 100 channels.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_SetChannelRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_SetChannelRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Channel` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func setChannel<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_SetChannelRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_SetChannelRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Channel>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Channel>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ListChannels" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists the channels for messages.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ListChannelsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ListChannelsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ListChannelsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func listChannels<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ListChannelsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ListChannelsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ListChannelsResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListChannelsResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "DeleteChannel" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Deletes a channel. Only operators may.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_DeleteChannelRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_DeleteChannelRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_DeleteChannelResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func deleteChannel<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_DeleteChannelRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_DeleteChannelRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_DeleteChannelResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_DeleteChannelResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "TestChannel" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Queues a test message. It is tried once, and counts towards your rate limit.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_TestChannelRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_TestChannelRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_TestChannelResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func testChannel<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_TestChannelRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_TestChannelRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_TestChannelResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_TestChannelResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ListMessages" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists your newest messages with the results of their deliveries. Operators get those of all users.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ListMessagesRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ListMessagesRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ListMessagesResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func listMessages<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ListMessagesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ListMessagesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ListMessagesResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListMessagesResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "RunJobs" method.
@@ -2076,6 +2261,176 @@ extension Reeve_Api_V1_JobService {
             )
         }
 
+        /// Call the "SetChannel" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Adds a channel for `JobSpec.notify`, or replaces all its settings. Only operators may. At most 100 channels.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_SetChannelRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_SetChannelRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Channel` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func setChannel<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_SetChannelRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_SetChannelRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Channel>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Channel>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.SetChannel.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ListChannels" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists the channels for messages.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ListChannelsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ListChannelsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ListChannelsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func listChannels<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ListChannelsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ListChannelsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ListChannelsResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListChannelsResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.ListChannels.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "DeleteChannel" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Deletes a channel. Only operators may.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_DeleteChannelRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_DeleteChannelRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_DeleteChannelResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func deleteChannel<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_DeleteChannelRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_DeleteChannelRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_DeleteChannelResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_DeleteChannelResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.DeleteChannel.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "TestChannel" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Queues a test message. It is tried once, and counts towards your rate limit.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_TestChannelRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_TestChannelRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_TestChannelResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func testChannel<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_TestChannelRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_TestChannelRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_TestChannelResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_TestChannelResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.TestChannel.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ListMessages" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists your newest messages with the results of their deliveries. Operators get those of all users.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ListMessagesRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ListMessagesRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ListMessagesResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func listMessages<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ListMessagesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ListMessagesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ListMessagesResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListMessagesResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.ListMessages.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "RunJobs" method.
         ///
         /// > Source IDL Documentation:
@@ -2905,6 +3260,151 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_DeleteSecretRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_Secret>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "SetChannel" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Adds a channel for `JobSpec.notify`, or replaces all its settings. Only operators may. At most 100 channels.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_SetChannelRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func setChannel<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_SetChannelRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Channel>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.setChannel(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_SetChannelRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_Channel>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListChannels" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists the channels for messages.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_ListChannelsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func listChannels<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_ListChannelsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListChannelsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.listChannels(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ListChannelsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ListChannelsResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DeleteChannel" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Deletes a channel. Only operators may.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_DeleteChannelRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func deleteChannel<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_DeleteChannelRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_DeleteChannelResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.deleteChannel(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_DeleteChannelRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_DeleteChannelResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "TestChannel" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Queues a test message. It is tried once, and counts towards your rate limit.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_TestChannelRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func testChannel<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_TestChannelRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_TestChannelResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.testChannel(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_TestChannelRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_TestChannelResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListMessages" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists your newest messages with the results of their deliveries. Operators get those of all users.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_ListMessagesRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func listMessages<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_ListMessagesRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListMessagesResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.listMessages(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ListMessagesRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ListMessagesResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -3841,6 +4341,171 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
             metadata: metadata
         )
         return try await self.deleteSecret(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "SetChannel" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Adds a channel for `JobSpec.notify`, or replaces all its settings. Only operators may. At most 100 channels.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func setChannel<Result>(
+        _ message: Reeve_Api_V1_SetChannelRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Channel>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_SetChannelRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.setChannel(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListChannels" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists the channels for messages.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func listChannels<Result>(
+        _ message: Reeve_Api_V1_ListChannelsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListChannelsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_ListChannelsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.listChannels(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DeleteChannel" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Deletes a channel. Only operators may.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func deleteChannel<Result>(
+        _ message: Reeve_Api_V1_DeleteChannelRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_DeleteChannelResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_DeleteChannelRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.deleteChannel(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "TestChannel" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Queues a test message. It is tried once, and counts towards your rate limit.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func testChannel<Result>(
+        _ message: Reeve_Api_V1_TestChannelRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_TestChannelResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_TestChannelRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.testChannel(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListMessages" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists your newest messages with the results of their deliveries. Operators get those of all users.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func listMessages<Result>(
+        _ message: Reeve_Api_V1_ListMessagesRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListMessagesResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_ListMessagesRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.listMessages(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -189,60 +189,49 @@ public nonisolated struct Reeve_Api_V1_Submitter: Sendable {
 }
 
 /// One message of JobService.CreateJobFromStream. Messages of about 1,000 tasks work best.
-public nonisolated struct Reeve_Api_V1_CreateJobFromStreamRequest: @unchecked Sendable {
+public nonisolated struct Reeve_Api_V1_CreateJobFromStreamRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// Required in the first message, and not allowed later: the settings of the job. It may contain the first tasks.
   public var spec: Reeve_Api_V1_JobSpec {
-    get {_storage._spec ?? Reeve_Api_V1_JobSpec()}
-    set {_uniqueStorage()._spec = newValue}
+    get {_spec ?? Reeve_Api_V1_JobSpec()}
+    set {_spec = newValue}
   }
   /// Returns true if `spec` has been explicitly set.
-  public var hasSpec: Bool {_storage._spec != nil}
+  public var hasSpec: Bool {self._spec != nil}
   /// Clears the value of `spec`. Subsequent reads from it will return its default value.
-  public mutating func clearSpec() {_uniqueStorage()._spec = nil}
+  public mutating func clearSpec() {self._spec = nil}
 
   /// More tasks. They can depend on tasks of earlier and later messages. Errors count tasks from the start of the job.
-  public var tasks: [Reeve_Api_V1_TaskSpec] {
-    get {_storage._tasks}
-    set {_uniqueStorage()._tasks = newValue}
-  }
+  public var tasks: [Reeve_Api_V1_TaskSpec] = []
 
   /// Only in the first message. See CreateJobRequest.job_id.
-  public var jobID: String {
-    get {_storage._jobID}
-    set {_uniqueStorage()._jobID = newValue}
-  }
+  public var jobID: String = String()
 
   /// Only in the first message. See CreateJobRequest.request_id.
-  public var requestID: String {
-    get {_storage._requestID}
-    set {_uniqueStorage()._requestID = newValue}
-  }
+  public var requestID: String = String()
 
   /// Set it in the last message. A stream that ends without it creates nothing.
-  public var last: Bool {
-    get {_storage._last}
-    set {_uniqueStorage()._last = newValue}
-  }
+  public var last: Bool = false
 
   /// Only in the first message. See CreateJobRequest.resume.
   public var resume: Reeve_Api_V1_ResumeOptions {
-    get {_storage._resume ?? Reeve_Api_V1_ResumeOptions()}
-    set {_uniqueStorage()._resume = newValue}
+    get {_resume ?? Reeve_Api_V1_ResumeOptions()}
+    set {_resume = newValue}
   }
   /// Returns true if `resume` has been explicitly set.
-  public var hasResume: Bool {_storage._resume != nil}
+  public var hasResume: Bool {self._resume != nil}
   /// Clears the value of `resume`. Subsequent reads from it will return its default value.
-  public mutating func clearResume() {_uniqueStorage()._resume = nil}
+  public mutating func clearResume() {self._resume = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _spec: Reeve_Api_V1_JobSpec? = nil
+  fileprivate var _resume: Reeve_Api_V1_ResumeOptions? = nil
 }
 
 /// The request of JobService.AddTasks. Set either `tasks` or `job_file`.
@@ -1045,102 +1034,56 @@ nonisolated extension Reeve_Api_V1_CreateJobFromStreamRequest: SwiftProtobuf.Mes
   public static let protoMessageName: String = _protobuf_package + ".CreateJobFromStreamRequest"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}tasks\0\u{3}job_id\0\u{3}request_id\0\u{1}last\0\u{2}\u{f}resume\0")
 
-  fileprivate class _StorageClass {
-    var _spec: Reeve_Api_V1_JobSpec? = nil
-    var _tasks: [Reeve_Api_V1_TaskSpec] = []
-    var _jobID: String = String()
-    var _requestID: String = String()
-    var _last: Bool = false
-    var _resume: Reeve_Api_V1_ResumeOptions? = nil
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _spec = source._spec
-      _tasks = source._tasks
-      _jobID = source._jobID
-      _requestID = source._requestID
-      _last = source._last
-      _resume = source._resume
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._spec) }()
-        case 2: try { try decoder.decodeRepeatedMessageField(value: &_storage._tasks) }()
-        case 3: try { try decoder.decodeSingularStringField(value: &_storage._jobID) }()
-        case 4: try { try decoder.decodeSingularStringField(value: &_storage._requestID) }()
-        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._last) }()
-        case 20: try { try decoder.decodeSingularMessageField(value: &_storage._resume) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.tasks) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.last) }()
+      case 20: try { try decoder.decodeSingularMessageField(value: &self._resume) }()
+      default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      try { if let v = _storage._spec {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      } }()
-      if !_storage._tasks.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._tasks, fieldNumber: 2)
-      }
-      if !_storage._jobID.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._jobID, fieldNumber: 3)
-      }
-      if !_storage._requestID.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._requestID, fieldNumber: 4)
-      }
-      if _storage._last != false {
-        try visitor.visitSingularBoolField(value: _storage._last, fieldNumber: 5)
-      }
-      try { if let v = _storage._resume {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
-      } }()
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._spec {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.tasks.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.tasks, fieldNumber: 2)
     }
+    if !self.jobID.isEmpty {
+      try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 3)
+    }
+    if !self.requestID.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 4)
+    }
+    if self.last != false {
+      try visitor.visitSingularBoolField(value: self.last, fieldNumber: 5)
+    }
+    try { if let v = self._resume {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_CreateJobFromStreamRequest, rhs: Reeve_Api_V1_CreateJobFromStreamRequest) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._spec != rhs_storage._spec {return false}
-        if _storage._tasks != rhs_storage._tasks {return false}
-        if _storage._jobID != rhs_storage._jobID {return false}
-        if _storage._requestID != rhs_storage._requestID {return false}
-        if _storage._last != rhs_storage._last {return false}
-        if _storage._resume != rhs_storage._resume {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs._spec != rhs._spec {return false}
+    if lhs.tasks != rhs.tasks {return false}
+    if lhs.jobID != rhs.jobID {return false}
+    if lhs.requestID != rhs.requestID {return false}
+    if lhs.last != rhs.last {return false}
+    if lhs._resume != rhs._resume {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

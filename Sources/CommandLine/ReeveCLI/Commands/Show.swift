@@ -63,7 +63,8 @@ struct Show: Command {
         try await show(job, client)
       } else {
         let task = try await client.task(selector, details: true)
-        show(task, of: try await client.job(task.jobID))
+        let messages = jobs.isEmpty ? [] : try await client.messages(of: task.jobID)
+        show(task, of: try await client.job(task.jobID), messages.map { MessageRow($0) })
         self.selector.noticeSkippedArchive()
       }
       return ExitStatus.done
@@ -82,14 +83,16 @@ struct Show: Command {
   }
 
   private func show(_ job: Reeve_Api_V1_Job, _ client: ClusterClient) async throws {
-    guard isSummary else { return show(JobRow(job).fields, cancelledBy: job.cancellingUsers) }
+    let messages = try await client.messages(of: job.jobID).map { MessageRow($0) }
+    let deliveries = messages.isEmpty ? [] : [Field("messages", .list(messages.map { .object($0.fields) }))]
+    guard isSummary else { return show(JobRow(job).fields + deliveries, cancelledBy: job.cancellingUsers) }
     let failures = job.taskCounts.ownFailures > 0 ? try await client.failures(of: job.jobID) : .init()
-    StandardOutput.write(Summary(job, failures: failures).text)
+    StandardOutput.write(Summary(job, failures: failures).adding(messages).text)
   }
 
-  private func show(_ task: Reeve_Api_V1_Task, of job: Reeve_Api_V1_Job) {
+  private func show(_ task: Reeve_Api_V1_Task, of job: Reeve_Api_V1_Job, _ messages: [MessageRow]) {
     guard !isSummary else {
-      return StandardOutput.write(Summary(task, of: job, at: BootClock().now().wall).text)
+      return StandardOutput.write(Summary(task, of: job, at: BootClock().now().wall).adding(messages).text)
     }
     let fields =
       TaskRow(task, labels: job.labels).fields + [Field("keptUntil", .time(job.filesExpireTime.wall))]

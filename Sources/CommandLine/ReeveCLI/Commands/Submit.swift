@@ -194,6 +194,7 @@ struct Submit: Command {
     )
     job.role = try task.jobRole() ?? ""
     job.notes.comment = task.comment ?? ""
+    try task.messages.apply(to: &job)
     (job.isHeld, job.mayWaitForNodes) = (task.hold, task.allowPending)
     try arrayOptions.apply(to: &job)
     return try completedJob(job, nil)
@@ -240,6 +241,7 @@ struct Submit: Command {
     }
     if let name = task.name { job.name = name }
     if let comment = task.comment { job.notes.comment = comment }
+    try task.messages.apply(to: &job)
     if task.hold { job.isHeld = true }
     if options.opening.open { job.isOpen = true }
     if task.allowPending { job.mayWaitForNodes = true }

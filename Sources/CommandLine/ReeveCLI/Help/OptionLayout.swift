@@ -25,6 +25,7 @@ struct OptionLayout {
       ("Where it runs", "constraint prefer apart apart-by placement allow-pending"),
       ("Dependencies and order", "after priority begin deadline hold"),
       ("Failures", "retries retry-delay retry-on on-node-loss grace warn"),
+      ("Messages", "notify notify-channel notify-to"),
       ("Data", "upload input output checkpoint checkpoint-every checkpoint-warn"),
       ("Output", "stdout stderr append-output quiet json"),
       ("Connection", "cluster connect-timeout"),

@@ -65,6 +65,7 @@ extension TaskOptions {
     id = id ?? other.id
     role = role ?? other.role
     comment = comment ?? other.comment
+    messages.fill(from: other.messages)
     labels = other.labels + labels
     hold = hold || other.hold
     allowPending = allowPending || other.allowPending

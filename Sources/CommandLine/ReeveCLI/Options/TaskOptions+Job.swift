@@ -31,6 +31,7 @@ extension TaskOptions {
     )
     job.role = try jobRole() ?? ""
     job.notes.comment = comment ?? ""
+    try messages.apply(to: &job)
     job.isHeld = hold
     job.mayWaitForNodes = allowPending
     job.externalDependencies = try after.map { try Self.outerDependency($0) }

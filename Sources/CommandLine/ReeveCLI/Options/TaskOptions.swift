@@ -194,6 +194,8 @@ struct TaskOptions: ParsableArguments {
   @Option(help: ArgumentHelp("Keep a note with the job, which all users can read", valueName: "text"))
   var comment: String?
 
+  @OptionGroup var messages: NotifyOptions
+
   @Option(
     name: [.customShort("C"), .long],
     help: ArgumentHelp(

@@ -9,7 +9,12 @@ extension SlurmCluster {
   /// Returns when the job is on disk. All tries have the same request ID, so they create one job.
   func submit(_ spec: Reeve_Api_V1_JobSpec) async throws -> Reeve_Api_V1_Job {
     do {
-      return try await call { try await $0.jobs.createJob(.with { $0.spec = spec }, options: $0.options) }
+      let job = try await call { try await $0.jobs.createJob(.with { $0.spec = spec }, options: $0.options) }
+      // The other warnings name options of `reeve submit`.
+      for text in job.optionWarnings where text.contains("--mail-type") {
+        SlurmProgram.notice("warning: \(text)")
+      }
+      return job
     } catch let refusal as Refusal {
       throw SlurmError(submission: refusal)
     }
@@ -50,6 +55,7 @@ extension Reeve_Api_V1_JobSpec {
     comment = job.notes.comment
     submitDirectory = job.notes.submitDirectory
     scriptPath = job.notes.scriptPath
+    if !job.notes.notify.isEmpty { notify = Reeve_Api_V1_NotifySpec(job.notes.notify) }
     var task = Reeve_Api_V1_TaskSpec(job.templates[0])
     (task.taskID, task.command) = ("task", command)
     if let array = job.arrays.first {

@@ -67,7 +67,9 @@ extension SlurmRequest {
     job.templates = [task]
     do {
       try request.allocation.complete()
-      if let notice = request.allocation.nodesNotice { SlurmProgram.notice("warning: \(notice)") }
+      for case let notice? in [request.allocation.nodesNotice, mailNotice] {
+        SlurmProgram.notice("warning: \(notice)")
+      }
       let inventory =
         request.needsInventory ? try await ClusterInventory(for: request, cluster.client()) : nil
       try request.apply(to: &job, submittedIn: context.directory ?? task.directory, inventory)

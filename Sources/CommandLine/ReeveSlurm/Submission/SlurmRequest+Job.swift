@@ -31,7 +31,7 @@ extension SlurmRequest {
     submittedIn directory: String?,
     _ inventory: ClusterInventory?
   ) throws {
-    notices += [allocation.nodesNotice, warningNotice].compactMap { $0 }
+    notices += [allocation.nodesNotice, warningNotice, mailNotice].compactMap { $0 }
     if let inventory {
       job.role = try role(among: inventory.accounts) ?? job.role
       job.templates[0].constraints += try partitionConstraints(among: inventory.partitions)
@@ -45,6 +45,7 @@ extension SlurmRequest {
     }
     if job.externalDependencies.isEmpty { dependencies.apply(to: &job) }
     if job.notes.comment.isEmpty { job.notes.comment = self[.comment]?.value ?? "" }
+    applyMail(to: &job.notes.notify)
     job.notes.submitDirectory = directory ?? ""
     job.templates[0] = applied(to: job.templates[0])
     job.templates[0].outputFiles = outputFiles(of: job)
@@ -67,6 +68,12 @@ extension SlurmRequest {
       input: path(input, in: job),
       isLiteral: isLiteral
     )
+  }
+
+  private func applyMail(to rule: inout NotifyRule) {
+    if rule.events.isEmpty, !mailEvents.isEmpty { (rule.events, rule.isLenient) = (mailEvents, rule.isEmpty) }
+    guard !rule.events.isEmpty, rule.recipients.isEmpty, let users = self[.mailUser] else { return }
+    rule.recipients = [users.value].splitAtCommas
   }
 
   private func applied(to template: TaskTemplate) -> TaskTemplate {

@@ -50,6 +50,7 @@ struct Attempts: Checker {
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged,
       .roleSet, .roleForgotten, .limitChanged, .accessChanged, .commanded, .receiptIssued, .poolChanged,
+      .messagesChanged,
       .writesSettled:
       return []
     }

@@ -189,7 +189,8 @@ struct ReferenceLedger: Sendable {
       .jobUnarchived, .jobsForgotten, .nodeKept,
       .nodeForgotten,
       .frameworkRemoved, .endsAcknowledged,
-      .roleSet, .roleForgotten, .accessChanged, .commanded, .receiptIssued, .poolChanged, .writesSettled,
+      .roleSet, .roleForgotten, .accessChanged, .commanded, .receiptIssued, .poolChanged, .messagesChanged,
+      .writesSettled,
       .suspensionsSet, .repeatsCounted:
       break
     }

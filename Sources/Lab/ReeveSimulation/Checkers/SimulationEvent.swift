@@ -169,7 +169,7 @@ extension InvariantChecks {
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged, .roleForgotten, .limitChanged, .accessChanged, .commanded,
       .receiptIssued,
-      .poolChanged,
+      .poolChanged, .messagesChanged,
       .writesSettled:
       break
     case .roleSet: tally[.roleSet] += 1

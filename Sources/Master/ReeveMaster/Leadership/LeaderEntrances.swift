@@ -43,13 +43,20 @@ struct LeaderEntrances: Sendable {
   private var publicServices: PublicServices {
     var methods: [PublicMethod] = []
     // JobService, TaskService and FileService.
-    methods += PublicMethod.jobService + PublicMethod.taskService + PublicMethod.fileService
+    methods +=
+      PublicMethod.jobService + PublicMethod.taskService + PublicMethod.fileService + ChannelMethods.all
 
     // NodeService, ClusterService and FrameworkService.
     methods += NodeMethods.all + ClusterMethods.all + PublicFrameworkSession.methods
     methods += ClusterMethods.monitoring(history) + [ClusterMethods.loginLink(sessions, web)]
 
     return PublicServices(methods: methods, gate: LeaderGate(leader, feed: feed, gate: gate))
+  }
+
+  func messageSender(page: Address) -> MessageSender {
+    let address = Address(host: web.names.first ?? page.reachable.host, port: page.port)
+    let url = "\(web.usesHTTPS ? "https" : "http")://\(address)"
+    return MessageSender(runtime: runtime, gate: LeaderGate(leader, feed: feed, gate: gate), page: url)
   }
 
   /// Creates the leader's gRPC server.

@@ -34,6 +34,12 @@ struct LeaderGate: Sendable {
     }
   }
 
+  /// Lets the master itself see the cluster as a user does.
+  func call(as reader: Caller) throws(Refusal) -> UserCall {
+    let permit = try gate.authorize(reader, at: "", .view, object: "message")
+    return call(with: GuardedCluster(leader, feed: feed, permit: permit, token: nil))
+  }
+
   /// Creates the call of a caller that this gate or the HTTP gateway has admitted.
   func call(with cluster: GuardedCluster, context: ServerContext? = nil) -> UserCall {
     UserCall(cluster: cluster, runtime: leader.runtime, masters: leader.masterGroup, context: context)

@@ -13,6 +13,8 @@ package struct MasterCore: Core {
   var data = DataLocality()
   var subscriptions = Subscriptions()
   var usage = UsageRecorder()
+  var composer = MessageComposer()
+  var deliveries = DeliveryQueue()
   var leadership = Leadership()
   let settings: Settings
 
@@ -168,6 +170,8 @@ package struct MasterCore: Core {
     case .providerReplied(let reply): notifyScaler(.replied(reply), at: now, into: &effects)
     case .filesSaved(let request, let problem):
       membership.observer.saves.record(request, problem: problem, at: now.boot)
+    case .deliveryEnded(let message, let failure):
+      commit(.messagesChanged(deliveries.finish(message, failure, at: now.boot)), into: &effects)
     case .closed(let request): subscriptions.close(request)
     }
   }
@@ -207,8 +211,7 @@ package struct MasterCore: Core {
       queue.beginTimes.nextDeadline, (nextReassignment?.due).map(leadership.clock.step), frameworkDeadline,
       allocator.nextDeadline, queue.powerCuts.nextDeadline, cluster.archive.nextDeadline,
       membership.nextEviction, membership.windows.nextDeadline, membership.nextLookupDeadline,
-      data.nextDeadline,
-      membership.scaler.nextDeadline,
+      data.nextDeadline, membership.scaler.nextDeadline, composer.nextDeadline, deliveries.nextDeadline,
     ]
     var earliest: Instant?
     for case let deadline? in deadlines where deadline > now {

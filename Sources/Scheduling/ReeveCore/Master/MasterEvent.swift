@@ -55,6 +55,8 @@ package enum MasterEvent: Sendable {
   indirect case providerReplied(ProviderReply)
   /// The answer to an effect `saveFiles`. `problem` says why some files have no copy. `nil`: all have one.
   indirect case filesSaved(FileSaveRequest, problem: String?)
+  /// The answer to an effect `deliver`. `nil`: the channel has accepted the message.
+  indirect case deliveryEnded(OutboundMessage, DeliveryFailure?)
   /// The answer to an effect `archive`. `false`: the jobs must stay.
   case archived(isStored: Bool)
   /// The answer to an effect `lookUp`: the jobs that match any of its keys. An incomplete archive may lack some.
@@ -100,6 +102,8 @@ package enum MasterEffect: Equatable, Sendable {
   indirect case provider(ProviderCall)
   /// Asks an agent to copy its files, without waiting for it.
   indirect case saveFiles(FileSaveRequest)
+  /// Tries once to send a message, without waiting for it. `nil`: its channel was removed.
+  indirect case deliver(OutboundMessage, MessageChannel?)
   /// Stores jobs and the results of their tasks durably. Rows with the same numbers are replaced.
   case archive([ArchiveRow])
   /// Searches the archive. It needn't wait for the journal.

@@ -92,7 +92,7 @@ extension Query {
     // Answers about tasks are redacted for other users.
     case .tasks, .queue, .explain, .explainTask: .view
     // Settings that may contain secrets are redacted for all but operators.
-    case .pools: .view
+    case .pools, .channels, .messages: .view
     case .nodes, .images, .nodeLoads, .racks, .waitingJobs, .usage, .spans: .view
     case .jobs, .policy, .frameworks, .offers, .roles, .users, .user, .overview, .fileNeeds: .view
     }
@@ -110,6 +110,8 @@ extension OperatorCommand {
       .control(.setSuspended):
       .manageCluster
     case .removeNode: .manageAccess
+    case .channel(.test): .submit
+    case .channel: .manageCluster
     }
   }
 
@@ -144,6 +146,7 @@ extension OperatorCommand {
     case .pools(.set(let pools, _)): ("set-pools", Self.list(pools.map(\.name)))
     case .pools(.remove(let name)): ("remove-pool", name)
     case .pools(.limit): ("limit-pools", "")
+    case .channel(let command): ("\(command.audited.verb)-channel", command.audited.object)
     }
   }
 

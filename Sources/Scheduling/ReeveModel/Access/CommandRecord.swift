@@ -42,6 +42,7 @@ extension OperatorCommand {
     case .pools(.set): "pools set"
     case .pools(.remove): "pools remove"
     case .pools(.limit): "pools limit"
+    case .channel(let command): "channels \(command.audited.verb)"
     }
   }
 }

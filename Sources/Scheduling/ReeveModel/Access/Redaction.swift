@@ -85,6 +85,10 @@ extension Answer {
       guard !caller.may(.manageCluster, owner: "") else { return self }
       for i in view.pools.indices { view.pools[i].pool.redact() }
       return .pools(view)
+    case .channels(var channels):
+      for i in channels.indices where !caller.may(.manageCluster, owner: "") { channels[i].recipients = [] }
+      return .channels(channels)
+    case .messages(let messages): return .messages(messages.filter { caller.may(.readJob, owner: $0.user) })
     case .jobs, .waitingJobs, .nodes, .racks, .policy, .frameworks, .offers, .roles, .users, .overview,
       .fileNeeds, .usage, .share,
       .refused:

@@ -1,17 +1,21 @@
-/// Texts about a submission that Reeve only shows. Empty: none.
+/// The parts of a submission that only inform people. Empty: none.
 package struct JobNotes: Hashable, Sendable {
   /// All users can read the comment, but not the paths.
   package var comment: String
   package var submitDirectory: String
   package var scriptPath: String
+  package var notify = NotifyRule()
 
   package init(comment: String = "", submitDirectory: String = "", scriptPath: String = "") {
     (self.comment, self.submitDirectory, self.scriptPath) = (comment, submitDirectory, scriptPath)
   }
 
-  package var byteCount: Int { comment.utf8.count + submitDirectory.utf8.count + scriptPath.utf8.count }
+  package var byteCount: Int {
+    comment.utf8.count + submitDirectory.utf8.count + scriptPath.utf8.count + notify.byteCount
+  }
 
   func validate() throws(Refusal) {
+    if !notify.isEmpty { try notify.validate() }
     let texts = [("comment", comment), ("submit_directory", submitDirectory), ("script_path", scriptPath)]
     for (field, text) in texts where text.utf8.count > Limits.pathBytes {
       let problem = "the text has \(text.utf8.count) bytes, but the limit is \(Limits.pathBytes)"

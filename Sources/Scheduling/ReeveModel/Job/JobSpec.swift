@@ -84,7 +84,7 @@ package struct JobSpec: Hashable, Sendable {
     job.key = ""
     job.boxedFiles = .absent
     job.localFiles = LocalFiles()
-    job.notes = JobNotes(comment: notes.comment)
+    (job.notes.submitDirectory, job.notes.scriptPath) = ("", "")
     job.externalDependencies.removeAll { $0.kind.isLenient }
     for i in job.templates.indices {
       job.templates[i].inheritedEnvironment = []

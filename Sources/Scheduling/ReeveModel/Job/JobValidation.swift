@@ -107,7 +107,7 @@ extension JobSpec {
     try JobID(addition).validate(field: "addition")
     let givenFields = [
       ("name", !name.isEmpty), ("labels", !labels.isEmpty), ("maxFailures", failuresMax > 0),
-      ("open", isOpen), ("comment", !notes.comment.isEmpty),
+      ("open", isOpen), ("comment", !notes.comment.isEmpty), ("notify", !notes.notify.isEmpty),
     ]
     for (field, isGiven) in givenFields where isGiven {
       throw Refusal(

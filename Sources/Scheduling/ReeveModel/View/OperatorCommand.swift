@@ -46,6 +46,7 @@ package enum OperatorCommand: Hashable, Sendable {
   /// Removes a node in any state, revokes its certificate and blocks its name. Its tasks are requeued.
   case removeNode(String)
   case pools(PoolCommand)
+  indirect case channel(ChannelCommand)
 
   /// Whether the command can run ended tasks again.
   package var startsRound: Bool { if case .retry = self { true } else { self == .requeue(alsoEnded: true) } }
@@ -56,7 +57,7 @@ package enum OperatorCommand: Hashable, Sendable {
     case .policy, .policyChange, .role, .forgetRole, .user, .removeFramework, .drain, .windows, .resume,
       .moveRack,
       .moveNodes,
-      .removeNode, .pools:
+      .removeNode, .pools, .channel:
       true
     case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget,
       .requeue, .control:

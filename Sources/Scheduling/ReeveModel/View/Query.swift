@@ -30,6 +30,8 @@ package enum Query: Hashable, Sendable {
   /// Which of these jobs still need their files. With `withInputs`, their data counts, too.
   case fileNeeds([JobID], withInputs: Bool)
   case pools
+  case channels
+  case messages(OutboundMessage.Filter)
   /// The sums of all ended attempts.
   case usage
 
@@ -114,6 +116,8 @@ package enum Answer: Hashable, Sendable {
   case fileNeeds(FileNeeds)
   case share(ShareAnswer)
   case pools(PoolsView)
+  case channels([MessageChannel])
+  case messages([OutboundMessage])
   case usage(UsageLedger)
   case refused(Refusal)
 }

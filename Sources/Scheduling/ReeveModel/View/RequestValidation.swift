@@ -70,7 +70,7 @@ extension Query {
       for job in jobs { try job.validate(field: "jobs") }
     case .waitingJobs(let job, _, _): try job?.validateReference(field: "job")
     case .usage, .explainTask, .nodeLoads, .queue, .nodes, .images, .racks, .policy, .frameworks, .offers,
-      .roles, .users, .user, .overview, .pools, .spans:
+      .roles, .users, .user, .overview, .pools, .channels, .messages, .spans:
       break
     }
   }
@@ -149,6 +149,7 @@ extension OperatorCommand {
         if let rack { try TaskName.validate(rack, of: "rack", field: "rack") }
       }
       if case .pools(let command) = self { try command.validate() }
+      if case .channel(.set(let channel)) = self { try channel.validate() }
       if case .removeNode(let node) = self { try TaskName.validate(node, of: "node", field: "node") }
       if case .moveRack(let rack, _) = self { try TaskName.validate(rack, of: "rack", field: "rack") }
       return

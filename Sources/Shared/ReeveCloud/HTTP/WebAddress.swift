@@ -1,7 +1,7 @@
 import FoundationEssentials
 
 /// The parts of an `http` or `https` URL.
-struct WebAddress {
+package struct WebAddress {
   var scheme: String
   /// An IPv6 address has its brackets.
   var host: String
@@ -10,7 +10,7 @@ struct WebAddress {
   var path: String
   var query: String
 
-  init(_ url: String) throws {
+  package init(_ url: String) throws {
     guard let parts = URLComponents(string: url), let scheme = parts.scheme?.lowercased(),
       ["http", "https"].contains(scheme), let host = parts.encodedHost, !host.isEmpty,
       (1...65535).contains(parts.port ?? 1)
@@ -29,7 +29,7 @@ struct WebAddress {
   }
 
   /// The value of the header `Host`.
-  var authority: String { port.map { "\(host):\($0)" } ?? host }
+  package var authority: String { port.map { "\(host):\($0)" } ?? host }
 
   /// Whether the host is this machine or has a link-local address, as metadata services do.
   var isLocal: Bool {

@@ -125,6 +125,7 @@ struct JobFileReader {
       case .hold: job.isHeld = try flag(value, word)
       case .allowPending: job.mayWaitForNodes = try flag(value, word)
       case .open: job.isOpen = try flag(value, word)
+      case .notify: job.notes.notify = try notifyRule(of: value)
       case .params: break
       case .defaults: defaultsNode = value
       case .tasks: tasksNode = value

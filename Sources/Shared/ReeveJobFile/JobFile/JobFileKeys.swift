@@ -1,6 +1,6 @@
 /// The keys of a job.
 package enum JobKey: String, CaseIterable {
-  case id, name, labels, role, maxFailures, hold, allowPending, open, params, defaults, tasks
+  case id, name, labels, role, maxFailures, hold, allowPending, open, notify, params, defaults, tasks
 }
 
 /// The keys of `retries`, unless it is a number.

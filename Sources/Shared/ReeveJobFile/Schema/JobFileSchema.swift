@@ -96,6 +96,15 @@ extension JobKey {
       ]
     case .open:
       ["description": "Allow adding tasks until `reeve close` (default: false).", "type": "boolean"]
+    case .notify:
+      [
+        "description": "Send a message when the job has failed, ended or started.",
+        "type": ["string", "array", "object"], "additionalProperties": false,
+        "properties": [
+          "events": ["type": ["string", "array"]], "channel": ["$ref": "#/$defs/text"],
+          "recipients": ["type": ["string", "number", "array"]],
+        ],
+      ]
     case .params:
       [
         "description":

@@ -19,6 +19,8 @@ package enum SlurmOption: String, GetoptOption {
   case output = "output|o="
   case error = "error|e="
   case openMode = "open-mode="
+  case mailType = "mail-type="
+  case mailUser = "mail-user="
 
   // The nodes, processes and resources of the job.
   case nodes = "nodes|N="
@@ -51,7 +53,6 @@ package enum SlurmOption: String, GetoptOption {
   case testOnly = "test-only"
 
   // Ignored options, in groups with the same reason.
-  case mail = "mail-type|mail-user="
   case site = "qos|q|reservation|clusters|cluster|M|cluster-constraint|wckey|mcs-label|network|prefer="
   case distribution = "distribution|m="
   case topology = "contiguous|spread-job|use-min-nodes"
@@ -79,7 +80,6 @@ package enum SlurmOption: String, GetoptOption {
   /// The reason why the option is ignored. `nil`: the option is read or rejected.
   var reasonToIgnore: String? {
     switch self {
-    case .mail: "Reeve sends no mail"
     case .site: "Reeve has no such feature"
     case .distribution: "srun numbers the processes node by node"
     case .topology: "Reeve uses as few nodes and racks as possible"
@@ -109,7 +109,7 @@ package enum SlurmOption: String, GetoptOption {
   var isResetByEmptyValue: Bool {
     switch self {
     case .jobName, .comment, .partition, .account, .array, .dependency, .export, .chdir, .input, .output,
-      .error, .gres, .licenses, .constraint, .nodelist, .exclude, .signal, .begin:
+      .error, .gres, .licenses, .constraint, .nodelist, .exclude, .signal, .begin, .mailType, .mailUser:
       true
     default: false
     }

@@ -21,6 +21,9 @@ package struct SlurmRequest: Sendable {
   /// The indices as they are written.
   package private(set) var array: String?
   package private(set) var dependencies = SlurmDependencies()
+  /// The events of all uses of `--mail-type`, which add up.
+  package private(set) var mailEvents: [MessageEvent] = []
+  package private(set) var mailNotice: String?
   /// Notices for the user about options that are ignored or have another effect.
   package var notices: [String] = []
 
@@ -33,7 +36,7 @@ package struct SlurmRequest: Sendable {
     if let hint = option.replacement { throw argument.refusal("not supported", hint: hint) }
     if let reason = option.reasonToIgnore { return notices.append(argument.notice("is ignored: \(reason)")) }
     if argument.value.isEmpty, option.isResetByEmptyValue { return try reset(option) }
-    arguments = arguments.filter { $0.option != option } + [argument]
+    arguments = arguments.filter { $0.option != option || option == .mailType } + [argument]
     switch option {
     case .tmp: disk = try argument.memory()
     case .time: time = try argument.time()
@@ -49,9 +52,32 @@ package struct SlurmRequest: Sendable {
     case .output: output = try SlurmFileName(argument.value, of: argument)
     case .error: error = try SlurmFileName(argument.value, of: argument)
     case .openMode: appendsOutput = try argument.isAppending()
+    case .mailType: try readMailTypes(argument)
+    case .mailUser: break
     case .switches where argument.value != "1":
       notices.append(argument.notice("is ignored unless it is 1: Reeve uses as few racks as possible"))
     default: try allocation.read(argument)
+    }
+  }
+
+  /// The types without events are valid in Slurm, but have no counterpart.
+  private static let mailTypes: [String: [MessageEvent]] = [
+    "BEGIN": [.started], "END": [.ended], "FAIL": [.failed], "ALL": MessageEvent.ofJobs, "NONE": [],
+    "INVALID_DEPEND": [], "REQUEUE": [], "STAGE_OUT": [], "ARRAY_TASKS": [], "TIME_LIMIT": [],
+    "TIME_LIMIT_90": [], "TIME_LIMIT_80": [], "TIME_LIMIT_50": [],
+  ]
+
+  private mutating func readMailTypes(_ argument: SlurmArgument) throws(Refusal) {
+    for type in argument.value.uppercased().split(separator: ",").map({ String($0) }) {
+      guard let events = Self.mailTypes[type] else {
+        throw argument.refusal("invalid type \(type.quoted)", hint: "use BEGIN, END, FAIL, ALL or NONE")
+      }
+      mailEvents = type == "NONE" ? [] : MessageEvent.ofJobs.filter((mailEvents + events).contains)
+      if events.isEmpty, type != "NONE" {
+        mailNotice = argument.notice(
+          "\(type) is ignored: Reeve sends mail only for BEGIN, END and FAIL of a job"
+        )
+      }
     }
   }
 

@@ -24,6 +24,7 @@ extension Reeve_V1_JobSpec {
     open = spec.isOpen
     (singleton, comment) = (spec.isSingleton, spec.notes.comment)
     (submitDirectory, scriptPath) = (spec.notes.submitDirectory, spec.notes.scriptPath)
+    if !spec.notes.notify.isEmpty { notify = Reeve_V1_NotifyRule(spec.notes.notify) }
     addition = spec.addition
     localFilesComplete = spec.localFiles.isComplete
     localFiles = spec.localFiles.stamps.map { stamp in
@@ -64,6 +65,7 @@ extension JobSpec {
       submitDirectory: wire.submitDirectory,
       scriptPath: wire.scriptPath
     )
+    if wire.hasNotify { notes.notify = try NotifyRule(wire: wire.notify) }
     addition = wire.addition
     localFiles.isComplete = wire.localFilesComplete
     localFiles.stamps = wire.localFiles.map {

@@ -70,6 +70,7 @@ extension Reeve_V1_Fact {
     case .receiptIssued(let receipt, let changes): receiptIssued = .init(receipt, changes: changes)
     case .commanded(let record): commanded = Reeve_V1_CommandRecord(record)
     case .poolChanged(let change): poolChanged = Reeve_V1_PoolChange(change)
+    case .messagesChanged(let change): messagesChanged = Reeve_V1_MessageChange(change)
     }
   }
 }
@@ -139,6 +140,7 @@ extension JournalEntry {
     case .commanded(let record): self = .commanded(try CommandRecord(wire: record))
     case .receiptIssued(let row): self = try JournalEntry(issued: row)
     case .poolChanged(let change): self = .poolChanged(try PoolChange("pool_changed", wire: change))
+    case .messagesChanged(let change): self = .messagesChanged(try MessageChange(wire: change))
     case nil: throw WireError("fact", "missing, or unknown to this version")
     }
   }

@@ -16,7 +16,7 @@ extension JournalEntry {
       break
     case .termBegan, .policySet, .frameworkSubscribed, .frameworkRemoved, .roleSet, .roleForgotten,
       .limitChanged, .receiptIssued,
-      .jobClosed, .accessChanged, .poolChanged, .writesSettled, .resized, .repeatsCounted,
+      .jobClosed, .accessChanged, .poolChanged, .messagesChanged, .writesSettled, .resized, .repeatsCounted,
       .rackGranted, .nodePlaced, .nodeMarked, .nodeDrained, .nodeResumed, .windowsSet, .filesDeleted,
       .nodeKept,
       .nodeForgotten:

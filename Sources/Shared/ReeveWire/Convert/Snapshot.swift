@@ -33,6 +33,7 @@ extension Reeve_V1_SnapshotPart {
     case .cancellations(let records): cancellations.records = records.map { Reeve_V1_CommandRecord($0) }
     case .receipts(let rows): receipts.receipts = rows.map { Reeve_V1_CommandReceipt($0) }
     case .pools(let snapshot): pools = Reeve_V1_PoolSnapshot(snapshot)
+    case .messages(let change): messages = Reeve_V1_MessageChange(change)
     case .writes(let rows): writes.nodes = rows.map { Reeve_V1_SnapshotNodeWrites($0) }
     }
   }
@@ -72,6 +73,7 @@ extension SnapshotPart {
         try part("outputs") { () throws(WireError) in try [NumberedTask<TaskOutputs>](wire: rows) }
       )
     case .sharePins(let pins): self = .sharePins(try SharePins(wire: pins))
+    case .messages(let change): self = .messages(try MessageChange(wire: change))
     case .cancellations(let rows):
       self = .cancellations(try parts("cancellations.records", rows.records, CommandRecord.init(wire:)))
     case .receipts(let rows):

@@ -992,6 +992,15 @@ package nonisolated struct Reeve_V1_JobSpec: @unchecked Sendable {
     set {_uniqueStorage()._singleton = newValue}
   }
 
+  package var notify: Reeve_V1_NotifyRule {
+    get {_storage._notify ?? Reeve_V1_NotifyRule()}
+    set {_uniqueStorage()._notify = newValue}
+  }
+  /// Returns true if `notify` has been explicitly set.
+  package var hasNotify: Bool {_storage._notify != nil}
+  /// Clears the value of `notify`. Subsequent reads from it will return its default value.
+  package mutating func clearNotify() {_uniqueStorage()._notify = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1190,6 +1199,25 @@ package nonisolated struct Reeve_V1_ReusedTasks: Sendable {
 
   /// added to an index, it gives the number of the task that ran
   package var offset: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_NotifyRule: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var events: [String] = []
+
+  /// empty: the default
+  package var channel: String = String()
+
+  package var recipients: [String] = []
+
+  package var lenient: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2650,7 +2678,7 @@ nonisolated extension Reeve_V1_TimeWarning: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobSpec"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}templates\0\u{1}tasks\0\u{3}failures_max\0\u{1}held\0\u{3}may_wait_for_nodes\0\u{3}outer_dependencies\0\u{1}open\0\u{1}addition\0\u{3}local_files\0\u{3}local_files_complete\0\u{1}role\0\u{2}7files\0\u{2}\u{a}comment\0\u{3}submit_directory\0\u{3}script_path\0\u{1}singleton\0\u{2}\u{7}key\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}templates\0\u{1}tasks\0\u{3}failures_max\0\u{1}held\0\u{3}may_wait_for_nodes\0\u{3}outer_dependencies\0\u{1}open\0\u{1}addition\0\u{3}local_files\0\u{3}local_files_complete\0\u{1}role\0\u{2}7files\0\u{2}\u{a}comment\0\u{3}submit_directory\0\u{3}script_path\0\u{1}singleton\0\u{2}\u{7}key\0\u{2}F\u{1}notify\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -2674,6 +2702,7 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _submitDirectory: String = String()
     var _scriptPath: String = String()
     var _singleton: Bool = false
+    var _notify: Reeve_V1_NotifyRule? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2705,6 +2734,7 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
       _submitDirectory = source._submitDirectory
       _scriptPath = source._scriptPath
       _singleton = source._singleton
+      _notify = source._notify
     }
   }
 
@@ -2744,6 +2774,7 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 82: try { try decoder.decodeSingularStringField(value: &_storage._scriptPath) }()
         case 83: try { try decoder.decodeSingularBoolField(value: &_storage._singleton) }()
         case 90: try { try decoder.decodeSingularStringField(value: &_storage._key) }()
+        case 160: try { try decoder.decodeSingularMessageField(value: &_storage._notify) }()
         default: break
         }
       }
@@ -2819,6 +2850,9 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
       if !_storage._key.isEmpty {
         try visitor.visitSingularStringField(value: _storage._key, fieldNumber: 90)
       }
+      try { if let v = _storage._notify {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 160)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2849,6 +2883,7 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._submitDirectory != rhs_storage._submitDirectory {return false}
         if _storage._scriptPath != rhs_storage._scriptPath {return false}
         if _storage._singleton != rhs_storage._singleton {return false}
+        if _storage._notify != rhs_storage._notify {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -3210,6 +3245,51 @@ nonisolated extension Reeve_V1_ReusedTasks: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.first != rhs.first {return false}
     if lhs.count != rhs.count {return false}
     if lhs.offset != rhs.offset {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_NotifyRule: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".NotifyRule"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}events\0\u{1}channel\0\u{1}recipients\0\u{1}lenient\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.events) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.channel) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.recipients) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.lenient) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.events.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.events, fieldNumber: 1)
+    }
+    if !self.channel.isEmpty {
+      try visitor.visitSingularStringField(value: self.channel, fieldNumber: 2)
+    }
+    if !self.recipients.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.recipients, fieldNumber: 3)
+    }
+    if self.lenient != false {
+      try visitor.visitSingularBoolField(value: self.lenient, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_NotifyRule, rhs: Reeve_V1_NotifyRule) -> Bool {
+    if lhs.events != rhs.events {return false}
+    if lhs.channel != rhs.channel {return false}
+    if lhs.recipients != rhs.recipients {return false}
+    if lhs.lenient != rhs.lenient {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -352,6 +352,14 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     set {fact = .poolChanged(newValue)}
   }
 
+  package var messagesChanged: Reeve_V1_MessageChange {
+    get {
+      if case .messagesChanged(let v)? = fact {return v}
+      return Reeve_V1_MessageChange()
+    }
+    set {fact = .messagesChanged(newValue)}
+  }
+
   package var writesSettled: Reeve_V1_WritesSettled {
     get {
       if case .writesSettled(let v)? = fact {return v}
@@ -491,6 +499,7 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     case commanded(Reeve_V1_CommandRecord)
     case receiptIssued(Reeve_V1_ReceiptIssued)
     case poolChanged(Reeve_V1_PoolChange)
+    case messagesChanged(Reeve_V1_MessageChange)
     case writesSettled(Reeve_V1_WritesSettled)
     case gangAssigned(Reeve_V1_GangAssigned)
     case membersStarted(Reeve_V1_StartColumns)
@@ -1691,7 +1700,7 @@ nonisolated extension Reeve_V1_JournalGroup: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Fact"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}round_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0\u{3}gang_assigned\0\u{3}members_started\0\u{3}members_ended\0\u{2}\u{c}resized\0\u{3}repeats_counted\0\u{3}files_recorded\0\u{4}\u{5}shares_pinned\0\u{4}\u{d}files_deleted\0\u{3}limit_changed\0\u{4}\u{8}suspensions_set\0\u{4})jobs_archived\0\u{3}job_unarchived\0\u{3}jobs_forgotten\0\u{3}receipt_issued\0\u{4}/windows_set\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}round_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0\u{3}gang_assigned\0\u{3}members_started\0\u{3}members_ended\0\u{2}\u{c}resized\0\u{3}repeats_counted\0\u{3}files_recorded\0\u{4}\u{5}shares_pinned\0\u{4}\u{d}files_deleted\0\u{3}limit_changed\0\u{4}\u{8}suspensions_set\0\u{4})jobs_archived\0\u{3}job_unarchived\0\u{3}jobs_forgotten\0\u{3}receipt_issued\0\u{4}%messages_changed\0\u{4}\u{a}windows_set\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2326,6 +2335,19 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
           self.fact = .receiptIssued(v)
         }
       }()
+      case 160: try {
+        var v: Reeve_V1_MessageChange?
+        var hadOneofValue = false
+        if let current = self.fact {
+          hadOneofValue = true
+          if case .messagesChanged(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.fact = .messagesChanged(v)
+        }
+      }()
       case 170: try {
         var v: Reeve_V1_WindowsSet?
         var hadOneofValue = false
@@ -2545,6 +2567,10 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
     case .receiptIssued?: try {
       guard case .receiptIssued(let v)? = self.fact else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 123)
+    }()
+    case .messagesChanged?: try {
+      guard case .messagesChanged(let v)? = self.fact else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 160)
     }()
     case .windowsSet?: try {
       guard case .windowsSet(let v)? = self.fact else { preconditionFailure() }

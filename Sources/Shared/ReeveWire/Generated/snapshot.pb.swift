@@ -107,6 +107,14 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     set {part = .pools(newValue)}
   }
 
+  package var messages: Reeve_V1_MessageChange {
+    get {
+      if case .messages(let v)? = part {return v}
+      return Reeve_V1_MessageChange()
+    }
+    set {part = .messages(newValue)}
+  }
+
   package var writes: Reeve_V1_SnapshotWrites {
     get {
       if case .writes(let v)? = part {return v}
@@ -168,6 +176,7 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     case cancellations(Reeve_V1_SnapshotCancellations)
     /// absent: the cluster never had a pool or a limit
     case pools(Reeve_V1_PoolSnapshot)
+    case messages(Reeve_V1_MessageChange)
     case writes(Reeve_V1_SnapshotWrites)
     case gang(Reeve_V1_SnapshotGang)
     case receipts(Reeve_V1_SnapshotReceipts)
@@ -1109,7 +1118,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotPart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0\u{1}gang\0\u{1}receipts\0\u{4}\u{3}unit_grants\0\u{4}\u{2}share_pins\0\u{2}5suspensions\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0\u{1}gang\0\u{1}receipts\0\u{4}\u{3}unit_grants\0\u{4}\u{2}share_pins\0\u{2}5suspensions\0\u{2}Z\u{1}messages\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1312,6 +1321,19 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
           self.part = .suspensions(v)
         }
       }()
+      case 160: try {
+        var v: Reeve_V1_MessageChange?
+        var hadOneofValue = false
+        if let current = self.part {
+          hadOneofValue = true
+          if case .messages(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.part = .messages(v)
+        }
+      }()
       default: break
       }
     }
@@ -1382,6 +1404,10 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
     case .suspensions?: try {
       guard case .suspensions(let v)? = self.part else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
+    }()
+    case .messages?: try {
+      guard case .messages(let v)? = self.part else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 160)
     }()
     case nil: break
     }

@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from .client.client import Client
     from .client.data import DataCopy, DataSet, DataState
     from .client.files import TaskFile
+    from .client.messages import Message, MessageState
     from .client.spec import After, Checkpoint, JobSettings, Resume, Retry, Settings, Signal, TaskSpec
     from .client.status import (
         DrainRecord,
@@ -59,6 +60,8 @@ _MODULES = {
     "JobSettings": "client.spec",
     "JobState": "client.status",
     "MaintenanceWindow": "client.status",
+    "Message": "client.messages",
+    "MessageState": "client.messages",
     "Node": "client.status",
     "NodeState": "client.status",
     "Offer": "model",
@@ -104,6 +107,8 @@ __all__ = [
     "JobSettings",
     "JobState",
     "MaintenanceWindow",
+    "Message",
+    "MessageState",
     "Node",
     "NodeState",
     "Offer",

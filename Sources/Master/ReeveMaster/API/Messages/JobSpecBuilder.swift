@@ -38,6 +38,7 @@ package struct JobSpecBuilder: Sendable {
       submitDirectory: spec.submitDirectory,
       scriptPath: spec.scriptPath
     )
+    if spec.hasNotify { job.notes.notify = try NotifyRule(spec.notify) }
     job.localFiles = LocalFiles(spec.localFiles)
     do throws(Refusal) { try readDefaults(spec.defaults) } catch { throw error.below("defaults") }
     if spec.terminal { (defaults.hasTerminal, defaults.onNodeLoss) = (true, .fail) }

@@ -32,6 +32,7 @@ extension Reeve_Api_V1_GetJobSpecResponse {
     (job.hold, job.allowPending) = (head.isHeld, parts.contains(where: \.mayWaitForNodes))
     (job.comment, job.singleton) = (head.notes.comment, head.isSingleton)
     (job.submitDirectory, job.scriptPath) = (head.notes.submitDirectory, head.notes.scriptPath)
+    if !head.notes.notify.isEmpty { job.notify = Reeve_Api_V1_NotifySpec(head.notes.notify) }
     if head.role != Role.batchName { job.role = head.role }
     if isOwner, isShared, !inherited.isEmpty { job.defaults.inheritedEnv = inherited.byName }
     for part in parts {

@@ -48,7 +48,13 @@ package struct TokenChange: Sendable {
         unreadableSecrets += 1
       }
     }
-    entries = changes.map { .accessChanged($0) }
+    var entries: [JournalEntry] = changes.map { .accessChanged($0) }
+    for var channel in state.messages.channels where !channel.isMail {
+      guard let ciphertext = try encrypt(channel.url) else { continue }
+      channel.ciphertext = ciphertext
+      entries.append(.messagesChanged(.channelSet(channel)))
+    }
+    self.entries = entries
     nodes = records.compactMap(\.nodeName).sorted()
     let jobs = state.active.filter { state.isActiveGang($0.key) }.map { state.jobs[$0.value.job].head }
     jobsWithGangs = Set(jobs).sorted().map { state.jobs[$0].spec }.map { $0.id.qualified(by: $0.user).text }

@@ -51,6 +51,7 @@ extension MasterCore {
   }
 
   mutating func notifySubscribers(at now: Now, into effects: inout [MasterEffect]) {
+    sendMessages(at: now, into: &effects)
     guard subscriptions.watchesAny else { return }
     for (task, requests) in subscriptions.takeChangedTasks() {
       if notifyFollowers(of: task, requests, into: &effects) { subscriptions.endFollow(task) }

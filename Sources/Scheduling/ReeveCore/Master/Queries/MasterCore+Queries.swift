@@ -26,6 +26,8 @@ extension MasterCore {
     case .overview: .overview(overview(at: now.wall))
     case .usage: .usage(cluster.state.ledger)
     case .pools: .pools(membership.scaler.view(at: now))
+    case .channels: .channels(cluster.state.messages.channels)
+    case .messages(let filter): .messages(cluster.state.messages.messages(matching: filter))
     case .fileNeeds(let jobs, let withInputs):
       .fileNeeds(
         state.fileNeeds(of: jobs, withInputs: withInputs, keptFor: settings.keepFinished, at: now.wall)

@@ -55,6 +55,7 @@ extension MasterCore {
     case .moveRack(let rack, let address): return try moveRack(rack, to: address, at: now, into: &effects)
     case .removeNode(let node): return try removeNode(node, at: now, into: &effects)
     case .pools(let command): return try apply(command, at: now, into: &effects)
+    case .channel(let command): return try apply(command, at: now, into: &effects)
     case .close:
       var heads: Set<JobNumber> = []
       for selector in selectors { heads.insert(try openJob(selector)) }

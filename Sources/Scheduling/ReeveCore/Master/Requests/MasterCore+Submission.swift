@@ -10,7 +10,7 @@ extension MasterCore {
   ) {
     do throws(Refusal) {
       var spec = try withID(spec)
-      let warnings = spec.optionWarnings(in: optionContext(of: spec.user, at: now))
+      var warnings = spec.optionWarnings(in: optionContext(of: spec.user, at: now))
       applyDefaults(to: &spec)
       try resolveInputSets(of: &spec)
       try state.checkOwner(of: spec)
@@ -21,6 +21,7 @@ extension MasterCore {
       if isResumption { try prepareResumption(&spec) }
       spec.role = try cluster.state.role(ofSubmitted: spec, isResumption: isResumption)
       let duplicate = isResumption ? false : try isDuplicate(spec)
+      if !duplicate { warnings += try cluster.state.messages.checkRule(of: spec) }
       if !duplicate { try acceptJob(spec, journalHasSpace: journalHasSpace, at: now, into: &effects) }
       var submission = Submission(
         id: spec.id,

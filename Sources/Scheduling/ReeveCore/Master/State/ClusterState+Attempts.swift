@@ -52,6 +52,7 @@ extension ClusterState {
       let attempt = active.values[activeIndex]
       let taskIndex = jobs[attempt.job].taskIndex(start.task)
       jobs.move(taskIndex, of: attempt.job, to: .running)
+      recordStart(in: attempt.job)
       if !externalDependents.isEmpty {
         release(afterStartOf: taskIndex..<taskIndex + 1, of: attempt.job, queued: &queued)
       }
@@ -173,6 +174,7 @@ extension ClusterState {
     retryState.recordAttempt(PastAttempt(end, on: attempt.rack))
     changeRetryState(of: end.task) { $0 = retryState }
     jobs.addLocality(of: end, to: attempt.job)
+    if end.started != .none { recordStart(in: attempt.job) }
     let taskIndex = jobs[attempt.job].taskIndex(end.task)
     if end.reason == .inputChanged { outdateFiles(of: [TaskRange(first: end.task, count: 1)]) }
     if end.reason == .inputChanged, !isReady(taskIndex, of: attempt.job) {
@@ -231,6 +233,7 @@ extension ClusterState {
     jobs.move(taskIndex, of: job, to: end.reason.outcome)
     jobs.noteLastEnd(LastEnd(reason: end.reason, status: end.status), of: job)
     jobs.addLocality(of: end, to: job)
+    if end.started != .none { recordStart(in: job) }
     noteEnd(of: job, at: end.ended)
     release(after: taskIndex..<taskIndex + 1, of: job, queued: &queued)
     releaseOutside(after: taskIndex..<taskIndex + 1, of: job, queued: &queued)
@@ -294,5 +297,6 @@ extension ClusterState {
     jobs[job].ended = wall
     jobs[job].compact()
     jobs.noteEnd(of: job)
+    recordEndIfOver(job)
   }
 }

@@ -50,6 +50,7 @@ extension ClusterState {
     if pools != PoolState() { try body(.pools(pools.snapshot)) }
     for row in writes.snapshot(in: jobs) { try body(.writes([row])) }
     try receipts.forEachPart(body)
+    for change in messages.snapshot { try body(.messages(change)) }
     let records = cancellations.records(in: jobs)
     for start in stride(from: 0, to: records.count, by: size.tasks) {
       try body(.cancellations(Array(records[start...].prefix(size.tasks))))

@@ -42,6 +42,7 @@ package struct ClusterState: Equatable, Sendable {
   package internal(set) var pools = PoolState()
   var cancellations = CancellationTable()
   var receipts = ReceiptTable()
+  var messages = MessageTable()
   var writes = WriteTable()
   package internal(set) var ledger = UsageLedger()
   var limits = LimitTable()
@@ -131,6 +132,7 @@ package struct ClusterState: Equatable, Sendable {
     case .roleForgotten(let name): frameworks.forgetRole(name)
     case .jobClosed(let job, let reason, let wall):
       jobs.close(job, reason, at: wall)
+      recordEndIfOver(job)
       releaseWaitingForAll(of: job, queued: &queued)
     case .filesDeleted(let job): jobs[job].spec.files.isDeleted = true
     case .filesRecorded(let task, let files): record(files, of: task)
@@ -142,8 +144,8 @@ package struct ClusterState: Equatable, Sendable {
       registry.grant(grant)
       lastGeneration = max(lastGeneration, grant.generation)
     case .nodePlaced(let node, let rack): place(node, in: rack)
-    case .nodeMarked(let node, let isLost): registry.mark(node, lost: isLost, before: firstFreeAttempt)
-    case .nodeDrained(let node, let drain): registry.drain(node, drain)
+    case .nodeMarked(let node, let isLost): mark(node, lost: isLost)
+    case .nodeDrained(let node, let drain): self.drain(node, drain)
     case .windowsSet(let node, let windows): registry.setWindows(windows, of: node)
     case .nodeResumed(let node): registry.drain(node, nil)
     case .nodeKept(let node, let isKept): registry.setKept(node, isKept)
@@ -153,6 +155,7 @@ package struct ClusterState: Equatable, Sendable {
       writes.settle(nil, of: node, in: jobs)
     case .writesSettled(let node, let reported): writes.settle(reported, of: node, in: jobs)
     case .poolChanged(let change): pools.apply(change)
+    case .messagesChanged(let change): messages.apply(change)
     case .accessChanged(let change): credentials.apply(change)
     case .receiptIssued(let receipt, _): receipts.add(receipt)
     case .commanded(let record): cancellations.set(record.user, of: record.cancelled, in: jobs)
@@ -219,6 +222,7 @@ package struct ClusterState: Equatable, Sendable {
   private mutating func begin(_ term: Term) {
     precondition(term > self.term, "term \(term) does not follow \(self.term)")
     jobs.begin(term, after: self.term)
+    messages.recordEvent(.newLeader, of: UInt32(clamping: term.rawValue))
     (self.term, nextAttempt) = (term, 1)
   }
 
@@ -241,6 +245,7 @@ package struct ClusterState: Equatable, Sendable {
     if job.spec.hasFiles { completeReusedTasks(of: number) }
     recountUnmet(of: number)
     if jobs[number].counts.unfinished == 0 { jobs[number].ended = job.submitted }
+    recordSubmission(of: number)
     let allIndices = 0..<jobs[number].count
     if jobs[number].counts[.blocked] > 0 {
       var ready: [TaskRange] = []

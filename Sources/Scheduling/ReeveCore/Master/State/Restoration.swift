@@ -29,6 +29,7 @@ package struct Restoration: Sendable {
   private var frameworks = FrameworkTable()
   private var cancellations = CancellationTable()
   private var receipts = ReceiptTable()
+  private var messages = MessageTable()
   private var sharePins: [SharePins] = []
   private var pools = PoolState()
   private var writes = WriteTable()
@@ -53,6 +54,7 @@ package struct Restoration: Sendable {
     case .outputs(let rows): for row in rows { try restore(row) }
     case .cancellations(let records): for record in records { try restore(record) }
     case .receipts(let rows): for row in rows { receipts.add(row) }
+    case .messages(let change): messages.apply(change)
     case .sharePins(let pins):
       guard jobs.has(pins.job) else {
         throw SnapshotFlaw("it has shared files of the unknown job \(pins.job)")
@@ -79,6 +81,9 @@ package struct Restoration: Sendable {
     guard jobs.next <= head.nextJob, jobs.nextTask <= head.nextTask, templates.end <= head.nextTemplate.index,
       frameworks.next <= head.nextFramework
     else { throw SnapshotFlaw("it has higher numbers than its header allows") }
+    if let job = messages.jobEvents.first(where: { !jobs.has($0.job) })?.job {
+      throw SnapshotFlaw("it has an event of the unknown job \(job)")
+    }
     jobs.skip(to: head.nextJob, head.nextTask)
     templates.skip(to: head.nextTemplate.index)
     frameworks.skip(to: head.nextFramework)
@@ -97,6 +102,7 @@ package struct Restoration: Sendable {
     )
     state.cancellations = cancellations
     state.receipts = receipts
+    state.messages = messages
     state.gangs = gangs
     (state.unitGrants, state.suspensions) = (unitGrants, suspensions)
     for pins in sharePins { state.pin(pins) }

@@ -1,5 +1,6 @@
 from google.protobuf import duration_pb2 as _duration_pb2
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
+from reeve_scheduler._api import channel_pb2 as _channel_pb2
 from reeve_scheduler._api import common_pb2 as _common_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
@@ -170,7 +171,7 @@ class JobProgress(_message.Message):
     def __init__(self, unit: _Optional[str] = ..., total: _Optional[int] = ..., running: _Optional[int] = ..., completed: _Optional[int] = ..., failed: _Optional[int] = ...) -> None: ...
 
 class JobSpec(_message.Message):
-    __slots__ = ["allow_pending", "comment", "defaults", "hold", "labels", "local_files", "max_failures", "name", "open", "role", "script_path", "singleton", "submit_directory", "tasks", "terminal"]
+    __slots__ = ["allow_pending", "comment", "defaults", "hold", "labels", "local_files", "max_failures", "name", "notify", "open", "role", "script_path", "singleton", "submit_directory", "tasks", "terminal"]
     class LabelsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -186,6 +187,7 @@ class JobSpec(_message.Message):
     LOCAL_FILES_FIELD_NUMBER: _ClassVar[int]
     MAX_FAILURES_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
+    NOTIFY_FIELD_NUMBER: _ClassVar[int]
     OPEN_FIELD_NUMBER: _ClassVar[int]
     ROLE_FIELD_NUMBER: _ClassVar[int]
     SCRIPT_PATH_FIELD_NUMBER: _ClassVar[int]
@@ -201,6 +203,7 @@ class JobSpec(_message.Message):
     local_files: LocalFiles
     max_failures: int
     name: str
+    notify: _channel_pb2.NotifySpec
     open: bool
     role: str
     script_path: str
@@ -208,7 +211,7 @@ class JobSpec(_message.Message):
     submit_directory: str
     tasks: _containers.RepeatedCompositeFieldContainer[TaskSpec]
     terminal: bool
-    def __init__(self, name: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., max_failures: _Optional[int] = ..., hold: bool = ..., allow_pending: bool = ..., open: bool = ..., terminal: bool = ..., defaults: _Optional[_Union[TaskSpec, _Mapping]] = ..., tasks: _Optional[_Iterable[_Union[TaskSpec, _Mapping]]] = ..., local_files: _Optional[_Union[LocalFiles, _Mapping]] = ..., role: _Optional[str] = ..., comment: _Optional[str] = ..., submit_directory: _Optional[str] = ..., script_path: _Optional[str] = ..., singleton: bool = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., max_failures: _Optional[int] = ..., hold: bool = ..., allow_pending: bool = ..., open: bool = ..., terminal: bool = ..., defaults: _Optional[_Union[TaskSpec, _Mapping]] = ..., tasks: _Optional[_Iterable[_Union[TaskSpec, _Mapping]]] = ..., local_files: _Optional[_Union[LocalFiles, _Mapping]] = ..., role: _Optional[str] = ..., comment: _Optional[str] = ..., submit_directory: _Optional[str] = ..., script_path: _Optional[str] = ..., singleton: bool = ..., notify: _Optional[_Union[_channel_pb2.NotifySpec, _Mapping]] = ...) -> None: ...
 
 class LocalFile(_message.Message):
     __slots__ = ["modify_time", "name", "parameter", "size_bytes"]

@@ -2,13 +2,14 @@
 
 import math
 import os
+import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 from pathlib import Path
 from typing import Any, Literal, Self, TypeVar, Unpack
 
 from .. import quantity
-from .._api import common_pb2, job_pb2, task_pb2
+from .._api import channel_pb2, common_pb2, job_pb2, task_pb2
 from .._api import job_service_pb2 as jobs_pb
 from .._api import node_service_pb2 as nodes_pb
 from .._api import task_service_pb2 as tasks_pb
@@ -19,6 +20,7 @@ from .connection import Connection
 from .data import DataCopy, DataSet, decode_data_copy, decode_data_set
 from .files import Sandbox, TaskFile
 from .logs import LogReader
+from .messages import Message, decode_message, split_words
 from .resizing import Resize, encode_change
 from .results import private_details, rows_of
 from .spec import Command, Dependencies, FilePath, JobSettings, Settings, Target, TaskSpec, Time
@@ -456,6 +458,55 @@ class Client:
     def remove_secret(self, name: str) -> None:
         """Removes a secret. Pending tasks that need it fail at their start."""
         self._connection.call("JobService/DeleteSecret", jobs_pb.DeleteSecretRequest(name=name), jobs_pb.Secret)
+
+    def channels(self) -> list[str]:
+        """Returns the names of the channels for `notify_channel`."""
+        request = channel_pb2.ListChannelsRequest()
+        response = self._connection.call("JobService/ListChannels", request, channel_pb2.ListChannelsResponse)
+        return [channel.name for channel in response.channels]
+
+    def set_channel(
+        self,
+        name: str,
+        *,
+        mail: str | Sequence[str] = (),
+        webhook: str = "",
+        subscribe: str | Sequence[str] = (),
+        to: str | Sequence[str] = (),
+        sender: str = "",
+        rate_limit: int | None = None,
+        page_url: str = "",
+    ) -> None:
+        """Adds or replaces a channel, with the options of `reeve channels set`. You must be an operator."""
+        request = channel_pb2.SetChannelRequest(
+            name=name, webhook_url=webhook, sender=sender, rate_limit=rate_limit, page_url=page_url
+        )
+        request.mail_domains.extend(split_words(mail))
+        request.recipients.extend(split_words(to))
+        request.subscriptions.extend(encode_words(channel_pb2.MessageEvent, split_words(subscribe), "subscribe"))
+        self._connection.call("JobService/SetChannel", request, channel_pb2.Channel)
+
+    def remove_channel(self, name: str) -> None:
+        """Removes a channel. Its pending messages fail. You must be an operator."""
+        request = channel_pb2.DeleteChannelRequest(name=name)
+        self._connection.call("JobService/DeleteChannel", request, channel_pb2.DeleteChannelResponse)
+
+    def test_channel(self, name: str, to: str | Sequence[str] = ()) -> Message:
+        """Sends a test message, and returns it when it was sent or has failed."""
+        request = channel_pb2.TestChannelRequest(name=name, recipients=split_words(to))
+        number = self._connection.call("JobService/TestChannel", request, channel_pb2.TestChannelResponse).message_id
+        while (message := self._messages(message_id=number)[0]).state == "pending":
+            time.sleep(0.1)
+        return message
+
+    def messages(self, job: Target | None = None) -> list[Message]:
+        """Returns your 200 newest messages, or those about a job."""
+        return self._messages(job_id="" if job is None else spec.split(job)[0])
+
+    def _messages(self, **fields: Any) -> list[Message]:
+        request = channel_pb2.ListMessagesRequest(**fields)
+        response = self._connection.call("JobService/ListMessages", request, channel_pb2.ListMessagesResponse)
+        return [decode_message(row) for row in response.messages]
 
     def _change(self, method: str, request: Any, targets: Iterable[Target]) -> int:
         request.selectors.extend(

@@ -177,6 +177,9 @@ class JobSettings(Settings, total=False):
         role: The role whose share, guarantee and limit apply (default: your default role).
         comment: A note that all users can read (default: none).
         singleton: Whether to wait for your earlier jobs with the same name. It needs one task or array (default: no).
+        notify: The events that send a message: "failed", "ended" or "started" (default: none).
+        notify_channel: One of `Client.channels` (default: the first for mail).
+        notify_to: Mail addresses (default: yours).
         hold: Whether the tasks wait for `Client.release`.
         allow_pending: Whether to accept tasks that fit on no current node.
         max_failures: The number of failed tasks at which the others are cancelled (default: no limit).
@@ -192,6 +195,9 @@ class JobSettings(Settings, total=False):
     role: str | None
     comment: str | None
     singleton: bool | None
+    notify: str | Sequence[str] | None
+    notify_channel: str | None
+    notify_to: str | Sequence[str] | None
     hold: bool | None
     allow_pending: bool | None
     max_failures: int | None

@@ -12,6 +12,7 @@ from .._api import job_service_pb2 as pb
 from ..errors import ReeveError
 from . import local_files, spec
 from .connection import Connection
+from .messages import encode_notify
 from .spec import Command, Dependencies, TaskSpec
 from .upload import send_directory
 
@@ -71,6 +72,7 @@ def create_job(
     job_id = settings.pop("id", "")
     resume = encode_resume(settings.pop("resume", None))
     own = {key: settings.pop(key) for key in _JOB_FIELDS if key in settings}
+    own["notify"] = encode_notify(*(settings.pop(key, None) for key in ("notify", "notify_channel", "notify_to")))
     defaults, messages = prepare_tasks(connection, tasks, settings)
     job = job_pb2.JobSpec(defaults=defaults, tasks=messages[:_TASKS_PER_MESSAGE], **own)
     if not job.open:

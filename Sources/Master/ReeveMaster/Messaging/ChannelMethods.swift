@@ -1,0 +1,120 @@
+import GRPCCore
+import ReeveAPI
+import ReeveCloud
+import ReeveModel
+import ReeveOutput
+import ReeveRuntime
+import SwiftProtobuf
+
+/// The methods of JobService for channels and their messages.
+enum ChannelMethods {
+  private typealias Method = Reeve_Api_V1_JobService.Method
+
+  static let all: [PublicMethod] = [
+    .unary(Method.SetChannel.descriptor, .manageCluster) { (request: Reeve_Api_V1_SetChannelRequest, call) in
+      let channel = try MessageChannel(request, encryptedBy: call.runtime.token)
+      try OperatorCommand.channel(.set(channel)).validate(of: [])
+      if channel.isMail { _ = try MessageSender.findSendmail() }
+      try await call.perform(.channel(.set(channel)))
+      return Reeve_Api_V1_Channel(channel)
+    },
+    .unary(Method.ListChannels.descriptor, .view) { (_: Reeve_Api_V1_ListChannelsRequest, call) in
+      let channels = try await call.fetch(.channels) {
+        if case .channels(let rows) = $0 { rows } else { nil }
+      }
+      return Reeve_Api_V1_ListChannelsResponse.with {
+        $0.channels = channels.map { Reeve_Api_V1_Channel($0) }
+      }
+    },
+    .unary(Method.DeleteChannel.descriptor, .manageCluster) {
+      (request: Reeve_Api_V1_DeleteChannelRequest, call) in
+      let count = try await call.perform(.channel(.remove(request.name)))
+      return Reeve_Api_V1_DeleteChannelResponse.with { $0.pendingCount = Int32(count) }
+    },
+    .unary(Method.TestChannel.descriptor, .submit) { (request: Reeve_Api_V1_TestChannelRequest, call) in
+      let rule = NotifyRule(channel: request.name, recipients: request.recipients)
+      do throws(Refusal) {
+        let id = try await call.perform(.channel(.test(rule, user: call.caller.user)))
+        return Reeve_Api_V1_TestChannelResponse.with { $0.messageID = Int64(id) }
+      } catch { throw error.at(error.field.replacing("notify.", with: "")) }
+    },
+    .unary(Method.ListMessages.descriptor, .view) { (request: Reeve_Api_V1_ListMessagesRequest, call) in
+      var filter = OutboundMessage.Filter()
+      if !call.caller.ownsAllJobs { filter.user = call.caller.user }
+      if !request.jobID.isEmpty { filter.job = try await call.job(request.jobID).serial }
+      if request.messageID != 0 { filter.id = request.messageID }
+      let rows = try await call.fetch(.messages(filter)) {
+        if case .messages(let rows) = $0 { rows } else { nil }
+      }
+      return Reeve_Api_V1_ListMessagesResponse.with {
+        $0.messages = rows.map { Reeve_Api_V1_ChannelMessage($0) }
+      }
+    },
+  ]
+}
+
+extension MessageChannel {
+  private static let urlBytesMax = 2_048
+
+  fileprivate init(_ request: Reeve_Api_V1_SetChannelRequest, encryptedBy token: Token) throws {
+    self.init(name: request.name)
+    (domains, sender) = (request.mailDomains.map { $0.lowercased() }, request.sender)
+    (recipients, pageURL) = (request.recipients, request.pageURL)
+    let events = request.subscriptions.map { $0.shown }
+    subscriptions = try MessageEvent.parse(
+      events,
+      among: MessageEvent.ofSubscriptions,
+      field: "subscriptions"
+    )
+    if request.rateLimit != 0 {
+      rateLimit = Int(try Refusal.check(request.rateLimit, in: Self.rateLimits, field: "rate_limit"))
+    }
+    let url = request.webhookURL
+    guard !url.isEmpty else { return }
+    guard url.utf8.count <= Self.urlBytesMax, url.utf8.allSatisfy({ (0x21..<0x7f).contains($0) }),
+      (try? WebAddress(url)) != nil, !url.split(separator: "/").prefix(2).joined().contains("@")
+    else {
+      // The URL is a secret, so the error doesn't quote it.
+      let hint =
+        "write it as https://HOST/PATH, without a user, in at most \(Self.urlBytesMax) ASCII characters"
+      throw Refusal(.invalid, field: "webhook_url", "invalid URL of the webhook", hint: hint)
+    }
+    ciphertext = try token.encrypt(url, as: name, of: self.url.user).ciphertext
+  }
+}
+
+extension NotifyRule {
+  init(_ spec: Reeve_Api_V1_NotifySpec) throws(Refusal) {
+    self.init(channel: spec.channel, recipients: spec.recipients)
+    events = try MessageEvent.parse(
+      spec.events.map { $0.shown },
+      among: MessageEvent.ofJobs,
+      field: "notify.events"
+    )
+    isLenient = spec.lenient && !isEmpty
+  }
+}
+
+extension Reeve_Api_V1_Channel {
+  fileprivate init(_ channel: MessageChannel) {
+    self.init()
+    (name, mailDomains, sender, recipients) = (
+      channel.name, channel.domains, channel.sender, channel.recipients
+    )
+    subscriptions = channel.subscriptions.map { Reeve_Api_V1_MessageEvent($0) }
+    (rateLimit, pageURL) = (Int32(clamping: channel.rateLimit), channel.pageURL)
+  }
+}
+
+extension Reeve_Api_V1_ChannelMessage {
+  fileprivate init(_ message: OutboundMessage) {
+    self.init()
+    (messageID, createTime) = (message.id, Google_Protobuf_Timestamp(WallTime(microseconds: message.id)))
+    (event, channel, recipients) = (
+      Reeve_Api_V1_MessageEvent(message.event), message.channel, message.recipients
+    )
+    (user, jobNumber, subject) = (message.user, Int64(clamping: message.job), message.subject)
+    state = Reeve_Api_V1_MessageState.allCases.first { $0.shown == message.state.rawValue } ?? .unspecified
+    (tryCount, problem) = (Int32(clamping: message.tries), message.problem)
+  }
+}
