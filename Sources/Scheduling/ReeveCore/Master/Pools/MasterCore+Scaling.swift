@@ -38,7 +38,7 @@ extension MasterCore {
       // Both calls only fail for unknown nodes, and the scaler has just observed these.
       case .drain(let node):
         _ = try? drain([node], within: nil, reason: "idle", by: "pool", at: now, into: &effects)
-      case .resume(let node): _ = try? resume([node], into: &effects)
+      case .resume(let node): if cluster.isDrainedByPool(node) { _ = try? resume([node], into: &effects) }
       case .remove(let node): _ = expel(node, at: now, into: &effects)
       }
     }

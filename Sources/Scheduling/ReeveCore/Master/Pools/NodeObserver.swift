@@ -110,3 +110,10 @@ extension ClusterState {
     return RemainingWork(templates[attempt.template.index].shape.ofMember, time: time)
   }
 }
+
+extension Cluster {
+  /// A pool must not end the drain of an operator, or that after a failed epilog.
+  func isDrainedByPool(_ name: String) -> Bool {
+    state.registry.node(named: name).flatMap { state.registry.drains[$0] }?.record.author == "pool"
+  }
+}
