@@ -20,7 +20,7 @@ package struct Reeve: ParsableCommand {
         subcommands: [
           Run.self, Submit.self, Wait.self, Cancel.self, Retry.self, Hold.self, Release.self, Priority.self,
           Resize.self, Requeue.self, SendSignal.self, Suspend.self, Resume.self, Close.self, Delete.self,
-          Secrets.self,
+          Secrets.self, Schedules.self,
         ]
       ),
       CommandGroup(

@@ -41,7 +41,7 @@ struct Disk: Sendable {
   mutating func crash(keeping share: Double) -> [JournalEntry] {
     let cut = Int(Double(inFlight.count + 1) * share)
     // The real journal writes a command and its receipt in one frame.
-    let tornCommand = inFlight.commandRanges.first { $0.contains(cut) }
+    let tornCommand = inFlight.commandRanges.last { $0.contains(cut) }
     let survivingWrites = Array(inFlight.prefix(max(0, tornCommand?.lowerBound ?? cut)))
     durable += survivingWrites
     inFlight.removeAll()

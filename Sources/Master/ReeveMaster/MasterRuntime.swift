@@ -186,6 +186,7 @@ final class MasterRuntime: Sendable {
       ]
     )
     post(.leading(term))
+    updateZones(of: core.state.schedules)
     loop.start("master core", core: core) { [self] effects in
       startLookUps(in: effects)
       writer.submit(effects)

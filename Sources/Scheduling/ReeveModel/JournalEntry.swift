@@ -52,6 +52,7 @@ package enum JournalEntry: Hashable, Sendable {
   /// The role returns to its default settings.
   case roleForgotten(String)
   indirect case limitChanged(LimitChange)
+  indirect case scheduleChanged(ScheduleChange)
   /// The job accepts no more tasks. A reason other than `.none` means that all its tasks were stopped.
   case jobClosed(JobNumber, FailureReason, at: WallTime)
   /// A user has deleted the files of the job.

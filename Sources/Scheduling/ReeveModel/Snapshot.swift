@@ -28,6 +28,8 @@ package enum SnapshotPart: Hashable, Sendable {
   case receipts([CommandReceipt])
   /// In the order in which each job has read its files.
   case sharePins(SharePins)
+  /// Changes that create the schedules.
+  case schedules([ScheduleChange])
   /// Pools with their machines. A cluster that never had a pool or a limit lacks this part.
   case pools(PoolSnapshot)
   /// Channels, events and messages, after all jobs.

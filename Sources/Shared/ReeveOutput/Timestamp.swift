@@ -8,30 +8,17 @@ package enum Timestamp {
   package static func text(_ time: WallTime) -> String {
     let (second, micros) = floorDivide(time.microseconds, 1_000_000)
     let (day, secondOfDay) = floorDivide(second, 86_400)
-    let (year, month, dayOfMonth) = date(daysSince1970: day)
+    let date = CivilDate(daysSince1970: day)
     var text: [UInt8] = []
     text.reserveCapacity(24)
-    append(year, digits: 4, "-", to: &text)
-    append(month, digits: 2, "-", to: &text)
-    append(dayOfMonth, digits: 2, "T", to: &text)
+    append(date.year, digits: 4, "-", to: &text)
+    append(date.month, digits: 2, "-", to: &text)
+    append(date.day, digits: 2, "T", to: &text)
     append(secondOfDay / 3_600, digits: 2, ":", to: &text)
     append(secondOfDay / 60 % 60, digits: 2, ":", to: &text)
     append(secondOfDay % 60, digits: 2, ".", to: &text)
     append(micros / 1_000, digits: 3, "Z", to: &text)
     return String(decoding: text, as: UTF8.self)
-  }
-
-  /// Converts days to a date with `civil_from_days` from Howard Hinnant's "chrono-Compatible Low-Level Date
-  /// Algorithms".
-  ///
-  /// Years begin in March there, so that the leap day is the last day.
-  private static func date(daysSince1970 days: Int64) -> (year: Int64, month: Int64, day: Int64) {
-    let (era, dayOfEra) = floorDivide(days + 719_468, 146_097)
-    let yearOfEra = (dayOfEra - dayOfEra / 1_460 + dayOfEra / 36_524 - dayOfEra / 146_096) / 365
-    let dayOfYear = dayOfEra - (365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100)
-    let shifted = (5 * dayOfYear + 2) / 153
-    let month = shifted < 10 ? shifted + 3 : shifted - 9
-    return (yearOfEra + era * 400 + (month <= 2 ? 1 : 0), month, dayOfYear - (153 * shifted + 2) / 5 + 1)
   }
 
   private static func floorDivide(_ dividend: Int64, _ divisor: Int64) -> (Int64, Int64) {

@@ -113,7 +113,7 @@ struct Accounts {
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged,
       .roleSet, .roleForgotten, .limitChanged, .accessChanged, .commanded, .receiptIssued, .poolChanged,
-      .messagesChanged,
+      .messagesChanged, .scheduleChanged,
       .writesSettled:
       break
     }

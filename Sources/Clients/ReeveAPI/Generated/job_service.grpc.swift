@@ -332,6 +332,97 @@ public enum Reeve_Api_V1_JobService: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "SetSchedule" metadata.
+        public enum SetSchedule: Sendable {
+            /// Request type for "SetSchedule".
+            public typealias Input = Reeve_Api_V1_SetScheduleRequest
+            /// Response type for "SetSchedule".
+            public typealias Output = Reeve_Api_V1_Schedule
+            /// Descriptor for "SetSchedule".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "SetSchedule",
+                type: .unary
+            )
+        }
+        /// Namespace for "GetSchedule" metadata.
+        public enum GetSchedule: Sendable {
+            /// Request type for "GetSchedule".
+            public typealias Input = Reeve_Api_V1_ScheduleRequest
+            /// Response type for "GetSchedule".
+            public typealias Output = Reeve_Api_V1_Schedule
+            /// Descriptor for "GetSchedule".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "GetSchedule",
+                type: .unary
+            )
+        }
+        /// Namespace for "ListSchedules" metadata.
+        public enum ListSchedules: Sendable {
+            /// Request type for "ListSchedules".
+            public typealias Input = Reeve_Api_V1_ListSchedulesRequest
+            /// Response type for "ListSchedules".
+            public typealias Output = Reeve_Api_V1_ListSchedulesResponse
+            /// Descriptor for "ListSchedules".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "ListSchedules",
+                type: .unary
+            )
+        }
+        /// Namespace for "PauseSchedule" metadata.
+        public enum PauseSchedule: Sendable {
+            /// Request type for "PauseSchedule".
+            public typealias Input = Reeve_Api_V1_ScheduleRequest
+            /// Response type for "PauseSchedule".
+            public typealias Output = Reeve_Api_V1_Schedule
+            /// Descriptor for "PauseSchedule".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "PauseSchedule",
+                type: .unary
+            )
+        }
+        /// Namespace for "ResumeSchedule" metadata.
+        public enum ResumeSchedule: Sendable {
+            /// Request type for "ResumeSchedule".
+            public typealias Input = Reeve_Api_V1_ScheduleRequest
+            /// Response type for "ResumeSchedule".
+            public typealias Output = Reeve_Api_V1_Schedule
+            /// Descriptor for "ResumeSchedule".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "ResumeSchedule",
+                type: .unary
+            )
+        }
+        /// Namespace for "RunSchedule" metadata.
+        public enum RunSchedule: Sendable {
+            /// Request type for "RunSchedule".
+            public typealias Input = Reeve_Api_V1_ScheduleRequest
+            /// Response type for "RunSchedule".
+            public typealias Output = Reeve_Api_V1_Job
+            /// Descriptor for "RunSchedule".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "RunSchedule",
+                type: .unary
+            )
+        }
+        /// Namespace for "DeleteSchedule" metadata.
+        public enum DeleteSchedule: Sendable {
+            /// Request type for "DeleteSchedule".
+            public typealias Input = Reeve_Api_V1_ScheduleRequest
+            /// Response type for "DeleteSchedule".
+            public typealias Output = Reeve_Api_V1_DeleteScheduleResponse
+            /// Descriptor for "DeleteSchedule".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "DeleteSchedule",
+                type: .unary
+            )
+        }
         /// Namespace for "SetSecret" metadata.
         public enum SetSecret: Sendable {
             /// Request type for "SetSecret".
@@ -475,6 +566,13 @@ public enum Reeve_Api_V1_JobService: Sendable {
             DeleteJob.descriptor,
             BatchCloseJobs.descriptor,
             BatchDeleteJobs.descriptor,
+            SetSchedule.descriptor,
+            GetSchedule.descriptor,
+            ListSchedules.descriptor,
+            PauseSchedule.descriptor,
+            ResumeSchedule.descriptor,
+            RunSchedule.descriptor,
+            DeleteSchedule.descriptor,
             SetSecret.descriptor,
             ListSecrets.descriptor,
             DeleteSecret.descriptor,
@@ -1083,6 +1181,169 @@ extension Reeve_Api_V1_JobService {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ChangeJobsResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeJobsResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "SetSchedule" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Creates a schedule, which submits a job for you at recurring times, or replaces all its settings.
+        /// > 
+        /// > The job must pass the checks of CreateJob now, and again for each run. A paused schedule stays paused.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_SetScheduleRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_SetScheduleRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Schedule` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func setSchedule<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_SetScheduleRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_SetScheduleRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Schedule>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Schedule>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "GetSchedule" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns a schedule with its job, its next 5 times and its last 20 runs.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ScheduleRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ScheduleRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Schedule` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func getSchedule<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ScheduleRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ScheduleRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Schedule>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Schedule>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ListSchedules" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists your schedules, each with its next time and its last run. Operators get those of all users.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ListSchedulesRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ListSchedulesRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ListSchedulesResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func listSchedules<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ListSchedulesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ListSchedulesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ListSchedulesResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListSchedulesResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "PauseSchedule" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Skips the planned times of a schedule until ResumeSchedule. Its jobs continue.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ScheduleRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ScheduleRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Schedule` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func pauseSchedule<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ScheduleRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ScheduleRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Schedule>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Schedule>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ResumeSchedule" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lets a paused schedule continue with its next planned time.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ScheduleRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ScheduleRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Schedule` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func resumeSchedule<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ScheduleRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ScheduleRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Schedule>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Schedule>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "RunSchedule" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Submits the job of one of your schedules now, even if it is paused. If the run would be skipped, the call fails.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ScheduleRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ScheduleRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Job` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func runSchedule<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ScheduleRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ScheduleRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Job>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Job>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "DeleteSchedule" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Deletes a schedule. Its jobs continue.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ScheduleRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ScheduleRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_DeleteScheduleResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func deleteSchedule<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ScheduleRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ScheduleRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_DeleteScheduleResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_DeleteScheduleResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "SetSecret" method.
@@ -2157,6 +2418,246 @@ extension Reeve_Api_V1_JobService {
             )
         }
 
+        /// Call the "SetSchedule" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Creates a schedule, which submits a job for you at recurring times, or replaces all its settings.
+        /// > 
+        /// > The job must pass the checks of CreateJob now, and again for each run. A paused schedule stays paused.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_SetScheduleRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_SetScheduleRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Schedule` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func setSchedule<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_SetScheduleRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_SetScheduleRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Schedule>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Schedule>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.SetSchedule.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "GetSchedule" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns a schedule with its job, its next 5 times and its last 20 runs.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ScheduleRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ScheduleRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Schedule` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func getSchedule<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ScheduleRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ScheduleRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Schedule>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Schedule>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.GetSchedule.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ListSchedules" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists your schedules, each with its next time and its last run. Operators get those of all users.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ListSchedulesRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ListSchedulesRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ListSchedulesResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func listSchedules<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ListSchedulesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ListSchedulesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ListSchedulesResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListSchedulesResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.ListSchedules.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "PauseSchedule" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Skips the planned times of a schedule until ResumeSchedule. Its jobs continue.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ScheduleRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ScheduleRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Schedule` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func pauseSchedule<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ScheduleRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ScheduleRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Schedule>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Schedule>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.PauseSchedule.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ResumeSchedule" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lets a paused schedule continue with its next planned time.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ScheduleRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ScheduleRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Schedule` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func resumeSchedule<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ScheduleRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ScheduleRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Schedule>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Schedule>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.ResumeSchedule.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "RunSchedule" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Submits the job of one of your schedules now, even if it is paused. If the run would be skipped, the call fails.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ScheduleRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ScheduleRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Job` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func runSchedule<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ScheduleRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ScheduleRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Job>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Job>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.RunSchedule.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "DeleteSchedule" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Deletes a schedule. Its jobs continue.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ScheduleRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ScheduleRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_DeleteScheduleResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func deleteSchedule<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ScheduleRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ScheduleRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_DeleteScheduleResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_DeleteScheduleResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.DeleteSchedule.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "SetSecret" method.
         ///
         /// > Source IDL Documentation:
@@ -3171,6 +3672,211 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_BatchDeleteJobsRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ChangeJobsResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "SetSchedule" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Creates a schedule, which submits a job for you at recurring times, or replaces all its settings.
+    /// > 
+    /// > The job must pass the checks of CreateJob now, and again for each run. A paused schedule stays paused.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_SetScheduleRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func setSchedule<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_SetScheduleRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Schedule>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.setSchedule(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_SetScheduleRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_Schedule>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetSchedule" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns a schedule with its job, its next 5 times and its last 20 runs.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_ScheduleRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getSchedule<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_ScheduleRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Schedule>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.getSchedule(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ScheduleRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_Schedule>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListSchedules" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists your schedules, each with its next time and its last run. Operators get those of all users.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_ListSchedulesRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func listSchedules<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_ListSchedulesRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListSchedulesResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.listSchedules(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ListSchedulesRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ListSchedulesResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "PauseSchedule" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Skips the planned times of a schedule until ResumeSchedule. Its jobs continue.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_ScheduleRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func pauseSchedule<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_ScheduleRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Schedule>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.pauseSchedule(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ScheduleRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_Schedule>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ResumeSchedule" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lets a paused schedule continue with its next planned time.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_ScheduleRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func resumeSchedule<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_ScheduleRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Schedule>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.resumeSchedule(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ScheduleRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_Schedule>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "RunSchedule" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Submits the job of one of your schedules now, even if it is paused. If the run would be skipped, the call fails.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_ScheduleRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func runSchedule<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_ScheduleRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Job>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.runSchedule(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ScheduleRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_Job>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DeleteSchedule" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Deletes a schedule. Its jobs continue.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_ScheduleRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func deleteSchedule<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_ScheduleRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_DeleteScheduleResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.deleteSchedule(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ScheduleRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_DeleteScheduleResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -4240,6 +4946,239 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
             metadata: metadata
         )
         return try await self.batchDeleteJobs(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "SetSchedule" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Creates a schedule, which submits a job for you at recurring times, or replaces all its settings.
+    /// > 
+    /// > The job must pass the checks of CreateJob now, and again for each run. A paused schedule stays paused.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func setSchedule<Result>(
+        _ message: Reeve_Api_V1_SetScheduleRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Schedule>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_SetScheduleRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.setSchedule(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetSchedule" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns a schedule with its job, its next 5 times and its last 20 runs.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getSchedule<Result>(
+        _ message: Reeve_Api_V1_ScheduleRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Schedule>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_ScheduleRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.getSchedule(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListSchedules" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists your schedules, each with its next time and its last run. Operators get those of all users.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func listSchedules<Result>(
+        _ message: Reeve_Api_V1_ListSchedulesRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListSchedulesResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_ListSchedulesRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.listSchedules(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "PauseSchedule" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Skips the planned times of a schedule until ResumeSchedule. Its jobs continue.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func pauseSchedule<Result>(
+        _ message: Reeve_Api_V1_ScheduleRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Schedule>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_ScheduleRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.pauseSchedule(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ResumeSchedule" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lets a paused schedule continue with its next planned time.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func resumeSchedule<Result>(
+        _ message: Reeve_Api_V1_ScheduleRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Schedule>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_ScheduleRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.resumeSchedule(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "RunSchedule" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Submits the job of one of your schedules now, even if it is paused. If the run would be skipped, the call fails.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func runSchedule<Result>(
+        _ message: Reeve_Api_V1_ScheduleRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Job>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_ScheduleRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.runSchedule(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DeleteSchedule" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Deletes a schedule. Its jobs continue.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func deleteSchedule<Result>(
+        _ message: Reeve_Api_V1_ScheduleRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_DeleteScheduleResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_ScheduleRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.deleteSchedule(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -20,6 +20,114 @@ fileprivate nonisolated struct _GeneratedWithProtocGenSwiftVersion: SwiftProtobu
   typealias Version = _2
 }
 
+/// The fate of a run while an earlier run of its schedule hasn't ended.
+public nonisolated enum Reeve_Api_V1_ScheduleOverlap: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+
+  /// The same as SCHEDULE_OVERLAP_SKIP.
+  case unspecified // = 0
+
+  /// The run gets no job.
+  case skip // = 1
+
+  /// The new job waits for the earlier ones. With 10 unfinished jobs, the run is skipped.
+  case queue // = 2
+
+  /// The earlier job is cancelled, and the new one waits for its end.
+  case replace // = 3
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .unspecified
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .skip
+    case 2: self = .queue
+    case 3: self = .replace
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .skip: return 1
+    case .queue: return 2
+    case .replace: return 3
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [Reeve_Api_V1_ScheduleOverlap] = [
+    .unspecified,
+    .skip,
+    .queue,
+    .replace,
+  ]
+
+}
+
+/// The result of a planned time.
+public nonisolated enum Reeve_Api_V1_RunOutcome: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+
+  /// Never sent.
+  case unspecified // = 0
+
+  /// The run has a job.
+  case submitted // = 1
+
+  /// An earlier run hadn't ended, or the schedule was paused or changed.
+  case skipped // = 2
+
+  /// The time passed during an outage, or the clock skipped it.
+  case missed // = 3
+
+  /// The job didn't pass the checks of CreateJob.
+  case rejected // = 4
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .unspecified
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .submitted
+    case 2: self = .skipped
+    case 3: self = .missed
+    case 4: self = .rejected
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .submitted: return 1
+    case .skipped: return 2
+    case .missed: return 3
+    case .rejected: return 4
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [Reeve_Api_V1_RunOutcome] = [
+    .unspecified,
+    .submitted,
+    .skipped,
+    .missed,
+    .rejected,
+  ]
+
+}
+
 /// The request of JobService.CreateJob. Set either `spec` or `job_file`.
 public nonisolated struct Reeve_Api_V1_CreateJobRequest: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -711,6 +819,237 @@ public nonisolated struct Reeve_Api_V1_ChangeJobsResponse: Sendable {
   public init() {}
 }
 
+/// The request of JobService.SetSchedule.
+public nonisolated struct Reeve_Api_V1_SetScheduleRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. 1 to 64 letters, digits, "-", "_" and ".". Each user has separate names.
+  public var name: String = String()
+
+  /// Required. Minute, hour, day, month and day of the week as in a crontab, such as "0 2 * * mon-fri", or "@daily".
+  public var cron: String = String()
+
+  /// A name such as "Europe/Berlin". A skipped hour runs once after the change, and a repeated hour runs once.
+  /// Default: "UTC".
+  public var timeZone: String = String()
+
+  /// Required. The job, without `job_id`, `request_id` and `resume`: at most 1 MiB, and 10,000 tasks or arrays. It
+  /// can use %{planned} and %{planned_date}. It gets the label "schedule", and its tasks get REEVE_PLANNED_TIME.
+  public var job: Reeve_Api_V1_CreateJobRequest {
+    get {_job ?? Reeve_Api_V1_CreateJobRequest()}
+    set {_job = newValue}
+  }
+  /// Returns true if `job` has been explicitly set.
+  public var hasJob: Bool {self._job != nil}
+  /// Clears the value of `job`. Subsequent reads from it will return its default value.
+  public mutating func clearJob() {self._job = nil}
+
+  /// The fate of a run while an earlier one hasn't ended. Default: it is skipped.
+  public var overlap: Reeve_Api_V1_ScheduleOverlap = .unspecified
+
+  /// After an outage, the latest missed run starts, unless it is older than this. At least 1s. Default: no limit.
+  public var catchUp: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_catchUp ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_catchUp = newValue}
+  }
+  /// Returns true if `catchUp` has been explicitly set.
+  public var hasCatchUp: Bool {self._catchUp != nil}
+  /// Clears the value of `catchUp`. Subsequent reads from it will return its default value.
+  public mutating func clearCatchUp() {self._catchUp = nil}
+
+  /// If set, nothing is stored, and `next_times` follow this time. Limits and secrets aren't checked. Default: none.
+  public var previewTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_previewTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_previewTime = newValue}
+  }
+  /// Returns true if `previewTime` has been explicitly set.
+  public var hasPreviewTime: Bool {self._previewTime != nil}
+  /// Clears the value of `previewTime`. Subsequent reads from it will return its default value.
+  public mutating func clearPreviewTime() {self._previewTime = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _job: Reeve_Api_V1_CreateJobRequest? = nil
+  fileprivate var _catchUp: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _previewTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+/// The request of the methods for one schedule.
+public nonisolated struct Reeve_Api_V1_ScheduleRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. The name of your schedule. Operators can write "USER@NAME", except in RunSchedule.
+  public var name: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The request of JobService.ListSchedules.
+public nonisolated struct Reeve_Api_V1_ListSchedulesRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The maximum number of schedules in the response. Larger values than 1,000 mean 1,000. Default: 1,000.
+  public var pageSize: Int32 = 0
+
+  /// The `next_page_token` of the previous response. Default: the first page.
+  public var pageToken: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The response of JobService.ListSchedules.
+public nonisolated struct Reeve_Api_V1_ListSchedulesResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// One page of schedules, ordered by user and name.
+  public var schedules: [Reeve_Api_V1_Schedule] = []
+
+  /// The `page_token` for the next page. Empty: this is the last page.
+  public var nextPageToken: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The response of JobService.DeleteSchedule.
+public nonisolated struct Reeve_Api_V1_DeleteScheduleResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// A job that is submitted at recurring times. See SetScheduleRequest for its settings.
+public nonisolated struct Reeve_Api_V1_Schedule: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The name, or "USER@NAME" for the schedule of another user.
+  public var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
+
+  /// The owner of the schedule and of its jobs.
+  public var user: String {
+    get {_storage._user}
+    set {_uniqueStorage()._user = newValue}
+  }
+
+  /// The cron line.
+  public var cron: String {
+    get {_storage._cron}
+    set {_uniqueStorage()._cron = newValue}
+  }
+
+  /// The time zone of the cron line.
+  public var timeZone: String {
+    get {_storage._timeZone}
+    set {_uniqueStorage()._timeZone = newValue}
+  }
+
+  /// The fate of a run while an earlier one hasn't ended.
+  public var overlap: Reeve_Api_V1_ScheduleOverlap {
+    get {_storage._overlap}
+    set {_uniqueStorage()._overlap = newValue}
+  }
+
+  /// The longest delay of a run. Absent: no limit.
+  public var catchUp: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_storage._catchUp ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._catchUp = newValue}
+  }
+  /// Returns true if `catchUp` has been explicitly set.
+  public var hasCatchUp: Bool {_storage._catchUp != nil}
+  /// Clears the value of `catchUp`. Subsequent reads from it will return its default value.
+  public mutating func clearCatchUp() {_uniqueStorage()._catchUp = nil}
+
+  /// True if the planned times are skipped.
+  public var paused: Bool {
+    get {_storage._paused}
+    set {_uniqueStorage()._paused = newValue}
+  }
+
+  /// The next planned times, by RFC 3339 with the offset of the time zone. Empty while the schedule is paused.
+  public var nextTimes: [String] {
+    get {_storage._nextTimes}
+    set {_uniqueStorage()._nextTimes = newValue}
+  }
+
+  /// The last runs, the newest first.
+  public var runs: [Reeve_Api_V1_ScheduleRun] {
+    get {_storage._runs}
+    set {_uniqueStorage()._runs = newValue}
+  }
+
+  /// Only from GetSchedule: the job, as in GetJobSpec. Absent if it is too large for that.
+  public var spec: Reeve_Api_V1_JobSpec {
+    get {_storage._spec ?? Reeve_Api_V1_JobSpec()}
+    set {_uniqueStorage()._spec = newValue}
+  }
+  /// Returns true if `spec` has been explicitly set.
+  public var hasSpec: Bool {_storage._spec != nil}
+  /// Clears the value of `spec`. Subsequent reads from it will return its default value.
+  public mutating func clearSpec() {_uniqueStorage()._spec = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The record of a planned time, or of several consecutive ones without a job.
+public nonisolated struct Reeve_Api_V1_ScheduleRun: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The planned time, as in %{planned}: by RFC 3339 with the offset of the time zone.
+  public var planned: String = String()
+
+  /// The last of several planned times, in the same form. Empty: the record has only one.
+  public var lastPlanned: String = String()
+
+  /// Whether the run has a job.
+  public var outcome: Reeve_Api_V1_RunOutcome = .unspecified
+
+  /// Why the run has no job, or the options of its job that won't act.
+  public var reason: String = String()
+
+  /// True if RunSchedule has started the run.
+  public var manual: Bool = false
+
+  /// The ID of the job. Empty: none.
+  public var jobID: String = String()
+
+  /// The state of the job. Unspecified if it has ended and is archived or forgotten.
+  public var jobState: Reeve_Api_V1_JobState = .unspecified
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
 /// A secret of the caller, without its value.
 public nonisolated struct Reeve_Api_V1_Secret: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -799,6 +1138,14 @@ public nonisolated struct Reeve_Api_V1_DeleteSecretRequest: Sendable {
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "reeve.api.v1"
+
+nonisolated extension Reeve_Api_V1_ScheduleOverlap: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0SCHEDULE_OVERLAP_UNSPECIFIED\0\u{1}SCHEDULE_OVERLAP_SKIP\0\u{1}SCHEDULE_OVERLAP_QUEUE\0\u{1}SCHEDULE_OVERLAP_REPLACE\0")
+}
+
+nonisolated extension Reeve_Api_V1_RunOutcome: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0RUN_OUTCOME_UNSPECIFIED\0\u{1}RUN_OUTCOME_SUBMITTED\0\u{1}RUN_OUTCOME_SKIPPED\0\u{1}RUN_OUTCOME_MISSED\0\u{1}RUN_OUTCOME_REJECTED\0")
+}
 
 nonisolated extension Reeve_Api_V1_CreateJobRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".CreateJobRequest"
@@ -1934,6 +2281,382 @@ nonisolated extension Reeve_Api_V1_ChangeJobsResponse: SwiftProtobuf.Message, Sw
   public static func ==(lhs: Reeve_Api_V1_ChangeJobsResponse, rhs: Reeve_Api_V1_ChangeJobsResponse) -> Bool {
     if lhs.taskCount != rhs.taskCount {return false}
     if lhs.warnings != rhs.warnings {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_SetScheduleRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".SetScheduleRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}cron\0\u{3}time_zone\0\u{1}job\0\u{1}overlap\0\u{3}catch_up\0\u{3}preview_time\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.cron) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.timeZone) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._job) }()
+      case 5: try { try decoder.decodeSingularEnumField(value: &self.overlap) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._catchUp) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._previewTime) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.cron.isEmpty {
+      try visitor.visitSingularStringField(value: self.cron, fieldNumber: 2)
+    }
+    if !self.timeZone.isEmpty {
+      try visitor.visitSingularStringField(value: self.timeZone, fieldNumber: 3)
+    }
+    try { if let v = self._job {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if self.overlap != .unspecified {
+      try visitor.visitSingularEnumField(value: self.overlap, fieldNumber: 5)
+    }
+    try { if let v = self._catchUp {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._previewTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_SetScheduleRequest, rhs: Reeve_Api_V1_SetScheduleRequest) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.cron != rhs.cron {return false}
+    if lhs.timeZone != rhs.timeZone {return false}
+    if lhs._job != rhs._job {return false}
+    if lhs.overlap != rhs.overlap {return false}
+    if lhs._catchUp != rhs._catchUp {return false}
+    if lhs._previewTime != rhs._previewTime {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ScheduleRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ScheduleRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ScheduleRequest, rhs: Reeve_Api_V1_ScheduleRequest) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ListSchedulesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ListSchedulesRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}page_size\0\u{3}page_token\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt32Field(value: &self.pageSize) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.pageToken) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.pageSize != 0 {
+      try visitor.visitSingularInt32Field(value: self.pageSize, fieldNumber: 1)
+    }
+    if !self.pageToken.isEmpty {
+      try visitor.visitSingularStringField(value: self.pageToken, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ListSchedulesRequest, rhs: Reeve_Api_V1_ListSchedulesRequest) -> Bool {
+    if lhs.pageSize != rhs.pageSize {return false}
+    if lhs.pageToken != rhs.pageToken {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ListSchedulesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ListSchedulesResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}schedules\0\u{3}next_page_token\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.schedules) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.nextPageToken) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.schedules.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.schedules, fieldNumber: 1)
+    }
+    if !self.nextPageToken.isEmpty {
+      try visitor.visitSingularStringField(value: self.nextPageToken, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ListSchedulesResponse, rhs: Reeve_Api_V1_ListSchedulesResponse) -> Bool {
+    if lhs.schedules != rhs.schedules {return false}
+    if lhs.nextPageToken != rhs.nextPageToken {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_DeleteScheduleResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".DeleteScheduleResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_DeleteScheduleResponse, rhs: Reeve_Api_V1_DeleteScheduleResponse) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_Schedule: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".Schedule"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}user\0\u{1}cron\0\u{3}time_zone\0\u{1}overlap\0\u{3}catch_up\0\u{1}paused\0\u{3}next_times\0\u{1}runs\0\u{1}spec\0")
+
+  fileprivate class _StorageClass {
+    var _name: String = String()
+    var _user: String = String()
+    var _cron: String = String()
+    var _timeZone: String = String()
+    var _overlap: Reeve_Api_V1_ScheduleOverlap = .unspecified
+    var _catchUp: SwiftProtobuf.Google_Protobuf_Duration? = nil
+    var _paused: Bool = false
+    var _nextTimes: [String] = []
+    var _runs: [Reeve_Api_V1_ScheduleRun] = []
+    var _spec: Reeve_Api_V1_JobSpec? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _name = source._name
+      _user = source._user
+      _cron = source._cron
+      _timeZone = source._timeZone
+      _overlap = source._overlap
+      _catchUp = source._catchUp
+      _paused = source._paused
+      _nextTimes = source._nextTimes
+      _runs = source._runs
+      _spec = source._spec
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._user) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._cron) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._timeZone) }()
+        case 5: try { try decoder.decodeSingularEnumField(value: &_storage._overlap) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._catchUp) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._paused) }()
+        case 8: try { try decoder.decodeRepeatedStringField(value: &_storage._nextTimes) }()
+        case 9: try { try decoder.decodeRepeatedMessageField(value: &_storage._runs) }()
+        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._spec) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
+      }
+      if !_storage._user.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._user, fieldNumber: 2)
+      }
+      if !_storage._cron.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._cron, fieldNumber: 3)
+      }
+      if !_storage._timeZone.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._timeZone, fieldNumber: 4)
+      }
+      if _storage._overlap != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._overlap, fieldNumber: 5)
+      }
+      try { if let v = _storage._catchUp {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+      if _storage._paused != false {
+        try visitor.visitSingularBoolField(value: _storage._paused, fieldNumber: 7)
+      }
+      if !_storage._nextTimes.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._nextTimes, fieldNumber: 8)
+      }
+      if !_storage._runs.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._runs, fieldNumber: 9)
+      }
+      try { if let v = _storage._spec {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_Schedule, rhs: Reeve_Api_V1_Schedule) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._user != rhs_storage._user {return false}
+        if _storage._cron != rhs_storage._cron {return false}
+        if _storage._timeZone != rhs_storage._timeZone {return false}
+        if _storage._overlap != rhs_storage._overlap {return false}
+        if _storage._catchUp != rhs_storage._catchUp {return false}
+        if _storage._paused != rhs_storage._paused {return false}
+        if _storage._nextTimes != rhs_storage._nextTimes {return false}
+        if _storage._runs != rhs_storage._runs {return false}
+        if _storage._spec != rhs_storage._spec {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ScheduleRun: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ScheduleRun"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}planned\0\u{3}last_planned\0\u{1}outcome\0\u{1}reason\0\u{1}manual\0\u{3}job_id\0\u{3}job_state\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.planned) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.lastPlanned) }()
+      case 3: try { try decoder.decodeSingularEnumField(value: &self.outcome) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.manual) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
+      case 7: try { try decoder.decodeSingularEnumField(value: &self.jobState) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.planned.isEmpty {
+      try visitor.visitSingularStringField(value: self.planned, fieldNumber: 1)
+    }
+    if !self.lastPlanned.isEmpty {
+      try visitor.visitSingularStringField(value: self.lastPlanned, fieldNumber: 2)
+    }
+    if self.outcome != .unspecified {
+      try visitor.visitSingularEnumField(value: self.outcome, fieldNumber: 3)
+    }
+    if !self.reason.isEmpty {
+      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 4)
+    }
+    if self.manual != false {
+      try visitor.visitSingularBoolField(value: self.manual, fieldNumber: 5)
+    }
+    if !self.jobID.isEmpty {
+      try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 6)
+    }
+    if self.jobState != .unspecified {
+      try visitor.visitSingularEnumField(value: self.jobState, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ScheduleRun, rhs: Reeve_Api_V1_ScheduleRun) -> Bool {
+    if lhs.planned != rhs.planned {return false}
+    if lhs.lastPlanned != rhs.lastPlanned {return false}
+    if lhs.outcome != rhs.outcome {return false}
+    if lhs.reason != rhs.reason {return false}
+    if lhs.manual != rhs.manual {return false}
+    if lhs.jobID != rhs.jobID {return false}
+    if lhs.jobState != rhs.jobState {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -47,7 +47,8 @@ struct Submit: Command {
   private var arrayOptions: ArrayOptions { options.arrayOptions }
   private var output: JSONOption { options.output }
 
-  @concurrent func perform() async throws -> Int32 {
+  /// Creates the job, and packs the files of `--upload`.
+  func readJob() async throws -> (job: JobSpec, upload: Upload?) {
     try options.resuming.check()
     try LikelyMistake.rejectLogPattern(in: task.outputs)
     var resolvedCommand = self
@@ -61,6 +62,12 @@ struct Submit: Command {
     let upload = try options.files.read(for: &resolvedCommand.options.task, jobFile: jobFile)
     var job = try await resolvedCommand.makeJob(jobFile)
     try upload?.add(to: &job)
+    return (job, upload)
+  }
+
+  @concurrent func perform() async throws -> Int32 {
+    let (described, upload) = try await readJob()
+    var job = described
     let inputs = try Upload(ofInputsIn: &job)
     if !output.json { LikelyMistake.engine(in: job)?.report() }
     if !output.json, !words.isEmpty { LikelyMistake.slurmHabits(in: job, task).forEach { $0.report() } }

@@ -4,10 +4,13 @@ struct OptionLayout {
   private var titles: [(title: String, names: String)] = []
   /// The options that `-h` shows. `nil`: all.
   private var common: String?
+  /// The shared options that the command rejects.
+  private var hidden: Set<String> = []
 
   static func of(_ path: CommandPath) -> OptionLayout {
     switch path.names.dropFirst().first {
     case "submit", "run": tasks
+    case "schedules" where path.names.last == "set": schedules
     case "up", "server", "master", "rack", "agent": processes
     case "simulate": simulations
     default: OptionLayout()
@@ -33,6 +36,12 @@ struct OptionLayout {
     common:
       "file name id wait cpus memory gpus time resource array grid each-line directory env image after retries "
       + "upload quiet"
+  )
+
+  private static let schedules = OptionLayout(
+    titles: [("Schedule", "cron zone overlap catch-up")] + tasks.titles,
+    common: "cron zone overlap catch-up file param cpus memory gpus time env secret upload dry-run",
+    hidden: ["id", "wait", "quiet", "resume", "rerun", "keep", "open", "job", "begin"]
   )
 
   private static let processes = OptionLayout(
@@ -68,7 +77,7 @@ struct OptionLayout {
   )
 
   func groups(of options: [ParserParameter]) -> [CommandPage.ItemGroup] {
-    var ungroupedOptions = options
+    var ungroupedOptions = options.filter { !hidden.contains($0.longName ?? "") }
     let common = common.map { Set($0.split(separator: " ").map(String.init)) }
     func item(_ option: ParserParameter) -> CommandPage.Item {
       var item = option.item

@@ -50,7 +50,7 @@ struct Attempts: Checker {
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged,
       .roleSet, .roleForgotten, .limitChanged, .accessChanged, .commanded, .receiptIssued, .poolChanged,
-      .messagesChanged,
+      .messagesChanged, .scheduleChanged,
       .writesSettled:
       return []
     }

@@ -190,6 +190,7 @@ struct ReferenceLedger: Sendable {
       .nodeForgotten,
       .frameworkRemoved, .endsAcknowledged,
       .roleSet, .roleForgotten, .accessChanged, .commanded, .receiptIssued, .poolChanged, .messagesChanged,
+      .scheduleChanged,
       .writesSettled,
       .suspensionsSet, .repeatsCounted:
       break

@@ -168,7 +168,7 @@ extension InvariantChecks {
       .nodeForgotten,
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged, .roleForgotten, .limitChanged, .accessChanged, .commanded,
-      .receiptIssued,
+      .receiptIssued, .scheduleChanged,
       .poolChanged, .messagesChanged,
       .writesSettled:
       break

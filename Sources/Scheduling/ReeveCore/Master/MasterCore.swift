@@ -11,6 +11,7 @@ package struct MasterCore: Core {
   var allocator: Allocator
   var membership = Membership()
   var data = DataLocality()
+  var timers = ScheduleTimers()
   var subscriptions = Subscriptions()
   var usage = UsageRecorder()
   var composer = MessageComposer()
@@ -128,6 +129,7 @@ package struct MasterCore: Core {
     case .callerSeen(let caller): noteLevel(of: caller, at: now, into: &effects)
     case .submitted(let request, let spec, let journalHasSpace):
       submit(spec, for: request, journalHasSpace: journalHasSpace, at: now, into: &effects)
+    case .scheduleDue(let key): settle(key, at: now, into: &effects)
     case .ordered(let request, let command, let selectors, let user):
       apply(command, selectors, by: user, for: request, at: now, into: &effects)
     case .forgetRequested(let request, let node, let user):
@@ -186,6 +188,7 @@ package struct MasterCore: Core {
     forgetInterruptedNodes(at: now, into: &effects)
     removeExpiredFrameworks(at: now, into: &effects)
     reviewAbsentNodes(at: now.boot)
+    startDueRuns(at: now, into: &effects)
     enqueueReadyTasks(at: now)
     failDoomedTasks(at: now.wall, into: &effects)
     finishFileSearches(at: now.boot, into: &effects)
@@ -211,6 +214,7 @@ package struct MasterCore: Core {
       queue.beginTimes.nextDeadline, (nextReassignment?.due).map(leadership.clock.step), frameworkDeadline,
       allocator.nextDeadline, queue.powerCuts.nextDeadline, cluster.archive.nextDeadline,
       membership.nextEviction, membership.windows.nextDeadline, membership.nextLookupDeadline,
+      timers.nextDeadline,
       data.nextDeadline, membership.scaler.nextDeadline, composer.nextDeadline, deliveries.nextDeadline,
     ]
     var earliest: Instant?
@@ -247,6 +251,7 @@ package struct MasterCore: Core {
     frameworks.match(cluster.state.frameworks, disconnectedSince: now.boot + settings.takeOverGrace)
     closeJobsOfRemoved(at: now, into: &effects)
     noteUnacknowledged()
+    for key in state.schedules.keys { timers.update(key, in: cluster.state.schedules) }
     rebuildQueue(at: now)
     // The journal groups an end with the ends of dependent tasks, but a group has a limit. This adds the
     // missing ones.

@@ -20,6 +20,8 @@ package enum MasterEvent: Sendable {
   case callerSeen(Caller)
   /// A validated job. `hasRoom` is false if the journal may have no space for it.
   case submitted(RequestNumber, JobSpec, hasRoom: Bool = true)
+  /// The core raises this event itself, so that a run waits for archived jobs like any submission.
+  case scheduleDue(JobSchedule.Key)
   /// A user's command for the selected tasks. Commands for the whole cluster select none.
   case ordered(RequestNumber, OperatorCommand, [TaskSelector], by: String = "")
   /// A request to remove a lost node.

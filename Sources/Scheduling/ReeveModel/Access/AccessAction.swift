@@ -91,6 +91,7 @@ extension Query {
     switch self {
     // Answers about tasks are redacted for other users.
     case .tasks, .queue, .explain, .explainTask: .view
+    case .schedules: .submit
     // Settings that may contain secrets are redacted for all but operators.
     case .pools, .channels, .messages: .view
     case .nodes, .images, .nodeLoads, .racks, .waitingJobs, .usage, .spans: .view
@@ -112,6 +113,7 @@ extension OperatorCommand {
     case .removeNode: .manageAccess
     case .channel(.test): .submit
     case .channel: .manageCluster
+    case .schedule: .submit
     }
   }
 
@@ -134,6 +136,7 @@ extension OperatorCommand {
     case .policyChange(let change): ("set-policy", change.order?.word ?? change.placement?.word ?? "")
     case .role(let change): ("set-role", change.name)
     case .user(let change): ("set-user", change.name)
+    case .schedule(let command): ("\(command.audited.verb)-schedule", command.audited.object)
     case .forgetRole(let name): ("forget-role", name)
     case .removeFramework(let id): ("remove-framework", id.text)
     case .drain(let nodes, _, _): ("drain", Self.list(nodes))

@@ -36,10 +36,15 @@ package struct CommandReceipt: Hashable, Sendable {
 }
 
 extension [JournalEntry] {
-  /// The indices of each command's changes with its receipt. They must become durable together.
+  /// The indices of each command's changes with its receipt, and of each run's with its record.
+  ///
+  /// They must become durable together. A range follows those that it contains.
   package var commandRanges: [ClosedRange<Int>] {
     indices.compactMap {
-      if case .receiptIssued(_, let changes) = self[$0] { ($0 - changes)...$0 } else { nil }
+      switch self[$0] {
+      case .receiptIssued(_, let changes), .scheduleChanged(.ran(_, _, let changes)): ($0 - changes)...$0
+      default: nil
+      }
     }
   }
 }

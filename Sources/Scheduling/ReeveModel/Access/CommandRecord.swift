@@ -32,6 +32,7 @@ extension OperatorCommand {
     case .policy, .policyChange: "policy"
     case .role: "roles set"
     case .user: "users set"
+    case .schedule(let command): "schedules \(command.audited.verb)"
     case .forgetRole: "roles forget"
     case .removeFramework: "frameworks remove"
     case .drain, .windows(_, .plan): "nodes drain"

@@ -79,6 +79,8 @@ extension Answer {
     case .explained(var explanation):
       if isPrivate(explanation.task) { explanation.redact() }
       return .explained(explanation)
+    case .schedules(let views):
+      return .schedules(views.filter { caller.may(.readJob, owner: $0.schedule.job.user) })
     // Spans are redacted as records, together with those of the archive.
     case .spans: return .spans(SpanPage())
     case .pools(var view):

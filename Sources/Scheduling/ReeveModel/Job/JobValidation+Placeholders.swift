@@ -60,6 +60,9 @@ extension JobSpec {
     where SlurmVariable.numberNames.contains(name) && key != "inputs" && key != "outputs"
       && templates[Int(taskTemplates[entry])].isForSlurm:
       return nil
+    case "planned", "planned_date":
+      if templates[Int(taskTemplates[entry])].plannedPlaceholders.contains(name) { return nil }
+      return ("%{\(name)} has no value outside of a schedule", "use `reeve schedules set`, or write a time")
     case _ where Self.commonPlaceholders.contains(name): return nil
     default:
       var known = Self.commonPlaceholders + ["index", "value"]

@@ -53,7 +53,7 @@ package struct OutputFiles: Hashable, Sendable {
     return OutputFiles(stdout: stdout.flatMap(path), stderr: stderr.flatMap(path), appends: appends)
   }
 
-  package func validate(at path: String) throws(Refusal) {
+  package func validate(at path: String, allowing others: [String] = []) throws(Refusal) {
     for (key, file) in named {
       let field = "\(path).\(key)"
       if file.isEmpty || file.utf8.last == UInt8(ascii: "/") {
@@ -75,7 +75,7 @@ package struct OutputFiles: Hashable, Sendable {
       try refuseNUL(file, noun: "path", field: field)
       if let placeholder = Self.placeholder(
         in: file,
-        otherThan: Self.placeholders + SlurmVariable.numberNames
+        otherThan: Self.placeholders + SlurmVariable.numberNames + others
       ) {
         let placeholderList = Self.placeholders.map { "%{\($0)}" }.joined(separator: ", ")
         throw Refusal(

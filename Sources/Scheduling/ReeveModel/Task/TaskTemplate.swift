@@ -189,7 +189,7 @@ extension TaskTemplate {
         hint: "use octal 0 to 777"
       )
     }
-    try outputFiles.validate(at: path)
+    try outputFiles.validate(at: path, allowing: plannedPlaceholders)
     try environment.validateEnvironment(field: "\(path).env")
     try inheritedEnvironment.validateEnvironment(field: "\(path).env")
     if !secrets.isEmpty { try validateSecrets(field: "\(path).secrets") }

@@ -15,14 +15,10 @@ package struct UsagePeriod: Hashable, Sendable {
 
   package init(days: Range<Int>) { self.days = days }
 
-  /// The month of the first day, counted from March of the year 0 (Hinnant's `civil_from_days`).
+  /// The month of the first day, counted from March of the year 0.
   var month: Int {
-    let (era, day) = (days.lowerBound + 719_468).quotientAndRemainder(dividingBy: 146_097)
-    let leapDays: Int = day / 1_460 - day / 36_524 + day / 146_096
-    let year: Int = (day - leapDays) / 365
-    let firstDay: Int = 365 * year + year / 4 - year / 100
-    let month: Int = (5 * (day - firstDay) + 2) / 153
-    return (era * 400 + year) * 12 + month
+    let date = CivilDate(daysSince1970: Int64(days.lowerBound))
+    return Int(date.year * 12 + date.month - 3)
   }
 
   var labelCount: Int { labels.values.reduce(0) { $0 + $1.count } }

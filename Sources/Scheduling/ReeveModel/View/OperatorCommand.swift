@@ -29,6 +29,7 @@ package enum OperatorCommand: Hashable, Sendable {
   /// Returns a role to its default settings.
   case forgetRole(String)
   indirect case user(UserChange)
+  indirect case schedule(ScheduleCommand)
   /// Removes a framework, as if it had done that itself.
   case removeFramework(JobID)
   /// Stops placing tasks on these nodes. After `within`, running tasks are stopped and requeued.
@@ -56,7 +57,7 @@ package enum OperatorCommand: Hashable, Sendable {
     switch self {
     case .policy, .policyChange, .role, .forgetRole, .user, .removeFramework, .drain, .windows, .resume,
       .moveRack,
-      .moveNodes,
+      .moveNodes, .schedule,
       .removeNode, .pools, .channel:
       true
     case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget,

@@ -25,6 +25,8 @@ package enum Query: Hashable, Sendable {
   case users
   /// One user, even an unknown one, or the defaults.
   case user(String)
+  /// A page of schedules from a key on, each with the jobs of its last `runs` runs.
+  case schedules(from: JobSchedule.Key, limit: Int, runs: Int)
   /// A summary of the cluster.
   case overview
   /// Which of these jobs still need their files. With `withInputs`, their data counts, too.
@@ -112,6 +114,7 @@ package enum Answer: Hashable, Sendable {
   case offers([OfferView])
   case roles([RoleView])
   case users([UserView])
+  case schedules([ScheduleView])
   case overview(ClusterOverview)
   case fileNeeds(FileNeeds)
   case share(ShareAnswer)

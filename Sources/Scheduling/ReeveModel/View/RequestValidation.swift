@@ -70,7 +70,7 @@ extension Query {
       for job in jobs { try job.validate(field: "jobs") }
     case .waitingJobs(let job, _, _): try job?.validateReference(field: "job")
     case .usage, .explainTask, .nodeLoads, .queue, .nodes, .images, .racks, .policy, .frameworks, .offers,
-      .roles, .users, .user, .overview, .pools, .channels, .messages, .spans:
+      .roles, .users, .user, .overview, .pools, .channels, .messages, .spans, .schedules:
       break
     }
   }

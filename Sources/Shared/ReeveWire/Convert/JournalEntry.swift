@@ -44,6 +44,7 @@ extension Reeve_V1_Fact {
     case .endsAcknowledged(let tasks): endsAcknowledged.tasks = tasks.map { $0.rawValue }
     case .roleSet(let role): roleSet = Reeve_V1_Role(role)
     case .limitChanged(let change): limitChanged = Reeve_V1_LimitChange(change)
+    case .scheduleChanged(let change): scheduleChanged = Reeve_V1_ScheduleChange(change)
     case .roleForgotten(let name): roleForgotten.name = name
     case .rackGranted(let grant): rackGranted = Reeve_V1_RackGranted(grant)
     case .nodePlaced(let node, let rack): nodePlaced = Reeve_V1_NodePlaced(node, in: rack)
@@ -113,6 +114,7 @@ extension JournalEntry {
       self = .endsAcknowledged(try [TaskNumber]("ends_acknowledged.tasks", wire: list.tasks))
     case .roleSet(let role): self = .roleSet(try part("role_set", role, Role.init(wire:)))
     case .limitChanged(let change): self = .limitChanged(try LimitChange(wire: change))
+    case .scheduleChanged(let change): self = .scheduleChanged(try ScheduleChange(wire: change))
     case .roleForgotten(let forgotten): self = .roleForgotten(forgotten.name)
     case .rackGranted(let row): self = .rackGranted(try part("rack_granted", row, RackOwnership.init(wire:)))
     case .nodePlaced(let row):

@@ -16,7 +16,8 @@ extension JournalEntry {
       break
     case .termBegan, .policySet, .frameworkSubscribed, .frameworkRemoved, .roleSet, .roleForgotten,
       .limitChanged, .receiptIssued,
-      .jobClosed, .accessChanged, .poolChanged, .messagesChanged, .writesSettled, .resized, .repeatsCounted,
+      .jobClosed, .accessChanged, .poolChanged, .messagesChanged, .scheduleChanged, .writesSettled, .resized,
+      .repeatsCounted,
       .rackGranted, .nodePlaced, .nodeMarked, .nodeDrained, .nodeResumed, .windowsSet, .filesDeleted,
       .nodeKept,
       .nodeForgotten:
@@ -55,6 +56,7 @@ extension OperatorCommand {
       switch self {
       case .policy(let setting): _ = try PolicySetting(wire: Reeve_V1_PolicySet(setting))
       case .role(let change): _ = try Role(wire: Reeve_V1_Role(change.applied(to: Role(name: change.name))))
+      case .schedule(.set(let schedule, _)): try JournalEntry.scheduleChanged(.set(schedule)).checkRecord()
       case .user(let change):
         try JournalEntry.limitChanged(.user(change.applied(to: UserRecord(name: change.name)))).checkRecord()
       default: break

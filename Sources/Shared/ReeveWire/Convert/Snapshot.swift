@@ -30,6 +30,7 @@ extension Reeve_V1_SnapshotPart {
     case .unacknowledged(let rows): unacknowledged = Reeve_V1_SnapshotUnacknowledged(rows)
     case .outputs(let rows): outputs = Reeve_V1_SnapshotOutputs(rows)
     case .sharePins(let pins): sharePins = Reeve_V1_SharePins(pins)
+    case .schedules(let changes): schedules.changes = changes.map { Reeve_V1_ScheduleChange($0) }
     case .cancellations(let records): cancellations.records = records.map { Reeve_V1_CommandRecord($0) }
     case .receipts(let rows): receipts.receipts = rows.map { Reeve_V1_CommandReceipt($0) }
     case .pools(let snapshot): pools = Reeve_V1_PoolSnapshot(snapshot)
@@ -74,6 +75,8 @@ extension SnapshotPart {
       )
     case .sharePins(let pins): self = .sharePins(try SharePins(wire: pins))
     case .messages(let change): self = .messages(try MessageChange(wire: change))
+    case .schedules(let list):
+      self = .schedules(try parts("schedules.changes", list.changes, ScheduleChange.init(wire:)))
     case .cancellations(let rows):
       self = .cancellations(try parts("cancellations.records", rows.records, CommandRecord.init(wire:)))
     case .receipts(let rows):

@@ -59,6 +59,7 @@ extension JournalEntry: WireSized {
         $0 + $1.value.wireBytesMax
       }
     case .ended(let ends), .retried(let ends), .membersEnded(let ends): ends.wireBytes
+    case .scheduleChanged(.set(let schedule)): schedule.job.wireBytesMax
     case .sharesPinned(let pins): pins.storedBytes
     case .filesRecorded(_, let files): WrittenFile.wireBytesMax(of: files.lazy.map { $0.path })
     default: 0

@@ -69,6 +69,7 @@ struct ReplaceToken: Command {
       (!change.nodes.isEmpty, "Give \(Amounts.count(change.nodes.count, "joined node")) a new invitation."),
       (true, "Cancel jobs that you don't know. They still run, and get the secrets of their owners."),
       (change.secrets > 0, "Then change all secrets at their source. Old backups still reveal them."),
+      (change.pausedSchedules > 0, "Check each schedule, and resume it. All of them are paused."),
       (!trustJobs, "Submit jobs again if their tasks call Reeve. Existing tasks get no logins."),
       (
         change.unreadableSecrets > 0,

@@ -8,7 +8,8 @@ extension PublicMethod {
 
   /// The methods of JobService.
   static var jobService: [PublicMethod] {
-    jobSubmissions + jobQueries + jobCommands + BatchJobMethods.all + SecretMethods.all + AnalysisMethods.all
+    jobSubmissions + jobQueries + jobCommands + BatchJobMethods.all + ScheduleMethods.all + SecretMethods.all
+      + AnalysisMethods.all
   }
 
   private static var jobSubmissions: [PublicMethod] {

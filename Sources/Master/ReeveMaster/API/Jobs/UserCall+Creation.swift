@@ -18,21 +18,8 @@ extension UserCall {
   func createJob(_ request: Reeve_Api_V1_CreateJobRequest, readsJob: Bool = true) async throws(Refusal)
     -> Reeve_Api_V1_Job
   {
-    guard request.hasSpec == request.jobFile.isEmpty else {
-      throw request.hasSpec
-        ? .mutuallyExclusive("job_file", and: "spec") : .missing("spec", hint: "set spec or job_file")
-    }
+    let source = try JobSource(request)
     let key = try creationKey(jobID: request.jobID, requestID: request.requestID)
-    if request.hasSpec, request.hasSubmitter { throw .mutuallyExclusive("submitter", and: "spec") }
-    if request.hasSpec, request.hasFileOptions { throw .mutuallyExclusive("file_options", and: "spec") }
-    var options = try JobFileOptions(request.fileOptions)
-    options.findLocalFiles = { _, _ in LocalFiles(request.submitter.localFiles) }
-    let submitter = request.hasSubmitter ? try SubmitterContext(request.submitter) : nil
-    let uploads = try DataName.uploads(request.submitter.uploads, field: "submitter.uploads")
-    let source: JobSource =
-      request.hasSpec
-      ? .message(request.spec, field: "spec")
-      : .file(request.jobFile, options, submitter: submitter, uploads: uploads)
     let resume = request.hasResume ? request.resume : nil
     return try await submit(source, id: request.jobID, key: key, addition: "", resume, readsJob: readsJob).job
   }
@@ -233,10 +220,27 @@ extension SubmitterContext {
 }
 
 /// The description of a job in a request.
-private enum JobSource: Sendable {
+enum JobSource: Sendable {
   /// `field` is the path of the message in the request.
   case message(Reeve_Api_V1_JobSpec, field: String)
   case file(String, JobFileOptions, submitter: SubmitterContext? = nil, uploads: [String] = [])
+
+  init(_ request: Reeve_Api_V1_CreateJobRequest) throws(Refusal) {
+    guard request.hasSpec == request.jobFile.isEmpty else {
+      throw request.hasSpec
+        ? .mutuallyExclusive("job_file", and: "spec") : .missing("spec", hint: "set spec or job_file")
+    }
+    if request.hasSpec, request.hasSubmitter { throw .mutuallyExclusive("submitter", and: "spec") }
+    if request.hasSpec, request.hasFileOptions { throw .mutuallyExclusive("file_options", and: "spec") }
+    var options = try JobFileOptions(request.fileOptions)
+    options.findLocalFiles = { _, _ in LocalFiles(request.submitter.localFiles) }
+    let submitter = request.hasSubmitter ? try SubmitterContext(request.submitter) : nil
+    let uploads = try DataName.uploads(request.submitter.uploads, field: "submitter.uploads")
+    self =
+      request.hasSpec
+      ? .message(request.spec, field: "spec")
+      : .file(request.jobFile, options, submitter: submitter, uploads: uploads)
+  }
 
   func read(id: String, addition: String) throws(Refusal) -> JobSpec {
     switch self {

@@ -13,6 +13,8 @@ package struct TokenChange: Sendable {
   package let jobsWithGangs: [String]
   /// Their settings decide which machines get new invitations.
   package let pools: [String]
+  /// The number of schedules that are paused, because their next jobs would get logins.
+  package let pausedSchedules: Int
 
   /// - Parameters:
   ///   - state: The state at the end of the journal.
@@ -54,7 +56,9 @@ package struct TokenChange: Sendable {
       channel.ciphertext = ciphertext
       entries.append(.messagesChanged(.channelSet(channel)))
     }
-    self.entries = entries
+    let pauses: [JournalEntry] =
+      trustsJobs ? [] : state.schedules.keys.map { .scheduleChanged(.paused($0, true)) }
+    (self.entries, pausedSchedules) = (entries + pauses, pauses.count)
     nodes = records.compactMap(\.nodeName).sorted()
     let jobs = state.active.filter { state.isActiveGang($0.key) }.map { state.jobs[$0.value.job].head }
     jobsWithGangs = Set(jobs).sorted().map { state.jobs[$0].spec }.map { $0.id.qualified(by: $0.user).text }

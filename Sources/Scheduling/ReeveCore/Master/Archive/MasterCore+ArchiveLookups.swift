@@ -79,7 +79,10 @@ extension MasterCore {
       } else {
         dispatch(event, at: now, into: &effects)
       }
-    } catch { effects += event.effects(refusedWith: error) }
+    } catch {
+      if case .scheduleDue(let key) = event { settle(key, refusal: error, at: now, into: &effects) }
+      effects += event.effects(refusedWith: error)
+    }
     for later in lookup.laterEvents { handleAfterLookup(later, at: now, into: &effects) }
   }
 
@@ -116,7 +119,7 @@ extension MasterCore {
   /// Checks that new work has room for the archived jobs that it names. A repeated submission needs none.
   /// - Returns: The user that pays for the jobs. `nil`: their owners.
   private func admit(_ jobs: [ArchivedJob], for event: MasterEvent) throws(Refusal) -> String? {
-    switch event {
+    switch state.submission(in: event) {
     case .submitted(_, let spec, _):
       let first = jobs[0].parts[0].job.spec
       let isNamesake = first.id == spec.id || !spec.key.isEmpty && first.key == spec.key
@@ -135,7 +138,7 @@ extension MasterCore {
 
   private func missingJobs(of event: MasterEvent) -> MissingJobs {
     var missing = MissingJobs(in: cluster.state.jobs)
-    switch event.unrestricted {
+    switch state.submission(in: event.unrestricted) {
     case .submitted(_, let spec, _): missing.add(spec)
     case .ordered(_, let command, let selectors, _):
       for selector in selectors { missing.add(selector) }

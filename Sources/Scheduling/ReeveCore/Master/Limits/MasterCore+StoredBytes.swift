@@ -15,11 +15,12 @@ extension MasterCore {
     return bytes
   }
 
-  /// The bytes that count towards a user's limit. Demands and secrets count as unfinished.
+  /// The bytes that count towards a user's limit. Demands, schedules and secrets count as unfinished.
   func storedBytes(of user: String) -> StoredBytes {
     var bytes = jobBytes(of: user)
     let free = (cluster.state.limits.storedBytesMax(of: user) ?? .max) / Self.historyDivisor
     bytes.finished = max(0, bytes.finished - free)
+    bytes.unfinished += cluster.state.schedules.bytesByUser[user] ?? 0
     for number in cluster.state.frameworks.live
     where frameworks[number].demandBytes > 0 && cluster.state.frameworks[number].info.user == user {
       bytes.unfinished += frameworks[number].demandBytes
@@ -65,7 +66,8 @@ extension MasterCore {
         "\(problem), has \(Amounts.size(Int64(lasting))), and requests \(Amounts.size(Int64(added))) more",
         advice: added > limit
           ? "use arrays or smaller jobs"
-          : "wait for jobs and their dependents to end, replace old open jobs and frameworks by new ones"
+          : (state.schedules.bytesByUser[user] == nil ? "" : "remove schedules, ")
+            + "wait for jobs and their dependents to end, replace old open jobs and frameworks by new ones"
       )
     }
     // A retry would wait forever for the dependencies that it brings back itself.

@@ -97,7 +97,8 @@ extension MasterCore {
     }
     var record = cluster.state.limits[caller.user]
     if levels.contains(where: { $0 >= .user }) { record.revoked = .none }
-    if cluster.state.credentials.records[token.id] == nil, hasUnfinishedTasks(caller.user) {
+    let hasWork = hasUnfinishedTasks(caller.user) || state.schedules.bytesByUser[caller.user] != nil
+    if cluster.state.credentials.records[token.id] == nil, hasWork {
       if caller.access == .operator, !levels.contains(.operator) { record.isOrdinary = true }
       if caller.access >= .user, !levels.contains(where: { $0 >= .user }) { record.revoked = now.wall }
     }

@@ -67,9 +67,11 @@ extension ClusterState {
     return count
   }
 
-  /// The data sets that unfinished tasks read. `nil`: any, because some names aren't known before the start.
+  /// The data sets that unfinished tasks read, and the uploads of schedules.
+  ///
+  /// `nil`: any, because some names aren't known before the start.
   func inputSets() -> Set<String>? {
-    var sets: Set<String> = []
+    var sets = Set(schedules.uploads.keys)
     var unfinished = jobs.counts.unfinished
     // Most unfinished jobs are the newest ones.
     for i in jobs.jobs.indices.reversed() {

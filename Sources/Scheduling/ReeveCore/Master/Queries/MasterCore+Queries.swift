@@ -23,6 +23,8 @@ extension MasterCore {
     case .roles: .roles(allocation.roleViews(with: usage, at: now.boot))
     case .users: .users(userViews(named: nil, at: now))
     case .user(let name): .users(userViews(named: name, at: now))
+    case .schedules(let key, let limit, let runs):
+      .schedules(scheduleViews(from: key, limit: limit, runs: runs))
     case .overview: .overview(overview(at: now.wall))
     case .usage: .usage(cluster.state.ledger)
     case .pools: .pools(membership.scaler.view(at: now))

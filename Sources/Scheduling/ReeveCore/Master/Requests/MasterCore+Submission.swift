@@ -9,29 +9,44 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     do throws(Refusal) {
-      var spec = try withID(spec)
-      var warnings = spec.optionWarnings(in: optionContext(of: spec.user, at: now))
-      applyDefaults(to: &spec)
-      try resolveInputSets(of: &spec)
-      try state.checkOwner(of: spec)
-      if let head = cluster.state.jobs[spec.id, of: spec.user], cluster.state.jobs[head].framework != .batch {
-        throw isOfFramework(spec.id)
-      }
-      let isResumption = spec.hasFiles && !isRepeatedCall(spec)
-      if isResumption { try prepareResumption(&spec) }
-      spec.role = try cluster.state.role(ofSubmitted: spec, isResumption: isResumption)
-      let duplicate = isResumption ? false : try isDuplicate(spec)
-      if !duplicate { warnings += try cluster.state.messages.checkRule(of: spec) }
-      if !duplicate { try acceptJob(spec, journalHasSpace: journalHasSpace, at: now, into: &effects) }
-      var submission = Submission(
-        id: spec.id,
-        tasks: spec.count,
-        isDuplicate: duplicate && !isRepeatedCall(spec)
-      )
-      submission.warnings = warnings + cluster.preferenceWarnings(for: spec) + cluster.unitWarnings(for: spec)
-      submission.warnings += cluster.state.dependencyWarnings(for: spec)
+      let submission = try submit(spec, journalHasSpace: journalHasSpace, at: now, into: &effects)
       effects.append(.submitted(request, .success(submission)))
     } catch { effects.append(.submitted(request, .failure(error))) }
+  }
+
+  /// With `isDryRun`, the job is only checked.
+  mutating func submit(
+    _ spec: JobSpec,
+    journalHasSpace: Bool = true,
+    isDryRun: Bool = false,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) throws(Refusal) -> Submission {
+    var spec = try withID(spec)
+    var warnings = spec.optionWarnings(in: optionContext(of: spec.user, at: now))
+    applyDefaults(to: &spec)
+    try resolveInputSets(of: &spec)
+    try state.checkOwner(of: spec)
+    if let head = cluster.state.jobs[spec.id, of: spec.user], cluster.state.jobs[head].framework != .batch {
+      throw isOfFramework(spec.id)
+    }
+    let isResumption = spec.hasFiles && !isRepeatedCall(spec)
+    if isResumption { try prepareResumption(&spec) }
+    spec.role = try cluster.state.role(ofSubmitted: spec, isResumption: isResumption)
+    let duplicate = isResumption ? false : try isDuplicate(spec)
+    if !duplicate {
+      warnings += try cluster.state.messages.checkRule(of: spec)
+      let job = try admitted(spec, journalHasSpace: journalHasSpace, at: now)
+      if !isDryRun { acceptJob(job, at: now, into: &effects) }
+    }
+    var submission = Submission(
+      id: spec.id,
+      tasks: spec.count,
+      isDuplicate: duplicate && !isRepeatedCall(spec)
+    )
+    submission.warnings = warnings + cluster.preferenceWarnings(for: spec) + cluster.unitWarnings(for: spec)
+    submission.warnings += cluster.state.dependencyWarnings(for: spec)
+    return submission
   }
 
   private func optionContext(of user: String, at now: Now) -> OptionContext {
@@ -89,12 +104,7 @@ extension MasterCore {
     return cluster.state.jobs[part].spec.key == spec.key
   }
 
-  private mutating func acceptJob(
-    _ spec: JobSpec,
-    journalHasSpace: Bool,
-    at now: Now,
-    into effects: inout [MasterEffect]
-  ) throws(Refusal) {
+  private func admitted(_ spec: JobSpec, journalHasSpace: Bool, at now: Now) throws(Refusal) -> SubmittedJob {
     if let refusal = leadership.isDiskLow || !journalHasSpace ? Self.diskLow : neverFits(spec) {
       throw refusal
     }
@@ -104,10 +114,14 @@ extension MasterCore {
     var job = try submitted(checkingSecrets(of: spec), at: now.wall)
     // Tasks of frameworks don't get this, because they must keep the shape of their offer.
     job.needsTimeLeft = needsTimeLeft(spec)
+    return job
+  }
+
+  private mutating func acceptJob(_ job: SubmittedJob, at now: Now, into effects: inout [MasterEffect]) {
     commit(.jobSubmitted(job), into: &effects)
     // Subscribers of an open job are notified about added tasks.
     markJobChanged(cluster.state.jobs[job.number].head)
-    if !spec.externalDependencies.isEmpty || spec.hasFiles && spec.hasDependencies {
+    if !job.spec.externalDependencies.isEmpty || job.spec.hasFiles && job.spec.hasDependencies {
       endUnmeetable(in: job.number, at: now.wall, into: &effects)
     }
   }

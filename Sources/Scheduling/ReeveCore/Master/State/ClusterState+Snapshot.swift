@@ -47,6 +47,7 @@ extension ClusterState {
     for (job, versions) in pinnedVersions.sorted(by: { $0.key < $1.key }) {
       for pins in versions.parts(of: job) { try body(.sharePins(pins)) }
     }
+    try schedules.forEachPart(bytesMax: size.bytes, body)
     if pools != PoolState() { try body(.pools(pools.snapshot)) }
     for row in writes.snapshot(in: jobs) { try body(.writes([row])) }
     try receipts.forEachPart(body)

@@ -33,6 +33,7 @@ package struct Restoration: Sendable {
   private var sharePins: [SharePins] = []
   private var pools = PoolState()
   private var writes = WriteTable()
+  private var schedules = ScheduleTable()
   private var closedJobs: [(JobNumber, FailureReason, WallTime)] = []
 
   package init() {}
@@ -60,6 +61,7 @@ package struct Restoration: Sendable {
         throw SnapshotFlaw("it has shared files of the unknown job \(pins.job)")
       }
       sharePins.append(pins)
+    case .schedules(let changes): for change in changes { try schedules.restore(change, in: jobs) }
     case .pools(let snapshot): try restore(snapshot)
     case .writes(let rows): for row in rows { try restore(row) }
     }
@@ -108,6 +110,7 @@ package struct Restoration: Sendable {
     for pins in sharePins { state.pin(pins) }
     state.pools = pools
     state.writes = writes
+    state.schedules = schedules
     state.restoreLimits(head.limits)
     try check(state)
     return (state, head.wall)

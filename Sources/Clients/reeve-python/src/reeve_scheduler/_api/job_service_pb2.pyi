@@ -1,12 +1,23 @@
+from google.protobuf import duration_pb2 as _duration_pb2
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from reeve_scheduler._api import common_pb2 as _common_pb2
 from reeve_scheduler._api import job_pb2 as _job_pb2
 from google.protobuf.internal import containers as _containers
+from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
 from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
+RUN_OUTCOME_MISSED: RunOutcome
+RUN_OUTCOME_REJECTED: RunOutcome
+RUN_OUTCOME_SKIPPED: RunOutcome
+RUN_OUTCOME_SUBMITTED: RunOutcome
+RUN_OUTCOME_UNSPECIFIED: RunOutcome
+SCHEDULE_OVERLAP_QUEUE: ScheduleOverlap
+SCHEDULE_OVERLAP_REPLACE: ScheduleOverlap
+SCHEDULE_OVERLAP_SKIP: ScheduleOverlap
+SCHEDULE_OVERLAP_UNSPECIFIED: ScheduleOverlap
 
 class AddTasksRequest(_message.Message):
     __slots__ = ["allow_pending", "defaults", "file_options", "hold", "job_file", "job_id", "request_id", "tasks"]
@@ -117,6 +128,10 @@ class DeleteJobRequest(_message.Message):
     forget: bool
     job_id: str
     def __init__(self, job_id: _Optional[str] = ..., forget: bool = ...) -> None: ...
+
+class DeleteScheduleResponse(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
 
 class DeleteSecretRequest(_message.Message):
     __slots__ = ["name"]
@@ -246,6 +261,22 @@ class ListJobsResponse(_message.Message):
     next_page_token: str
     def __init__(self, jobs: _Optional[_Iterable[_Union[_job_pb2.Job, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
+class ListSchedulesRequest(_message.Message):
+    __slots__ = ["page_size", "page_token"]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    page_size: int
+    page_token: str
+    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+
+class ListSchedulesResponse(_message.Message):
+    __slots__ = ["next_page_token", "schedules"]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    SCHEDULES_FIELD_NUMBER: _ClassVar[int]
+    next_page_token: str
+    schedules: _containers.RepeatedCompositeFieldContainer[Schedule]
+    def __init__(self, schedules: _Optional[_Iterable[_Union[Schedule, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
+
 class ListSecretsRequest(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
@@ -276,6 +307,54 @@ class RetryJobRequest(_message.Message):
     request_id: str
     def __init__(self, job_id: _Optional[str] = ..., include_cancelled: bool = ..., request_id: _Optional[str] = ..., include_completed: bool = ..., change: _Optional[_Union[_job_pb2.ResourceChange, _Mapping]] = ...) -> None: ...
 
+class Schedule(_message.Message):
+    __slots__ = ["catch_up", "cron", "name", "next_times", "overlap", "paused", "runs", "spec", "time_zone", "user"]
+    CATCH_UP_FIELD_NUMBER: _ClassVar[int]
+    CRON_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    NEXT_TIMES_FIELD_NUMBER: _ClassVar[int]
+    OVERLAP_FIELD_NUMBER: _ClassVar[int]
+    PAUSED_FIELD_NUMBER: _ClassVar[int]
+    RUNS_FIELD_NUMBER: _ClassVar[int]
+    SPEC_FIELD_NUMBER: _ClassVar[int]
+    TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
+    USER_FIELD_NUMBER: _ClassVar[int]
+    catch_up: _duration_pb2.Duration
+    cron: str
+    name: str
+    next_times: _containers.RepeatedScalarFieldContainer[str]
+    overlap: ScheduleOverlap
+    paused: bool
+    runs: _containers.RepeatedCompositeFieldContainer[ScheduleRun]
+    spec: _job_pb2.JobSpec
+    time_zone: str
+    user: str
+    def __init__(self, name: _Optional[str] = ..., user: _Optional[str] = ..., cron: _Optional[str] = ..., time_zone: _Optional[str] = ..., overlap: _Optional[_Union[ScheduleOverlap, str]] = ..., catch_up: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., paused: bool = ..., next_times: _Optional[_Iterable[str]] = ..., runs: _Optional[_Iterable[_Union[ScheduleRun, _Mapping]]] = ..., spec: _Optional[_Union[_job_pb2.JobSpec, _Mapping]] = ...) -> None: ...
+
+class ScheduleRequest(_message.Message):
+    __slots__ = ["name"]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    def __init__(self, name: _Optional[str] = ...) -> None: ...
+
+class ScheduleRun(_message.Message):
+    __slots__ = ["job_id", "job_state", "last_planned", "manual", "outcome", "planned", "reason"]
+    JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    JOB_STATE_FIELD_NUMBER: _ClassVar[int]
+    LAST_PLANNED_FIELD_NUMBER: _ClassVar[int]
+    MANUAL_FIELD_NUMBER: _ClassVar[int]
+    OUTCOME_FIELD_NUMBER: _ClassVar[int]
+    PLANNED_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    job_id: str
+    job_state: _job_pb2.JobState
+    last_planned: str
+    manual: bool
+    outcome: RunOutcome
+    planned: str
+    reason: str
+    def __init__(self, planned: _Optional[str] = ..., last_planned: _Optional[str] = ..., outcome: _Optional[_Union[RunOutcome, str]] = ..., reason: _Optional[str] = ..., manual: bool = ..., job_id: _Optional[str] = ..., job_state: _Optional[_Union[_job_pb2.JobState, str]] = ...) -> None: ...
+
 class Secret(_message.Message):
     __slots__ = ["name", "unreadable", "update_time"]
     NAME_FIELD_NUMBER: _ClassVar[int]
@@ -285,6 +364,24 @@ class Secret(_message.Message):
     unreadable: bool
     update_time: _timestamp_pb2.Timestamp
     def __init__(self, name: _Optional[str] = ..., update_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., unreadable: bool = ...) -> None: ...
+
+class SetScheduleRequest(_message.Message):
+    __slots__ = ["catch_up", "cron", "job", "name", "overlap", "preview_time", "time_zone"]
+    CATCH_UP_FIELD_NUMBER: _ClassVar[int]
+    CRON_FIELD_NUMBER: _ClassVar[int]
+    JOB_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    OVERLAP_FIELD_NUMBER: _ClassVar[int]
+    PREVIEW_TIME_FIELD_NUMBER: _ClassVar[int]
+    TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
+    catch_up: _duration_pb2.Duration
+    cron: str
+    job: CreateJobRequest
+    name: str
+    overlap: ScheduleOverlap
+    preview_time: _timestamp_pb2.Timestamp
+    time_zone: str
+    def __init__(self, name: _Optional[str] = ..., cron: _Optional[str] = ..., time_zone: _Optional[str] = ..., job: _Optional[_Union[CreateJobRequest, _Mapping]] = ..., overlap: _Optional[_Union[ScheduleOverlap, str]] = ..., catch_up: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., preview_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
 
 class SetSecretRequest(_message.Message):
     __slots__ = ["name", "value"]
@@ -328,3 +425,9 @@ class WatchJobRequest(_message.Message):
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
     job_id: str
     def __init__(self, job_id: _Optional[str] = ...) -> None: ...
+
+class ScheduleOverlap(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class RunOutcome(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []

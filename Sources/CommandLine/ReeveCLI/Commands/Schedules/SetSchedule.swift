@@ -1,0 +1,102 @@
+import ArgumentParser
+import ReeveAPI
+import ReeveClient
+import ReeveCommandClient
+import ReeveMaster
+import ReeveModel
+import ReeveOutput
+import ReeveRuntime
+import SwiftProtobuf
+
+struct SetSchedule: Command {
+  static let configuration = CommandConfiguration(
+    commandName: "set",
+    abstract: "Create a schedule, or replace its settings",
+    usage: """
+      reeve schedules set <schedule> --cron <line> [options] -- <command> [<argument>...]
+      reeve schedules set <schedule> --cron <line> [options] <script> [<argument>...]
+      reeve schedules set <schedule> --cron <line> [options] -f <file>
+      """,
+    discussion: """
+      Examples:
+        reeve schedules set nightly --cron '0 2 * * *' --zone Europe/Berlin -f job.yaml
+        reeve schedules set report --cron @daily -- ./report.sh %{planned_date}
+
+      Describe the job as for `reeve submit`. Job files, scripts and uploads are read now, and not for \
+      each run. With --dry-run, you see the next times.
+      """
+  )
+
+  enum Overlap: String, CaseIterable, ExpressibleByArgument { case skip, queue, replace }
+
+  @Argument(help: "Name of the schedule")
+  var schedule: String
+
+  @Option(
+    help: ArgumentHelp("Minute, hour, day, month and day of the week, as in a crontab", valueName: "line")
+  )
+  var cron: String
+
+  @Option(help: "Time zone, such as Europe/Berlin")
+  var zone = ZoneRules.utc.name
+
+  @Option(help: ArgumentHelp("Action if the last run hasn't ended", valueName: "action"))
+  var overlap = Overlap.skip
+
+  @Option(
+    help: ArgumentHelp("Longest delay of a run after an outage (default: unlimited)", valueName: "time"),
+    transform: { try Quantity.duration($0, field: "") }
+  )
+  var catchUp: TimeSpan?
+
+  @OptionGroup var options: SubmitOptions
+
+  @Argument(help: "A script with its arguments", completion: .file())
+  var script: [String] = []
+
+  @Argument(parsing: .postTerminator, help: "A command after --, with its arguments")
+  var command: [String] = []
+
+  @concurrent func perform() async throws -> Int32 {
+    let unsuitable: [(String, Bool)] = [
+      ("--wait", options.wait), ("--quiet", options.quiet), ("--job", options.opening.job != nil),
+      ("--open", options.opening.open), ("--resume", options.resuming.resume != nil),
+    ]
+    for (option, isGiven) in unsuitable where isGiven { throw UsageError.conflict(option, "a schedule") }
+    if zone.isEmpty { throw UsageError("--zone is empty", hint: "use a name such as Europe/Berlin") }
+    var submit = Submit()
+    submit.options = options
+    submit.options.task.environment.append("\(JobSchedule.variable.name)=\(JobSchedule.variable.value)")
+    submit.words = script.isEmpty && !command.isEmpty ? ["--"] + command : script + command
+    if options.file == nil, script.isEmpty { submit.options.task.name = options.task.name ?? schedule }
+    let (job, upload) = try await submit.readJob()
+    let request = try request(for: job)
+    if !options.output.json { job.optionWarnings().report() }
+    let result = try await options.connection.with { client in
+      if !options.dryRun { try await upload?.send(client, isQuiet: options.output.json) }
+      let fields = ["name": "", "cron": "--cron", "time_zone": "--zone", "catch_up": "--catch-up"]
+      return try await client.change(fields: fields) {
+        try await $0.jobs.setSchedule(request, options: $0.options)
+      }
+    }
+    if options.dryRun {
+      options.output.report(ScheduleRow(result).fields, line: result.nextTimes.joined(separator: "\n"))
+    } else {
+      options.output.report(result, "set")
+    }
+    return ExitStatus.done
+  }
+
+  private func request(for job: JobSpec) throws -> Reeve_Api_V1_SetScheduleRequest {
+    // The message would lose some of the settings that a schedule rejects.
+    try JobSchedule(name: schedule, cron: CronLine(cron), zone: zone, job: job).validateJob()
+    var request = Reeve_Api_V1_SetScheduleRequest()
+    (request.name, request.cron, request.timeZone) = (schedule, cron, zone)
+    request.job.spec = try Reeve_Api_V1_GetJobSpecResponse([job], forOwner: true).spec
+    request.job.spec.role = job.role
+    request.overlap = overlap == .skip ? .skip : overlap == .queue ? .queue : .replace
+    if let catchUp { request.catchUp = Google_Protobuf_Duration(catchUp) }
+    if options.dryRun { request.previewTime = Google_Protobuf_Timestamp(WallTime.machine) }
+    return request
+  }
+}

@@ -1,0 +1,188 @@
+import GRPCCore
+import ReeveAPI
+import ReeveCore
+import ReeveGateway
+import ReeveModel
+import ReeveOutput
+import ReeveRuntime
+import SwiftProtobuf
+
+/// The methods of JobService for schedules.
+enum ScheduleMethods {
+  private typealias Method = Reeve_Api_V1_JobService.Method
+  private typealias Request = Reeve_Api_V1_ScheduleRequest
+
+  static let all: [PublicMethod] = [
+    .unary(Method.SetSchedule.descriptor, .submit) { (request: Reeve_Api_V1_SetScheduleRequest, call) in
+      try await call.setSchedule(request)
+    },
+    .unary(Method.ListSchedules.descriptor, .submit) { (request: Reeve_Api_V1_ListSchedulesRequest, call) in
+      try await buildPage { try await call.listSchedules(request) }
+    },
+    .unary(Method.GetSchedule.descriptor, .submit) { (request: Request, call) in
+      try await buildPage { try await call.schedule(call.key(ofSchedule: request.name), withJob: true) }
+    },
+    setPaused(true, Method.PauseSchedule.descriptor), setPaused(false, Method.ResumeSchedule.descriptor),
+    .unary(Method.RunSchedule.descriptor, .submit) { (request: Request, call) in
+      let key = try call.key(ofSchedule: request.name, needsOwner: true)
+      let serial = try await call.perform(.schedule(.run(key)), fields: ["overlap": "name"])
+      return Reeve_Api_V1_Job(try await call.job(String(serial)))
+    },
+    .unary(Method.DeleteSchedule.descriptor, .submit) { (request: Request, call) in
+      try await call.perform(.schedule(.remove(call.key(ofSchedule: request.name))))
+      return Reeve_Api_V1_DeleteScheduleResponse()
+    },
+  ]
+
+  private static func setPaused(_ isPaused: Bool, _ descriptor: MethodDescriptor) -> PublicMethod {
+    .unary(descriptor, .submit) { (request: Request, call) in
+      let key = try call.key(ofSchedule: request.name)
+      try await call.perform(.schedule(.setPaused(key, isPaused)))
+      return try await call.schedule(key)
+    }
+  }
+}
+
+extension UserCall {
+  /// Resolves `NAME` or `USER@NAME`, and checks the owner. Not even operators submit jobs as another user.
+  fileprivate func key(ofSchedule text: String, needsOwner: Bool = false) throws(Refusal) -> JobSchedule.Key {
+    let id = JobID(text)
+    do throws(Refusal) { try id.plain.validate() } catch {
+      throw Refusal(.invalid, field: "name", "invalid schedule name \(text.quoted)", hint: error.hint)
+    }
+    let owner = id.owner ?? caller.user
+    guard owner == caller.user || caller.ownsAllJobs && !needsOwner else {
+      let problem = "schedule \(text.quoted) belongs to \(owner.quoted), and you are \(caller.user.quoted)"
+      let refusal = Refusal(.denied, field: "name", problem, hint: "ask its owner")
+      permit.record("schedule", object: text.quoted, refusal: refusal)
+      throw refusal
+    }
+    return JobSchedule.Key(user: owner, name: id.plain.text)
+  }
+
+  fileprivate func setSchedule(_ request: Reeve_Api_V1_SetScheduleRequest) async throws
+    -> Reeve_Api_V1_Schedule
+  {
+    let key = try key(ofSchedule: request.name, needsOwner: true)
+    let source: JobSource
+    do throws(Refusal) { source = try JobSource(scheduling: request.job) } catch { throw error.below("job") }
+    // Even a small job file can expand to a large job.
+    let pass = await cluster.admitLargeJob()
+    let result = await onThread { Result { () throws(Refusal) in try read(request, source, as: key) } }
+    pass?.release()
+    var view = try result.get()
+    if request.hasPreviewTime {
+      view.schedule.settledUntil = try WallTime(request.previewTime, field: "preview_time")
+      return Reeve_Api_V1_Schedule(view, for: caller, isBrief: false)
+    }
+    runtime.post(.callerSeen(caller))
+    do throws(Refusal) { try await perform(.schedule(.set(view.schedule, view.rules))) } catch {
+      throw ["", "disk", "request_id"].contains(error.field) ? error : source.locate(error).below("job")
+    }
+    return try await schedule(key)
+  }
+
+  private func read(_ request: Reeve_Api_V1_SetScheduleRequest, _ source: JobSource, as key: JobSchedule.Key)
+    throws(Refusal) -> ScheduleView
+  {
+    let cron = try CronLine(request.cron)
+    let rules = try request.timeZone.isEmpty ? ZoneRules.utc : ZoneRules(loading: request.timeZone)
+    var job: JobSpec
+    do throws(Refusal) { job = try permit.admit(source.read(id: request.job.jobID, addition: "")) } catch {
+      throw error.below("job")
+    }
+    if job.name.isEmpty { job.name = key.name }
+    let label = TaskTemplate.Variable(name: JobSchedule.label, value: key.name)
+    job.labels = (job.labels.filter { $0 != label } + [label]).sorted { $0.name < $1.name }
+    // They describe the files of today, and not those of a run.
+    job.localFiles = LocalFiles()
+    var schedule = JobSchedule(name: key.name, cron: cron, zone: rules.name, job: job)
+    schedule.overlap = JobSchedule.Overlap(rawValue: request.overlap.rawValue) ?? .skip
+    schedule.isRestricted = !caller.ownsAllJobs
+    if request.hasCatchUp {
+      let span = try TimeSpan(request.catchUp, field: "catch_up")
+      try CredentialRecord.validate(lifetime: span, field: "catch_up")
+      schedule.catchUp = span
+    }
+    do throws(Refusal) { try schedule.validateJob() } catch { throw source.locate(error).below("job") }
+    return ScheduleView(schedule, rules)
+  }
+
+  private func schedules(from key: JobSchedule.Key, limit: Int, runs: Int) async throws -> [ScheduleView] {
+    try await fetch(.schedules(from: key, limit: limit, runs: runs)) {
+      if case .schedules(let views) = $0 { views } else { nil }
+    }
+  }
+
+  fileprivate func schedule(_ key: JobSchedule.Key, withJob: Bool = false) async throws
+    -> Reeve_Api_V1_Schedule
+  {
+    guard let view = try await schedules(from: key, limit: 1, runs: .max).first, view.schedule.key == key
+    else { throw Refusal(unknown: key) }
+    var message = Reeve_Api_V1_Schedule(view, for: caller, isBrief: false)
+    if withJob,
+      let job = try? Reeve_Api_V1_GetJobSpecResponse([view.schedule.job], forOwner: key.user == caller.user)
+    {
+      message.spec = job.spec
+    }
+    return message
+  }
+
+  fileprivate func listSchedules(_ request: Reeve_Api_V1_ListSchedulesRequest) async throws
+    -> Reeve_Api_V1_ListSchedulesResponse
+  {
+    let size = min(try ListLimits.pageSize(request.pageSize), ListLimits.defaultPageSize)
+    let tokens = PageTokens(listing: Array("schedules".utf8), cluster: runtime.cluster)
+    var first = JobSchedule.Key(user: caller.ownsAllJobs ? "" : caller.user, name: "")
+    if let name = try tokens.text(of: request.pageToken, at: .machine) { first = try key(ofSchedule: name) }
+    let views = try await schedules(from: first, limit: size + 1, runs: 1)
+    var page = Reeve_Api_V1_ListSchedulesResponse()
+    page.schedules = views.map { Reeve_Api_V1_Schedule($0, for: caller, isBrief: true) }
+    if views.count > size {
+      page.nextPageToken = tokens.token(after: page.schedules.removeLast().name, at: .machine)
+    }
+    return page
+  }
+}
+
+extension JobSource {
+  fileprivate init(scheduling request: Reeve_Api_V1_CreateJobRequest) throws(Refusal) {
+    for (field, isSet) in [("request_id", !request.requestID.isEmpty), ("resume", request.hasResume)]
+    where isSet {
+      throw Refusal(.invalid, field: field, "a schedule's job can't have \(field)", hint: "leave it out")
+    }
+    var request = request
+    if request.hasSpec {
+      request.spec.defaults.env[JobSchedule.variable.name] = JobSchedule.variable.value
+    } else {
+      request.fileOptions.env[JobSchedule.variable.name] = JobSchedule.variable.value
+    }
+    try self.init(request)
+  }
+}
+
+extension Reeve_Api_V1_Schedule {
+  fileprivate init(_ view: ScheduleView, for caller: Caller, isBrief: Bool) {
+    self.init()
+    let (schedule, rules) = (view.schedule, view.rules)
+    (user, cron, timeZone, paused) = (schedule.job.user, schedule.cron.text, schedule.zone, schedule.isPaused)
+    name = user == caller.user ? schedule.name : "\(user)@\(schedule.name)"
+    overlap = Reeve_Api_V1_ScheduleOverlap(rawValue: schedule.overlap.rawValue) ?? .skip
+    if let span = schedule.catchUp { catchUp = Google_Protobuf_Duration(span) }
+    let times = sequence(first: schedule.settledUntil) { rules.next(schedule.cron, after: $0) }.dropFirst()
+    if !paused { nextTimes = times.prefix(isBrief ? 1 : 5).map { rules.text(of: $0) } }
+    for run in schedule.runs.suffix(isBrief ? 1 : Int.max).reversed() {
+      var row = Reeve_Api_V1_ScheduleRun()
+      (row.planned, row.reason, row.manual) = (rules.text(of: run.times.lowerBound), run.reason, run.isManual)
+      if run.times.lowerBound < run.times.upperBound {
+        row.lastPlanned = rules.text(of: run.times.upperBound)
+      }
+      row.outcome = Reeve_Api_V1_RunOutcome(rawValue: run.outcome.rawValue) ?? .unspecified
+      if run.outcome == .submitted { row.jobID = String(run.serial) }
+      if let job = view.jobs.first(where: { $0.number == run.job }) {
+        row.jobState = Reeve_Api_V1_JobState(job)
+      }
+      runs.append(row)
+    }
+  }
+}

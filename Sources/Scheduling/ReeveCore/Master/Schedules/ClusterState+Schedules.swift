@@ -1,0 +1,102 @@
+import ReeveModel
+
+// The rules of schedules. Each planned time gets exactly one record, which settles it.
+extension ScheduleTable {
+  private func openTimes(of schedule: JobSchedule, through end: WallTime) -> ClosedRange<WallTime>? {
+    rules(of: schedule).times(of: schedule.cron, after: schedule.settledUntil, through: end)
+  }
+
+  /// Divides the open times into the latest one, unless it is too old, and a record for the others.
+  func due(_ schedule: JobSchedule, at now: WallTime) -> (missed: ScheduleRun?, time: WallTime?) {
+    guard !schedule.isPaused, let times = openTimes(of: schedule, through: now) else { return (nil, nil) }
+    let latest = times.upperBound.microseconds
+    if let limit = schedule.catchUp, now.microseconds - latest > limit.microseconds {
+      let reason = "it was more than \(Quantity.text(limit)) late (--catch-up)"
+      return (ScheduleRun(.missed, times, reason: reason), nil)
+    }
+    let earlier = openTimes(of: schedule, through: WallTime(microseconds: latest - 1))
+    let reason = "a later run was due, after an outage or a step of the clock"
+    return (earlier.map { ScheduleRun(.missed, $0, reason: reason) }, times.upperBound)
+  }
+
+  /// Settles the open times of a schedule that resumes or gets other times. `nil`: it has none.
+  func skipping(_ schedule: JobSchedule, through now: WallTime) -> ScheduleChange? {
+    let reason = schedule.isPaused ? "the schedule was paused" : "the schedule was changed"
+    return openTimes(of: schedule, through: now).map {
+      .ran(schedule.key, ScheduleRun(.skipped, $0, reason: reason), changes: 0)
+    }
+  }
+
+  /// Gives new settings the progress of the schedule that they replace.
+  func continuing(_ schedule: JobSchedule, at now: WallTime) -> JobSchedule {
+    var schedule = schedule
+    schedule.settledUntil = now
+    guard let old = self[schedule.key] else { return schedule }
+    (schedule.runs, schedule.isPaused) = (old.runs, old.isPaused)
+    if schedule.hasTimes(of: old) || old.settledUntil > now { schedule.settledUntil = old.settledUntil }
+    return schedule
+  }
+}
+
+extension JobSchedule {
+  func hasTimes(of other: JobSchedule) -> Bool { cron == other.cron && zone == other.zone }
+}
+
+extension ClusterState {
+  private static let unfinishedRunsMax = 10
+
+  /// The submission that needs the same archived jobs as an event of a schedule. Other events stay as they are.
+  func submission(in event: MasterEvent) -> MasterEvent {
+    switch event {
+    case .ordered(let request, .schedule(.set(let schedule, _)), _, _): .submitted(request, schedule.job)
+    case .ordered(_, .schedule(.run(let key)), _, _), .scheduleDue(let key):
+      schedules[key].map { MasterEvent.submitted(RequestNumber(0), $0.job) } ?? event
+    default: event
+    }
+  }
+
+  /// The unfinished jobs that a new run waits for.
+  /// - Throws: the reason to skip the run, with the field `overlap`.
+  func predecessors(in schedule: JobSchedule) throws(Refusal) -> [JobNumber] {
+    let runs = schedule.runs.filter { $0.isUnfinished(in: jobs) }
+    guard runs.count < (schedule.overlap == .skip ? 1 : Self.unfinishedRunsMax) else {
+      let others = runs.count > 1 ? ", nor have \(Amounts.count(runs.count - 1, "later run"))" : ""
+      let hint = "wait for it, or run `reeve cancel \(runs[0].serial)`"
+      throw Refusal(.conflict, field: "overlap", "job \(runs[0].serial) hasn't ended\(others)", hint: hint)
+    }
+    return runs.map { $0.job }
+  }
+
+  /// The job of a run, after the checks that precede those of the core for other submissions.
+  func job(of schedule: JobSchedule, plannedFor time: String, after predecessors: [JobNumber] = [])
+    throws(Refusal) -> JobSpec
+  {
+    var job = schedule.job(plannedFor: time)
+    let user = limits[job.user]
+    guard user.revoked == .none else {
+      let hint = "ask an operator for a new token, or to run `reeve users set \(job.user.shellWord) --enable`"
+      throw Refusal(
+        .denied,
+        field: "user",
+        "the last token of user \(job.user.quoted) was revoked",
+        hint: hint
+      )
+    }
+    if schedule.isRestricted || user.isOrdinary {
+      job.pinInputSets()
+      if let refusal = foreignInput(among: job.templates.flatMap { $0.inputs }, of: job.id, job.user) {
+        throw refusal
+      }
+    }
+    guard !predecessors.isEmpty else { return job }
+    var kind = DependencyKind(.ended)
+    (kind.isLenient, kind.isImplied) = (true, true)
+    for entry in 0..<job.entryCount where job.dependencyRange(entry).isEmpty {
+      job.externalDependencies += predecessors.map {
+        ExternalDependency(entry: UInt32(entry), job: jobs[$0].spec.id, kind)
+      }
+    }
+    job.externalDependencies.sort { $0.entry < $1.entry }
+    return job
+  }
+}

@@ -1,0 +1,62 @@
+import HeapModule
+import ReeveModel
+
+/// The next planned time of each active schedule. A new leader derives them from the table.
+struct ScheduleTimers: Sendable {
+  private struct Timer: Comparable, Sendable {
+    var time: WallTime
+    /// The position among the user's schedules. Users thus take turns, however many schedules they have.
+    var rank: Int
+    var key: JobSchedule.Key
+
+    static func < (a: Timer, b: Timer) -> Bool { (a.time, a.rank, a.key) < (b.time, b.rank, b.key) }
+  }
+
+  private var timers: [JobSchedule.Key: Timer] = [:]
+  /// It may also have replaced timers.
+  private var heap = Heap<Timer>()
+
+  /// The size of the jobs that one turn submits. This is about a hundred small ones.
+  private static let turnBytes = 512 << 10
+  /// The wall clock can be set forward, so it is compared at least this often.
+  private static let checkInterval = TimeSpan.seconds(10)
+
+  private(set) var nextDeadline: Instant?
+
+  mutating func update(_ key: JobSchedule.Key, in table: ScheduleTable, notBefore: WallTime = .none) {
+    guard let schedule = table[key], !schedule.isPaused else { return timers[key] = nil }
+    let next = table.rules(of: schedule).next(schedule.cron, after: schedule.settledUntil)
+    let rank = table.index(of: key) - table.index(of: JobSchedule.Key(user: key.user, name: ""))
+    let timer = Timer(time: max(next, notBefore), rank: rank, key: key)
+    timers[key] = timer
+    if heap.count > 2 * timers.count { heap = Heap(timers.values) } else { heap.insert(timer) }
+  }
+
+  mutating func update(after change: ScheduleChange, in table: ScheduleTable) {
+    switch change {
+    case .zoneSet(let rules):
+      for key in table.keys where table[key]?.zone == rules.name { update(key, in: table) }
+    case .set(let schedule): update(schedule.key, in: table)
+    case .paused(let key, _), .removed(let key), .ran(let key, _, _): update(key, in: table)
+    }
+  }
+
+  /// Removes the timers that one turn serves. Call `update` for each, and then `setDeadline`.
+  mutating func takeDue(in table: ScheduleTable, at now: WallTime) -> [JobSchedule.Key] {
+    var (keys, bytes) = ([JobSchedule.Key](), 0)
+    while bytes < Self.turnBytes, let timer = heap.min, timer.time <= now {
+      heap.removeMin()
+      guard timers[timer.key] == timer else { continue }
+      timers[timer.key] = nil
+      keys.append(timer.key)
+      bytes += table[timer.key]?.job.storedBytes ?? 0
+    }
+    return keys
+  }
+
+  mutating func setDeadline(at now: Now) {
+    guard !timers.isEmpty, let first = heap.min else { return nextDeadline = nil }
+    let wait = TimeSpan(microseconds: max(1, first.time.microseconds - now.machineWall.microseconds))
+    nextDeadline = now.boot + min(wait, Self.checkInterval)
+  }
+}
