@@ -143,6 +143,9 @@ static const unsigned char sandbox_js[] = {
 static const unsigned char scatter_js[] = {
 #embed "Files/scatter.js"
 };
+static const unsigned char schedules_js[] = {
+#embed "Files/schedules.js"
+};
 static const unsigned char search_js[] = {
 #embed "Files/search.js"
 };
@@ -230,6 +233,7 @@ static const struct reeve_web_file files[] = {
     FILE("rows.js", rows_js),
     FILE("sandbox.js", sandbox_js),
     FILE("scatter.js", scatter_js),
+    FILE("schedules.js", schedules_js),
     FILE("search.js", search_js),
     FILE("selection.js", selection_js),
     FILE("shares.js", shares_js),

@@ -124,6 +124,10 @@ package enum CoverageMark: Int, Sendable, CaseIterable {
   // Jobs that moved to the archive, and that returned.
   case archived
   case unarchived
+  // Runs of schedules.
+  case runSubmitted
+  case runSkipped
+  case runMissed
   // Faults of masters with their own disks.
   case leaderDiskFull
   case archiveDamaged

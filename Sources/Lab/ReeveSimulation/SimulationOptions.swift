@@ -62,6 +62,10 @@ package struct SimulationOptions: Sendable {
   var hasReplicas: Bool { bug == nil ? seed % 10 == 9 : bug?.invariant == Replicas.invariant }
   /// Whether an operator plans maintenance windows.
   var hasWindows: Bool { faults && (bug == nil ? seed % 7 == 6 : bug == .dropsWindows) }
+  /// Whether a user has recurring jobs, and the master's clock often steps.
+  var hasSchedules: Bool {
+    bug == nil ? [2, 6].contains(seed % 14) && faults && !hasPools : bug == .restartsSchedules
+  }
   /// Whether two users compete for a node with equal tasks.
   var hasRivals: Bool { bug == .favoursUser || seed.isMultiple(of: 20) }
 

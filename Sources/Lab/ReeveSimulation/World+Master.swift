@@ -22,6 +22,7 @@ extension World {
     master.lifecycle.lastWall = invariants.ledger.lastWall
     let time = clock(of: .master)
     master.core.handle(.leading(term), at: time, into: &effects)
+    if isPlanted(.restartsSchedules) { restartSchedules(at: time, into: &effects) }
     invariants.tally[.terms] += 1
     finishMasterTurn(&effects)
   }

@@ -51,6 +51,8 @@ struct World {
     case fault(Fault)
     case snapshot
     case replicaStep
+    /// The master's wall clock is set forward or back.
+    case clockStep(TimeSpan)
     indirect case archiveAnswered(MasterEvent, life: Int)
     case restart(ProcessID)
     case resumeProcess(ProcessID, life: Int)
@@ -93,6 +95,7 @@ struct World {
     trace = Trace(keepsLines: options.trace)
     self.random = chance.branch()
     if options.hasReplicas { replicas = Replicas(random: chance.branch()) }
+    if options.hasSchedules { addSchedules() }
   }
 
   /// Runs until everything has ended, or an invariant is violated.
@@ -175,6 +178,7 @@ struct World {
       if isAlive(.agent(agent), incarnation) { endSync(record, of: attempts, on: agent) }
     case .fault(let fault): strike(fault)
     case .replicaStep: stepReplicas()
+    case .clockStep(let step): master.lifecycle.wallSkew.microseconds += step.microseconds
     case .snapshot: snapshotNowAndThen()
     case .archiveAnswered(let event, let incarnation):
       if isAlive(.master, incarnation) { post(.archiveAnswered(event), to: .master) }

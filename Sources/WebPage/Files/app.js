@@ -17,6 +17,7 @@ import overview from './overview.js';
 import { Page, visit } from './page.js';
 import pools from './pools.js';
 import queue from './queue.js';
+import schedules from './schedules.js';
 import { isSearchKey, Search } from './search.js';
 import shares from './shares.js';
 import submit from './submit.js';
@@ -31,6 +32,7 @@ const routes = [
   [/^\/jobs\/([^/]+)\/tasks\/([^/]+)$/, task],
   [/^\/tasks$/, tasks],
   [/^\/queue$/, queue],
+  [/^\/schedules(?:\/([^/]+))?$/, schedules],
   [/^\/cluster$/, cluster],
   [/^\/shares$/, shares],
   [/^\/nodes$/, nodes],

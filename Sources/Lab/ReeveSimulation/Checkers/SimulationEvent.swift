@@ -93,6 +93,7 @@ struct InvariantChecks: Sendable {
     ]
     if options.hasPools { checkers += [MachineOrders(), Shrinking(), InterruptionCheck()] as [any Checker] }
     if options.hasGangs { checkers = [GangMembers(), GangStops(), GangResults(), GangOrders()] + checkers }
+    if options.hasSchedules { checkers.append(ScheduleCheck(mayBeLate: options.hasReplicas)) }
     if options.hasArchive { checkers.append(ArchiveCheck()) }
     guard options.hasPowerCuts else { return }
     // Power cuts delay and stop dependents, and replace results, which these checkers don't expect.
@@ -150,6 +151,10 @@ extension InvariantChecks {
     case .prioritySet(let runs, _): tally[.prioritised] += runs.taskCount
     case .policySet: tally[.policySet] += 1
     case .jobsArchived(let jobs): tally[.archived] += jobs.count
+    case .scheduleChanged(let change):
+      guard case .ran(_, let run, _) = change else { break }
+      tally[run.outcome == .submitted ? .runSubmitted : run.outcome == .missed ? .runMissed : .runSkipped] +=
+        1
     case .jobUnarchived: tally[.unarchived] += 1
     case .released, .jobsForgotten, .gangAssigned, .membersStarted, .membersEnded: break
     case .nodeAwaited(let attempts): tally[.awaitedNode] += attempts.count
@@ -168,7 +173,7 @@ extension InvariantChecks {
       .nodeForgotten,
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged, .roleForgotten, .limitChanged, .accessChanged, .commanded,
-      .receiptIssued, .scheduleChanged,
+      .receiptIssued,
       .poolChanged, .messagesChanged,
       .writesSettled:
       break

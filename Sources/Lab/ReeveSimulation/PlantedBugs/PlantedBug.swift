@@ -73,6 +73,8 @@ package enum PlantedBug: String, Sendable, CaseIterable {
   case losesKeys
   /// A new leader doesn't recognise the commands that earlier ones have applied.
   case forgetsReceipts
+  /// A new leader continues schedules from its own time.
+  case restartsSchedules
   /// Offers show no free CPUs on nodes that have a task.
   case hidesFreeCPUs
   /// Racks don't report victims whose lowest priority is even.
@@ -115,6 +117,7 @@ package enum PlantedBug: String, Sendable, CaseIterable {
     case .dropsGrants: PreemptionCheck.startInvariant
     case .preventsReservations: PassingCheck.invariant
     case .forgetsReceipts: SingleEffectCheck.invariant
+    case .restartsSchedules: ScheduleCheck.invariant
     case .favoursUser: UserOrder.invariant
     case .hidesPowerCut: LostFiles.invariant
     case .reusesNumbers: UniqueNumbers.invariant

@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from .client.data import DataCopy, DataSet, DataState
     from .client.files import TaskFile
     from .client.messages import Message, MessageState
+    from .client.schedules import Cron, Schedule, ScheduleRun
     from .client.spec import After, Checkpoint, JobSettings, Resume, Retry, Settings, Signal, TaskSpec
     from .client.status import (
         DrainRecord,
@@ -45,6 +46,7 @@ _MODULES = {
     "Client": "client.client",
     "Cluster": "cluster",
     "Constraint": "model",
+    "Cron": "client.schedules",
     "DataCopy": "client.data",
     "DataSet": "client.data",
     "DataState": "client.data",
@@ -71,6 +73,8 @@ _MODULES = {
     "Resume": "client.spec",
     "ResumeReport": "client.status",
     "Retry": "client.spec",
+    "Schedule": "client.schedules",
+    "ScheduleRun": "client.schedules",
     "SessionEnded": "errors",
     "Settings": "client.spec",
     "Signal": "client.spec",
@@ -92,6 +96,7 @@ __all__ = [
     "Client",
     "Cluster",
     "Constraint",
+    "Cron",
     "DataCopy",
     "DataSet",
     "DataState",
@@ -118,6 +123,8 @@ __all__ = [
     "Resume",
     "ResumeReport",
     "Retry",
+    "Schedule",
+    "ScheduleRun",
     "SessionEnded",
     "Settings",
     "Signal",

@@ -6,7 +6,7 @@ import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 from pathlib import Path
-from typing import Any, Literal, Self, TypeVar, Unpack
+from typing import Any, Literal, Self, TypeVar, Unpack, cast
 
 from .. import quantity
 from .._api import channel_pb2, common_pb2, job_pb2, task_pb2
@@ -23,6 +23,7 @@ from .logs import LogReader
 from .messages import Message, decode_message, split_words
 from .resizing import Resize, encode_change
 from .results import private_details, rows_of
+from .schedules import Cron, Schedule, decode_schedule, encode_schedule
 from .spec import Command, Dependencies, FilePath, JobSettings, Settings, Target, TaskSpec, Time
 from .status import Job, Node, TaskStatus, decode_job, decode_node, decode_task, encode_word, encode_words
 from .upload import send_directory
@@ -31,6 +32,7 @@ LogStream = Literal["stdout", "stderr"]
 _Page = TypeVar(
     "_Page",
     jobs_pb.ListJobsResponse,
+    jobs_pb.ListSchedulesResponse,
     tasks_pb.ListTasksResponse,
     nodes_pb.ListNodesResponse,
     nodes_pb.ListDataSetsResponse,
@@ -507,6 +509,54 @@ class Client:
         request = channel_pb2.ListMessagesRequest(**fields)
         response = self._connection.call("JobService/ListMessages", request, channel_pb2.ListMessagesResponse)
         return [decode_message(row) for row in response.messages]
+    # Schedules.
+
+    def set_schedule(
+        self, name: str, cron: Cron | str, work: Command | Sequence[TaskSpec], **settings: Unpack[JobSettings]
+    ) -> Schedule:
+        """Submits a command, or up to 1,000 tasks and arrays, at recurring times. Replaces a schedule with this name."""
+        tasks = [task for task in work if isinstance(task, TaskSpec)]
+        if len(tasks) < len(work):
+            tasks = [submission.single_task(cast(Command, work), ())[1]]
+        _, job = submission.create_job(self._connection, tasks, spec.given(settings))
+        if not isinstance(job, jobs_pb.CreateJobRequest):
+            raise ReeveError("too-large", f"the schedule has {len(tasks)} tasks", "work", "use arrays, or a job file")
+        return self._schedule("Set", encode_schedule(name, cron, job))
+
+    def set_schedule_file(self, name: str, cron: Cron | str, path: FilePath, **options: Any) -> Schedule:
+        """Like `set_schedule` for a job file, with the options of `submit_file`. The file is read only now."""
+        job = submission.create_job_from_file(self._connection, path, **options)
+        return self._schedule("Set", encode_schedule(name, cron, job))
+
+    def schedules(self) -> list[Schedule]:
+        """Lists your schedules, each with its next time and its last run. Operators get those of all users."""
+        pages = self._pages("JobService/ListSchedules", jobs_pb.ListSchedulesRequest(), jobs_pb.ListSchedulesResponse)
+        return [decode_schedule(row) for page in pages for row in page.schedules]
+
+    def schedule(self, name: str) -> Schedule:
+        """Returns a schedule with its next 5 times and its last 20 runs."""
+        return self._schedule("Get", jobs_pb.ScheduleRequest(name=name))
+
+    def pause_schedule(self, name: str) -> Schedule:
+        """Skips the runs of a schedule until you resume it. Its jobs continue."""
+        return self._schedule("Pause", jobs_pb.ScheduleRequest(name=name))
+
+    def resume_schedule(self, name: str) -> Schedule:
+        """Lets a paused schedule continue with its next planned time."""
+        return self._schedule("Resume", jobs_pb.ScheduleRequest(name=name))
+
+    def run_schedule(self, name: str) -> Job:
+        """Submits the job of a schedule now. If the run would be skipped, you get the code `conflict`."""
+        request = jobs_pb.ScheduleRequest(name=name)
+        return decode_job(self._connection.call("JobService/RunSchedule", request, job_pb2.Job))
+
+    def remove_schedule(self, name: str) -> None:
+        """Removes a schedule. Its jobs continue."""
+        request = jobs_pb.ScheduleRequest(name=name)
+        self._connection.call("JobService/DeleteSchedule", request, jobs_pb.DeleteScheduleResponse)
+
+    def _schedule(self, verb: str, request: Any) -> Schedule:
+        return decode_schedule(self._connection.call(f"JobService/{verb}Schedule", request, jobs_pb.Schedule))
 
     def _change(self, method: str, request: Any, targets: Iterable[Target]) -> int:
         request.selectors.extend(
