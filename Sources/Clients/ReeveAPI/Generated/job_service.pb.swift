@@ -938,84 +938,61 @@ public nonisolated struct Reeve_Api_V1_DeleteScheduleResponse: Sendable {
 }
 
 /// A job that is submitted at recurring times. See SetScheduleRequest for its settings.
-public nonisolated struct Reeve_Api_V1_Schedule: @unchecked Sendable {
+public nonisolated struct Reeve_Api_V1_Schedule: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// The name, or "USER@NAME" for the schedule of another user.
-  public var name: String {
-    get {_storage._name}
-    set {_uniqueStorage()._name = newValue}
-  }
+  public var name: String = String()
 
   /// The owner of the schedule and of its jobs.
-  public var user: String {
-    get {_storage._user}
-    set {_uniqueStorage()._user = newValue}
-  }
+  public var user: String = String()
 
   /// The cron line.
-  public var cron: String {
-    get {_storage._cron}
-    set {_uniqueStorage()._cron = newValue}
-  }
+  public var cron: String = String()
 
   /// The time zone of the cron line.
-  public var timeZone: String {
-    get {_storage._timeZone}
-    set {_uniqueStorage()._timeZone = newValue}
-  }
+  public var timeZone: String = String()
 
   /// The fate of a run while an earlier one hasn't ended.
-  public var overlap: Reeve_Api_V1_ScheduleOverlap {
-    get {_storage._overlap}
-    set {_uniqueStorage()._overlap = newValue}
-  }
+  public var overlap: Reeve_Api_V1_ScheduleOverlap = .unspecified
 
   /// The longest delay of a run. Absent: no limit.
   public var catchUp: SwiftProtobuf.Google_Protobuf_Duration {
-    get {_storage._catchUp ?? SwiftProtobuf.Google_Protobuf_Duration()}
-    set {_uniqueStorage()._catchUp = newValue}
+    get {_catchUp ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_catchUp = newValue}
   }
   /// Returns true if `catchUp` has been explicitly set.
-  public var hasCatchUp: Bool {_storage._catchUp != nil}
+  public var hasCatchUp: Bool {self._catchUp != nil}
   /// Clears the value of `catchUp`. Subsequent reads from it will return its default value.
-  public mutating func clearCatchUp() {_uniqueStorage()._catchUp = nil}
+  public mutating func clearCatchUp() {self._catchUp = nil}
 
   /// True if the planned times are skipped.
-  public var paused: Bool {
-    get {_storage._paused}
-    set {_uniqueStorage()._paused = newValue}
-  }
+  public var paused: Bool = false
 
   /// The next planned times, by RFC 3339 with the offset of the time zone. Empty while the schedule is paused.
-  public var nextTimes: [String] {
-    get {_storage._nextTimes}
-    set {_uniqueStorage()._nextTimes = newValue}
-  }
+  public var nextTimes: [String] = []
 
   /// The last runs, the newest first.
-  public var runs: [Reeve_Api_V1_ScheduleRun] {
-    get {_storage._runs}
-    set {_uniqueStorage()._runs = newValue}
-  }
+  public var runs: [Reeve_Api_V1_ScheduleRun] = []
 
   /// Only from GetSchedule: the job, as in GetJobSpec. Absent if it is too large for that.
   public var spec: Reeve_Api_V1_JobSpec {
-    get {_storage._spec ?? Reeve_Api_V1_JobSpec()}
-    set {_uniqueStorage()._spec = newValue}
+    get {_spec ?? Reeve_Api_V1_JobSpec()}
+    set {_spec = newValue}
   }
   /// Returns true if `spec` has been explicitly set.
-  public var hasSpec: Bool {_storage._spec != nil}
+  public var hasSpec: Bool {self._spec != nil}
   /// Clears the value of `spec`. Subsequent reads from it will return its default value.
-  public mutating func clearSpec() {_uniqueStorage()._spec = nil}
+  public mutating func clearSpec() {self._spec = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _catchUp: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _spec: Reeve_Api_V1_JobSpec? = nil
 }
 
 /// The record of a planned time, or of several consecutive ones without a job.
@@ -2473,130 +2450,76 @@ nonisolated extension Reeve_Api_V1_Schedule: SwiftProtobuf.Message, SwiftProtobu
   public static let protoMessageName: String = _protobuf_package + ".Schedule"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}user\0\u{1}cron\0\u{3}time_zone\0\u{1}overlap\0\u{3}catch_up\0\u{1}paused\0\u{3}next_times\0\u{1}runs\0\u{1}spec\0")
 
-  fileprivate class _StorageClass {
-    var _name: String = String()
-    var _user: String = String()
-    var _cron: String = String()
-    var _timeZone: String = String()
-    var _overlap: Reeve_Api_V1_ScheduleOverlap = .unspecified
-    var _catchUp: SwiftProtobuf.Google_Protobuf_Duration? = nil
-    var _paused: Bool = false
-    var _nextTimes: [String] = []
-    var _runs: [Reeve_Api_V1_ScheduleRun] = []
-    var _spec: Reeve_Api_V1_JobSpec? = nil
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _name = source._name
-      _user = source._user
-      _cron = source._cron
-      _timeZone = source._timeZone
-      _overlap = source._overlap
-      _catchUp = source._catchUp
-      _paused = source._paused
-      _nextTimes = source._nextTimes
-      _runs = source._runs
-      _spec = source._spec
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
-        case 2: try { try decoder.decodeSingularStringField(value: &_storage._user) }()
-        case 3: try { try decoder.decodeSingularStringField(value: &_storage._cron) }()
-        case 4: try { try decoder.decodeSingularStringField(value: &_storage._timeZone) }()
-        case 5: try { try decoder.decodeSingularEnumField(value: &_storage._overlap) }()
-        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._catchUp) }()
-        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._paused) }()
-        case 8: try { try decoder.decodeRepeatedStringField(value: &_storage._nextTimes) }()
-        case 9: try { try decoder.decodeRepeatedMessageField(value: &_storage._runs) }()
-        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._spec) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.user) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.cron) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.timeZone) }()
+      case 5: try { try decoder.decodeSingularEnumField(value: &self.overlap) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._catchUp) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.paused) }()
+      case 8: try { try decoder.decodeRepeatedStringField(value: &self.nextTimes) }()
+      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.runs) }()
+      case 10: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
+      default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._name.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
-      }
-      if !_storage._user.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._user, fieldNumber: 2)
-      }
-      if !_storage._cron.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._cron, fieldNumber: 3)
-      }
-      if !_storage._timeZone.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._timeZone, fieldNumber: 4)
-      }
-      if _storage._overlap != .unspecified {
-        try visitor.visitSingularEnumField(value: _storage._overlap, fieldNumber: 5)
-      }
-      try { if let v = _storage._catchUp {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-      } }()
-      if _storage._paused != false {
-        try visitor.visitSingularBoolField(value: _storage._paused, fieldNumber: 7)
-      }
-      if !_storage._nextTimes.isEmpty {
-        try visitor.visitRepeatedStringField(value: _storage._nextTimes, fieldNumber: 8)
-      }
-      if !_storage._runs.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._runs, fieldNumber: 9)
-      }
-      try { if let v = _storage._spec {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
-      } }()
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
     }
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 2)
+    }
+    if !self.cron.isEmpty {
+      try visitor.visitSingularStringField(value: self.cron, fieldNumber: 3)
+    }
+    if !self.timeZone.isEmpty {
+      try visitor.visitSingularStringField(value: self.timeZone, fieldNumber: 4)
+    }
+    if self.overlap != .unspecified {
+      try visitor.visitSingularEnumField(value: self.overlap, fieldNumber: 5)
+    }
+    try { if let v = self._catchUp {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
+    if self.paused != false {
+      try visitor.visitSingularBoolField(value: self.paused, fieldNumber: 7)
+    }
+    if !self.nextTimes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.nextTimes, fieldNumber: 8)
+    }
+    if !self.runs.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.runs, fieldNumber: 9)
+    }
+    try { if let v = self._spec {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_Schedule, rhs: Reeve_Api_V1_Schedule) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._name != rhs_storage._name {return false}
-        if _storage._user != rhs_storage._user {return false}
-        if _storage._cron != rhs_storage._cron {return false}
-        if _storage._timeZone != rhs_storage._timeZone {return false}
-        if _storage._overlap != rhs_storage._overlap {return false}
-        if _storage._catchUp != rhs_storage._catchUp {return false}
-        if _storage._paused != rhs_storage._paused {return false}
-        if _storage._nextTimes != rhs_storage._nextTimes {return false}
-        if _storage._runs != rhs_storage._runs {return false}
-        if _storage._spec != rhs_storage._spec {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.name != rhs.name {return false}
+    if lhs.user != rhs.user {return false}
+    if lhs.cron != rhs.cron {return false}
+    if lhs.timeZone != rhs.timeZone {return false}
+    if lhs.overlap != rhs.overlap {return false}
+    if lhs._catchUp != rhs._catchUp {return false}
+    if lhs.paused != rhs.paused {return false}
+    if lhs.nextTimes != rhs.nextTimes {return false}
+    if lhs.runs != rhs.runs {return false}
+    if lhs._spec != rhs._spec {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -344,6 +344,14 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     set {fact = .receiptIssued(newValue)}
   }
 
+  package var scheduleChanged: Reeve_V1_ScheduleChange {
+    get {
+      if case .scheduleChanged(let v)? = fact {return v}
+      return Reeve_V1_ScheduleChange()
+    }
+    set {fact = .scheduleChanged(newValue)}
+  }
+
   package var poolChanged: Reeve_V1_PoolChange {
     get {
       if case .poolChanged(let v)? = fact {return v}
@@ -498,6 +506,7 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     case accessChanged(Reeve_V1_AccessChange)
     case commanded(Reeve_V1_CommandRecord)
     case receiptIssued(Reeve_V1_ReceiptIssued)
+    case scheduleChanged(Reeve_V1_ScheduleChange)
     case poolChanged(Reeve_V1_PoolChange)
     case messagesChanged(Reeve_V1_MessageChange)
     case writesSettled(Reeve_V1_WritesSettled)
@@ -748,6 +757,153 @@ package nonisolated struct Reeve_V1_CommandRecord: Sendable {
   package init() {}
 
   fileprivate var _cancelled: Reeve_V1_TaskRuns? = nil
+}
+
+package nonisolated struct Reeve_V1_ScheduleChange: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var user: String = String()
+
+  /// of the schedule, or of the zone
+  package var name: String = String()
+
+  package var change: Reeve_V1_ScheduleChange.OneOf_Change? = nil
+
+  package var rules: Reeve_V1_ZoneRules {
+    get {
+      if case .rules(let v)? = change {return v}
+      return Reeve_V1_ZoneRules()
+    }
+    set {change = .rules(newValue)}
+  }
+
+  package var schedule: Reeve_V1_JobSchedule {
+    get {
+      if case .schedule(let v)? = change {return v}
+      return Reeve_V1_JobSchedule()
+    }
+    set {change = .schedule(newValue)}
+  }
+
+  package var paused: Bool {
+    get {
+      if case .paused(let v)? = change {return v}
+      return false
+    }
+    set {change = .paused(newValue)}
+  }
+
+  package var removed: Bool {
+    get {
+      if case .removed(let v)? = change {return v}
+      return false
+    }
+    set {change = .removed(newValue)}
+  }
+
+  package var run: Reeve_V1_ScheduleRun {
+    get {
+      if case .run(let v)? = change {return v}
+      return Reeve_V1_ScheduleRun()
+    }
+    set {change = .run(newValue)}
+  }
+
+  /// the number of facts that the run has caused
+  package var changes: UInt32 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated enum OneOf_Change: Equatable, Sendable {
+    case rules(Reeve_V1_ZoneRules)
+    case schedule(Reeve_V1_JobSchedule)
+    case paused(Bool)
+    case removed(Bool)
+    case run(Reeve_V1_ScheduleRun)
+
+  }
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_ZoneRules: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// seconds since 1970
+  package var changes: [UInt64] = []
+
+  /// before each change, and after the last
+  package var offsets: [Int32] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_JobSchedule: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var cron: String = String()
+
+  package var timeZone: String = String()
+
+  package var job: Reeve_V1_JobSpec {
+    get {_job ?? Reeve_V1_JobSpec()}
+    set {_job = newValue}
+  }
+  /// Returns true if `job` has been explicitly set.
+  package var hasJob: Bool {self._job != nil}
+  /// Clears the value of `job`. Subsequent reads from it will return its default value.
+  package mutating func clearJob() {self._job = nil}
+
+  package var overlap: UInt32 = 0
+
+  /// 0: no limit
+  package var catchUpMicros: Int64 = 0
+
+  package var restricted: Bool = false
+
+  package var paused: Bool = false
+
+  package var settledMicros: Int64 = 0
+
+  package var runs: [Reeve_V1_ScheduleRun] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _job: Reeve_V1_JobSpec? = nil
+}
+
+package nonisolated struct Reeve_V1_ScheduleRun: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var firstMicros: Int64 = 0
+
+  package var lastMicros: Int64 = 0
+
+  package var outcome: UInt32 = 0
+
+  package var reason: String = String()
+
+  package var manual: Bool = false
+
+  package var job: UInt32 = 0
+
+  package var serial: UInt64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct Reeve_V1_ReceiptIssued: Sendable {
@@ -1700,7 +1856,7 @@ nonisolated extension Reeve_V1_JournalGroup: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Fact"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}round_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0\u{3}gang_assigned\0\u{3}members_started\0\u{3}members_ended\0\u{2}\u{c}resized\0\u{3}repeats_counted\0\u{3}files_recorded\0\u{4}\u{5}shares_pinned\0\u{4}\u{d}files_deleted\0\u{3}limit_changed\0\u{4}\u{8}suspensions_set\0\u{4})jobs_archived\0\u{3}job_unarchived\0\u{3}jobs_forgotten\0\u{3}receipt_issued\0\u{4}%messages_changed\0\u{4}\u{a}windows_set\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}round_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0\u{3}gang_assigned\0\u{3}members_started\0\u{3}members_ended\0\u{2}\u{c}resized\0\u{3}repeats_counted\0\u{3}files_recorded\0\u{4}\u{5}shares_pinned\0\u{4}\u{d}files_deleted\0\u{3}limit_changed\0\u{4}\u{8}suspensions_set\0\u{4})jobs_archived\0\u{3}job_unarchived\0\u{3}jobs_forgotten\0\u{3}receipt_issued\0\u{4}\u{1b}schedule_changed\0\u{4}\u{a}messages_changed\0\u{4}\u{a}windows_set\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2335,6 +2491,19 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
           self.fact = .receiptIssued(v)
         }
       }()
+      case 150: try {
+        var v: Reeve_V1_ScheduleChange?
+        var hadOneofValue = false
+        if let current = self.fact {
+          hadOneofValue = true
+          if case .scheduleChanged(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.fact = .scheduleChanged(v)
+        }
+      }()
       case 160: try {
         var v: Reeve_V1_MessageChange?
         var hadOneofValue = false
@@ -2567,6 +2736,10 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
     case .receiptIssued?: try {
       guard case .receiptIssued(let v)? = self.fact else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 123)
+    }()
+    case .scheduleChanged?: try {
+      guard case .scheduleChanged(let v)? = self.fact else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 150)
     }()
     case .messagesChanged?: try {
       guard case .messagesChanged(let v)? = self.fact else { preconditionFailure() }
@@ -3026,6 +3199,298 @@ nonisolated extension Reeve_V1_CommandRecord: SwiftProtobuf.Message, SwiftProtob
     if lhs.user != rhs.user {return false}
     if lhs.command != rhs.command {return false}
     if lhs._cancelled != rhs._cancelled {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_ScheduleChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ScheduleChange"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}name\0\u{1}rules\0\u{1}schedule\0\u{1}paused\0\u{1}removed\0\u{1}run\0\u{1}changes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.user) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 3: try {
+        var v: Reeve_V1_ZoneRules?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .rules(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .rules(v)
+        }
+      }()
+      case 4: try {
+        var v: Reeve_V1_JobSchedule?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .schedule(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .schedule(v)
+        }
+      }()
+      case 5: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.change != nil {try decoder.handleConflictingOneOf()}
+          self.change = .paused(v)
+        }
+      }()
+      case 6: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.change != nil {try decoder.handleConflictingOneOf()}
+          self.change = .removed(v)
+        }
+      }()
+      case 7: try {
+        var v: Reeve_V1_ScheduleRun?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .run(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .run(v)
+        }
+      }()
+      case 8: try { try decoder.decodeSingularUInt32Field(value: &self.changes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 1)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    switch self.change {
+    case .rules?: try {
+      guard case .rules(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case .schedule?: try {
+      guard case .schedule(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    }()
+    case .paused?: try {
+      guard case .paused(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
+    }()
+    case .removed?: try {
+      guard case .removed(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
+    }()
+    case .run?: try {
+      guard case .run(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    }()
+    case nil: break
+    }
+    if self.changes != 0 {
+      try visitor.visitSingularUInt32Field(value: self.changes, fieldNumber: 8)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ScheduleChange, rhs: Reeve_V1_ScheduleChange) -> Bool {
+    if lhs.user != rhs.user {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.change != rhs.change {return false}
+    if lhs.changes != rhs.changes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_ZoneRules: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ZoneRules"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}changes\0\u{1}offsets\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedUInt64Field(value: &self.changes) }()
+      case 2: try { try decoder.decodeRepeatedSInt32Field(value: &self.offsets) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.changes.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.changes, fieldNumber: 1)
+    }
+    if !self.offsets.isEmpty {
+      try visitor.visitPackedSInt32Field(value: self.offsets, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ZoneRules, rhs: Reeve_V1_ZoneRules) -> Bool {
+    if lhs.changes != rhs.changes {return false}
+    if lhs.offsets != rhs.offsets {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_JobSchedule: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".JobSchedule"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cron\0\u{3}time_zone\0\u{1}job\0\u{1}overlap\0\u{3}catch_up_micros\0\u{1}restricted\0\u{1}paused\0\u{3}settled_micros\0\u{1}runs\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.cron) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.timeZone) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._job) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.overlap) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.catchUpMicros) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.restricted) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.paused) }()
+      case 8: try { try decoder.decodeSingularInt64Field(value: &self.settledMicros) }()
+      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.runs) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.cron.isEmpty {
+      try visitor.visitSingularStringField(value: self.cron, fieldNumber: 1)
+    }
+    if !self.timeZone.isEmpty {
+      try visitor.visitSingularStringField(value: self.timeZone, fieldNumber: 2)
+    }
+    try { if let v = self._job {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if self.overlap != 0 {
+      try visitor.visitSingularUInt32Field(value: self.overlap, fieldNumber: 4)
+    }
+    if self.catchUpMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.catchUpMicros, fieldNumber: 5)
+    }
+    if self.restricted != false {
+      try visitor.visitSingularBoolField(value: self.restricted, fieldNumber: 6)
+    }
+    if self.paused != false {
+      try visitor.visitSingularBoolField(value: self.paused, fieldNumber: 7)
+    }
+    if self.settledMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.settledMicros, fieldNumber: 8)
+    }
+    if !self.runs.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.runs, fieldNumber: 9)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_JobSchedule, rhs: Reeve_V1_JobSchedule) -> Bool {
+    if lhs.cron != rhs.cron {return false}
+    if lhs.timeZone != rhs.timeZone {return false}
+    if lhs._job != rhs._job {return false}
+    if lhs.overlap != rhs.overlap {return false}
+    if lhs.catchUpMicros != rhs.catchUpMicros {return false}
+    if lhs.restricted != rhs.restricted {return false}
+    if lhs.paused != rhs.paused {return false}
+    if lhs.settledMicros != rhs.settledMicros {return false}
+    if lhs.runs != rhs.runs {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_ScheduleRun: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ScheduleRun"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}first_micros\0\u{3}last_micros\0\u{1}outcome\0\u{1}reason\0\u{1}manual\0\u{1}job\0\u{1}serial\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.firstMicros) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.lastMicros) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.outcome) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.manual) }()
+      case 6: try { try decoder.decodeSingularUInt32Field(value: &self.job) }()
+      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.serial) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.firstMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.firstMicros, fieldNumber: 1)
+    }
+    if self.lastMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.lastMicros, fieldNumber: 2)
+    }
+    if self.outcome != 0 {
+      try visitor.visitSingularUInt32Field(value: self.outcome, fieldNumber: 3)
+    }
+    if !self.reason.isEmpty {
+      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 4)
+    }
+    if self.manual != false {
+      try visitor.visitSingularBoolField(value: self.manual, fieldNumber: 5)
+    }
+    if self.job != 0 {
+      try visitor.visitSingularUInt32Field(value: self.job, fieldNumber: 6)
+    }
+    if self.serial != 0 {
+      try visitor.visitSingularUInt64Field(value: self.serial, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ScheduleRun, rhs: Reeve_V1_ScheduleRun) -> Bool {
+    if lhs.firstMicros != rhs.firstMicros {return false}
+    if lhs.lastMicros != rhs.lastMicros {return false}
+    if lhs.outcome != rhs.outcome {return false}
+    if lhs.reason != rhs.reason {return false}
+    if lhs.manual != rhs.manual {return false}
+    if lhs.job != rhs.job {return false}
+    if lhs.serial != rhs.serial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -139,6 +139,14 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     set {part = .receipts(newValue)}
   }
 
+  package var schedules: Reeve_V1_SnapshotSchedules {
+    get {
+      if case .schedules(let v)? = part {return v}
+      return Reeve_V1_SnapshotSchedules()
+    }
+    set {part = .schedules(newValue)}
+  }
+
   package var unitGrants: Reeve_V1_StartColumns {
     get {
       if case .unitGrants(let v)? = part {return v}
@@ -180,6 +188,7 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     case writes(Reeve_V1_SnapshotWrites)
     case gang(Reeve_V1_SnapshotGang)
     case receipts(Reeve_V1_SnapshotReceipts)
+    case schedules(Reeve_V1_SnapshotSchedules)
     case unitGrants(Reeve_V1_StartColumns)
     case suspensions(Reeve_V1_TaskSuspensions)
     case sharePins(Reeve_V1_SharePins)
@@ -229,6 +238,18 @@ package nonisolated struct Reeve_V1_SnapshotCancellations: Sendable {
   // methods supported on all messages.
 
   package var records: [Reeve_V1_CommandRecord] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_SnapshotSchedules: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var changes: [Reeve_V1_ScheduleChange] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1118,7 +1139,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotPart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0\u{1}gang\0\u{1}receipts\0\u{4}\u{3}unit_grants\0\u{4}\u{2}share_pins\0\u{2}5suspensions\0\u{2}Z\u{1}messages\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0\u{1}gang\0\u{1}receipts\0\u{4}\u{3}unit_grants\0\u{4}\u{2}share_pins\0\u{2}5suspensions\0\u{2}P\u{1}schedules\0\u{2}\u{a}messages\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1321,6 +1342,19 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
           self.part = .suspensions(v)
         }
       }()
+      case 150: try {
+        var v: Reeve_V1_SnapshotSchedules?
+        var hadOneofValue = false
+        if let current = self.part {
+          hadOneofValue = true
+          if case .schedules(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.part = .schedules(v)
+        }
+      }()
       case 160: try {
         var v: Reeve_V1_MessageChange?
         var hadOneofValue = false
@@ -1404,6 +1438,10 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
     case .suspensions?: try {
       guard case .suspensions(let v)? = self.part else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
+    }()
+    case .schedules?: try {
+      guard case .schedules(let v)? = self.part else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 150)
     }()
     case .messages?: try {
       guard case .messages(let v)? = self.part else { preconditionFailure() }
@@ -1490,6 +1528,36 @@ nonisolated extension Reeve_V1_SnapshotCancellations: SwiftProtobuf.Message, Swi
 
   package static func ==(lhs: Reeve_V1_SnapshotCancellations, rhs: Reeve_V1_SnapshotCancellations) -> Bool {
     if lhs.records != rhs.records {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_SnapshotSchedules: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SnapshotSchedules"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}changes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.changes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.changes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.changes, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_SnapshotSchedules, rhs: Reeve_V1_SnapshotSchedules) -> Bool {
+    if lhs.changes != rhs.changes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
