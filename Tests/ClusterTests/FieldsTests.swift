@@ -90,6 +90,7 @@ extension ClusterTests.ParallelTests {
           "resources", "resourcesFree", "cpusUsed", "memoryUsed", "diskAvailable", "load", "cpuPressure",
           "memoryPressure", "ioPressure", "bytesReceived", "bytesSent",
           "dataFiles", "dataBytes", "dataCached", "dataLocal", "dataFetched", "dataServed", "plannedFor",
+          "drainReason", "drainAuthor", "drainTime", "windows",
         ])
         let nodes = try await cluster.reeve("nodes", "--json")
         #expect(try nodes.fieldNames() == [node, node, node])

@@ -26,6 +26,12 @@ def before_call(context, case, kwargs):
     # Schemathesis also reuses names from responses.
     if definition["operationId"] == "RemoveNode" and case.path_parameters.get("node") in ("node-0", "node-1"):
         case.path_parameters["node"] = "missing"
+    # The nodes stay drained, and their task keeps running.
+    if definition["operationId"] in ("DrainNodes", "ResumeNodes") and isinstance(case.body, dict):
+        if case.body.get("all") is True:
+            case.body["all"] = False
+        if isinstance(case.body.get("racks"), list):
+            case.body["racks"] = [rack for rack in case.body["racks"] if not str(rack).startswith("rack-")]
     # The stream of another job might never end.
     is_stream = "text/event-stream" in definition["responses"]["200"]["content"]
     # The other jobs keep their states for later requests.

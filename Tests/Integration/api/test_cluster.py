@@ -30,6 +30,14 @@ WRONG = [
     ("DrainNodes", {}, INVALID, "nodes"),
     ("DrainNodes", {"nodes": ["node-0", "none"]}, NOT_FOUND, "nodes[1]"),
     ("DrainNodes", {"nodes": ["node-0"], "deadline": "-1s"}, INVALID, "deadline"),
+    ("DrainNodes", {"racks": ["none"]}, NOT_FOUND, "racks[0]"),
+    ("DrainNodes", {"all": True, "nodes": ["node-0"]}, INVALID, "all"),
+    ("DrainNodes", {"all": True, "reason": "a\nb"}, INVALID, "reason"),
+    ("DrainNodes", {"all": True, "duration": "60s"}, INVALID, "start_time"),
+    ("DrainNodes", {"all": True, "start_time": "0001-01-01T00:00:00Z", "duration": "60s"}, INVALID, "start_time"),
+    ("DrainNodes", {"all": True, "start_time": "9999-01-01T00:00:00Z", "duration": "60s"}, INVALID, "start_time"),
+    ("DrainNodes", {"all": True, "start_time": "9999-01-01T00:00:00Z", "duration": "-1s"}, INVALID, "duration"),
+    ("ResumeNodes", {"all": True, "cancel_windows": True, "window_time": "2001-01-01T00:00:00Z"}, NOT_FOUND, "window_time"),
     ("ResumeNodes", {"nodes": [""]}, INVALID, "nodes[0]"),
     ("MoveNodes", {"nodes": ["node-0"]}, INVALID, "rack"),
     ("MoveNodes", {"nodes": ["node-0"], "rack": "a", "as_labelled": True}, INVALID, "as_labelled"),
@@ -151,13 +159,13 @@ class ClusterTests(unittest.TestCase):
         wait_for("the start", lambda: api.GetJob(job_id="drained")["state"] == "JOB_STATE_RUNNING")
         wait_for("the usage", lambda: (node := api.GetNode(node="node-0")).get("running_task_count") == node["free"].get("cpus") == 1)
         self.assertEqual(names(api.ListUsers()["users"]), [getpass.getuser()])
-        self.assertEqual(api.DrainNodes(nodes=["node-0"]), {"running_task_count": "1"})
+        self.assertEqual(api.DrainNodes(nodes=["node-0"]), {"running_task_count": "1", "nodes": ["node-0"]})
         self.assertEqual(names(api.ListNodes(states=["NODE_STATE_DRAINING"])["nodes"]), ["node-0"])
         api.DrainNodes(nodes=["node-0"], deadline="0s")
         wait_for("the drained node", lambda: state("node-0") == "DRAINED")
         self.assertIn("drain_deadline_time", api.GetNode(node="node-0"))
         self.assertEqual(names(wait_for("the queue", lambda: api.GetQueue().get("tasks")), "job_id"), ["drained"])
-        self.assertEqual(api.ResumeNodes(nodes=["node-0", "node-1"]), {"resumed_count": 1})
+        self.assertEqual(api.ResumeNodes(nodes=["node-0", "node-1"])["resumed_count"], 1)
         self.assertEqual(state("node-0"), "UP")
 
     def test_a_node_and_its_rack_are_moved_and_the_node_is_removed(self):

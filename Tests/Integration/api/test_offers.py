@@ -71,6 +71,11 @@ def test_a_new_leader_knows_ports_results_and_accepted_nodes(api_cluster, subscr
     (announced,) = session.next("inverse_offers")["offers"]
     reeve("nodes", "resume", offer["node"])
     assert session.next("inverse_offers")["offers"] == [announced | {"rescinded": True}]
+    reeve("nodes", "drain", offer["node"], "--at", "now+1h", "--for", "1h")
+    (announced,) = session.next("inverse_offers")["offers"]
+    assert announced["reason"].endswith("MAINTENANCE") and 3000 < float(announced.pop("time_left")[:-1]) <= 3600
+    reeve("nodes", "resume", "--all", "--cancel-windows")
+    assert session.next("inverse_offers")["offers"] == [announced | {"rescinded": True}]
     reeve("nodes", "drain", offer["node"], "--deadline", "1ms")
     pending = session.update("server", "PENDING")
     assert pending["reason"] == "FAILURE_REASON_PREEMPTED" and offer["node"] in pending["message"]

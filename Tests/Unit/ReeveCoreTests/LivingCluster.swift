@@ -42,7 +42,7 @@ struct LivingCluster {
     static func < (a: End, b: End) -> Bool { (a.time, a.name.attempt) < (b.time, b.name.attempt) }
   }
 
-  private var now: Now {
+  var now: Now {
     Now(boot: Instant(microseconds: time), wall: WallTime(microseconds: 1_700_000_000_000_000 + time))
   }
 

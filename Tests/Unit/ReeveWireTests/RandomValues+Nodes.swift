@@ -76,6 +76,7 @@ extension RandomValues {
     orders.acknowledged = list { $0.attempt() }
     orders.recalled = list { $0.attempt() }
     orders.confirmsDrain = bool()
+    orders.windows = some { $0.list { $0.window().period } }
     orders.recordedPowerCut = WriteEpoch(u32())
     (orders.messages, orders.controls) = (messages(), controls())
     orders.data = nodeDataOrders()

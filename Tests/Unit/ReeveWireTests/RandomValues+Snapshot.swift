@@ -194,6 +194,7 @@ extension RandomValues {
           isReturning: $0.bool(),
           isForgotten: $0.bool(),
           drain: $0.some { $0.drain() },
+          windows: $0.list { $0.window() },
           isKept: $0.bool()
         )
       },

@@ -9,7 +9,21 @@ extension RandomValues {
     return refusal
   }
 
-  mutating func drain() -> Drain { Drain(endsAt: some { WallTime(microseconds: max(1, $0.amount())) }) }
+  mutating func drain() -> Drain {
+    Drain(
+      endsAt: some { WallTime(microseconds: max(1, $0.amount())) },
+      record: window().record,
+      isMaintenance: bool()
+    )
+  }
+
+  mutating func window() -> MaintenanceWindow {
+    let times = [wall(), wall()].sorted()
+    return MaintenanceWindow(
+      period: times[0]..<times[1],
+      record: DrainRecord(reason: word(), author: word(), time: wall())
+    )
+  }
 
   mutating func userRecord() -> UserRecord {
     var record = UserRecord(name: word())
@@ -59,7 +73,7 @@ extension RandomValues {
     case 20: .jobClosed(JobNumber(u32()), reason(), at: wall())
     case 21: .nodeForgotten(node())
     case 27: .nodeDrained(node(), drain())
-    case 28: .nodeResumed(node())
+    case 28: bool() ? .nodeResumed(node()) : .windowsSet(node(), list { $0.window() })
     case 29: .nodeKept(node(), bool())
     case 30: .resumed(list { $0.start() })
     case 22: .frameworkSubscribed(subscribedFramework())

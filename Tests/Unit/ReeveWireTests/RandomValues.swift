@@ -270,7 +270,7 @@ extension RandomValues {
       term: term(),
       generation: generation(),
       nodes: list { $0.rosterNode() },
-      drained: list { $0.node() },
+      services: list { ServiceChange(node: $0.node(), isDrained: $0.bool(), windows: [$0.window().period]) },
       placement: isFull ? .spread : rule(),
       nodeTimeout: TimeSpan(microseconds: max(1, amount())),
       removed: list { $0.node() }

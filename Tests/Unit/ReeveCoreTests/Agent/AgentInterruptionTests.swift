@@ -44,6 +44,25 @@ import Testing
     #expect(story.reported.health?.interruption == .handedOver && story.core.nextDeadline == nil)
   }
 
+  @Test mutating func `a checkpoint and the grace period end before a window, and a check follows it`() {
+    run(checkpoint: rule(warnedBefore: 3))
+    var commands = NodeCommands()
+    commands.windows = [WallTime.ms(50_000)..<WallTime.ms(60_000)]
+    story.at(11_999, .rackOrdered(1, commands), .checked(.probe, problem: nil))
+    #expect(actions == [])
+    story.at(12_000)
+    #expect(actions == [.warn(1, signal: 10)])
+    story.at(15_000)
+    #expect(actions == [.save(1)])
+    story.at(45_000)
+    #expect(actions == [.kill(1, .preempted, grace: .seconds(5))])
+    story.at(50_000, .ended(AttemptID(1).end(on: 7, .preempted)))
+    story.at(60_000)
+    #expect(!story.core.health.isHealthy)
+    story.at(61_000, .checked(.probe, problem: "no mount"))
+    #expect(story.core.health.problem == "no mount")
+  }
+
   @Test mutating func `another task runs on, and gets its warning and its grace period before the deadline`()
   {
     run(warning: TimeWarning(signal: 12, before: .seconds(20)))

@@ -222,6 +222,34 @@ import Testing
     #expect(cluster.master.plannedGangs.isEmpty && cluster.explain(task("g"))?.code == .drained)
   }
 
+  private mutating func planWindow(on nodes: [String], in seconds: Int64) {
+    let start = WallTime(microseconds: cluster.now.wall.microseconds + seconds * 1_000_000)
+    cluster.order(.windows(nodes, .plan(start: start, duration: .seconds(10), reason: "fan")))
+  }
+
+  @Test mutating func `a gang that can't end before a window reserves nothing, and starts after it`() {
+    submit("a", for: 20)
+    planWindow(on: ["n1-1"], in: 30)
+    submit("g", nodes: 4)
+    #expect(cluster.master.plannedGangs.isEmpty)
+    cluster.run(for: .seconds(25))
+    #expect(cluster.explain(task("g"))?.sentence.contains("maintenance window (fan)") == true)
+    cluster.run(for: .seconds(16))
+    #expect(states("g") == [.running] && cluster.master.state.registry.windows.isEmpty)
+  }
+
+  @Test mutating func `a task neither starts nor preempts where a window would stop it`() {
+    allowPreemption()
+    planWindow(on: ["n0-1", "n1-0", "n1-1"], in: 60)
+    submit("first", for: 99, hasLimit: false, priority: 9)
+    submit("endless", for: 99, hasLimit: false, priority: 9)
+    submit("short", count: 3, for: 50)
+    submit("long", for: 99, priority: 5)
+    cluster.run(for: .seconds(5))
+    #expect(states("first", "endless", "long") == [.running, .queued, .queued])
+    #expect(cluster.master.state.active.count == 4 && cluster.master.state.retryStates.isEmpty)
+  }
+
   @Test mutating func `a gang preempts nothing unless all members then fit`() {
     allowPreemption()
     submit("high", priority: 9)

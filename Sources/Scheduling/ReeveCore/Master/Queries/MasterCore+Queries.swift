@@ -284,7 +284,7 @@ extension MasterCore {
     return cluster.nodeViews.map { view in
       var view = view
       if !withImages { view.status.images = nil }
-      view.windows = cluster.state.registry.windows[number] ?? []
+      view.windows = cluster.state.registry.windows[view.status.number] ?? []
       view.plannedFor = allocation.plannedOwner(of: view.status.number)
       return view
     }

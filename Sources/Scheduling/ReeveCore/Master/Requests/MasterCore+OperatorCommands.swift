@@ -83,7 +83,7 @@ extension MasterCore {
       releaseFiles(of: jobs.flatMap(cluster.state.jobs.deletable(with:)), into: &effects)
       return count
     case .forget: return try forgetJobs(selectors, at: now, into: &effects)
-    case .requeue(let alsoEnded): return try requeue(selectors, alsoEnded, at: now, into: &effects)
+    case .requeue(let alsoEnded): return try requeue(selectors, alsoEnded, by: user, at: now, into: &effects)
     case .control(let action): return try control(try runs(selectors), action, at: now.wall, into: &effects)
     case .hold: return hold(try runs(selectors), into: &effects)
     case .release: return release(try runs(selectors), into: &effects)
@@ -111,13 +111,14 @@ extension MasterCore {
   private mutating func requeue(
     _ selectors: [TaskSelector],
     _ alsoEnded: Bool,
+    by user: String,
     at now: Now,
     into effects: inout [MasterEffect]
   ) throws(Refusal) -> Int {
     let selected = runs(try runs(selectors)) { state, _ in state.hasAttempt || alsoEnded && state.isTerminal }
     let tasks = try cluster.tasksToRequeue(among: selected)
     let retry = OperatorCommand.retry(alsoCancelled: true, alsoCompleted: true)
-    let endedCount = alsoEnded ? try apply(retry, selectors, at: now, into: &effects) : 0
+    let endedCount = alsoEnded ? try apply(retry, selectors, by: user, at: now, into: &effects) : 0
     // The first member of a gang may need the others to write its checkpoint.
     _ = try control(selected, .setSuspended(false), at: now.wall, into: &effects)
     orderEnd(of: tasks, .requeued, into: &effects)

@@ -1,0 +1,56 @@
+"""A maintenance window on real processes. No master runs at its start."""
+import getpass
+import json
+import signal
+import time
+from datetime import UTC, datetime
+
+import pytest
+from support import processes, send_signal, wait_for
+
+pytestmark = pytest.mark.api
+UP_OPTIONS = ["--masters", "2", "--nodes", "2", "--snapshot-every", "1KiB"]
+# It ignores SIGTERM, and notes until when it lives.
+STUBBORN = "test -e $0.beats && exit; trap 'date +%s.%N > $0.term' TERM; while :; do date +%s.%N >> $0.beats; sleep 0.1; done"
+
+
+def test_nodes_empty_themselves_without_a_leader_and_return(api_cluster):
+    reeve, home = api_cluster.reeve, api_cluster.directory
+
+    def nodes():
+        return [json.loads(line) for line in reeve("nodes", "--json").splitlines()]
+
+    def plan(start, length):
+        text = datetime.fromtimestamp(start, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+        reeve("nodes", "drain", "--all", "--at", text, "--for", length, "--reason", "new kernel")
+
+    plan(time.time() + 3600, "1h")
+    reeve("submit", "--id", "long", "--time", "2h", "--", "true")
+    reeve("run", "--time", "30m", "--", "true")
+    assert "maintenance window (new kernel)" in reeve("explain", "long") and "new kernel" in reeve("nodes")
+    names = ["running", "suspended"]
+    for name in names:
+        reeve("submit", "--id", name, "--grace", "2s", "--", "sh", "-c", STUBBORN, home / name)
+        wait_for("the start", lambda: (home / f"{name}.beats").exists() and " running " in reeve("ps", name))
+    reeve("suspend", "suspended")
+    reeve("nodes", "drain", "node-1", "--reason", "bad fan")
+
+    start = int(time.time()) + 9
+    plan(start, "3s")
+    reeve("run", "--grace", "0s", "--", "true")  # The rack has passed the window on.
+    masters = [process.pid for process in processes(str(home)) if "master" in process.words]
+    assert len(masters) == 2
+    for pid in masters:
+        send_signal(pid, signal.SIGSTOP)
+    wait_for("the end of the window", lambda: time.time() > start + 3)
+    for pid in masters:
+        send_signal(pid, signal.SIGCONT)
+    for name in names:
+        assert start - 2 <= float((home / f"{name}.term").read_text())
+        assert float((home / f"{name}.beats").read_text().split()[-1]) < start + 2
+    reeve("wait", *names)
+
+    wait_for("the nodes", lambda: [(node["state"], len(node["windows"])) for node in nodes()] == [("up", 1), ("drained", 1)])
+    assert (nodes()[1]["drainReason"], nodes()[1]["drainAuthor"]) == ("bad fan", getpass.getuser())
+    reeve("nodes", "resume", "--all", "--cancel-windows")
+    reeve("wait", "long")
