@@ -46,6 +46,7 @@ import Testing
     let others: Set = [
       "--name", "--id", "--label", "--role", "--comment", "--hold", "--allow-pending", "--connect-timeout",
       "--cluster",
+      "--notify", "--notify-channel", "--notify-to",
       // These also apply to job files, or are for `run` only.
       "--env-all", "--sandbox", "--keep", "--no-stdin", "--upload", "--pty",
       "--env", "--secret", "--priority", "--begin", "--after",

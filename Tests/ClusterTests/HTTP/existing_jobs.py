@@ -32,6 +32,9 @@ def before_call(context, case, kwargs):
             case.body["all"] = False
         if isinstance(case.body.get("racks"), list):
             case.body["racks"] = [rack for rack in case.body["racks"] if not str(rack).startswith("rack-")]
+    # A valid channel could send mail to a random domain.
+    if definition["operationId"] == "SetChannel":
+        case.path_parameters["name"] = "-invalid"
     # The stream of another job might never end.
     is_stream = "text/event-stream" in definition["responses"]["200"]["content"]
     # The other jobs keep their states for later requests.

@@ -133,6 +133,16 @@ def test_a_pool_shows_the_error_of_its_provider(browser, api_cluster):
     browser.check("pools")
 
 
+def test_a_failed_delivery_shows_with_its_channel_and_its_job(browser, api_cluster):
+    api_cluster.reeve("channels", "set", "chat", "--webhook", "http://127.0.0.1:1")
+    api_cluster.reeve("submit", "--id", "noted", "--hold", "--notify", "ended", "--", "true")
+    api_cluster.reeve("cancel", "noted")
+    for path, name in ("/messages", "messages"), ("/jobs/noted", "undelivered"):
+        browser.open(path)
+        browser.see("the connection to the webhook failed")
+        browser.check(name)
+
+
 @pytest.mark.long
 def test_a_viewer_sees_the_policy_and_the_nodes_without_actions(browser):
     browser.log_out()

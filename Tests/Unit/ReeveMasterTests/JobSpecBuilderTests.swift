@@ -49,6 +49,7 @@ import Testing
   /// The fields that job files lack.
   private static let scriptMessage = """
     {"name": "train", "comment": "note", "submitDirectory": "/work", "scriptPath": "/work/a.sh", "singleton": true,
+     "notify": {"events": ["MESSAGE_EVENT_FAILED"], "channel": "mail", "recipients": ["a"], "lenient": true},
      "tasks": [{"command": ["a"], "dependencies": [{"jobId": "7", "alternative": true, "lenient": true}]}]}
     """
 
@@ -105,7 +106,10 @@ import Testing
 
   @Test func `the fields that job files lack reach the job and its description`() throws {
     let job = try build(Self.scriptMessage)
-    #expect(job.notes == JobNotes(comment: "note", submitDirectory: "/work", scriptPath: "/work/a.sh"))
+    var notes = JobNotes(comment: "note", submitDirectory: "/work", scriptPath: "/work/a.sh")
+    notes.notify = NotifyRule(channel: "mail", recipients: ["a"])
+    (notes.notify.events, notes.notify.isLenient) = ([.failed], true)
+    #expect(job.notes == notes)
     let kind = try #require(job.externalDependencies.first).kind
     #expect(job.isSingleton && kind.isAlternative && kind.isLenient)
     let described = try Reeve_Api_V1_GetJobSpecResponse([job], forOwner: true).spec

@@ -4,8 +4,25 @@ extension RandomValues {
   static let snapshotPartKinds = [
     "head", "jobs", "active", "setbacks", "awaited", "unacknowledged", "outputs", "cancellations", "pools",
     "receipts", "unitGrants", "suspensions",
-    "writes", "gang", "sharePins",
+    "writes", "gang", "sharePins", "messages",
   ]
+
+  mutating func messageChange() -> MessageChange {
+    let (event, sources) = (one(of: MessageEvent.allCases), list { $0.u32() })
+    var channel = MessageChannel(name: word())
+    (channel.ciphertext, channel.domains, channel.sender) = (bytes(), [word()], word())
+    (channel.subscriptions, channel.recipients) = ([event], [word()])
+    (channel.rateLimit, channel.pageURL) = (count(1...99), word())
+    var message = OutboundMessage(event, subject: word(), text: word())
+    (message.id, message.channel, message.recipients) = (wall().microseconds, word(), [word()])
+    (message.user, message.job, message.problem) = (word(), bits(40), word())
+    (message.state, message.tries) = (.failed, count(1...8))
+    let changes: [MessageChange] = [
+      .channelSet(channel), .channelRemoved(word()), .recorded([message]), .startsAwaited(sources),
+      .announced(event, sources: sources, [message]), .occurred(event, sources: sources),
+    ]
+    return one(of: changes)
+  }
 
   mutating func snapshotPart(_ kind: String) -> SnapshotPart {
     switch kind {
@@ -19,6 +36,7 @@ extension RandomValues {
     case "sharePins": .sharePins(sharePins())
     case "gang": .gang(task(), gangRecord())
     case "pools": .pools(poolSnapshot())
+    case "messages": .messages(messageChange())
     case "writes":
       .writes(
         list { random in

@@ -38,7 +38,7 @@ extension RandomValues {
     return record
   }
 
-  static let factKinds = 0..<58
+  static let factKinds = 0..<59
   mutating func fact(_ kind: Int) -> JournalEntry {
     switch kind {
     case 0: .termBegan(term())
@@ -101,6 +101,7 @@ extension RandomValues {
     case 57: .suspensionsSet(suspensions())
     case 56: .sharesPinned(sharePins())
     case 55: .receiptIssued(receipt(), changes: Int(u32()))
+    case 58: .messagesChanged(messageChange())
     default: .roleForgotten(word())
     }
   }

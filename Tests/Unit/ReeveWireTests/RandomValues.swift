@@ -189,6 +189,10 @@ extension RandomValues {
     spec.isOpen = bool()
     spec.isSingleton = spec.isHeld
     spec.notes = JobNotes(comment: spec.role, submitDirectory: spec.name, scriptPath: spec.user)
+    if spec.isOpen {
+      spec.notes.notify = NotifyRule(channel: spec.role, recipients: [spec.user])
+      (spec.notes.notify.events, spec.notes.notify.isLenient) = ([.ended], spec.isHeld)
+    }
     spec.addition = word()
     spec.key = word()
     guard spec.entryCount > 0 else { return }

@@ -171,7 +171,7 @@ import Testing
   @Test(
     arguments: [
       ("-q high", "", "-q is ignored: Reeve has no such feature"),
-      ("--mail-type=END", "", "--mail-type is ignored: Reeve sends no mail"),
+      ("--overcommit", "", "--overcommit is ignored: each process gets its CPUs"),
     ] as [(String, String, String)]
   )
   func `harmless options are ignored with a notice`(options: String, _: String, notice: String) throws {
