@@ -56,6 +56,7 @@ need_build_tools() {
   [ -e /usr/include/pmix.h ] || need "/usr/lib/$(uname -m)-linux-gnu/pmix2/include/pmix.h" libpmix-dev
   # Agents pack checkpoints with it.
   need zstd zstd
+  need /usr/share/zoneinfo/Europe/Berlin tzdata
 }
 
 need_libreeve() {

@@ -8,36 +8,14 @@ import ReeveProcess
 struct WallClocks {
   private let directory: String
 
-  private static let source = """
-    #include <fcntl.h>
-    #include <stdlib.h>
-    #include <sys/mman.h>
-    #include <sys/syscall.h>
-    #include <time.h>
-    #include <unistd.h>
-
-    static volatile long *offset;
-
-    __attribute__((constructor)) static void map_offset(void) {
-      int file = open(getenv("CLOCK_OFFSET_FILE"), O_RDONLY);
-      offset = mmap(NULL, sizeof *offset, PROT_READ, MAP_SHARED, file, 0);
-      if (offset == MAP_FAILED) abort();
-      close(file);
-    }
-
-    int clock_gettime(clockid_t clock, struct timespec *time) {
-      int result = syscall(SYS_clock_gettime, clock, time);
-      if (result == 0 && clock == CLOCK_REALTIME && offset != NULL) time->tv_sec += *offset;
-      return result;
-    }
-    """
+  private static let source = URL(filePath: #filePath).deletingLastPathComponent()
+    .appending(path: "../../Integration/clock_offset.c").path
 
   /// Compiles the library.
   init(in directory: String) throws {
     self.directory = directory
-    try Self.source.write(toFile: "\(directory)/clock.c", atomically: false, encoding: .utf8)
     let compiler = try ProcessSpawn.start([
-      "/usr/bin/cc", "-shared", "-fPIC", "-o", "\(directory)/clock.so", "\(directory)/clock.c",
+      "/usr/bin/cc", "-shared", "-fPIC", "-o", "\(directory)/clock.so", Self.source,
     ])
     var status: Int32 = 0
     guard waitpid(compiler, &status, 0) == compiler, status == 0 else {

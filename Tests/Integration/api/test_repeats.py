@@ -15,7 +15,7 @@ READS = ("Get", "BatchGet", "List", "Watch", "Explain", "Stream", "Read", "Locat
 # The manual says how to repeat these.
 WITHOUT_HEADER = {"RunJobs", "OpenSession", "WriteUpload", "WriteStdin", "CreateLoginLink", "Exec"}
 # These answers show the current state of a resource.
-CURRENT = {"Job", "AddTasksResponse", "Policy", "Role", "User", "SetPoolsResponse", "PoolLimit"}
+CURRENT = {"Job", "Schedule", "AddTasksResponse", "Policy", "Role", "User", "SetPoolsResponse", "PoolLimit"}
 MIB = 1 << 20
 TASK = {"task_id": "t", "command": ["sleep", "600"], "memory_bytes": 100 * MIB, "time_limit": "1000s"}
 HELD = {"tasks": [TASK], "hold": True}
@@ -43,6 +43,7 @@ def commands(api):
     address = wait_for("the new rack", lambda: api.ListRacks()["racks"][0].get("address"))
     job, tasks = {"job_id": "waits"}, {"selectors": [{"job_id": "waits"}]}
     retry = {"include_cancelled": True, "change": MORE}
+    schedule = {"cron": "@yearly", "job": {"spec": HELD}}
     pool = {"name": "p", "provider": "/bin/true", "resources": {"cpus": 1, "memory_bytes": MIB}}
     return {
         "HoldJob": job,
@@ -64,6 +65,9 @@ def commands(api):
         "BatchCloseJobs": {"job_ids": ["open"]},
         "DeleteJob": {"job_id": "a", "forget": True},
         "BatchDeleteJobs": {"job_ids": ["b"], "forget": True},
+        "SetSchedule": {"name": "s"} | schedule,
+        **{f"{verb}Schedule": {"name": "s"} for verb in ["Pause", "Resume", "Run"]},
+        "DeleteSchedule": {"name": api.SetSchedule(name="old", **schedule)["name"]},
         "SetSecret": {"name": "KEY", "value": "x"},
         "DeleteSecret": {"name": "KEY"},
         "SetChannel": {"name": "chat", "webhook_url": "http://127.0.0.1:1"},

@@ -125,6 +125,16 @@ def test_selected_nodes_are_drained(browser):
     browser.check("node")
 
 
+def test_a_schedule_is_run_paused_and_removed(browser, api_cluster):
+    api_cluster.reeve("schedules", "set", "yearly", "--cron", "@yearly", "--", "true")
+    browser.open("/schedules")
+    browser.click("main a", "yearly")
+    for verb, result in ("Run", "by hand"), ("Pause", "Next run: paused"), ("Remove", "reeve schedules set"):
+        browser.confirm(f"{verb} schedule")
+        browser.see(result)
+        browser.check(f"schedule-{verb.lower()}")
+
+
 def test_a_pool_shows_the_error_of_its_provider(browser, api_cluster):
     api_cluster.reeve("pools", "set", "spot", "--provider", "/bin/false", "--cpus", "1", "--memory", "1GiB", "--price", "1")
     browser.open("/pools")

@@ -3,7 +3,7 @@ import ReeveModel
 extension RandomValues {
   static let snapshotPartKinds = [
     "head", "jobs", "active", "setbacks", "awaited", "unacknowledged", "outputs", "cancellations", "pools",
-    "receipts", "unitGrants", "suspensions",
+    "receipts", "unitGrants", "suspensions", "schedules",
     "writes", "gang", "sharePins", "messages",
   ]
 
@@ -34,6 +34,7 @@ extension RandomValues {
     case "receipts": .receipts(list { $0.receipt() })
     case "cancellations": .cancellations(list { $0.commandRecord() })
     case "sharePins": .sharePins(sharePins())
+    case "schedules": .schedules(list { $0.scheduleChange() })
     case "gang": .gang(task(), gangRecord())
     case "pools": .pools(poolSnapshot())
     case "messages": .messages(messageChange())

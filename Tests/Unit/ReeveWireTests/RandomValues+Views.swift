@@ -38,7 +38,7 @@ extension RandomValues {
     return record
   }
 
-  static let factKinds = 0..<59
+  static let factKinds = 0..<60
   mutating func fact(_ kind: Int) -> JournalEntry {
     switch kind {
     case 0: .termBegan(term())
@@ -93,6 +93,7 @@ extension RandomValues {
         ? .filesRecorded(task(), list { $0.writtenFile() }) : .filesDeleted(JobNumber(UInt32(count(1...9))))
     case 48: .jobsArchived(list { JobNumber($0.u32()) })
     case 49: .jobUnarchived(archivedJob())
+    case 59: .scheduleChanged(scheduleChange())
     case 50: .jobsForgotten(list { JobNumber($0.u32()) })
     case 51: .limitChanged(.user(userRecord()))
     case 52: .gangAssigned(task(), first: AttemptID(bits(60)), nodes: list(2...5) { $0.node() })

@@ -123,13 +123,8 @@ class Client:
         `JobSettings` describes the other settings, which take precedence over the file.
         Raises `OSError` if a file can't be read.
         """
-        text = Path(path).read_bytes().decode()
         settings = {"env": env, "secrets": secrets, "priority": priority, "begin_time": begin_time}
-        options = spec.encode_file_options(params or {}, after, settings)
-        uploads = [] if upload is None else send_directory(self._connection, upload, text.encode())
-        request = submission.create_job_from_file(text, id, uploads)
-        request.file_options.CopyFrom(options)
-        request.file_options.role = role or ""
+        request = self._file_request(path, id, role, upload, spec.encode_file_options(params or {}, after, settings))
         request.submitter.local_files.CopyFrom(local_files.of_job_file(request))
         request.MergeFrom(jobs_pb.CreateJobRequest(resume=submission.encode_resume(resume)))
         return decode_job(self._connection.call("JobService/CreateJob", request, job_pb2.Job))
@@ -509,6 +504,7 @@ class Client:
         request = channel_pb2.ListMessagesRequest(**fields)
         response = self._connection.call("JobService/ListMessages", request, channel_pb2.ListMessagesResponse)
         return [decode_message(row) for row in response.messages]
+
     # Schedules.
 
     def set_schedule(
@@ -523,9 +519,21 @@ class Client:
             raise ReeveError("too-large", f"the schedule has {len(tasks)} tasks", "work", "use arrays, or a job file")
         return self._schedule("Set", encode_schedule(name, cron, job))
 
-    def set_schedule_file(self, name: str, cron: Cron | str, path: FilePath, **options: Any) -> Schedule:
+    def set_schedule_file(
+        self,
+        name: str,
+        cron: Cron | str,
+        path: FilePath,
+        *,
+        role: str | None = None,
+        upload: FilePath | None = None,
+        params: Mapping[str, object] | None = None,
+        env: Mapping[str, object] | None = None,
+        secrets: Sequence[str] | None = None,
+    ) -> Schedule:
         """Like `set_schedule` for a job file, with the options of `submit_file`. The file is read only now."""
-        job = submission.create_job_from_file(self._connection, path, **options)
+        options = spec.encode_file_options(params or {}, (), {"env": env, "secrets": secrets})
+        job = self._file_request(path, "", role, upload, options)
         return self._schedule("Set", encode_schedule(name, cron, job))
 
     def schedules(self) -> list[Schedule]:
@@ -557,6 +565,16 @@ class Client:
 
     def _schedule(self, verb: str, request: Any) -> Schedule:
         return decode_schedule(self._connection.call(f"JobService/{verb}Schedule", request, jobs_pb.Schedule))
+
+    def _file_request(
+        self, path: FilePath, id: str, role: str | None, upload: FilePath | None, options: jobs_pb.JobFileOptions
+    ) -> jobs_pb.CreateJobRequest:
+        text = Path(path).read_bytes().decode()
+        uploads = [] if upload is None else send_directory(self._connection, upload, text.encode())
+        request = submission.create_job_from_file(text, id, uploads)
+        request.file_options.CopyFrom(options)
+        request.file_options.role = role or ""
+        return request
 
     def _change(self, method: str, request: Any, targets: Iterable[Target]) -> int:
         request.selectors.extend(

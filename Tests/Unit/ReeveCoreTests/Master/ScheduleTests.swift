@@ -1,0 +1,47 @@
+import ReeveCore
+import ReeveModel
+import ReeveTestSupport
+import Testing
+
+@Suite("Master: schedules") struct ScheduleTests {
+  private var master = MasterStory()
+
+  private mutating func set(_ name: String, of user: String, inputs: [String] = []) throws {
+    var job = JobSpec.of(1, id: "")
+    (job.user, job.templates[0].inputs) = (user, inputs)
+    master.order(
+      .schedule(.set(JobSchedule(name: name, cron: try CronLine("* * * * *"), zone: "UTC", job: job), .utc))
+    )
+  }
+
+  @Test mutating func `runs start on time in bounded turns, and users take turns`() throws {
+    for i in 0..<300 { try set("s\(i)", of: "ada") }
+    try set("s", of: "zoe")
+    // The story begins 20 seconds after a full minute.
+    master.time = 39_900
+    master.turn()
+    #expect(master.newEntries.isEmpty && master.core.nextDeadline == Instant(microseconds: 40_000_000))
+    master.time = 40_000
+    master.turn()
+    let users = master.core.state.jobs.jobs.map { $0.spec.user }
+    #expect(users.count < 200 && users.starts(with: ["ada", "zoe"]))
+    #expect(master.core.nextDeadline == Instant(microseconds: 40_000_001))
+    for _ in 0..<3 { master.turn() }
+    #expect(master.core.state.jobs.jobs.count == 301)
+  }
+
+  @Test mutating func `a new leader keeps the uploads of a schedule until it is removed`() throws {
+    let upload = DataName(upload: try #require(DataChecksum(hexadecimal: String(repeating: "a", count: 64))))
+    try set("s", of: "ada", inputs: [upload.description])
+    var (restoration, counts) = (Restoration(), [Int]())
+    try master.core.state.forEachPart(at: .none) { try restoration.restore($0) }
+    #expect(try restoration.finish().state == master.core.state)
+    master = MasterStory(after: master.entries)
+    for _ in 0..<2 {
+      master.turn(.asked(master.request(), .fileNeeds([JobID(upload.set)], withInputs: true)))
+      for case .answered(_, .fileNeeds(let needs)) in master.sent { counts.append(needs.inputs.count) }
+      master.order(.schedule(.remove(JobSchedule.Key(user: "ada", name: "s"))))
+    }
+    #expect(counts == [1, 0])
+  }
+}

@@ -1,0 +1,21 @@
+import ReeveModel
+
+extension RandomValues {
+  mutating func scheduleChange() -> ScheduleChange {
+    let key = JobSchedule.Key(user: word(), name: word())
+    var run = ScheduleRun(.missed, WallTime.none...wall(), reason: word())
+    (run.isManual, run.job, run.serial) = (bool(), JobNumber(u32()), bits(40))
+    var rules = ZoneRules(name: word(), offset: Int64(i32()))
+    rules.change(to: Int64(i32()), at: Int64(u32()))
+    guard bool(), let cron = try? CronLine("*/5 1-3 * jan mon") else {
+      let changes: [ScheduleChange] = [
+        .zoneSet(rules), .paused(key, bool()), .removed(key), .ran(key, run, changes: Int(u32())),
+      ]
+      return one(of: changes)
+    }
+    var schedule = JobSchedule(name: word(), cron: cron, zone: word(), job: jobSpec(tasks: 1...2))
+    (schedule.overlap, schedule.catchUp, schedule.runs) = (.queue, .seconds(9), [run])
+    (schedule.isPaused, schedule.isRestricted, schedule.settledUntil) = (bool(), bool(), wall())
+    return .set(schedule)
+  }
+}
