@@ -95,7 +95,7 @@ def python_fields():
     after = After("job/task", each=True, alternative=True, lenient=True)
     tasks = [
         TaskSpec("program", ["true"], array=1, values=["a"], max_parallel=1, after=after, **settings),
-        TaskSpec("script", "true", array="1-2"),
+        TaskSpec("script", "true", array="1-2", grid={"a": [1, 2]}),
     ]
     with mock.patch.object(submission, "send_directory", return_value=["archive"]):
         defaults, messages = submission.prepare_tasks(None, tasks, {"upload": "."})

@@ -122,6 +122,23 @@ def test_legend_filters_tasks_that_sort_and_select(browser):
     browser.check("job-tasks")
 
 
+def test_results_are_sorted_and_plotted(browser):
+    command = "[ %{index} != 0 ] && reeve task output score=$((%{index} * 5 % 13)) 'note=<b>'"
+    submit("tune", {"id": "train", "grid": {"lr": [0.1, 0.01, 0.001], "depth": [4, 8]}, "command": command})
+    wait_for_end("tune")
+    browser.run(RECORD_TEXTS)
+    browser.open("/jobs/tune/results")
+    see_all(browser, ".results th", "Task", "State", "Time", "lr", "depth", "note", "score")
+    browser.see("<b>", ".results td")
+    for scores in "2 5 7 10 12 –", "12 10 7 5 2 –":
+        browser.click(".results .sort", "score")
+        see_all(browser, ".results td:last-child", *scores.split())
+    browser.wait("the scale is logarithmic", "Math.abs(drawn[0.1].x + drawn[0.001].x - 2 * drawn[0.01].x) < 1")
+    browser.check("job-results")
+    choose(browser, "Parameter", "depth")
+    browser.wait("the plot shows the depths", "drawn[4].x < drawn[8].x")
+
+
 def test_efficiency_compares_usage_with_requests(browser):
     browser.open("/jobs/flow/efficiency")
     see_all(browser, ".efficiency tbody th", "fetch", "align", "count")

@@ -40,7 +40,8 @@ import Testing
        "array": {"indices": "1-5:2", "values": ["x", "y", "z"], "maxParallel": 2},
        "dependencies": [{"taskId": "1", "condition": "DEPENDENCY_CONDITION_ENDED", "each": true},
                         {"jobId": "earlier", "taskId": "t", "condition": "DEPENDENCY_CONDITION_FAILED"}]},
-      {"shellCommand": "ls | wc", "array": {"count": 3}, "nodes": 4, "sameRack": true, "perNode": 2},
+      {"shellCommand": "ls | wc", "array": {"count": 3, "grid": [{"name": "n", "values": ["1", "2", "3"]}]},
+       "nodes": 4, "sameRack": true, "perNode": 2},
       {"command": ["join"], "dependencies": [{"taskId": "tile.3"}, {"taskId": "1"}]}]}
     """
 
@@ -71,7 +72,8 @@ import Testing
        "prefer": ["node=n"],
        "placement": "spread", "exclusive": true, "apart": "web", "apartBy": "rack",
        "image": "python:3.13", "driver": "podman", "mounts": ["/data:/mnt:ro"], "network": "none", "pull": "never"},
-      {"command": "ls | wc", "array": "0-2", "sandbox": true, "nodes": 4, "sameRack": true, "perNode": 2},
+      {"command": "ls | wc", "array": "0-2", "grid": {"n": [1, 2, 3]}, "sandbox": true,
+       "nodes": 4, "sameRack": true, "perNode": 2},
       {"command": ["join"], "after": ["tile.3", "1"]}]}
     """
 

@@ -205,6 +205,10 @@ extension RandomValues {
       }
       let values = PackedStrings(list { $0.word() })
       spec.arrays.append(TaskArray(entry: UInt32(entry), runs: runs, parallel: u32(), values: values))
+      if isFull || count(0...1) == 0 {
+        let axes = [Grid.Axis("lr", PackedStrings(["0.1", "\(u32())"]))]
+        spec.arrays[spec.arrays.count - 1].grid = try? Grid(axes, field: "")
+      }
     }
     spec.externalDependencies = list(0...2) { random in
       let condition = random.isFull ? .ended : random.one(of: DependencyKind.Condition.allCases)

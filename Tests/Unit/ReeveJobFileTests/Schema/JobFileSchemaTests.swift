@@ -90,7 +90,7 @@ import Testing
     "[\"gpu=a,b\"]", "[\"zone!=c\"]",
     "\"0-9\"", "\"1-100:7%5\"", "\"USR1@1s\"", "{\"limit\": 2, \"delay\": 1}", "[{\"job\": \"j\"}]",
     "{\"A\": 1}", "{\"A\": \"x\"}", "{\"A\": null}", "{\"A\": []}", "{\"\": \"x\"}",
-    "{\"request\": \"64MiB\", \"max\": \"1GiB\"}",
+    "{\"request\": \"64MiB\", \"max\": \"1GiB\"}", "{\"A\": [1, \"x\"]}",
   ]
 
   /// A file whose second task has this value.
