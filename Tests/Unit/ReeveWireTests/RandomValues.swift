@@ -358,7 +358,10 @@ extension RandomValues {
         reclaimLimits: random.list {
           ReservationRequest.ReclaimLimit(role: RoleNumber($0.u32()), limit: $0.resources())
         },
-        preemption: random.some { ReservationRequest.Preemption(role: RoleNumber($0.u32()), below: $0.i32()) }
+        preemption: random.some {
+          ReservationRequest.Preemption(role: RoleNumber($0.u32()), below: $0.i32())
+        },
+        stoppingMembers: random.list { $0.attempt() }
       )
     }
     orders.reservationClaims = list { ReservationClaim(attempt: $0.attempt(), reservation: $0.hold()) }

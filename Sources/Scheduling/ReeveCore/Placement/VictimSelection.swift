@@ -159,6 +159,17 @@ extension [PreemptionSite] {
     }
     return best
   }
+
+  /// The node with the cheapest preemption. An avoided node must offer a lower priority, not only less work.
+  func cheapest(for needs: TaskNeeds, within limits: VictimSelection.Limits, avoiding avoided: [Int])
+    -> (node: Int, victims: VictimSelection)?
+  {
+    let groups = [filter { !avoided.contains($0.node) }, filter { avoided.contains($0.node) }]
+    let choices: [(node: Int, victims: VictimSelection)] = groups.compactMap { sites in
+      sites.cheapest(for: needs, within: limits).map { (sites[$0.site].node, $0.victims) }
+    }
+    return choices.min { $0.victims.cost.priority < $1.victims.cost.priority }
+  }
 }
 
 extension VictimSelection.Preemptible {
@@ -177,5 +188,13 @@ extension NodeCapacity {
     let shares = needs.resources.shares(of: total)
     let share = needs.isExclusive ? 1 : max(gpuShare, shares.memory, shares.disk)
     return max(Double(needs.resources.cpuMillis), share * Double(total.cpuMillis))
+  }
+}
+
+extension TaskStart {
+  /// The time of a start that wasn't reported at once. It relies on the node's wall clock.
+  func estimatedInstant(at now: Now) -> Instant {
+    let age = max(0, now.wall.microseconds.saturatingSubtract(started.microseconds))
+    return now.boot - min(.microseconds(age), Limits.timeLimit)
   }
 }

@@ -104,6 +104,7 @@ extension RackCore {
     start.placement = attempts.placementReason(of: index, started: start.started, at: now)
     master.started(start)
     attempts.recordUnits(of: start)
+    attempts.recordStart(index, at: now.boot)
     attempts.run(index, on: node, since: start.started, holding: attempts[index].resources)
   }
 
@@ -208,7 +209,7 @@ extension RackCore {
       )
     }
     guard let index = attempts.index(of: reportedAttempt.start.attempt) else {
-      attempts.adopt(reportedAttempt, on: node)
+      attempts.adopt(reportedAttempt, on: node, at: now)
       return master.started(reportedAttempt.start)
     }
     let row = attempts[index]
@@ -222,6 +223,7 @@ extension RackCore {
       start.placement = attempts.placementReason(of: index, started: start.started, at: now)
       master.started(start)
       attempts.recordUnits(of: start)
+      attempts.recordStart(index, at: start.estimatedInstant(at: now))
     }
     releasePayload(index)
     attempts.run(index, on: node, since: reportedAttempt.start.started, holding: reportedAttempt.resources)

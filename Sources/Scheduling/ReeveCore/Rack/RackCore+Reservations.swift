@@ -71,9 +71,10 @@ extension RackCore {
     guard !reservations.isEmpty, nodes.needsReservationCheck || reservations.hasGrown else { return }
     let mayPreempt = reservations.rows.contains { !$0.isGranted && $0.mayPreempt }
     let attemptsByNode = mayPreempt ? attempts.occupying(onEachOf: nodes.rooms.count) : []
+    let stopping = reservations.stoppingMembers
     var failed: [ReservationID] = []
     for i in reservations.rows.indices
-    where !reservations.rows[i].isGranted && !settle(i, attemptsByNode, at: now) {
+    where !reservations.rows[i].isGranted && !settle(i, attemptsByNode, stopping, at: now) {
       failed.append(reservations.rows[i].id)
     }
     for id in failed { withdraw(id) }
@@ -82,13 +83,20 @@ extension RackCore {
 
   /// Grants a reservation, or preempts attempts for it.
   /// - Returns: `false` if it doesn't fit now and can't free enough resources.
-  private mutating func settle(_ reservationIndex: Int, _ attemptsByNode: [[Int]], at now: Now) -> Bool {
+  private mutating func settle(
+    _ reservationIndex: Int,
+    _ attemptsByNode: [[Int]],
+    _ stopping: Set<AttemptID>,
+    at now: Now
+  ) -> Bool {
     let row = reservations.rows[reservationIndex]
     if row.node == nil, let node = nodes.bestNode(for: row.shape) {
       grant(reservationIndex, on: node)
       return true
     }
-    guard row.mayPreempt, preemptAttempts(for: reservationIndex, among: attemptsByNode, at: now) else {
+    guard row.mayPreempt,
+      preemptAttempts(for: reservationIndex, among: attemptsByNode, besides: stopping, at: now)
+    else {
       return false
     }
     if let node = reservations.rows[reservationIndex].node, nodes.takesLaunches(node),

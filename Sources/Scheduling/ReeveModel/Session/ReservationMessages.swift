@@ -12,6 +12,8 @@ package struct ReservationRequest: Hashable, Sendable {
   package var reclaimLimits: [ReclaimLimit]
   /// Additional preemption by priority. `nil`: none.
   package var preemption: Preemption?
+  /// The members on the rack whose gangs are being stopped. Their kill commands follow the first member's end.
+  package var stoppingMembers: [AttemptID]
 
   /// The most that may be reclaimed from a role on this rack.
   ///
@@ -45,13 +47,15 @@ package struct ReservationRequest: Hashable, Sendable {
     shape: ShapeNumber,
     suggestedNode: NodeNumber? = nil,
     reclaimLimits: [ReclaimLimit] = [],
-    preemption: Preemption? = nil
+    preemption: Preemption? = nil,
+    stoppingMembers: [AttemptID] = []
   ) {
     self.id = id
     self.shape = shape
     self.suggestedNode = suggestedNode
     self.reclaimLimits = reclaimLimits
     self.preemption = preemption
+    self.stoppingMembers = stoppingMembers
   }
 }
 

@@ -12,6 +12,7 @@ extension Reeve_V1_HoldRoom {
       wire.most = Reeve_V1_Resources(take.limit)
       return wire
     }
+    stoppingMembers = request.stoppingMembers.map(\.rawValue)
     guard let requestedPreemption = request.preemption else { return }
     preemption.role = requestedPreemption.role.rawValue
     preemption.below = requestedPreemption.below
@@ -31,7 +32,8 @@ extension ReservationRequest {
         )
       },
       preemption: wire.hasPreemption
-        ? Preemption(role: RoleNumber(wire.preemption.role), below: wire.preemption.below) : nil
+        ? Preemption(role: RoleNumber(wire.preemption.role), below: wire.preemption.below) : nil,
+      stoppingMembers: wire.stoppingMembers.map { AttemptID($0) }
     )
   }
 }

@@ -943,6 +943,9 @@ package nonisolated struct Reeve_V1_HoldRoom: Sendable {
   /// Clears the value of `preemption`. Subsequent reads from it will return its default value.
   package mutating func clearPreemption() {self._preemption = nil}
 
+  /// attempts on the rack whose gangs are being stopped
+  package var stoppingMembers: [UInt64] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2583,7 +2586,7 @@ nonisolated extension Reeve_V1_ServiceChange: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_V1_HoldRoom: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".HoldRoom"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}shape\0\u{3}suggested_node\0\u{1}takes\0\u{1}preemption\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}shape\0\u{3}suggested_node\0\u{1}takes\0\u{1}preemption\0\u{3}stopping_members\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2596,6 +2599,7 @@ nonisolated extension Reeve_V1_HoldRoom: SwiftProtobuf.Message, SwiftProtobuf._M
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.suggestedNode) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.takes) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._preemption) }()
+      case 6: try { try decoder.decodeRepeatedFixed64Field(value: &self.stoppingMembers) }()
       default: break
       }
     }
@@ -2621,6 +2625,9 @@ nonisolated extension Reeve_V1_HoldRoom: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._preemption {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
     } }()
+    if !self.stoppingMembers.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.stoppingMembers, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2630,6 +2637,7 @@ nonisolated extension Reeve_V1_HoldRoom: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.suggestedNode != rhs.suggestedNode {return false}
     if lhs.takes != rhs.takes {return false}
     if lhs._preemption != rhs._preemption {return false}
+    if lhs.stoppingMembers != rhs.stoppingMembers {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

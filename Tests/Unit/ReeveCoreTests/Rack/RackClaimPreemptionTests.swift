@@ -35,13 +35,13 @@ import Testing
     template.template.placement = request
     template.role = 1
     story.at(
-      1 + Int64(batch),
+      1_000 * Int64(batch),
       .masterOrdered(1, .launch(batch, .of(attempts, as: template.number, carrying: [template])))
     )
-    for (node, launched) in story.launched.sorted(by: { $0.key < $1.key }) {
+    for (node, launched) in story.launched.sorted(by: { $0.value[0] < $1.value[0] }) {
       let starts = launched.map { $0.start(on: node, at: .ms(Int64($0.rawValue) * 1_000)) }
       story.at(
-        1 + Int64(batch),
+        1_000 * Int64(launched[0].rawValue),
         .nodeReported(SessionNumber(UInt64(node.rawValue)), node, NodeReport(starts: starts))
       )
     }

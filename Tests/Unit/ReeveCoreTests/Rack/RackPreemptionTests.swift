@@ -8,8 +8,11 @@ import Testing
   var story = RackStory.rack([1, 2], .cores(4))
 
   /// Runs one attempt of one core for each priority. They start one second apart.
+  ///
+  /// The clock of node 1 is an hour ahead, which must not make its attempts look new.
   private mutating func run(_ priorities: [Int32], from first: Int = 1, role: RoleNumber = 1) {
-    story.at(1, .masterOrdered(1, .ask([.cores(1), .cores(4), .cores(2)])))
+    let launchedAt = Int64(first) * 1_000
+    story.at(launchedAt, .masterOrdered(1, .ask([.cores(1), .cores(4), .cores(2)])))
     var template = oneCore
     template.number = TemplateNumber(role.rawValue)
     template.role = role
@@ -19,10 +22,13 @@ import Testing
       batch.add(AttemptID(UInt64(first + i)), as: template.number)
       batch.launches[i].priority = priority
     }
-    story.at(2, .masterOrdered(1, .launch(UInt64(first), batch)))
+    story.at(launchedAt, .masterOrdered(1, .launch(UInt64(first), batch)))
     for (node, attempts) in story.launched.sorted(by: { $0.key < $1.key }) {
-      let starts = attempts.map { $0.start(on: node, at: .ms(Int64($0.rawValue) * 1_000)) }
-      story.at(3, .nodeReported(SessionNumber(UInt64(node.rawValue)), node, NodeReport(starts: starts)))
+      for attempt in attempts.sorted() {
+        let ms = Int64(attempt.rawValue) * 1_000
+        let start = attempt.start(on: node, at: .ms(node == 1 ? ms + 3_600_000 : ms))
+        story.at(ms, .nodeReported(SessionNumber(UInt64(node.rawValue)), node, NodeReport(starts: [start])))
+      }
     }
   }
 
@@ -42,6 +48,27 @@ import Testing
       )
     ]
     story.at(ms, .masterOrdered(1, commands))
+  }
+
+  /// Asks in one batch for a reservation of each shape, with its suggested node.
+  private mutating func suggest(
+    _ requests: [(shape: ShapeNumber, node: NodeNumber)],
+    from firstID: Int = 1,
+    reserved: [NodeNumber] = [],
+    stopping: [AttemptID] = []
+  ) {
+    var commands = RackCommands()
+    commands.reservedNodes = reserved
+    commands.reservations = requests.enumerated().map { i, request in
+      ReservationRequest(
+        id: ReservationID(UInt64(firstID + i)),
+        shape: request.shape,
+        suggestedNode: request.node,
+        preemption: .init(role: 1, below: 9),
+        stoppingMembers: stopping
+      )
+    }
+    story.at(20_000, .masterOrdered(1, commands))
   }
 
   private var killed: [AttemptID] { story.commands.values.flatMap { $0.kills.map(\.attempt) }.sorted() }
@@ -82,6 +109,33 @@ import Testing
     #expect(story.report.unheld == [3])
   }
 
+  @Test mutating func `a request leaves a later one its suggested node, even if that loses more work`() {
+    run([0, 5, 5, 5])
+    run([5, 5, 0, 0], from: 5)
+    suggest([(0, 1), (2, 2)])
+    #expect(killed == [1, 7, 8])
+  }
+
+  @Test mutating func `a request can use the reserved node that an equal one has declined`() {
+    run([0, 5, 5, 5])
+    run([5, 5, 5, 0], from: 5)
+    suggest([(0, 1)], reserved: [1])
+    #expect(killed == [8])
+    suggest([(0, 2)], from: 2, reserved: [1])
+    #expect(killed == [1])
+  }
+
+  @Test mutating func `a request waits for the member of a gang that is being stopped`() {
+    run([0, 5, 5, 5])
+    run([3, 3, 3, 3], from: 5)
+    suggest([(2, 1)], stopping: [2])
+    #expect(killed == [1])
+    story.at(20_001, .nodeReported(1, 1, NodeReport(ends: [AttemptID(1).end(on: 1, .preempted)])))
+    #expect(killed == [] && story.report.grantedReservations == [])
+    story.at(20_002, .nodeReported(1, 1, NodeReport(ends: [AttemptID(2).end(on: 1, .gangStopped)])))
+    #expect(story.report.grantedReservations == [GrantedReservation(id: 1, node: 1)])
+  }
+
   @Test mutating func `other roles are not preempted`() {
     run([0, 0, 0, 0, 0, 0, 0, 0])
     hold(1, of: 0, below: 9, role: 2, at: 20_000)
@@ -106,7 +160,7 @@ import Testing
     commands.attemptFacts = [
       AttemptFacts(attempt: 8, role: 1, priority: 7), AttemptFacts(attempt: 7, role: 1, priority: 7),
     ]
-    story.at(10, .masterOrdered(1, commands))
+    story.at(10_000, .masterOrdered(1, commands))
     hold(1, of: 0, below: 7, at: 20_000)
     #expect(killed == [6])
   }
@@ -115,7 +169,7 @@ import Testing
     run([0, 0, 0, 0, 0, 0, 0, 0])
     var commands = RackCommands()
     commands.attemptFacts = [AttemptFacts(attempt: 8, role: 1, nodes: 2)]
-    story.at(10, .masterOrdered(1, commands))
+    story.at(10_000, .masterOrdered(1, commands))
     hold(1, of: 0, below: 7, at: 20_000)
     #expect(killed == [7])
   }
@@ -126,7 +180,7 @@ import Testing
     #expect(
       story.report.offer?.lowestPriorities == [.init(role: 1, priority: 2), .init(role: 2, priority: 7)]
     )
-    story.at(100, .nodeReported(1, 1, NodeReport(ends: [AttemptID(2).end(on: 1)])))
+    story.at(10_000, .nodeReported(1, 1, NodeReport(ends: [AttemptID(2).end(on: 1)])))
     #expect(story.report.offer?.lowestPriorities.map(\.priority) == [5, 7])
   }
 

@@ -224,6 +224,10 @@ extension Allocator {
       for victim in victims { frameworks.evictions.reclaims[victim] = WallTime.none }
     }
     guard row.preemptingTask != TaskNumber(0) else { return nil }
+    for (task, gang) in cluster.state.gangs
+    where victims.contains(where: { gang.rank(of: $0) != nil }) && !isStopping(task, &cluster) {
+      gangs.victims[task] = (gang.first, row.name)
+    }
     let node = cluster.nodes.nodes(of: rack).first {
       cluster.occupancy.has(victims[0], on: cluster.nodes.rooms[$0].number)
     }

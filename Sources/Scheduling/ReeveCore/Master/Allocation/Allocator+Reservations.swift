@@ -15,7 +15,8 @@ extension Allocator {
       shape: row.shape,
       suggestedNode: row.predictedNode.map { cluster.nodes.rooms[$0].number },
       reclaimLimits: row.reclaimLimits,
-      preemption: row.preemption
+      preemption: row.preemption,
+      stoppingMembers: row.isPending ? stoppingMembers(on: row.rack, &cluster) : []
     )
     if row.key == nil {
       queue.ready.shares.addCommitted(

@@ -109,8 +109,12 @@ extension Allocator {
     for row in reservations.pending where row.rack == rack && !row.victims.isEmpty {
       failedPreemptions.noteInterruption(of: row.shape, at: now)
     }
+    // Other racks may wait for the members of a gang whose kill command is lost.
+    let mayGangContinue = gangs.victims.keys.contains {
+      cluster.state.gangs[$0] != nil && cluster.state.active[$0]?.rack == rack
+    }
     forgetGangVictims(on: rack, at: now, &cluster)
-    dropReservations(&cluster, &frameworks) { $0.rack == rack }
+    dropReservations(&cluster, &frameworks) { $0.rack == rack || mayGangContinue && $0.isPending }
     for node in cluster.nodes.nodes(of: rack) { holds.release(node) }
     holds.maintenance.open(cluster.nodes.nodes(of: rack))
     holds.replaceGPURooms(by: holds.gpuRooms.filter { cluster.nodes.rows[$0.key].rack != rack })

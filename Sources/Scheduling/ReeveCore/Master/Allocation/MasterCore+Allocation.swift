@@ -87,7 +87,7 @@ extension MasterCore {
   /// Notes the preemptors of the attempts that a rack preempts.
   mutating func handle(preempted: [PreemptedAttempt], on rack: RackNumber) {
     guard !preempted.isEmpty else { return }
-    for (id, victims) in Dictionary(grouping: preempted, by: \.reservation) {
+    for (id, victims) in Dictionary(grouping: preempted, by: \.reservation).sorted(by: { $0.key < $1.key }) {
       guard
         let task = allocator.recordVictims(victims.map(\.attempt), of: id, on: rack, &cluster, &frameworks)
       else { continue }

@@ -27,6 +27,8 @@ struct ReservationTable: Sendable {
     var lane: ReadyQueue.LaneIndex? { name.lane }
     var key: UInt32? { name.demandKey }
     var shape: ShapeNumber { name.shape }
+    /// Whether the rack may still preempt attempts for the reservation.
+    var isPending: Bool { node == nil && (preemption != nil || !reclaimLimits.isEmpty) }
   }
 
   private(set) var rows: OrderedDictionary<ReservationID, Reservation> = [:]
@@ -61,9 +63,7 @@ struct ReservationTable: Sendable {
   }
 
   /// The reservations whose racks are preempting attempts.
-  var pending: [Reservation] {
-    rows.values.filter { $0.node == nil && ($0.preemption != nil || !$0.reclaimLimits.isEmpty) }
-  }
+  var pending: [Reservation] { rows.values.filter { $0.isPending } }
 
   /// Number of reservations for the tasks of a lane.
   func pendingCount(for lane: ReadyQueue.LaneIndex) -> Int {

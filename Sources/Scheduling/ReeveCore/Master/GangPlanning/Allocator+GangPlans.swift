@@ -216,7 +216,7 @@ extension Allocator {
     let nearSets = sets.filter { set in
       set.contains { request.scope.nearRacks.contains(cluster.nodes.rows[$0.node].rack) }
     }
-    let isPreempting = gangs.victims.values.contains { $0.gang == request.key }
+    let isPreempting = gangs.victims.values.contains { $0.preemptor == request.key }
     let latest =
       isPreempting
       ? best.start : promise ?? best.start.map { gang.latestStart(ratherThan: $0, limit: request.run?.limit) }

@@ -21,7 +21,7 @@ extension Allocator {
     let (since, framework) = (starvation[request.key] ?? round.now, request.key.framework)
     guard since + settings.reserveAfter <= round.now, frameworks[framework].timer.silenceCount == 0,
       countWithinGuarantee(of: request, &cluster, queue) > 0,
-      gangs.victims.values.allSatisfy({ $0.gang == request.key }),
+      gangs.victims.values.allSatisfy({ $0.preemptor == request.key }),
       reservations.pending.allSatisfy(\.reclaimLimits.isEmpty)
     else { return nil }
     return .surplus(due: since + settings.reclaimAfter)
@@ -149,7 +149,7 @@ extension Allocator {
   mutating func forgetGangVictims(on rack: RackNumber, at now: Instant, _ cluster: inout Cluster) {
     for (task, victim) in gangs.victims where cluster.state.active[task]?.rack == rack {
       gangs.victims[task] = nil
-      failedPreemptions.noteInterruption(of: victim.gang.shape, at: now)
+      failedPreemptions.noteInterruption(of: victim.preemptor.shape, at: now)
     }
   }
 }

@@ -86,4 +86,12 @@ extension Allocator {
     return active.killReason != .none || gangs.victims[task]?.attempt == active.attempt
       || cluster.state.gangs[task]?.ends.isEmpty == false
   }
+
+  /// The members on a rack that will end without a further preemption.
+  func stoppingMembers(on rack: RackNumber, _ cluster: inout Cluster) -> [AttemptID] {
+    var members: [GangRecord.Member] = []
+    for (task, gang) in cluster.state.gangs where isStopping(task, &cluster) { members += gang.members }
+    return members.filter { !$0.hasEnded && cluster.state.registry[$0.node].rack == rack }.map(\.attempt)
+      .sorted()
+  }
 }

@@ -31,7 +31,8 @@ extension AllocatorView {
         WallTime(microseconds: now.machineWall.microseconds + $0.microseconds)
       }
       explanation.code =
-        allocator.gangs.victims.values.contains { $0.gang == plan.request.key } ? .preempting : .gathering
+        allocator.gangs.victims.values.contains { $0.preemptor == plan.request.key }
+        ? .preempting : .gathering
       sentences.append(
         explanation.code == .preempting
           ? "Other tasks are being preempted for it." : sentence(about: plan, wait: wait)

@@ -7,8 +7,10 @@ struct GangPlanner: Sendable {
   ///
   /// A rival's plan was in its way while its own user or role passed it. That side may never fall behind the rival.
   var successor: (key: RequestKey, rank: Double, nodes: NodeBitset)?
-  /// The attempts that were told to stop for a gang. The journal has them as running until they end.
-  var victims: [TaskNumber: (attempt: AttemptID, gang: RequestKey)] = [:]
+  /// The attempts that were told to stop for a gang, and the gangs that racks preempt.
+  ///
+  /// The journal has them as running until they end.
+  var victims: [TaskNumber: (attempt: AttemptID, preemptor: RequestKey)] = [:]
   /// The gangs that had a plan, and whose members haven't all started yet.
   var launched: [TaskAttempt] = []
   var pause = GangEndPause()

@@ -58,12 +58,10 @@ struct NodeOccupancy: Sendable {
 
   /// Adds an attempt whose start was journaled earlier. Its age is estimated from the wall clock.
   mutating func add(registered start: TaskStart, _ state: borrowing ClusterState, at now: Now) {
-    let age = max(0, now.wall.microseconds.saturatingSubtract(start.started.microseconds))
-    let since = now.boot - min(.microseconds(age), Limits.timeLimit)
     add(
       TaskAttempt(attempt: start.attempt, task: start.task),
       on: start.node,
-      since: since,
+      since: start.estimatedInstant(at: now),
       isPredicted: false,
       state
     )

@@ -39,6 +39,8 @@ package struct RackAttempts: Sendable {
     package var kill = FailureReason.none
     /// The number of nodes of the attempt's task. Above 1, the attempt is the member of a gang.
     package var taskNodes: UInt16 = 1
+    /// The time from `sent` to the start. Unlike an `Instant`, it fits into the row's padding.
+    var startDelayMillis: UInt32 = 0
     /// Index in `NodeTable`. -1: the attempt is in the backlog.
     package var node = -1
     package var resources = Resources.zero
@@ -58,6 +60,8 @@ package struct RackAttempts: Sendable {
     package var placement = PlacementReason.unknown
     package var sent = Instant(microseconds: 0)
 
+    /// The start by the rack's clock. `started` comes from the node's clock, which can be wrong.
+    var runningSince: Instant { sent + .milliseconds(Int64(startDelayMillis)) }
     package var holds: Bool { phase == .sent || phase == .running }
     package var shape: RackShape { RackShape(resources, constraints) }
     /// Inputs of an unstarted launch. `.none` after the start.
@@ -178,14 +182,21 @@ package struct RackAttempts: Sendable {
     usageByPriority.add(rows[index])
   }
 
+  /// Records the start of an attempt by the rack's clock. It can't precede a launch by this rack.
+  mutating func recordStart(_ index: Int, at start: Instant) {
+    if rows[index].phase != .sent { rows[index].sent = start }
+    rows[index].startDelayMillis = UInt32(clamping: (start - rows[index].sent).microseconds / 1_000)
+  }
+
   mutating func recordUnits(of start: TaskStart) {
     if !start.units.isEmpty { units[start.attempt] = start.units }
   }
 
   /// Adds a running attempt that the rack didn't know.
-  package mutating func adopt(_ reportedAttempt: NodeRegistration.HeldAttempt, on node: Int) {
+  package mutating func adopt(_ reportedAttempt: NodeRegistration.HeldAttempt, on node: Int, at now: Now) {
     let name = TaskAttempt(attempt: reportedAttempt.start.attempt, task: reportedAttempt.start.task)
     let index = insert(Attempt(name: name))
+    recordStart(index, at: reportedAttempt.start.estimatedInstant(at: now))
     recordUnits(of: reportedAttempt.start)
     run(index, on: node, since: reportedAttempt.start.started, holding: reportedAttempt.resources)
   }

@@ -10,6 +10,7 @@ package struct RackReservations: Sendable {
     package let suggestedNode: NodeNumber?
     package fileprivate(set) var reclaimLimits: [ReservationRequest.ReclaimLimit]
     package let preemption: ReservationRequest.Preemption?
+    fileprivate let stoppingMembers: [AttemptID]
     /// Index in `NodeTable` of the node that grants the reservation or gathers resources for it.
     package fileprivate(set) var node: Int?
     package fileprivate(set) var isGranted = false
@@ -29,6 +30,21 @@ package struct RackReservations: Sendable {
 
   package subscript(id: ReservationID) -> Reservation? { rows.first { $0.id == id } }
 
+  /// The members whose gangs are being stopped, according to any request.
+  var stoppingMembers: Set<AttemptID> { Set(rows.lazy.flatMap { $0.stoppingMembers }) }
+
+  /// The suggestions for a reservation and for all equal ones, which can swap their nodes.
+  func suggestedNodes(forEqualsOf row: Reservation) -> [NodeNumber] {
+    rows.compactMap { $0.shape == row.shape && $0.preemption == row.preemption ? $0.suggestedNode : nil }
+  }
+
+  /// The suggestions for later reservations without a node, except the one that a reservation shares.
+  func suggestedNodes(after reservationIndex: Int) -> [NodeNumber] {
+    rows[reservationIndex...].compactMap {
+      $0.node == nil && $0.suggestedNode != rows[reservationIndex].suggestedNode ? $0.suggestedNode : nil
+    }
+  }
+
   package mutating func add(_ request: ReservationRequest, _ shape: RackShape) {
     rows.append(
       Reservation(
@@ -36,7 +52,8 @@ package struct RackReservations: Sendable {
         shape: shape,
         suggestedNode: request.suggestedNode,
         reclaimLimits: request.reclaimLimits,
-        preemption: request.preemption
+        preemption: request.preemption,
+        stoppingMembers: request.stoppingMembers
       )
     )
     hasGrown = true

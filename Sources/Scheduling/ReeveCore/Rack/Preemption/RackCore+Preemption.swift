@@ -9,35 +9,56 @@ extension RackCore {
   /// - Parameters:
   ///   - reservationIndex: the index of the reservation.
   ///   - attemptsByNode: the indices of the attempts on each node, by node index.
+  ///   - stopping: members that will end, although they have no kill command yet.
   ///   - now: the time for which the lost work is computed.
   /// - Returns: whether there will be enough resources.
-  mutating func preemptAttempts(for reservationIndex: Int, among attemptsByNode: [[Int]], at now: Now) -> Bool
-  {
+  mutating func preemptAttempts(
+    for reservationIndex: Int,
+    among attemptsByNode: [[Int]],
+    besides stopping: Set<AttemptID>,
+    at now: Now
+  ) -> Bool {
     let row = reservations.rows[reservationIndex]
     let remainingLimits = limits(of: row, among: attemptsByNode, at: now)
-    // Only the master knows whether a task comes before the one for which a node is reserved.
-    let suitable =
-      row.node.map { [$0] }
-      ?? nodes.indices.filter {
-        nodes.mayBeHeld($0, for: row.shape)
-          && (!nodes[$0].isReserved || row.preemption == nil && nodes.windows(of: $0).isEmpty
-            || nodes[$0].number == row.suggestedNode)
-      }
+    let suitable = row.node.map { [$0] } ?? suitableNodes(for: row)
     let sites = suitable.map {
-      preemptionSite($0, with: attemptsByNode[$0], for: reservationIndex, remainingLimits, at: now)
+      preemptionSite(
+        $0,
+        with: attemptsByNode[$0],
+        besides: stopping,
+        for: reservationIndex,
+        remainingLimits,
+        at: now
+      )
     }
-    guard let best = sites.cheapest(for: nodes.needs(of: row.shape), within: remainingLimits) else {
-      return false
-    }
+    // Later requests may have no other node with victims of such a low priority.
+    let avoided = reservations.suggestedNodes(after: reservationIndex).compactMap { nodes.index(of: $0) }
+    guard
+      let best = sites.cheapest(for: nodes.needs(of: row.shape), within: remainingLimits, avoiding: avoided)
+    else { return false }
     if row.node == nil {
-      nodes.addPreemptors(1, on: sites[best.site].node)
-      reservations.reserve(reservationIndex, on: sites[best.site].node)
+      nodes.addPreemptors(1, on: best.node)
+      reservations.reserve(reservationIndex, on: best.node)
     }
     for index in best.victims.indices {
       end(index, for: .preempted)
       master.preempted(PreemptedAttempt(attempt: attempts[index].name.attempt, for: row.id))
     }
     return true
+  }
+
+  /// The nodes on which attempts may be preempted for a reservation.
+  ///
+  /// Only the master knows whether a task comes before the one for which a node is reserved, and whether it ends
+  /// before a window.
+  private func suitableNodes(for row: RackReservations.Reservation) -> [Int] {
+    let suggested = reservations.suggestedNodes(forEqualsOf: row)
+    return nodes.indices.filter { node in
+      guard nodes.mayBeHeld(node, for: row.shape) else { return false }
+      guard nodes[node].isReserved, nodes[node].number != row.suggestedNode else { return true }
+      return nodes.windows(of: node).isEmpty
+        && (row.preemption == nil || suggested.contains(nodes[node].number))
+    }
   }
 
   /// Amounts that can still be preempted from roles. Attempts being preempted are already subtracted.
@@ -60,6 +81,7 @@ extension RackCore {
   private func preemptionSite(
     _ node: Int,
     with nodeAttempts: [Int],
+    besides stopping: Set<AttemptID>,
     for reservationIndex: Int,
     _ remainingLimits: VictimSelection.Limits,
     at now: Now
@@ -69,7 +91,7 @@ extension RackCore {
     var candidates: [VictimSelection.Preemptible] = []
     for index in nodeAttempts {
       let candidate = preemptible(index, at: now)
-      if attempts[index].kill != .none {
+      if attempts[index].kill != .none || stopping.contains(attempts[index].name.attempt) {
         room.remove(candidate.needs, device: candidate.device)
       } else if remainingLimits[candidate.role] != nil
         || reservation.preemption?.allows(role: candidate.role, priority: candidate.priority) == true
@@ -98,8 +120,7 @@ extension RackCore {
       on: nodes.rooms[row.node],
       device: claim?.device,
       nodes: Int(row.taskNodes),
-      ranFor: row.phase == .running
-        ? TimeSpan(microseconds: now.wall.microseconds - row.started.microseconds) : .zero,
+      ranFor: row.phase == .running ? now.boot - row.runningSince : .zero,
       sequence: row.sequence
     )
   }
