@@ -112,6 +112,7 @@ def test_bad_input_is_named_and_stores_nothing(cluster):
     for words, error in [
         ("--id x", "can't have an ID"), ("--wait", "--wait"), ("--secret NONE", "reeve secret set NONE"),
         ("--cpus 999", "--allow-pending"), ("--input %{planned_date}:x", "data set"),
+        ("--env A=%{%{planned_date}.x}", "%{planned_date} has no value"),
     ]:
         assert error in cluster.try_reeve("schedules", "set", "s", "--cron", "@daily", *words.split(), "--", "true").stderr
     assert "outside of a schedule" in cluster.try_reeve("submit", "--", "echo", "%{planned}").stderr
@@ -167,6 +168,7 @@ def test_a_time_runs_once_across_clock_steps_and_a_fail_over(cluster, client):
     cron = Cron("30 * * * *", zone="Asia/Kolkata")
     client.set_schedule_file("s", cron, project / "job.yaml", upload=project, params={"n": 2}, secrets=["KEY"])
     cluster.reeve("schedules", "set", "strict", "--cron", "@hourly", "--catch-up", "1m", "--", "true")
+    assert client.set_schedule("strict", "@hourly", "false").cron.catch_up == MINUTE
     step(cluster, 3)
     assert outcomes(client, "s") == ["missed", "submitted"] and outcomes(client, "strict") == ["missed"]
     client.wait(client.schedule("s").runs[0].job_id)

@@ -66,9 +66,12 @@ extension UserCall {
     let key = try key(ofSchedule: request.name, needsOwner: true)
     let source: JobSource
     do throws(Refusal) { source = try JobSource(scheduling: request.job) } catch { throw error.below("job") }
+    let old = try await schedules(from: key, limit: 1, runs: 0).first { $0.schedule.key == key }
     // Even a small job file can expand to a large job.
     let pass = await cluster.admitLargeJob()
-    let result = await onThread { Result { () throws(Refusal) in try read(request, source, as: key) } }
+    let result = await onThread {
+      Result { () throws(Refusal) in try read(request, source, as: key, over: old) }
+    }
     pass?.release()
     var view = try result.get()
     if request.hasPreviewTime {
@@ -82,11 +85,17 @@ extension UserCall {
     return try await schedule(key)
   }
 
-  private func read(_ request: Reeve_Api_V1_SetScheduleRequest, _ source: JobSource, as key: JobSchedule.Key)
+  private func read(
+    _ request: Reeve_Api_V1_SetScheduleRequest,
+    _ source: JobSource,
+    as key: JobSchedule.Key,
+    over old: ScheduleView?
+  )
     throws(Refusal) -> ScheduleView
   {
     let cron = try CronLine(request.cron)
-    let rules = try request.timeZone.isEmpty ? ZoneRules.utc : ZoneRules(loading: request.timeZone)
+    let rules =
+      try request.timeZone.isEmpty ? old?.rules ?? ZoneRules.utc : ZoneRules(loading: request.timeZone)
     var job: JobSpec
     do throws(Refusal) { job = try permit.admit(source.read(id: request.job.jobID, addition: "")) } catch {
       throw error.below("job")
@@ -97,9 +106,11 @@ extension UserCall {
     // They describe the files of today, and not those of a run.
     job.localFiles = LocalFiles()
     var schedule = JobSchedule(name: key.name, cron: cron, zone: rules.name, job: job)
-    schedule.overlap = JobSchedule.Overlap(rawValue: request.overlap.rawValue) ?? .skip
+    schedule.overlap =
+      JobSchedule.Overlap(rawValue: request.overlap.rawValue) ?? old?.schedule.overlap ?? .skip
+    schedule.catchUp = request.hasCatchUp ? nil : old?.schedule.catchUp
     schedule.isRestricted = !caller.ownsAllJobs
-    if request.hasCatchUp {
+    if request.catchUp != Google_Protobuf_Duration() {
       let span = try TimeSpan(request.catchUp, field: "catch_up")
       try CredentialRecord.validate(lifetime: span, field: "catch_up")
       schedule.catchUp = span

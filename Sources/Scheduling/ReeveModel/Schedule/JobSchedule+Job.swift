@@ -14,12 +14,17 @@ extension JobSchedule {
       guard word.utf8.contains(UInt8(ascii: "%")) else { return word }
       let bytes = ArraySlice(word.utf8)
       var (result, end) = ([UInt8](), 0)
-      for (name, range) in Placeholders.find(in: bytes) where name == "planned" || name == "planned_date" {
+      let uses = Placeholders.find(in: bytes)
+      let planned = uses.filter { $0.name == "planned" || $0.name == "planned_date" }
+      for (name, range) in planned {
         result += bytes[end..<range.lowerBound]
         result += time.utf8.prefix(name == "planned" ? Int.max : "2027-03-01".utf8.count)
         end = range.upperBound
       }
-      return String(decoding: result + bytes[end...], as: UTF8.self)
+      result += bytes[end...]
+      // A time within another placeholder stays, and is rejected. Otherwise only some runs would be valid.
+      let isNested = Placeholders.find(in: result[...]).count > uses.count - planned.count
+      return isNested ? word : String(decoding: result, as: UTF8.self)
     }
     var run = job
     run.templates = job.templates.map { template in
@@ -68,6 +73,7 @@ extension JobSchedule {
       throw Refusal(.invalid, field: "tasks", problem, hint: "use %{planned_date}, and only in the path")
     }
     try run.validate()
+    try run.validatePlaceholders()
   }
 }
 

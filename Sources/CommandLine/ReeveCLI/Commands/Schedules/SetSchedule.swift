@@ -11,7 +11,7 @@ import SwiftProtobuf
 struct SetSchedule: Command {
   static let configuration = CommandConfiguration(
     commandName: "set",
-    abstract: "Create a schedule, or replace its settings",
+    abstract: "Create a schedule, or replace its times and its job",
     usage: """
       reeve schedules set <schedule> --cron <line> [options] -- <command> [<argument>...]
       reeve schedules set <schedule> --cron <line> [options] <script> [<argument>...]
@@ -24,6 +24,8 @@ struct SetSchedule: Command {
 
       Describe the job as for `reeve submit`. Job files, scripts and uploads are read now, and not for \
       each run. With --dry-run, you see the next times.
+
+      An existing schedule keeps its --zone, --overlap and --catch-up, unless you name them.
       """
   )
 
@@ -37,17 +39,16 @@ struct SetSchedule: Command {
   )
   var cron: String
 
-  @Option(help: "Time zone, such as Europe/Berlin")
-  var zone = ZoneRules.utc.name
+  @Option(help: "Time zone, such as Europe/Berlin (default: UTC)")
+  var zone: String?
 
-  @Option(help: ArgumentHelp("Action if the last run hasn't ended", valueName: "action"))
-  var overlap = Overlap.skip
+  @Option(help: ArgumentHelp("Action if the last run hasn't ended (default: skip)", valueName: "action"))
+  var overlap: Overlap?
 
   @Option(
-    help: ArgumentHelp("Longest delay of a run after an outage (default: unlimited)", valueName: "time"),
-    transform: { try Quantity.duration($0, field: "") }
+    help: ArgumentHelp("Longest delay of a run after an outage (default: unlimited)", valueName: "time")
   )
-  var catchUp: TimeSpan?
+  var catchUp: String?
 
   @OptionGroup var options: SubmitOptions
 
@@ -63,7 +64,7 @@ struct SetSchedule: Command {
       ("--open", options.opening.open), ("--resume", options.resuming.resume != nil),
     ]
     for (option, isGiven) in unsuitable where isGiven { throw UsageError.conflict(option, "a schedule") }
-    if zone.isEmpty { throw UsageError("--zone is empty", hint: "use a name such as Europe/Berlin") }
+    if zone == "" { throw UsageError("--zone is empty", hint: "use a name such as Europe/Berlin") }
     var submit = Submit()
     submit.options = options
     submit.options.task.environment.append("\(JobSchedule.variable.name)=\(JobSchedule.variable.value)")
@@ -89,13 +90,17 @@ struct SetSchedule: Command {
 
   private func request(for job: JobSpec) throws -> Reeve_Api_V1_SetScheduleRequest {
     // The message would lose some of the settings that a schedule rejects.
-    try JobSchedule(name: schedule, cron: CronLine(cron), zone: zone, job: job).validateJob()
+    try JobSchedule(name: schedule, cron: CronLine(cron), zone: "", job: job).validateJob()
     var request = Reeve_Api_V1_SetScheduleRequest()
-    (request.name, request.cron, request.timeZone) = (schedule, cron, zone)
+    (request.name, request.cron, request.timeZone) = (schedule, cron, zone ?? "")
     request.job.spec = try Reeve_Api_V1_GetJobSpecResponse([job], forOwner: true).spec
     request.job.spec.role = job.role
-    request.overlap = overlap == .skip ? .skip : overlap == .queue ? .queue : .replace
-    if let catchUp { request.catchUp = Google_Protobuf_Duration(catchUp) }
+    if let overlap { request.overlap = overlap == .skip ? .skip : overlap == .queue ? .queue : .replace }
+    if let catchUp {
+      let span = try catchUp == "unlimited" ? TimeSpan.zero : Quantity.duration(catchUp, field: "--catch-up")
+      if catchUp != "unlimited" { try CredentialRecord.validate(lifetime: span, field: "--catch-up") }
+      request.catchUp = Google_Protobuf_Duration(span)
+    }
     if options.dryRun { request.previewTime = Google_Protobuf_Timestamp(WallTime.machine) }
     return request
   }

@@ -18,8 +18,6 @@ struct ScheduleTimers: Sendable {
 
   /// The size of the jobs that one turn submits. This is about a hundred small ones.
   private static let turnBytes = 512 << 10
-  /// The wall clock can be set forward, so it is compared at least this often.
-  private static let checkInterval = TimeSpan.seconds(10)
 
   private(set) var nextDeadline: Instant?
 
@@ -49,14 +47,16 @@ struct ScheduleTimers: Sendable {
       guard timers[timer.key] == timer else { continue }
       timers[timer.key] = nil
       keys.append(timer.key)
-      bytes += table[timer.key]?.job.storedBytes ?? 0
+      guard let job = table[timer.key]?.job else { continue }
+      // References between tasks and limited arrays cost more than their size.
+      bytes += job.storedBytes * (job.hasDependencies ? 1 + job.entryCount / 8 : 1)
+      for array in job.arrays { bytes += 64 * Int(array.parallel) }
     }
     return keys
   }
 
   mutating func setDeadline(at now: Now) {
     guard !timers.isEmpty, let first = heap.min else { return nextDeadline = nil }
-    let wait = TimeSpan(microseconds: max(1, first.time.microseconds - now.machineWall.microseconds))
-    nextDeadline = now.boot + min(wait, Self.checkInterval)
+    nextDeadline = max(now.boot + .microseconds(1), now.nextCheck(for: first.time))
   }
 }

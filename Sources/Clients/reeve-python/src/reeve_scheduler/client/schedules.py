@@ -12,11 +12,14 @@ from .status import encode_word
 
 @dataclass(frozen=True, slots=True)
 class Cron:
-    """The times of a schedule, such as `Cron("0 2 * * *", zone="Europe/Berlin")`."""
+    """The times of a schedule, such as `Cron("0 2 * * *", zone="Europe/Berlin")`.
+
+    With `None`, an existing schedule keeps its setting. A new one gets UTC, "skip" and "unlimited".
+    """
 
     line: str
-    zone: str = "UTC"
-    overlap: Literal["skip", "queue", "replace"] = "skip"
+    zone: str | None = None
+    overlap: Literal["skip", "queue", "replace"] | None = None
     """The fate of a run while the last one hasn't ended."""
     catch_up: Time | None = None
     """After an outage, the latest missed run starts, unless it is older than this."""
@@ -50,10 +53,13 @@ class Schedule:
 def encode_schedule(name: str, cron: Cron | str, job: pb.CreateJobRequest) -> pb.SetScheduleRequest:
     """Returns the request that sets a schedule."""
     cron = Cron(cron) if isinstance(cron, str) else cron
-    overlap = encode_word(pb.ScheduleOverlap, cron.overlap, "overlap")
+    overlap = None if cron.overlap is None else encode_word(pb.ScheduleOverlap, cron.overlap, "overlap")
     request = pb.SetScheduleRequest(name=name, cron=cron.line, time_zone=cron.zone, overlap=overlap, job=job)
-    if cron.catch_up is not None:
-        request.catch_up.FromMicroseconds(quantity.micros(cron.catch_up, "catch_up"))
+    if cron.catch_up == "unlimited":
+        request.catch_up.SetInParent()
+    elif cron.catch_up is not None:
+        # Zero would mean no limit, while the master rejects a microsecond.
+        request.catch_up.FromMicroseconds(quantity.micros(cron.catch_up, "catch_up") or 1)
     return request
 
 
