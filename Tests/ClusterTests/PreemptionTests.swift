@@ -8,7 +8,7 @@ extension ClusterTests.ParallelTests {
       try await TemporaryCluster.run(nodes: 2, racks: 1, cpus: 2) { cluster in
         #expect(
           try await cluster.reeve("policy", "set", "priority", "--preempt").stdout
-            == "priority with preemption\n"
+            == "priority with backfill and preemption\n"
         )
         // Each task needs a moment to end, and then records the signal. The grace period outlasts the test.
         let script = """

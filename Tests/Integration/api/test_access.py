@@ -101,6 +101,7 @@ CALLS = {
     "CreateLoginLink": (VIEWER, {}, ""),
     "GetQueue": (VIEWER, {}, ""),
     "GetPolicy": (VIEWER, {}, ""),
+    "UpdatePolicy": (OPERATOR, {"policy": {"placement": "PLACEMENT_RULE_PACK"}}, ""),
     "SetPolicy": (OPERATOR, {"policy": {"placement": "PLACEMENT_RULE_PACK"}}, ""),
     "ListRoles": (VIEWER, {}, ""),
     "UpdateRole": (OPERATOR, {"role": "tested", "weight": 2}, ""),

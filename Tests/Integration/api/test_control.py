@@ -92,7 +92,7 @@ def test_a_suspension_outlasts_all_roles_and_the_time_limit(cluster):
     for each in processes():
         if each.parent == cluster.server.pid and each.words[1:2] in (["master"], ["rack"], ["agent"]):
             send_signal(each.pid, signal.SIGKILL)
-    wait_for("the old limit", lambda: time.monotonic() > end and cluster.json("show", "paused/bash")["phase"] == "suspended")
+    wait_for("the old limit", lambda: time.monotonic() > end and cluster.json("show", "paused/listen")["phase"] == "suspended")
     assert are_stopped(starts) == {True}
     cluster.reeve("resume", "paused")
     assert lines(cluster, "paused", 3)[1:] == ["task USR1", "task TERM"]

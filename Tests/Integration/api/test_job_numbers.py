@@ -80,6 +80,7 @@ def test_starts_alternatives_and_unknown_jobs(api_cluster, submit):
 def test_only_equal_indices_are_paired(api_cluster, submit):
     array = submit("-H -a 1-2")
     same, shifted = submit(f"-a 1-2 -d aftercorr:{array}"), submit(f"-a 2-3 -d aftercorr:{array}")
+    assert "aftercorr acts like afterok" in api_cluster.try_reeve("submit", "job.sh").stderr
     api_cluster.reeve("release", f"{array}.1")
     wait_for("the first pair", lambda: blocked(api_cluster, same, shifted) == [1, 2])
     api_cluster.reeve("cancel", array)

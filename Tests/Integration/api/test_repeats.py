@@ -76,6 +76,7 @@ def commands(api):
         "CreateToken": {"user": "ada"},
         "CreateInvitation": {},
         "RevokeToken": {"token_id": api.CreateToken(user="bob")["token"]["token_id"]},
+        "UpdatePolicy": {"reset_fields": ["preempt"]},
         "SetPolicy": {"policy": api.GetPolicy()},
         "UpdateRole": {"role": "lab", "weight": 2},
         "ResetRole": {"role": "lab"},
