@@ -103,6 +103,7 @@ def test_a_job_sends_one_message_for_each_event_and_output_only_to_its_owner(sit
     job = site.submit("--name", name, "--array", "1-9", "--notify", "started,failed,ended", "--", *FAIL)
     assert [mail["Subject"] for _, mail in MAILS] == [f"Job {job} ({name}) {word}" for word in ("started", "failed")]
     to, mail = MAILS[1]
+    assert mail["Date"].datetime and not mail.defects
     assert to == [f"{Client().GetCaller()['user']}@lab.test"] and mail["Message-ID"] != MAILS[0][1]["Message-ID"]
     assert re.search(rf"9 tasks of .*private output.*http://\S+/jobs/{job}\b", mail.get_content(), re.S)
     site.submit("--notify", "failed", "--notify-channel", "ops", "--", *FAIL)
@@ -138,7 +139,9 @@ def test_bad_input_is_rejected(site):
 
 def test_failed_deliveries_are_retried_or_shown(site):
     site.webhook("flaky", "--rate-limit", "1")
-    site.webhook("moved")
+    site.webhook("moved", "--subscribe", "failed", "--page-url", "https://lab.test")
+    changed = site.json("channels", "set", "moved", "--subscribe", "none", "--rate-limit", "9")
+    assert [changed[key] for key in ("subscriptions", "rateLimit", "pageUrl")] == [[], 9, "https://lab.test"]
     jobs = [site.submit("--notify", "ended", "--notify-channel", name, "--", "true") for name in ("flaky", "flaky", "moved")]
     for job, text in zip(jobs, ["flaky: sent", "delivery failed: .* rate limit", "delivery failed: .* 307"]):
         assert re.search(text, site.reeve("show", job))
@@ -174,6 +177,6 @@ def test_nodes_share_a_message_and_a_webhook_outlasts_the_token():
     for pid in agents:
         os.kill(pid, signal.SIGCONT)
     site.stop()
-    site.reeve("token", "replace", "--data", site.directory / "data")
+    site.reeve("token", "replace", "--yes", "--data", site.directory / "data")
     site.export(site.up(*site.options))
     site.reeve("channels", "test", "nodes")

@@ -15,7 +15,7 @@ READS = ("Get", "BatchGet", "List", "Watch", "Explain", "Stream", "Read", "Locat
 # The manual says how to repeat these.
 WITHOUT_HEADER = {"RunJobs", "OpenSession", "WriteUpload", "WriteStdin", "CreateLoginLink", "Exec"}
 # These answers show the current state of a resource.
-CURRENT = {"Job", "Schedule", "AddTasksResponse", "Policy", "Role", "User", "SetPoolsResponse", "PoolLimit"}
+CURRENT = {"Job", "Channel", "Schedule", "AddTasksResponse", "Policy", "Role", "User", "SetPoolsResponse", "PoolLimit"}
 MIB = 1 << 20
 TASK = {"task_id": "t", "command": ["sleep", "600"], "memory_bytes": 100 * MIB, "time_limit": "1000s"}
 HELD = {"tasks": [TASK], "hold": True}

@@ -255,7 +255,8 @@ public nonisolated struct Reeve_Api_V1_ChannelMessage: Sendable {
   fileprivate var _createTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
-/// The request of JobService.SetChannel. Set either `mail_domains` or `webhook_url`.
+/// The request of JobService.SetChannel. A new channel needs either `mail_domains` or `webhook_url`.
+/// An existing one keeps its values for empty fields.
 public nonisolated struct Reeve_Api_V1_SetChannelRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -284,6 +285,9 @@ public nonisolated struct Reeve_Api_V1_SetChannelRequest: Sendable {
 
   /// The URL that gets each message as JSON. At most 2,048 bytes. It is stored encrypted.
   public var webhookURL: String = String()
+
+  /// The fields that return to their defaults: "sender", "subscriptions", "recipients" or "page_url".
+  public var resetFields: [String] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -608,7 +612,7 @@ nonisolated extension Reeve_Api_V1_ChannelMessage: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Reeve_Api_V1_SetChannelRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".SetChannelRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}mail_domains\0\u{1}sender\0\u{1}subscriptions\0\u{1}recipients\0\u{3}rate_limit\0\u{3}page_url\0\u{3}webhook_url\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}mail_domains\0\u{1}sender\0\u{1}subscriptions\0\u{1}recipients\0\u{3}rate_limit\0\u{3}page_url\0\u{3}webhook_url\0\u{3}reset_fields\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -624,6 +628,7 @@ nonisolated extension Reeve_Api_V1_SetChannelRequest: SwiftProtobuf.Message, Swi
       case 6: try { try decoder.decodeSingularInt32Field(value: &self.rateLimit) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.pageURL) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self.webhookURL) }()
+      case 9: try { try decoder.decodeRepeatedStringField(value: &self.resetFields) }()
       default: break
       }
     }
@@ -654,6 +659,9 @@ nonisolated extension Reeve_Api_V1_SetChannelRequest: SwiftProtobuf.Message, Swi
     if !self.webhookURL.isEmpty {
       try visitor.visitSingularStringField(value: self.webhookURL, fieldNumber: 8)
     }
+    if !self.resetFields.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.resetFields, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -666,6 +674,7 @@ nonisolated extension Reeve_Api_V1_SetChannelRequest: SwiftProtobuf.Message, Swi
     if lhs.rateLimit != rhs.rateLimit {return false}
     if lhs.pageURL != rhs.pageURL {return false}
     if lhs.webhookURL != rhs.webhookURL {return false}
+    if lhs.resetFields != rhs.resetFields {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1421,7 +1421,7 @@ extension Reeve_Api_V1_JobService {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Adds a channel for `JobSpec.notify`, or replaces all its settings. Only operators may. At most 100 channels.
+        /// > Adds a channel for `JobSpec.notify`, or changes the given settings. Only operators may. At most 100 channels.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_SetChannelRequest` message.
@@ -2766,7 +2766,7 @@ extension Reeve_Api_V1_JobService {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Adds a channel for `JobSpec.notify`, or replaces all its settings. Only operators may. At most 100 channels.
+        /// > Adds a channel for `JobSpec.notify`, or changes the given settings. Only operators may. At most 100 channels.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_SetChannelRequest` message.
@@ -3975,7 +3975,7 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Adds a channel for `JobSpec.notify`, or replaces all its settings. Only operators may. At most 100 channels.
+    /// > Adds a channel for `JobSpec.notify`, or changes the given settings. Only operators may. At most 100 channels.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_Api_V1_SetChannelRequest` message.
@@ -5290,7 +5290,7 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Adds a channel for `JobSpec.notify`, or replaces all its settings. Only operators may. At most 100 channels.
+    /// > Adds a channel for `JobSpec.notify`, or changes the given settings. Only operators may. At most 100 channels.
     ///
     /// - Parameters:
     ///   - message: request message to send.

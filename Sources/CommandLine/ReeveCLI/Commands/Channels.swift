@@ -44,13 +44,14 @@ struct ListChannels: Command {
 struct SetChannel: Command {
   static let configuration = CommandConfiguration(
     commandName: "set",
-    abstract: "Add a channel, or replace all its settings",
+    abstract: "Add a channel, or change the given settings",
     discussion: """
       Examples:
         reeve channels set mail --mail example.org
         reeve channels set ops --webhook - --subscribe failed,node-lost < url.txt
 
       You can subscribe to failed (all jobs), node-lost, node-drained and new-leader.
+      The value none clears --subscribe, --to, --from or --page-url.
       """
   )
 
@@ -72,8 +73,8 @@ struct SetChannel: Command {
   @Option(help: ArgumentHelp("Sender of mail (default: reeve in the first domain)", valueName: "address"))
   var from: String?
 
-  @Option(help: ArgumentHelp("Messages per hour for each user", valueName: "n"))
-  var rateLimit = MessageChannel(name: "").rateLimit
+  @Option(help: ArgumentHelp("Messages per hour for each user (default: 60)", valueName: "n"))
+  var rateLimit: Int32?
 
   @Option(help: ArgumentHelp("Start of links (default: the leader's web page)", valueName: "url"))
   var pageUrl: String?
@@ -82,22 +83,27 @@ struct SetChannel: Command {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    guard mail.isEmpty != (webhook == nil) else {
-      throw UsageError("a channel needs either --mail or --webhook", hint: "give one of them")
+    if let rateLimit, !MessageChannel.rateLimits.contains(rateLimit) {
+      let hint = "use 1 to \(MessageChannel.rateLimits.upperBound)"
+      throw UsageError("--rate-limit \(rateLimit) is out of range", hint: hint)
     }
-    guard MessageChannel.rateLimits.contains(Int32(clamping: rateLimit)) else {
-      throw UsageError(
-        "--rate-limit \(rateLimit) is out of range",
-        hint: "use 1 to \(MessageChannel.rateLimits.upperBound)"
-      )
+    var resets: [String] = []
+    func values(_ words: [String?], _ field: String) -> [String] {
+      guard words == ["none"] || words == [""] else { return words.compactMap { $0 } }
+      resets.append(field)
+      return []
     }
-    let events = try MessageEvent.parse(subscribe, among: MessageEvent.ofSubscriptions, field: "--subscribe")
-    let url = webhook == "-" ? String(decoding: try StandardInput.read("-"), as: UTF8.self) : webhook ?? ""
+    let words = values(subscribe, "subscriptions")
+    let events = try MessageEvent.parse(words, among: MessageEvent.ofSubscriptions, field: "--subscribe")
+    var url = webhook == "-" ? String(decoding: try StandardInput.read("-"), as: UTF8.self) : webhook
+    if url?.last?.isNewline == true { url?.removeLast() }
+    guard url != "" else { throw UsageError("--webhook is empty", hint: "give the URL of the webhook") }
     let request = Reeve_Api_V1_SetChannelRequest.with {
-      ($0.name, $0.mailDomains, $0.recipients) = (name, mail.splitAtCommas, to.splitAtCommas)
-      ($0.sender, $0.pageURL, $0.rateLimit) = (from ?? "", pageUrl ?? "", Int32(rateLimit))
-      $0.webhookURL = url.last?.isNewline == true ? String(url.dropLast()) : url
+      ($0.name, $0.mailDomains, $0.webhookURL) = (name, mail.splitAtCommas, url ?? "")
+      ($0.sender, $0.pageURL) = (values([from], "sender").joined(), values([pageUrl], "page_url").joined())
+      $0.recipients = values(to, "recipients").splitAtCommas
       $0.subscriptions = events.map { Reeve_Api_V1_MessageEvent($0) }
+      ($0.rateLimit, $0.resetFields) = (rateLimit ?? 0, resets)
     }
     let fields = [
       "mail_domains": "--mail", "webhook_url": "--webhook", "recipients": "--to", "sender": "--from",

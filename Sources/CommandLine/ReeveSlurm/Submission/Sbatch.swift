@@ -24,12 +24,7 @@ enum Sbatch: SlurmCommand {
     guard request[.testOnly] == nil else { return try await test(job, of: request, on: cluster) }
     let words = Array(arguments.operands.dropFirst())
     let command = request.command(of: script, name: name, arguments: words, in: job, isLiteral: true)
-    let submitted = try await cluster.submit(Reeve_Api_V1_JobSpec(job, command: command))
-    let id = submitted.jobID
-    // The other warnings name options of `reeve submit`.
-    for text in submitted.optionWarnings where text.hasPrefix("aftercorr") {
-      SlurmProgram.notice("warning: \(text)")
-    }
+    let id = try await cluster.submit(Reeve_Api_V1_JobSpec(job, command: command)).jobID
     if request[.quiet] == nil {
       StandardOutput.line(request[.parsable] == nil ? "Submitted batch job \(id)" : id)
     }

@@ -11,7 +11,7 @@ extension SlurmCluster {
     do {
       let job = try await call { try await $0.jobs.createJob(.with { $0.spec = spec }, options: $0.options) }
       // The other warnings name options of `reeve submit`.
-      for text in job.optionWarnings where text.contains("--mail-type") {
+      for text in job.optionWarnings where text.hasPrefix("--mail-type") || text.hasPrefix("aftercorr") {
         SlurmProgram.notice("warning: \(text)")
       }
       return job

@@ -13,18 +13,13 @@ enum ChannelMethods {
   static let all: [PublicMethod] = [
     .unary(Method.SetChannel.descriptor, .manageCluster) { (request: Reeve_Api_V1_SetChannelRequest, call) in
       let channel = try MessageChannel(request, encryptedBy: call.runtime.token)
-      try OperatorCommand.channel(.set(channel)).validate(of: [])
-      if channel.isMail { _ = try MessageSender.findSendmail() }
-      try await call.perform(.channel(.set(channel)))
-      return Reeve_Api_V1_Channel(channel)
+      if !channel.domains.isEmpty { _ = try MessageSender.findSendmail() }
+      try await call.perform(.channel(.set(channel, resetting: request.resetFields)))
+      return try await channels(call).first { $0.name == channel.name } ?? Reeve_Api_V1_Channel(channel)
     },
     .unary(Method.ListChannels.descriptor, .view) { (_: Reeve_Api_V1_ListChannelsRequest, call) in
-      let channels = try await call.fetch(.channels) {
-        if case .channels(let rows) = $0 { rows } else { nil }
-      }
-      return Reeve_Api_V1_ListChannelsResponse.with {
-        $0.channels = channels.map { Reeve_Api_V1_Channel($0) }
-      }
+      let rows = try await channels(call)
+      return Reeve_Api_V1_ListChannelsResponse.with { $0.channels = rows }
     },
     .unary(Method.DeleteChannel.descriptor, .manageCluster) {
       (request: Reeve_Api_V1_DeleteChannelRequest, call) in
@@ -51,6 +46,11 @@ enum ChannelMethods {
       }
     },
   ]
+
+  private static func channels(_ call: UserCall) async throws -> [Reeve_Api_V1_Channel] {
+    let rows = try await call.fetch(.channels) { if case .channels(let rows) = $0 { rows } else { nil } }
+    return rows.map { Reeve_Api_V1_Channel($0) }
+  }
 }
 
 extension MessageChannel {
@@ -66,9 +66,9 @@ extension MessageChannel {
       among: MessageEvent.ofSubscriptions,
       field: "subscriptions"
     )
-    if request.rateLimit != 0 {
-      rateLimit = Int(try Refusal.check(request.rateLimit, in: Self.rateLimits, field: "rate_limit"))
-    }
+    rateLimit = Int(
+      try Refusal.check(request.rateLimit, in: 0...Self.rateLimits.upperBound, field: "rate_limit")
+    )
     let url = request.webhookURL
     guard !url.isEmpty else { return }
     guard url.utf8.count <= Self.urlBytesMax, url.utf8.allSatisfy({ (0x21..<0x7f).contains($0) }),

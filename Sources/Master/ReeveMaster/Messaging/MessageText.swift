@@ -29,6 +29,7 @@ struct MessageText {
     From: Reeve <\(sender)>
     To: \(message.recipients.joined(separator: ",\n "))
     Subject: \(encodedSubject)
+    Date: \(date)
     Message-ID: <\(message.id).\(sender)>
     Auto-Submitted: auto-generated
     MIME-Version: 1.0
@@ -54,6 +55,13 @@ struct MessageText {
       Field("jobNumber", message.job > 0 ? .integer(Int64(clamping: message.job)) : .null),
     ]
     return JSON.line(.object(fields))
+  }
+
+  private var date: String {
+    var (time, parts, text) = (time_t(message.id / 1_000_000), tm(), [CChar](repeating: 0, count: 64))
+    gmtime_r(&time, &parts)
+    let count = strftime(&text, 64, "%a, %d %b %Y %T +0000", &parts)
+    return String(decoding: text.prefix(count).map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
   }
 
   /// Uses the encoded words of RFC 2047, unless the subject is plain ASCII.

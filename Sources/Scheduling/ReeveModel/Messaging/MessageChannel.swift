@@ -48,34 +48,45 @@ package struct MessageChannel: Hashable, Sendable {
     return names.map(address)
   }
 
-  func validate() throws(Refusal) {
+  /// Takes the settings that are neither given nor reset from the existing channel, and validates the result.
+  package func merged(into old: MessageChannel, resetting fields: [String]) throws(Refusal) -> MessageChannel
+  {
+    var (new, unusedFields) = (self, Set(fields))
+    func keep<Value: Collection>(_ path: WritableKeyPath<MessageChannel, Value>, _ field: String) {
+      if new[keyPath: path].isEmpty, unusedFields.remove(field) == nil {
+        new[keyPath: path] = old[keyPath: path]
+      }
+    }
+    keep(\.sender, "sender")
+    keep(\.subscriptions, "subscriptions")
+    keep(\.recipients, "recipients")
+    keep(\.pageURL, "page_url")
+    if let field = unusedFields.min() {
+      let hint = "name sender, subscriptions, recipients or page_url, and leave that field empty"
+      throw Refusal(.invalid, field: "reset_fields", "can't reset \(field.quoted)", hint: hint)
+    }
+    if ciphertext.isEmpty, domains.isEmpty { (new.ciphertext, new.domains) = (old.ciphertext, old.domains) }
+    if rateLimit == 0 { new.rateLimit = old.rateLimit }
+    try new.validate()
+    return new
+  }
+
+  private func validate() throws(Refusal) {
+    guard MailAddress.isName(name[...], with: "-_", bytesMax: 64) else {
+      let hint = "use up to 64 letters, digits, '-' and '_'"
+      throw Refusal(.invalid, field: "name", "invalid channel name \(name.quoted)", hint: hint)
+    }
     func require(_ isMet: Bool, _ field: String, _ problem: String, _ hint: String) throws(Refusal) {
       if !isMet { throw Refusal(.invalid, field: field, problem, hint: hint) }
     }
-    let isPlain = MailAddress.isName(name[...], with: "-_", bytesMax: 64)
-    try require(
-      isPlain,
-      "name",
-      "invalid channel name \(name.quoted)",
-      "use up to 64 letters, digits, '-' and '_'"
-    )
-    try require(
-      isMail != domains.isEmpty,
-      "mail_domains",
-      "a channel needs either mail domains or a webhook",
-      "set one of them"
-    )
-    try require(
-      domains.count <= Self.countMax,
-      "mail_domains",
-      "too many domains",
-      "use at most \(Self.countMax)"
-    )
+    let field = "mail_domains"
+    try require(isMail != domains.isEmpty, field, "a channel needs domains or a webhook", "set one of them")
+    try require(domains.count <= Self.countMax, field, "too many domains", "use at most \(Self.countMax)")
     for domain in domains {
       let isValid = MailAddress.isDomain(domain[...])
-      try require(isValid, "mail_domains", "invalid domain \(domain.quoted)", "use one such as example.org")
+      try require(isValid, field, "invalid domain \(domain.quoted)", "use one such as example.org")
     }
-    try require(isMail || sender.isEmpty, "sender", "a webhook has no sender", "leave it out")
+    try require(isMail || sender.isEmpty, "sender", "a webhook has no sender", "remove it")
     try MailAddress.validate(sender.isEmpty ? [] : [sender], field: "sender")
     _ = try addresses(of: recipients, field: "recipients")
     let isComplete = !isMail || subscriptions.isEmpty == recipients.isEmpty
@@ -87,14 +98,15 @@ package struct MessageChannel: Hashable, Sendable {
 }
 
 package enum ChannelCommand: Hashable, Sendable {
-  case set(MessageChannel)
+  /// Changes the settings that aren't empty or 0, and resets the named ones.
+  case set(MessageChannel, resetting: [String] = [])
   case remove(String)
   /// Sends one message by a rule without events. The command reports the message's ID.
   case test(NotifyRule, user: String)
 
   var audited: (verb: String, object: String) {
     switch self {
-    case .set(let channel): ("set", channel.name)
+    case .set(let channel, _): ("set", channel.name)
     case .remove(let name): ("remove", name)
     case .test(let rule, _): ("test", rule.channel)
     }

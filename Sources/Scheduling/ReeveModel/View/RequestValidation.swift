@@ -149,7 +149,6 @@ extension OperatorCommand {
         if let rack { try TaskName.validate(rack, of: "rack", field: "rack") }
       }
       if case .pools(let command) = self { try command.validate() }
-      if case .channel(.set(let channel)) = self { try channel.validate() }
       if case .removeNode(let node) = self { try TaskName.validate(node, of: "node", field: "node") }
       if case .moveRack(let rack, _) = self { try TaskName.validate(rack, of: "rack", field: "rack") }
       return

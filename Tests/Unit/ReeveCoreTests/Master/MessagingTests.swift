@@ -36,6 +36,15 @@ import Testing
     }
   }
 
+  @Test mutating func `a job that is forgotten in the turn of its end has its message`() {
+    var job = JobSpec.of(1)
+    (job.user, job.notes.notify.events) = ("ada", [.ended])
+    master.submit(job)
+    let commands: [OperatorCommand] = [.cancel, .forget]
+    master.turn(commands.map { .ordered(RequestNumber(1), $0, [TaskSelector(job: "j")]) })
+    #expect(deliveries.count == 1 && master.core.state.jobs.jobs.isEmpty)
+  }
+
   @Test mutating func `a message has eight tries, even with several leaders`() {
     endJob()
     var ids: [Int64] = []

@@ -122,7 +122,7 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
-    // Subscribers from this turn still need their result.
+    // Subscribers and messages from this turn still need the jobs.
     notifySubscribers(at: now, into: &effects)
     let tasks = cluster.state.jobs.tasks(of: heads)
     dequeue(tasks)

@@ -79,7 +79,9 @@ struct MessageComposer: Sendable {
     MessageChange, Int
   ) {
     switch command {
-    case .set(let channel):
+    case .set(let change, let fields):
+      let old = table[change.name] ?? MessageChannel(name: change.name)
+      let channel = try change.merged(into: old, resetting: fields)
       guard table[channel.name] != nil || table.channels.count < MessageChannel.countMax else {
         let problem = "the cluster has reached its limit of \(MessageChannel.countMax) channels"
         throw Refusal(.tooLarge, field: "name", problem, hint: "remove one with `reeve channels remove NAME`")

@@ -112,12 +112,13 @@ class NotifySpec(_message.Message):
     def __init__(self, events: _Optional[_Iterable[_Union[MessageEvent, str]]] = ..., channel: _Optional[str] = ..., recipients: _Optional[_Iterable[str]] = ..., lenient: bool = ...) -> None: ...
 
 class SetChannelRequest(_message.Message):
-    __slots__ = ["mail_domains", "name", "page_url", "rate_limit", "recipients", "sender", "subscriptions", "webhook_url"]
+    __slots__ = ["mail_domains", "name", "page_url", "rate_limit", "recipients", "reset_fields", "sender", "subscriptions", "webhook_url"]
     MAIL_DOMAINS_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     PAGE_URL_FIELD_NUMBER: _ClassVar[int]
     RATE_LIMIT_FIELD_NUMBER: _ClassVar[int]
     RECIPIENTS_FIELD_NUMBER: _ClassVar[int]
+    RESET_FIELDS_FIELD_NUMBER: _ClassVar[int]
     SENDER_FIELD_NUMBER: _ClassVar[int]
     SUBSCRIPTIONS_FIELD_NUMBER: _ClassVar[int]
     WEBHOOK_URL_FIELD_NUMBER: _ClassVar[int]
@@ -126,10 +127,11 @@ class SetChannelRequest(_message.Message):
     page_url: str
     rate_limit: int
     recipients: _containers.RepeatedScalarFieldContainer[str]
+    reset_fields: _containers.RepeatedScalarFieldContainer[str]
     sender: str
     subscriptions: _containers.RepeatedScalarFieldContainer[MessageEvent]
     webhook_url: str
-    def __init__(self, name: _Optional[str] = ..., mail_domains: _Optional[_Iterable[str]] = ..., sender: _Optional[str] = ..., subscriptions: _Optional[_Iterable[_Union[MessageEvent, str]]] = ..., recipients: _Optional[_Iterable[str]] = ..., rate_limit: _Optional[int] = ..., page_url: _Optional[str] = ..., webhook_url: _Optional[str] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., mail_domains: _Optional[_Iterable[str]] = ..., sender: _Optional[str] = ..., subscriptions: _Optional[_Iterable[_Union[MessageEvent, str]]] = ..., recipients: _Optional[_Iterable[str]] = ..., rate_limit: _Optional[int] = ..., page_url: _Optional[str] = ..., webhook_url: _Optional[str] = ..., reset_fields: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class TestChannelRequest(_message.Message):
     __slots__ = ["name", "recipients"]

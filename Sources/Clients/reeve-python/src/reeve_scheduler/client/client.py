@@ -468,19 +468,21 @@ class Client:
         *,
         mail: str | Sequence[str] = (),
         webhook: str = "",
-        subscribe: str | Sequence[str] = (),
-        to: str | Sequence[str] = (),
-        sender: str = "",
+        subscribe: str | Sequence[str] | None = None,
+        to: str | Sequence[str] | None = None,
+        sender: str | None = None,
         rate_limit: int | None = None,
-        page_url: str = "",
+        page_url: str | None = None,
     ) -> None:
-        """Adds or replaces a channel, with the options of `reeve channels set`. You must be an operator."""
+        """Adds or changes a channel, as `reeve channels set` does. An empty value clears a setting."""
         request = channel_pb2.SetChannelRequest(
             name=name, webhook_url=webhook, sender=sender, rate_limit=rate_limit, page_url=page_url
         )
         request.mail_domains.extend(split_words(mail))
         request.recipients.extend(split_words(to))
         request.subscriptions.extend(encode_words(channel_pb2.MessageEvent, split_words(subscribe), "subscribe"))
+        given = {"subscriptions": subscribe, "recipients": to, "sender": sender, "page_url": page_url}
+        request.reset_fields.extend(field for field, value in given.items() if value is not None and not value)
         self._connection.call("JobService/SetChannel", request, channel_pb2.Channel)
 
     def remove_channel(self, name: str) -> None:

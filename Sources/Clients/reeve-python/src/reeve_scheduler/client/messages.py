@@ -38,7 +38,7 @@ def decode_message(row: channel_pb2.ChannelMessage) -> Message:
 
 def split_words(words: str | Sequence[str] | None) -> Sequence[str]:
     """Accepts a list, or a comma-separated text."""
-    return words.split(",") if isinstance(words, str) else words or ()
+    return words.split(",") if words and isinstance(words, str) else words or ()
 
 
 def encode_notify(
