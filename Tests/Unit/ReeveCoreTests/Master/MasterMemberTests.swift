@@ -108,6 +108,25 @@ import Testing
     #expect(master.state(1) == .queued)
   }
 
+  /// A snapshot with the suspension of a forgotten task would be unreadable.
+  @Test(arguments: [false, true])
+  mutating func `the end of a running or requeued task removes its suspension`(isRequeued: Bool) {
+    run()
+    master.order(.control(.setSuspended(true)), "j")
+    #expect(hasSuspensions)
+    master.order(isRequeued ? .requeue(alsoEnded: false) : .cancel, "j")
+    end(0, isRequeued ? .requeued : .cancelled)
+    for rank in 1...2 { end(rank, .gangStopped) }
+    if isRequeued { master.order(.cancel, "j") }
+    #expect(master.state(1) == .cancelled && !hasSuspensions)
+  }
+
+  private var hasSuspensions: Bool {
+    var found = false
+    master.core.state.forEachPart(at: .ms(0)) { if case .suspensions = $0 { found = true } }
+    return found
+  }
+
   @Test mutating func `a gang runs when all members have started, and its share counts them all`() {
     assign()
     start(0)
