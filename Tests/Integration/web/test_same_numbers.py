@@ -13,7 +13,7 @@ pytestmark = pytest.mark.needs(ADAPTER_TOOLS)
 UP_OPTIONS = ["--nodes", "2", "--racks", "2", "--cpus", "8", "--resource", "gpu=4", "--resource", "fpga=2"]
 EXECUTOR = """
 import time, reeve_scheduler
-pool = reeve_scheduler.ReeveExecutor(1, id="calls", constraints=["node=node-0"])
+pool = reeve_scheduler.ReeveExecutor(1, id="calls", constraints=[reeve_scheduler.Constraint("node", ["node-0"])])
 list(pool.map(abs, range(5)))
 pool.submit(int, "x").exception()
 pool.submit(time.sleep, 3000).result()
