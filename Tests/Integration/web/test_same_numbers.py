@@ -108,3 +108,21 @@ def test_an_exclusive_task_fills_its_node_and_the_silence_of_a_lost_node_grows(b
     browser.wait("the node looks full", PART, "[href='/nodes/spare'] .slots i", 1)
     agent.send_signal(signal.SIGSTOP)
     says(cluster, "nodes", r"silent for (3[3-9]|[45]\d|\dm).*s, timed out with 1 task")
+
+
+@pytest.mark.long
+def test_efficiency_shows_idle_gpus(browser, cluster):
+    program = cluster.directory / "nvidia-smi"
+    program.write_text("#!/bin/sh\necho 0, GPU-a, 10, 2048\n")
+    program.chmod(0o755)
+    options = ["--name=measured", "--data=measured", "--resource=gpu=1", "--resource=licence=1"]
+    cluster.start("measured", "reeve", "agent", *options, PATH=f"{cluster.directory}:{cluster.environment['PATH']}")
+    says(cluster, "nodes", "measured .* up")
+    cluster.reeve("submit", "--id", "idle", "--gpus", "1", "--resource", "licence=1", "--", "sleep", "3000")
+    says(cluster, "show idle/sleep", "10 % mean load")
+    cluster.reeve("cancel", "idle")
+    says(cluster, "usage idle", "10 %")
+    browser.open("/jobs/idle/efficiency")
+    for text in "sleep 1 licence", "10% of 1 GPU 2GiB", "sleep kept the GPUs busy for less than a quarter":
+        browser.see(text)
+    browser.check("gpus-efficiency")
