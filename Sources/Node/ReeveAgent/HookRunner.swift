@@ -66,7 +66,8 @@ struct HookRunner: Sendable {
     let account: Account?
     do { account = try accounts.account(of: spawn.shared.user) } catch { return .rejected("\(error)") }
     var values = [
-      "REEVE_NODE": node, "REEVE_JOB_ID": Self.plain(spawn.job.plain.text), "REEVE_TASK_ID": Self.plain(spawn.name),
+      "REEVE_NODE": node, "REEVE_JOB_ID": Self.plain(spawn.job.plain.text),
+      "REEVE_TASK_ID": Self.plain(spawn.name),
       "REEVE_ATTEMPT": "\(spawn.attempt)", "REEVE_JOB_USER": spawn.shared.user,
     ]
     values["REEVE_JOB_UID"] = "\(account?.user ?? geteuid())"

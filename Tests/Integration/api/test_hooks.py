@@ -80,10 +80,11 @@ def test_the_programs_get_the_result_and_nothing_that_a_user_could_abuse(site):
 @pytest.mark.parametrize("nodes", [1, 2])
 def test_a_failed_prolog_drains_its_node_and_costs_no_attempt(site, nodes):
     job = f"moved{nodes}"
-    site.submit(job, "--nodes", nodes, "--on-node-loss", "fail", marks=["prolog.fail"])
+    site.submit(job, "--nodes", nodes, "--on-node-loss", "fail", marks=["prolog.fail", "epilog.wait"])
     node = site.await_drain("prolog failed: GPU is stuck")
     if nodes == 1:
-        site.reeve("wait", job)
+        wait_for("the other node", lambda: "task" in site.calls(job))
+    site.release(f"{job}.epilog")
     site.reeve("nodes", "resume", node)
     site.reeve("wait", job)
     assert site.task(job)["attempts"] == site.calls(job).count("task") == 1
@@ -91,7 +92,8 @@ def test_a_failed_prolog_drains_its_node_and_costs_no_attempt(site, nodes):
 
 
 def test_no_task_gets_a_gpu_before_its_epilog_has_passed(site):
-    site.submit("first", *ON_FIRST, "--array", "1-40", script=f"[ $REEVE_ARRAY_INDEX != 20 ] || touch {site.directory}/first.epilog.fail")
+    script = f"[ $REEVE_ARRAY_INDEX != 20 ] || touch {site.directory}/first.epilog.fail"
+    site.submit("first", *ON_FIRST, "--array", "1-40", script=script)
     site.await_drain("epilog failed: GPU is stuck")
     cycle = ["prolog", "task", "epilog completed 0"]
     assert site.calls("first") == 20 * cycle
@@ -134,7 +136,7 @@ def test_the_epilog_survives_a_crash(site, role, step):
 
 
 @pytest.mark.long
-def test_a_time_out_drains_the_node_but_not_the_time_limit_of_a_task():
+def test_a_time_out_drains_the_node_and_neither_program_counts_towards_the_time_limit():
     site = start("--hook-timeout", "8s")
     site.submit("slow", "--time", "1s", marks=["prolog.wait", "epilog.wait"])
     site.await_phase("slow", "prolog")

@@ -28,6 +28,12 @@ extension AgentCore {
     case (.epilog(let end?)?, _): if attempts[attempt] != nil { recordEnd(end, at: now) }
     default: withdraw(attempt)
     }
+    // The task moves on at once, because the epilog may hang on a broken node.
+    if case .failed = outcome, case .epilog(nil)? = hooks?[attempt], let task = attempts[attempt]?.task,
+      hooks?.takenBack.insert(attempt).inserted == true
+    {
+      outbox.refuse(TaskAttempt(attempt: attempt, task: task))
+    }
     if hooks?.orphans.isEmpty == true { checked(.earlierEpilogs, nil) }
     startWaiting(at: now)
   }

@@ -37,7 +37,7 @@ struct HookTable: Sendable {
   private var phases: [AttemptID: Phase] = [:]
   private var queued: OrderedDictionary<AttemptID, HookEffect> = [:]
   private var runningCount = 0
-  /// Withdrawn launches that the rack has taken back with a registration. A refusal could hit their next launch.
+  /// Withdrawn launches that the rack has taken back already. A refusal could hit their next launch.
   var takenBack: Set<AttemptID> = []
   /// Attempts that ended under an earlier agent. Their resources are unknown, so the whole node waits for them.
   private(set) var orphans: Set<AttemptID> = []
