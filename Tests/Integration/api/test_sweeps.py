@@ -4,15 +4,22 @@ import io
 import itertools
 import json
 import sys
+from unittest import mock
 
 import pytest
-from reeve_scheduler import Client, ReeveError
+from support import REPOSITORY
 
 pytestmark = pytest.mark.api
 UP_OPTIONS = ["--nodes", "2", "--racks", "2", "--archive-after", "0"]
 TEXTS = ["08", " a b ", "it's \"x\"", "$(false) \\n %{job}", "\u0301é😀:}"]
 # Reports the field `x-1` as it arrives in an argument and in a variable.
 REPORT = ["--", "sh", "-c", 'reeve task output "word=$0" "variable=$REEVE_VALUE_X_1"', "%{value.x-1}"]
+
+
+def connect():
+    with mock.patch.object(sys, "path", [str(REPOSITORY / "Sources/Clients/reeve-python/src"), *sys.path]):
+        from reeve_scheduler import Client
+    return Client()
 
 
 def csv_of(texts):
@@ -60,8 +67,8 @@ def test_a_resume_finds_each_combination_and_notices_its_files(api_cluster, tmp_
     command = ["sh", "-c", "reeve task output both=$REEVE_VALUE_A$REEVE_VALUE_B"]
     file = tmp_path / "data"
     file.write_text("old")
-    with Client() as client:
-        client.wait(client.submit(command, grid={"a": [1, 2], "b": ["x", file]}, id="first"))
+    with connect() as client:
+        client.wait(client.submit(command, grid={"a": [1, 2], "b": ["x", file]}, id="first", directory=api_cluster.directory))
     words = ["submit", "--json", "--resume", "first", "--id", "second", "--grid", f"b={file},y,x", "--grid", "a=2,1"]
     assert json.loads(api_cluster.reeve(*words, "--dry-run", "--", *command))["reused"] == 4
     assert json.loads(api_cluster.reeve(*words, "--dry-run", "--grid", "c=1", "--", *command))["reused"] == 0
@@ -74,10 +81,10 @@ def test_a_resume_finds_each_combination_and_notices_its_files(api_cluster, tmp_
 
 def test_results_sort_as_numbers_and_python_gets_the_same_rows(api_cluster):
     command = "[ %{value.n} != 0 ] && reeve task output n=%{value.n} state=ok"
-    with Client() as client:
+    with connect() as client:
         job = client.wait(client.submit(command, grid={"n": [0, 10, "nan", 9, -2, "1e-3"], "id": ["08"]}))
         rows, texts = client.result_rows(job), client.result_rows(job, numbers=False)
-        with pytest.raises(ReeveError, match="no values"):
+        with pytest.raises(Exception, match='"n" has no values'):
             client.submit(command, grid={"n": []})
     for key, order in ("result.n", "-2 1e-3 9 10 nan 0"), ("id,-result.n", "10 9 1e-3 -2 nan 0"):
         assert [row["n"] for row in api_cluster.json("results", job.id, "--sort", key)] == order.split()
@@ -87,7 +94,7 @@ def test_results_sort_as_numbers_and_python_gets_the_same_rows(api_cluster):
 
 
 def test_a_million_combinations_are_stored_as_their_axes(api_cluster):
-    with Client() as client:
+    with connect() as client:
         job = client.submit(["true"], grid=dict.fromkeys("abc", range(100)), hold=True)
     (row,) = api_cluster.json("results", f"{job}.123456")
     assert [row[name] for name in "abc"] == ["12", "34", "56"]
