@@ -198,7 +198,9 @@ extension TaskOptions {
 extension TaskTemplate.Variable {
   /// Parses `NAME=VALUE`. `nil`: the text has no equals sign.
   init?(parsing text: String) {
-    guard let equals = text.firstIndex(of: "=") else { return nil }
-    self.init(name: String(text[..<equals]), value: String(text[text.index(after: equals)...]))
+    // An accent at the start of the value would form one character with the sign.
+    let scalars = text.unicodeScalars
+    guard let equals = scalars.firstIndex(of: "=") else { return nil }
+    self.init(name: String(scalars[..<equals]), value: String(scalars[equals...].dropFirst()))
   }
 }
