@@ -3,17 +3,21 @@ import os
 import random
 import signal
 import struct
+import sys
 import zoneinfo
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from unittest import mock
 
 import pytest
-import reeve_scheduler
 import support
 from croniter import CroniterBadDateError, croniter
-from reeve_scheduler import Cron
 from reflected import Client
 from support import wait_for
+
+with mock.patch.object(sys, "path", [str(support.REPOSITORY / "Sources/Clients/reeve-python/src"), *sys.path]):
+    import reeve_scheduler
+    from reeve_scheduler import Cron
 
 pytestmark = pytest.mark.api
 JOB = {"spec": {"tasks": [{"command": ["true"]}], "hold": True}}

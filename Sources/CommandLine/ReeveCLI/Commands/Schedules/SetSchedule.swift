@@ -70,7 +70,7 @@ struct SetSchedule: Command {
     submit.options.task.environment.append("\(JobSchedule.variable.name)=\(JobSchedule.variable.value)")
     submit.words = script.isEmpty && !command.isEmpty ? ["--"] + command : script + command
     if options.file == nil, script.isEmpty { submit.options.task.name = options.task.name ?? schedule }
-    let (job, upload) = try await submit.readJob()
+    let (job, upload) = try await readJob(of: submit)
     let request = try request(for: job)
     if !options.output.json { job.optionWarnings().report() }
     let result = try await options.connection.with { client in
@@ -86,6 +86,14 @@ struct SetSchedule: Command {
       options.output.report(result, "set")
     }
     return ExitStatus.done
+  }
+
+  private func readJob(of submit: Submit) async throws -> (job: JobSpec, upload: Upload?) {
+    do { return try await submit.readJob() } catch var error as UsageError {
+      let words = "reeve schedules set \(schedule.shellWord) --cron \(cron.shellWord)"
+      error.hint = error.hint.replacing("reeve submit", with: words)
+      throw error
+    }
   }
 
   private func request(for job: JobSpec) throws -> Reeve_Api_V1_SetScheduleRequest {
