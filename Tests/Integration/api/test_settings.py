@@ -63,6 +63,7 @@ def test_an_unknown_resource_gets_a_suggestion(reeve):
         assert 'did you mean "gpu"?' in reeve(line.format("gup"))
         assert "no node has" not in reeve(line.format("gpu"))
     assert 'did you mean "gpu"?' in reeve("roles set r --guarantee gup=1", 3)
+    assert 'did you mean "gpu"?' in reeve("pools set typo --provider /bin/true --cpus 1 --memory 1GiB --max 0 --resource gpus=1")
 
 
 def test_lists_name_scripts_and_other_users(api_cluster, reeve):
@@ -71,7 +72,7 @@ def test_lists_name_scripts_and_other_users(api_cluster, reeve):
     ben = Client(Client().CreateToken(user="ben")["secret"])
     other = ben.CreateJob(spec={"hold": True, "tasks": [{"command": ["true"]}]})["job_id"]
     assert " ben\n" in reeve("ps") and "ben" not in reeve("ps --me")
-    _, first, second, *_ = (line.split() for line in reeve(f"ps mine {other}").splitlines())
+    _, first, second, *_ = (line.split() for line in reeve(f"ps mine mine.7 {other}").splitlines())
     assert (first[0], second[-1]) == ("mine/train.py.7", "ben")
     assert "gpu=2" in reeve("nodes show node-0") and "not found" in reeve("nodes show missing", 4)
 

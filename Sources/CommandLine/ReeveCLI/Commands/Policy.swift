@@ -48,15 +48,8 @@ struct Policy: Command {
   )
   var criteria: String?
 
-  @Flag(
-    inversion: .prefixedNo,
-    exclusivity: .exclusive,
-    help: ArgumentHelp(
-      "Let tasks overtake earlier ones only if they don't delay them",
-      discussion: "With --no-backfill, they overtake whenever they fit."
-    )
-  )
-  var backfill: Bool?
+  @Flag(help: "Let tasks overtake earlier ones only if they don't delay them") var backfill = false
+  @Flag(help: "Let tasks overtake earlier ones whenever they fit") var noBackfill = false
 
   @Option(
     help: ArgumentHelp("Most nodes that --backfill reserves, or `none` for no limit", valueName: "n")
@@ -72,14 +65,14 @@ struct Policy: Command {
   var halfLife: String?
 
   @Flag(
-    inversion: .prefixedNo,
-    exclusivity: .exclusive,
     help: ArgumentHelp(
       "Stop and requeue less urgent tasks to make room",
       discussion: "This needs the policy priority."
     )
   )
-  var preempt: Bool?
+  var preempt = false
+
+  @Flag(help: "Stop no tasks for more urgent ones") var noPreempt = false
 
   @Option(
     help: ArgumentHelp(
@@ -139,15 +132,17 @@ struct Policy: Command {
   }
 
   private func request() throws -> Reeve_Api_V1_UpdatePolicyRequest {
+    if backfill, noBackfill { throw UsageError.conflict("--backfill", "--no-backfill") }
+    if preempt, noPreempt { throw UsageError.conflict("--preempt", "--no-preempt") }
     var request = Reeve_Api_V1_UpdatePolicyRequest()
     let resets: [(String, Bool)] = [
-      ("backfill", backfill == false), ("preempt", preempt == false), ("terms", criteria == "none"),
+      ("backfill", noBackfill), ("preempt", noPreempt), ("terms", criteria == "none"),
       ("user_shares", criteria == "none"), ("max_reservations", reservations == "none"),
       ("half_life", halfLife == "none"),
     ]
     request.resetFields = resets.filter(\.1).map(\.0)
-    if backfill == true { request.policy.backfill = true }
-    if preempt == true { request.policy.preempt = true }
+    if backfill { request.policy.backfill = true }
+    if preempt { request.policy.preempt = true }
     if let placement { request.policy.placement = Reeve_Api_V1_PlacementRule(placement) }
     if let policy { request.policy.order = Reeve_Api_V1_QueueOrder(try order(named: policy)) }
     if let reservations,
@@ -176,7 +171,7 @@ struct Policy: Command {
     guard let order = QueueOrder(word: word) else {
       throw UsageError("invalid policy \(word.quoted)", hint: "use one of: \(QueueOrder.words)")
     }
-    guard order == .priority || preempt != true else {
+    guard order == .priority || !preempt else {
       throw UsageError(
         "--preempt has no effect under the policy \(word)",
         hint: "leave it out, or use the policy priority"

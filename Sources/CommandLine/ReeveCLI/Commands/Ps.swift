@@ -156,8 +156,12 @@ struct Ps: Command {
     let pending = Mutex<String?>(nil)
     // Short lists share a page, so that they have the same columns.
     let unprinted = Mutex<[Reeve_Api_V1_Task]>([])
+    let seen = Mutex<Set<String>>([])
     @Sendable func flush() async throws {
-      let tasks = unprinted.withLock { exchange(&$0, with: []) }
+      var tasks = unprinted.withLock { exchange(&$0, with: []) }
+      if selectors.count > 1 {
+        tasks = tasks.filter { task in seen.withLock { $0.insert(task.fullName).inserted } }
+      }
       let jobs = needsJobs ? try await cache.jobs(of: tasks, client) : [:]
       output.page(rows(of: tasks, in: jobs, for: user ?? client.connection.user))
       pending.withLock { $0 = $0 ?? tasks.first { $0.state == .pending }?.fullName }

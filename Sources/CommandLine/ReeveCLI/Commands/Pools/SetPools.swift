@@ -88,6 +88,7 @@ struct SetPools: Command {
         )
       }
       if !output.json { for pool in pools { try Self.noteOldMachines(of: pool, among: existing) } }
+      await Self.warnOfTypos(in: pools, besides: existingPools, client)
       return ExitStatus.done
     }
   }
@@ -152,6 +153,20 @@ struct SetPools: Command {
     // Standard input and pipes have no directory of their own.
     let slash = file.hasPrefix("/dev/") ? nil : file.lastIndex(of: "/")
     return try PoolFile.read(bytes, in: try wholePath(slash.map { String(file[...$0]) } ?? "."))
+  }
+
+  /// A pool can bring a new resource, so only names that resemble a known one get a warning.
+  private static func warnOfTypos(
+    in pools: [MachinePool],
+    besides existing: [MachinePool],
+    _ client: ClusterClient
+  ) async {
+    var known = Set(existing.flatMap(\.units).map(\.name) + [CustomResourceAmount.gpuName])
+    let names = Set(pools.flatMap(\.units).map(\.name)).subtracting(known)
+    guard !names.isEmpty, let nodes = try? await client.nodes() else { return }
+    for node in nodes { known.formUnion(node.customResources.keys) }
+    let typos = names.subtracting(known).sorted().filter { nearest(to: $0, among: known) != nil }
+    typos.map { Refusal.unknownResource($0, known: known, field: "") }.report()
   }
 
   private static func warnIfUnreachable(_ client: ClusterClient) async {
