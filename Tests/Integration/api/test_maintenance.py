@@ -11,7 +11,8 @@ from support import processes, send_signal, wait_for
 pytestmark = pytest.mark.api
 UP_OPTIONS = ["--masters", "2", "--nodes", "2", "--snapshot-every", "1KiB"]
 # It ignores SIGTERM, and notes until when it lives.
-STUBBORN = "test -e $0.beats && exit; trap 'date +%s.%N > $0.term' TERM; while :; do date +%s.%N >> $0.beats; sleep 0.1; done"
+STUBBORN = "test -e $0.beats && exit; trap 'echo $EPOCHREALTIME > $0.term' TERM"
+STUBBORN += "; while :; do echo $EPOCHREALTIME >> $0.beats; sleep 0.1; done"
 
 
 def test_nodes_empty_themselves_without_a_leader_and_return(api_cluster):
@@ -30,7 +31,7 @@ def test_nodes_empty_themselves_without_a_leader_and_return(api_cluster):
     assert "maintenance window (new kernel)" in reeve("explain", "long") and "new kernel" in reeve("nodes")
     names = ["running", "suspended"]
     for name in names:
-        reeve("submit", "--id", name, "--grace", "2s", "--", "sh", "-c", STUBBORN, home / name)
+        reeve("submit", "--id", name, "--grace", "2s", "--cpus", "0.5", "--", "bash", "-c", STUBBORN, home / name)
         wait_for("the start", lambda: (home / f"{name}.beats").exists() and " running " in reeve("ps", name))
     reeve("suspend", "suspended")
     reeve("nodes", "drain", "node-1", "--reason", "bad fan")

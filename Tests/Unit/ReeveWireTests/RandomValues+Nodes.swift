@@ -21,6 +21,7 @@ extension RandomValues {
 
   mutating func nodeStatement() -> NodeRegistration {
     var statement = statementWithoutWrites()
+    statement.knowsWindows = bool()
     statement.writes = some { $0.nodeWrites() }
     return statement
   }

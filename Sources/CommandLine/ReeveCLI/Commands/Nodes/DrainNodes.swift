@@ -40,7 +40,8 @@ struct DrainNodes: Command {
 
   @Option(
     help: ArgumentHelp("Start of a window, such as 22:00, 2026-12-24T18:30 or now+2h", valueName: "time"),
-    transform: TaskOptions.begin
+    // Running tasks need time for their grace period.
+    transform: { try TaskOptions.begin($0.lowercased() == "now" ? "now+10s" : $0) }
   )
   var at: WallTime?
 

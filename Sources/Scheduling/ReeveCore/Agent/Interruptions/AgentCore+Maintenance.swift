@@ -37,7 +37,10 @@ extension AgentCore {
         }
       }
     }
-    if let start = record.maintenance.start { stopAttempts(before: start, at: now) }
+    // No stop takes a day, so a distant window needs no pass over the attempts.
+    if let start = record.maintenance.start, start - now.boot < .seconds(86_400) {
+      stopAttempts(before: start, at: now)
+    }
   }
 
   /// Stops each attempt as late as possible. Its limit is read each time, since it can rise or stand still.

@@ -69,6 +69,7 @@ extension Allocator {
     let nodes = cluster.suitableNodes(for: run.shape).members(besides: forbiddenNodes).filter { node in
       let rack = cluster.nodes.rows[node].rack
       return cluster.nodes.isDependable(node) && cluster.isAllowed(node, for: request)
+        && hasTimeToPreempt(on: node, for: request, &cluster)
         && countBesideGPURoom(of: request, on: node, &cluster) > 0
         && cluster.racks[rack].mayPreempt(preemption)
         && failedPreemptions.mayBeAsked(rack, for: run.shape)

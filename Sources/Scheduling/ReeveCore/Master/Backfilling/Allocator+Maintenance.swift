@@ -99,4 +99,15 @@ extension Allocator {
       throw .maintenance(barred.members()[0], request.timeNeed)
     }
   }
+
+  /// Whether a task still ends before the window of a node after the slowest victim has stopped.
+  func hasTimeToPreempt(on node: Int, for request: AllocationRequest, _ cluster: inout Cluster) -> Bool {
+    guard let window = holds.maintenance.start(on: cluster.nodes.rooms[node].number) else { return true }
+    for occupant in cluster.occupants(of: node, at: round.now) {
+      let template = cluster.state.templates[cluster.state.template(of: occupant.name.task).submitted.index]
+      let stopTime = TimeNeed.stopTime(grace: template.grace, template.checkpoint)
+      if window <= round.now + stopTime + request.timeNeed.span { return false }
+    }
+    return true
+  }
 }

@@ -37,7 +37,7 @@ extension MasterCore {
       case .call(let call): effects.append(.provider(call))
       // Both calls only fail for unknown nodes, and the scaler has just observed these.
       case .drain(let node):
-        _ = try? drain([node], within: nil, reason: "idle", by: "pool", at: now, into: &effects)
+        _ = try? drain([node], within: nil, reason: "idle", by: Drain.poolAuthor, at: now, into: &effects)
       case .resume(let node): if cluster.isDrainedByPool(node) { _ = try? resume([node], into: &effects) }
       case .remove(let node): _ = expel(node, at: now, into: &effects)
       }

@@ -114,6 +114,7 @@ extension ClusterState {
 extension Cluster {
   /// A pool must not end the drain of an operator, or that after a failed epilog.
   func isDrainedByPool(_ name: String) -> Bool {
-    state.registry.node(named: name).flatMap { state.registry.drains[$0] }?.record.author == "pool"
+    state.registry.node(named: name).flatMap { state.registry.drains[$0] }?.record.author
+      == Drain.poolAuthor
   }
 }

@@ -24,8 +24,8 @@ extension MasterCore {
 
   /// Drains a node at its own request. The rack confirms that to the agent, also if nothing has changed.
   mutating func drain(failed node: NodeStatus, at now: Now, into effects: inout [MasterEffect]) {
-    let name = cluster.state.registry[node.number].name
-    _ = try? drain([name], within: nil, reason: node.health.problem, by: "agent", at: now, into: &effects)
+    let (name, problem) = (cluster.state.registry[node.number].name, node.health.problem)
+    _ = try? drain([name], within: nil, reason: problem, by: Drain.agentAuthor, at: now, into: &effects)
     sendService(of: node.number)
   }
 
@@ -83,6 +83,9 @@ extension MasterCore {
     }
     let nodes = membership.takeEvictions(cluster.state.registry.drains, at: now)
     if !nodes.isEmpty { evict { nodes.contains($0.node) } }
+    for task in cluster.state.gangsToSave(at: now, after: leadership.decidedAt) {
+      evictGang(task, .preempted)
+    }
   }
 
   /// Repeats the stop commands for a rack that has registered, because earlier ones may not have arrived.

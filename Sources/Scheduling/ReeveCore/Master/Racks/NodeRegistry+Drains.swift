@@ -31,7 +31,7 @@ extension NodeRegistry {
   /// A drained node keeps its deadline and its record, unless it gets another deadline or reason.
   func entries(draining node: NodeNumber, _ drain: Drain) -> [JournalEntry] {
     var drain = drain
-    if let former = drains[node], !former.isMaintenance {
+    if let former = drains[node], !former.isMaintenance, former.record.author != Drain.poolAuthor {
       drain.endsAt = drain.endsAt ?? former.endsAt
       if ["", former.record.reason].contains(drain.record.reason) { drain.record = former.record }
     }
@@ -110,4 +110,27 @@ struct WindowTimer: Sendable {
   }
 
   mutating func noteChange() { quiet = nil }
+}
+
+extension Drain {
+  /// Names of users have no slash.
+  static let (poolAuthor, agentAuthor) = ("reeve/pool", "reeve/agent")
+}
+
+extension ClusterState {
+  /// The gangs that must save their checkpoint for a window, because an agent can stop only its own member.
+  ///
+  /// Only the first turn of each second finds any.
+  func gangsToSave(at now: Now, after lastTurn: Instant) -> [TaskNumber] {
+    guard !registry.windows.isEmpty, now.boot.microseconds / 1_000_000 != lastTurn.microseconds / 1_000_000
+    else { return [] }
+    return gangs.filter { task, gang in
+      let template = templates[self.template(of: task).submitted.index]
+      guard template.checkpoint != nil,
+        let start = gang.members.compactMap({ registry.windows[$0.node]?.first?.period.lowerBound }).min()
+      else { return false }
+      return now.instant(showing: start) <= now.boot
+        + TimeNeed.stopTime(grace: template.grace, template.checkpoint)
+    }.keys.sorted()
+  }
 }
