@@ -267,8 +267,7 @@ extension World {
     master.diesInSnapshot = false
     for i in agents.indices { (agents[i].machine.unhealthyUntil, agents[i].machine.failsUntil) = (nil, nil) }
     for process in everybody {
-      // A late clock would reach its windows after the cluster has settled.
-      if options.hasWindows { self[process].wallSkew = max(.zero, self[process].wallSkew) }
+      passWindows(on: process)
       self[process].isDoomed = false
       if case .rack(let i) = process, isSecond(i) {
         if self[process].isUp { kill(process) }

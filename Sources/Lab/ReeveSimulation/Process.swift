@@ -218,7 +218,7 @@ extension World {
   }
 
   /// 2026-01-01, in microseconds since 1970.
-  static var epoch: Int64 { 1_767_225_600_000_000 }
+  private static var epoch: Int64 { 1_767_225_600_000_000 }
 
   subscript(process: ProcessID) -> Lifecycle {
     _read {

@@ -172,11 +172,13 @@ extension World {
       agents[agentIndex].lifecycle.attemptsToConnect = 0
       connections[id.index].generation = generation
       agents[agentIndex].core?.handle(.rackWelcomed(session, generation), at: time, into: &effects)
-    case .nodeOrders(let commands):
+    case .nodeOrders(var commands):
       addTrace(.agent(agentIndex), 34, "hears \(id) \(message.summary)")
       if isCurrent || isPlanted(.obeysOldSession) {
         for launch in commands.launches.launches { agents[agentIndex].launchedOn[launch.attempt] = id }
       }
+      if isCurrent, let windows = commands.windows { noteArrival(of: windows, at: agentIndex) }
+      if isPlanted(.dropsWindows) { commands.windows = nil }
       agents[agentIndex].core?.handle(.rackOrdered(session, commands), at: time, into: &effects)
     case .beat(let hasMaster) where isCurrent:
       if !hasMaster, agents[agentIndex].directory == nil, random.chance(0.3) { askDirectory(agentIndex) }

@@ -15,24 +15,38 @@ struct WindowCheck: Sendable {
 
 // Plans maintenance windows during the faults, and checks them.
 extension World {
-  mutating func planWindows() {
-    var chance = Generator(seed: options.seed ^ 0x77_696e)
-    for _ in 0..<chance.within(1...4) {
-      let nodes = chance.chance(0.3) ? agents.map(\.name) : [chance.pick(agents).name]
-      let (notice, duration) = (
-        chance.span(.seconds(5), .seconds(20)), chance.span(.seconds(1), .seconds(15))
-      )
-      let time = now + chance.span(.seconds(2), faults.healsAt - now)
-      guard time + notice + duration < faults.healsAt else { continue }
-      let start = WallTime(microseconds: Self.epoch + (time + notice).microseconds)
-      var changes = [(WindowChange.plan(start: start, duration: duration, reason: "repair"), time)]
-      if chance.chance(0.2) {
-        changes.append((.cancel(at: start), time + chance.span(.zero, notice + duration)))
-      }
-      clients[0].plannedRequests += changes.map {
-        .init(request: .order(.windows(nodes, $0), []), time: $1, mayBeUnknown: true)
-      }
+  /// Prefers busy nodes, because windows at random times hardly ever meet a task.
+  private mutating func planWindow(of agentIndex: Int) {
+    var chance = Generator(seed: options.seed << 32 ^ UInt64(now.microseconds))
+    let (notice, duration) = (chance.span(.seconds(1), .seconds(12)), chance.span(.seconds(1), .seconds(10)))
+    let wall = max(wallClock(of: .master), wallClock(of: .agent(agentIndex)))
+    let start = WallTime(microseconds: wall.microseconds + notice.microseconds)
+    guard chance.chance(agents[agentIndex].machine.running.isEmpty ? 0.03 : 0.2),
+      now + notice + duration < faults.healsAt
+    else { return }
+    let nodes = chance.chance(0.2) ? agents.map(\.name) : [agents[agentIndex].name]
+    var changes = [(WindowChange.plan(start: start, duration: duration, reason: "repair"), now)]
+    if chance.chance(0.2) {
+      changes.append((.cancel(at: start), now + chance.span(.zero, notice + duration)))
     }
+    clients[0].plannedRequests += changes.map {
+      .init(request: .order(.windows(nodes, $0), []), time: $1, mayBeUnknown: true)
+    }
+    lastWindowEnd = max(lastWindowEnd, WallTime(microseconds: start.microseconds + duration.microseconds))
+    wantTurn(.client(0))
+  }
+
+  /// Advances a late clock. It would reach its windows after the cluster has settled.
+  mutating func passWindows(on process: ProcessID) {
+    self[process].wallSkew.microseconds += max(
+      0,
+      lastWindowEnd.microseconds - wallClock(of: process).microseconds
+    )
+  }
+
+  /// Windows that reach an agent bind it at once.
+  mutating func noteArrival(of windows: [Range<WallTime>], at agentIndex: Int) {
+    agents[agentIndex].windows.ticks = windows.reduce(into: [:]) { $0[$1] = .max / 2 }
   }
 
   /// Runs at each tick of an agent. A window binds it once the news has had time to arrive.
@@ -47,6 +61,7 @@ extension World {
       if case .nodeForgotten(let node) = entry, node == agent.location?.node { periods = [] }
     }
     let (path, wall) = (pathToLeader(of: agentIndex), wallClock(of: .agent(agentIndex)))
+    if !path.isEmpty, periods.count < 2 { planWindow(of: agentIndex) }
     let enough = 4 + Int(4 * faults.slowestMessage.seconds)
     check.ticks = periods.reduce(into: [:]) { ticks, period in
       let count = check.ticks[period, default: 0]

@@ -28,6 +28,7 @@ struct World {
   /// A number that stands for the content of the files of each attempt.
   var fileContents: [AttemptID: UInt64] = [:]
   var scheduling = SchedulingChecks()
+  var lastWindowEnd = WallTime.none
   /// The members for which a planted bug has passed on a kill command.
   var killedMembers: Set<AttemptID> = []
   let trace: Trace
@@ -124,7 +125,6 @@ struct World {
     }
     if random.chance(0.8) { snapshotNowAndThen() }
     for fault in faults.schedule { queue.schedule(.fault(fault.fault), at: fault.time) }
-    if options.hasWindows { planWindows() }
     stepReplicas()
     queue.schedule(.heal, at: faults.healsAt)
     queue.schedule(.inspection, at: faults.settlesAt)

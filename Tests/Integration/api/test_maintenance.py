@@ -19,7 +19,7 @@ def test_nodes_empty_themselves_without_a_leader_and_return(api_cluster):
     reeve, home = api_cluster.reeve, api_cluster.directory
 
     def nodes():
-        return [json.loads(line) for line in reeve("nodes", "--json").splitlines()]
+        return json.loads(reeve("nodes", "--json"))
 
     def plan(start, length):
         text = datetime.fromtimestamp(start, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")

@@ -141,7 +141,6 @@ extension World {
   /// Plants bugs in a rack's commands for a node.
   mutating func planted(_ commands: NodeCommands) -> NodeCommands {
     var commands = commands
-    if isPlanted(.dropsWindows) { commands.windows = nil }
     if isPlanted(.dropsAcknowledgement) { commands.acknowledged.removeAll() }
     if isPlanted(.dropsKill) { commands.kills.removeAll() }
     return commands
