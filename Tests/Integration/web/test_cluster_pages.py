@@ -147,7 +147,7 @@ def test_a_failed_delivery_shows_with_its_channel_and_its_job(browser, api_clust
     api_cluster.reeve("channels", "set", "chat", "--webhook", "http://127.0.0.1:1")
     api_cluster.reeve("submit", "--id", "noted", "--hold", "--notify", "ended", "--", "true")
     api_cluster.reeve("cancel", "noted")
-    for path, name in ("/messages", "messages"), ("/jobs/noted", "undelivered"):
+    for path, name in ("/messages", "messages"), (f"/jobs/{Client().GetJob(job_id='noted')['number']}", "undelivered"):
         browser.open(path)
         browser.see("the connection to the webhook failed")
         browser.check(name)
