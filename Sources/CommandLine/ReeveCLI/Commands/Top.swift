@@ -28,7 +28,10 @@ struct Top: Command {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    try await connection.with { client in
+    guard limit >= 0 else {
+      throw Refusal(.invalid, field: "--limit", "invalid number of jobs \(limit)", hint: "use 0 or more")
+    }
+    return try await connection.with { client in
       guard once else {
         try await Screen().refreshContinuously(client) { try await show($0, client) }
         return ExitStatus.done

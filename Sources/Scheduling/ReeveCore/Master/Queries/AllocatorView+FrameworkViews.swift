@@ -134,10 +134,20 @@ extension AllocatorView {
 
   func roleViews(with usage: UsageRecorder, at now: Instant) -> [RoleView] {
     let (fairAmounts, total) = (fairDivision(), cluster.total)
+    // Roles leave out the same backlogs as their users.
+    let users = competingUsers(fairAmounts)
+    var backlogs: [String: ResourceSet] = [:]
+    cluster.forEachChargedUse { user, role, used in
+      let charged = cluster.chargedUse(of: user)
+      guard let shown = users[cluster.state.jobs.users[user].name]?.used, shown != charged else { return }
+      let held = shown.dominantShare(of: charged) * used.dominantShare(of: total)
+      backlogs[role, default: .zero] += used - part(of: used, at: held)
+    }
     return cluster.state.frameworks.roleNames.map { name in
       let members = cluster.state.frameworks.live.filter { cluster.state.frameworks[$0].info.role == name }
       let offered = members.reduce(ResourceSet.zero) { $1 == .batch ? $0 : $0 + frameworks[$1].offered }
-      let usedResources = frameworks.usage(ofRole: name, in: cluster) - offered
+      let usedResources =
+        frameworks.usage(ofRole: name, in: cluster) - offered - backlogs[name, default: .zero]
       let share = (usedResources + offered).dominantShare(of: total)
       let fairShare = fairAmounts.roles[name] ?? 0
       return RoleView(

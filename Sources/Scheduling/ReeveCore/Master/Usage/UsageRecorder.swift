@@ -59,7 +59,10 @@ struct UsageRecorder: Sendable {
     var roles: [String: SharePair] = [:]
     for name in cluster.state.frameworks.roleNames {
       let usage = frameworks.usage(ofRole: name, in: cluster)
-      roles[name] = SharePair(share: usage.dominantShare(of: total), fairShare: fairShares.roles[name] ?? 0)
+      roles[name] = SharePair(
+        share: min(1, usage.dominantShare(of: total)),
+        fairShare: fairShares.roles[name] ?? 0
+      )
     }
     roleShares.recordShares(roles, at: now)
     var shares: [String: SharePair] = [:]
@@ -67,7 +70,7 @@ struct UsageRecorder: Sendable {
       let row = cluster.state.frameworks[number]
       let share = (row.used + frameworks[number].offered).dominantShare(of: total)
       shares[row.info.qualifiedID.text] = SharePair(
-        share: share,
+        share: min(1, share),
         fairShare: fairShares.frameworks[number] ?? 0
       )
     }
@@ -100,30 +103,20 @@ extension AllocatorView {
     func isAbove(_ user: UserNumber) -> Bool {
       cluster.chargedUse(of: user).dominantShare(of: total) > fairShares.users[user] ?? 0
     }
-    var (sum, rest) = (Resources.zero, total.standard)
+    var (sum, rest) = (ResourceSet.zero, total)
     for user in competing {
-      let used = cluster.chargedUse(of: user).standard
+      let used = cluster.chargedUse(of: user)
       if isAbove(user) { sum += used } else { rest -= used }
     }
+    let excess = sum.dominantShare(of: rest)
     return competing.reduce(into: [:]) { views, user in
       var used = cluster.chargedUse(of: user)
-      if isAbove(user) {
-        used.standard = Resources(
-          cpuMillis: Self.scaled(used.standard.cpuMillis, from: sum.cpuMillis, to: rest.cpuMillis),
-          memory: Self.scaled(used.standard.memory, from: sum.memory, to: rest.memory),
-          disk: Self.scaled(used.standard.disk, from: sum.disk, to: rest.disk)
-        )
-      }
+      if excess > 1, isAbove(user) { used = used.scaled(by: (1 + 1e-12) / excess) }
       let pair = SharePair(
         share: min(1, used.dominantShare(of: total)),
         fairShare: fairShares.users[user] ?? 0
       )
       views[users[user].name] = UserView(name: users[user].name, used: used, now: pair)
     }
-  }
-
-  private static func scaled(_ amount: Int64, from sum: Int64, to total: Int64) -> Int64 {
-    guard total > 0, sum > total else { return amount }
-    return Int64(Double(amount) * Double(total) / Double(sum))
   }
 }
