@@ -1187,9 +1187,10 @@ extension Reeve_Api_V1_JobService {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Creates a schedule, which submits a job for you at recurring times, or replaces all its settings.
+        /// > Creates a schedule, which submits a job for you at recurring times, or replaces its cron line and its job.
         /// > 
-        /// > The job must pass the checks of CreateJob now, and again for each run. A paused schedule stays paused.
+        /// > The job must pass the checks of CreateJob now, and again for each run. An existing schedule keeps its pause,
+        /// > and the `time_zone`, `overlap` and `catch_up` that you leave out.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_SetScheduleRequest` message.
@@ -2422,9 +2423,10 @@ extension Reeve_Api_V1_JobService {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Creates a schedule, which submits a job for you at recurring times, or replaces all its settings.
+        /// > Creates a schedule, which submits a job for you at recurring times, or replaces its cron line and its job.
         /// > 
-        /// > The job must pass the checks of CreateJob now, and again for each run. A paused schedule stays paused.
+        /// > The job must pass the checks of CreateJob now, and again for each run. An existing schedule keeps its pause,
+        /// > and the `time_zone`, `overlap` and `catch_up` that you leave out.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_SetScheduleRequest` message.
@@ -3681,9 +3683,10 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Creates a schedule, which submits a job for you at recurring times, or replaces all its settings.
+    /// > Creates a schedule, which submits a job for you at recurring times, or replaces its cron line and its job.
     /// > 
-    /// > The job must pass the checks of CreateJob now, and again for each run. A paused schedule stays paused.
+    /// > The job must pass the checks of CreateJob now, and again for each run. An existing schedule keeps its pause,
+    /// > and the `time_zone`, `overlap` and `catch_up` that you leave out.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_Api_V1_SetScheduleRequest` message.
@@ -4956,9 +4959,10 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Creates a schedule, which submits a job for you at recurring times, or replaces all its settings.
+    /// > Creates a schedule, which submits a job for you at recurring times, or replaces its cron line and its job.
     /// > 
-    /// > The job must pass the checks of CreateJob now, and again for each run. A paused schedule stays paused.
+    /// > The job must pass the checks of CreateJob now, and again for each run. An existing schedule keeps its pause,
+    /// > and the `time_zone`, `overlap` and `catch_up` that you leave out.
     ///
     /// - Parameters:
     ///   - message: request message to send.

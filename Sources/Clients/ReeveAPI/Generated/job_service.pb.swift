@@ -24,7 +24,7 @@ fileprivate nonisolated struct _GeneratedWithProtocGenSwiftVersion: SwiftProtobu
 public nonisolated enum Reeve_Api_V1_ScheduleOverlap: SwiftProtobuf.Enum, Swift.CaseIterable {
   public typealias RawValue = Int
 
-  /// The same as SCHEDULE_OVERLAP_SKIP.
+  /// Unchanged, or SCHEDULE_OVERLAP_SKIP for a new schedule.
   case unspecified // = 0
 
   /// The run gets no job.
@@ -849,7 +849,8 @@ public nonisolated struct Reeve_Api_V1_SetScheduleRequest: Sendable {
   /// The fate of a run while an earlier one hasn't ended. Default: it is skipped.
   public var overlap: Reeve_Api_V1_ScheduleOverlap = .unspecified
 
-  /// After an outage, the latest missed run starts, unless it is older than this. At least 1s. Default: no limit.
+  /// After an outage, the latest missed run starts, unless it is older than this. At least 1s, or 0 for no limit.
+  /// Default: no limit.
   public var catchUp: SwiftProtobuf.Google_Protobuf_Duration {
     get {_catchUp ?? SwiftProtobuf.Google_Protobuf_Duration()}
     set {_catchUp = newValue}

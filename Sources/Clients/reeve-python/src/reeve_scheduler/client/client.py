@@ -510,7 +510,7 @@ class Client:
     # Schedules.
 
     def set_schedule(
-        self, name: str, cron: Cron | str, work: Command | Sequence[TaskSpec], **settings: Unpack[JobSettings]
+        self, schedule: str, cron: Cron | str, work: Command | Sequence[TaskSpec], **settings: Unpack[JobSettings]
     ) -> Schedule:
         """Submits a command, or up to 1,000 tasks and arrays, at recurring times. Replaces a schedule with this name."""
         tasks = [task for task in work if isinstance(task, TaskSpec)]
@@ -519,7 +519,7 @@ class Client:
         _, job = submission.create_job(self._connection, tasks, spec.given(settings))
         if not isinstance(job, jobs_pb.CreateJobRequest):
             raise ReeveError("too-large", f"the schedule has {len(tasks)} tasks", "work", "use arrays, or a job file")
-        return self._schedule("Set", encode_schedule(name, cron, job))
+        return self._schedule("Set", encode_schedule(schedule, cron, job))
 
     def set_schedule_file(
         self,
