@@ -48,6 +48,7 @@ export function nodeState({ state }) {
 const amountOf = (node, resource) => node.occupancy?.resources.find(({ name }) => name === resource);
 const othersOf = (node) => node.occupancy?.resources.slice(3).filter(({ name }) => name !== 'gpu') ?? [];
 const othersText = (node) => othersOf(node).map((amount) => `${reservedText(amount)} ${amount.name}`).join(', ');
+const othersCell = (node) => h('span', { title: othersText(node) }, othersText(node) || '–');
 const partOf = ({ occupancy }) => (occupancy ? occupancy.fullest.reserved / (occupancy.fullest.total || 1) : -1);
 
 function reservation(prefix, resource, width) {
@@ -71,7 +72,7 @@ const columnsOf = (nodes) => [
   reservation('+#', 'cpus', '5.5em'),
   nodes.some((node) => node.customResources.gpu) && reservation('+#', 'gpu', '4.5em'),
   reservation('++#', 'memory', '9.5em'),
-  nodes.some(othersText) && ['++Other', 'minmax(4em, 1.2fr)', (node) => othersText(node) || '–', othersText],
+  nodes.some(othersText) && ['++Other', 'minmax(4em, 2fr)', othersCell, othersText],
   ['++#CPUs busy', '5.5em', (node) => (busyCpus(node) < 0 ? '–' : decimal(busyCpus(node))), busyCpus],
   ['+Problem', 'minmax(4em, 2.5fr)', (node) => named(noticeOf(node) || '–'), noticeOf],
 ].filter(Boolean);

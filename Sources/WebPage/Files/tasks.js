@@ -75,7 +75,8 @@ export function endingOf(task) {
 function requested({ resources, details, nodeCount }) {
   const custom = customTexts({ gpu: details?.gpus, ...details?.customResources });
   const nodes = nodeCount > 1 ? `${count(nodeCount)} × ` : '';
-  const text = nodes + [...custom, count(resources.cpus, 'CPU'), size(resources.memoryBytes)].join(', ');
+  const memory = resources.memoryBytes ? [size(resources.memoryBytes)] : [];
+  const text = nodes + [...custom, count(resources.cpus, 'CPU'), ...memory].join(', ');
   return h('span', { title: text }, text);
 }
 
@@ -86,7 +87,7 @@ const columns = [
   ['State', '7.5em', taskBadge, 'state'],
   ['+Node', 'minmax(5em, 0.8fr)', nodeCell, (task) => task.node],
   ['#Time', '4.5em', (task) => between(task.startTime, task.endTime), 'run_time'],
-  ['++Requested', '15em', requested, (task) => task.resources.cpus],
+  ['++Requested', 'minmax(13em, 2fr)', requested, (task) => task.resources.cpus],
   ['+#Peak memory', '8em', peakCell, 'peak_memory'],
   ['++#Attempts', '6em', (task) => task.attemptCount, (task) => task.attemptCount],
   ['+Reason', 'minmax(5em, 1fr)', endingOf, endingOf],

@@ -100,13 +100,15 @@ def test_a_phone_shows_jobs_with_filled_bars_before_the_filters(browser, cluster
 
 @pytest.mark.long
 def test_an_exclusive_task_fills_its_node_and_the_silence_of_a_lost_node_grows(browser, cluster):
-    agent = cluster.start("spare", "reeve", "agent", "--name=spare", "--rack=rack-0", "--data=spare", "--cpus=4")
+    cluster.start("spare", "reeve", "agent", "--name=spare", "--rack=rack-0", "--data=spare", "--cpus=4")
     says(cluster, "nodes", "spare rack-0 up")
     cluster.reeve("submit", "--exclusive", "--constraint", "node=spare", "--", "sleep", "3000")
     says(cluster, "nodes", "spare rack-0 up 1 0/4")
     browser.open("/cluster")
     browser.wait("the node looks full", PART, "[href='/nodes/spare'] .slots i", 1)
-    agent.send_signal(signal.SIGSTOP)
+    for process in support.processes(cluster.directory):
+        if "--name=spare" in process.words:
+            support.send_signal(process.pid, signal.SIGSTOP)
     says(cluster, "nodes", r"silent for (3[3-9]|[45]\d|\dm).*s, timed out with 1 task")
 
 
