@@ -17,10 +17,6 @@ struct ScheduleCheck: Checker {
   private var (recorded, durable) = (History(), History())
   /// The latest minute that the current turn has recorded.
   private var latest: Int64 = 0
-  /// A full disk delays the records.
-  private let mayBeLate: Bool
-
-  init(mayBeLate: Bool) { self.mayBeLate = mayBeLate }
 
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
@@ -38,7 +34,7 @@ struct ScheduleCheck: Checker {
       defer { latest = 0 }
       guard latest <= Self.minute(time) else { return ["minute \(latest) is recorded too early"] }
       return recorded.active.sorted().filter {
-        !mayBeLate && recorded.next[$0, default: 0] <= Self.minute(time)
+        recorded.next[$0, default: 0] <= Self.minute(time)
       }
       .map { "schedule \($0) is overdue" }
     }

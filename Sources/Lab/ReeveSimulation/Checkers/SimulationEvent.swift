@@ -93,7 +93,7 @@ struct InvariantChecks: Sendable {
     ]
     if options.hasPools { checkers += [MachineOrders(), Shrinking(), InterruptionCheck()] as [any Checker] }
     if options.hasGangs { checkers = [GangMembers(), GangStops(), GangResults(), GangOrders()] + checkers }
-    if options.hasSchedules { checkers.append(ScheduleCheck(mayBeLate: options.hasReplicas)) }
+    if options.hasSchedules { checkers.append(ScheduleCheck()) }
     if options.hasArchive { checkers.append(ArchiveCheck()) }
     guard options.hasPowerCuts else { return }
     // Power cuts delay and stop dependents, and replace results, which these checkers don't expect.

@@ -82,7 +82,8 @@ package struct CronLine: Hashable, Sendable {
       } else if !allows(minute / 60 % 24, in: 1) {
         minute += 60 - minute % 60
       } else if !allows(minute % 60, in: 0) {
-        minute += 1
+        let later: UInt64 = masks[0] >> UInt64(minute % 60)
+        minute += min(Int64(later.trailingZeroBitCount), 60 - minute % 60)
       } else {
         return minute * 60
       }
