@@ -100,15 +100,13 @@ def test_a_phone_shows_jobs_with_filled_bars_before_the_filters(browser, cluster
 
 @pytest.mark.long
 def test_an_exclusive_task_fills_its_node_and_the_silence_of_a_lost_node_grows(browser, cluster):
-    cluster.start("spare", "reeve", "agent", "--name=spare", "--rack=rack-0", "--data=spare", "--cpus=4")
+    agent = cluster.start("spare", "reeve", "agent", "--name=spare", "--rack=rack-0", "--data=spare", "--cpus=4", "--allow-root")
     says(cluster, "nodes", "spare rack-0 up")
     cluster.reeve("submit", "--exclusive", "--constraint", "node=spare", "--", "sleep", "3000")
     says(cluster, "nodes", "spare rack-0 up 1 0/4")
     browser.open("/cluster")
     browser.wait("the node looks full", PART, "[href='/nodes/spare'] .slots i", 1)
-    for process in support.processes(cluster.directory):
-        if "--name=spare" in process.words:
-            support.send_signal(process.pid, signal.SIGSTOP)
+    agent.send_signal(signal.SIGSTOP)
     says(cluster, "nodes", r"silent for (3[3-9]|[45]\d|\dm).*s, timed out with 1 task")
 
 
@@ -117,7 +115,7 @@ def test_efficiency_shows_idle_gpus(browser, cluster):
     program = cluster.directory / "nvidia-smi"
     program.write_text("#!/bin/sh\necho 0, GPU-a, 10, 2048\n")
     program.chmod(0o755)
-    options = ["--name=measured", "--data=measured", "--resource=gpu=1", "--resource=licence=1"]
+    options = ["--name=measured", "--data=measured", "--resource=gpu=1", "--resource=licence=1", "--allow-root"]
     cluster.start("measured", "reeve", "agent", *options, PATH=f"{cluster.directory}:{cluster.environment['PATH']}")
     says(cluster, "nodes", "measured .* up")
     cluster.reeve("submit", "--id", "idle", "--gpus", "1", "--resource", "licence=1", "--", "sleep", "3000")
