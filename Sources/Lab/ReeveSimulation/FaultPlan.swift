@@ -82,6 +82,10 @@ struct FaultPlan: Sendable {
         schedule.append((Instant(microseconds: 0) + chance.span(.zero, length), fault))
       }
     }
+    // With all faults, few windows would reach their nodes.
+    if options.hasWindows {
+      schedule.removeAll { ![.masterDeath, .clockJump].contains($0.fault) && $0.time.microseconds % 4 != 0 }
+    }
     schedule.sort { $0.time < $1.time }
     losesOutputs = options.seed.isMultiple(of: 3)
   }

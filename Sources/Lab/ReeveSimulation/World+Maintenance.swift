@@ -15,16 +15,28 @@ struct WindowCheck: Sendable {
 
 // Plans maintenance windows during the faults, and checks them.
 extension World {
-  /// Prefers busy nodes, because windows at random times hardly ever meet a task.
+  /// A window comes with tasks, because random ones hardly ever meet it.
   private mutating func planWindow(of agentIndex: Int) {
     var chance = Generator(seed: options.seed << 32 ^ UInt64(now.microseconds))
     let (notice, duration) = (chance.span(.seconds(1), .seconds(12)), chance.span(.seconds(1), .seconds(10)))
     let wall = max(wallClock(of: .master), wallClock(of: .agent(agentIndex)))
     let start = WallTime(microseconds: wall.microseconds + notice.microseconds)
-    guard chance.chance(agents[agentIndex].machine.running.isEmpty ? 0.03 : 0.2),
+    guard chance.chance(0.3 / Double(agents.count)),
       now + notice + duration < faults.healsAt
     else { return }
     let nodes = chance.chance(0.2) ? agents.map(\.name) : [agents[agentIndex].name]
+    var template = TaskTemplate(command: ["work"], resources: Resources(cpuMillis: 100, memory: 1 << 20))
+    template.constraints = [AttributeConstraint("node", in: [agents[agentIndex].name])]
+    template.grace = chance.span(.seconds(1), .seconds(5))
+    template.timeLimit = chance.chance(0.3) ? chance.span(.seconds(1), .seconds(20)) : nil
+    let index = clients[0].plannedRequests.count
+    var job = JobSpec(id: JobID("repair\(index)"), user: "repair")
+    job.append(template, [Behaviour(milliseconds: 20_000, status: 0)])
+    let cancel = Request.order(.cancel, [TaskSelector(job: job.id)])
+    clients[0].plannedRequests += [
+      .init(request: .submit(job), time: now, mayBeRefused: true),
+      .init(request: cancel, time: faults.healsAt, prerequisite: index, mayBeUnknown: true),
+    ]
     var changes = [(WindowChange.plan(start: start, duration: duration, reason: "repair"), now)]
     if chance.chance(0.2) {
       changes.append((.cancel(at: start), now + chance.span(.zero, notice + duration)))

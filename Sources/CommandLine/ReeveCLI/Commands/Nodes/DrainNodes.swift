@@ -73,7 +73,10 @@ struct DrainNodes: Command {
       if let at { $0.startTime = Google_Protobuf_Timestamp(at) }
       if let duration { $0.duration = Google_Protobuf_Duration(duration) }
     }
-    let fields = ["deadline": "within", "start_time": "--at", "duration": "--for", "reason": "--reason"]
+    let fields = [
+      "deadline": "within", "start_time": "--at", "racks[0]": "--rack", "duration": "--for",
+      "reason": "--reason",
+    ]
     let response = try await connection.change(fields: fields) {
       try await $0.nodes.drainNodes(request, options: $0.options)
     }

@@ -45,7 +45,7 @@ struct ResumeNodes: Command {
       $0.cancelWindows = cancelWindows
       if let at { $0.windowTime = Google_Protobuf_Timestamp(at) }
     }
-    let response = try await connection.change(fields: ["window_time": "--at"]) {
+    let response = try await connection.change(fields: ["window_time": "--at", "racks[0]": "--rack"]) {
       try await $0.nodes.resumeNodes(request, options: $0.options)
     }
     let count = Int(response.resumedCount)
