@@ -42,6 +42,8 @@ struct EvictionTable: Sendable {
       if starts.contains(where: { eviction(of: $0.attempt, on: $0.node, in: registry) != nil }) {
         hasChanged = true
       }
+    // A member has its node from its assignment on.
+    case .gangAssigned: if !registry.windows.isEmpty { hasChanged = true }
     case .nodeForgotten(let node): (interruptions[node], hasChanged) = (nil, true)
     default: break
     }
