@@ -183,15 +183,9 @@ struct ReferenceLedger: Sendable {
       guard frameworkJobs.insert(framework.jobID).inserted else { return }
       add(framework.openJob(before: TaskNumber(UInt64(tasks.count)), TemplateNumber(0)))
     case .nodeMarked, .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .windowsSet, .filesDeleted,
-      .filesRecorded,
-      .sharesPinned,
-      .jobsArchived,
-      .jobUnarchived, .jobsForgotten, .nodeKept,
-      .nodeForgotten,
-      .frameworkRemoved, .endsAcknowledged,
-      .roleSet, .roleForgotten, .accessChanged, .commanded, .receiptIssued, .poolChanged, .messagesChanged,
-      .scheduleChanged,
-      .writesSettled,
+      .filesRecorded, .sharesPinned, .jobsArchived, .jobUnarchived, .jobsForgotten, .nodeKept,
+      .nodeForgotten, .frameworkRemoved, .endsAcknowledged, .roleSet, .roleForgotten, .accessChanged,
+      .commanded, .receiptIssued, .poolChanged, .messagesChanged, .scheduleChanged, .writesSettled,
       .suspensionsSet, .repeatsCounted:
       break
     }

@@ -7,9 +7,7 @@ extension Reeve_V1_Fact {
     switch model {
     case .termBegan(let term): termBegan.term = term.rawValue
     case .jobSubmitted(let job): jobSubmitted = Reeve_V1_JobSubmitted(job)
-    case .assigned(let rack, let first, let tasks):
-      (assigned.rack, assigned.firstAttempt) = (rack.rawValue, first.rawValue)
-      assigned.tasks = tasks.map { $0.rawValue }
+    case .assigned(let rack, let first, let tasks): assigned = .init(tasks, first: first, rack: rack)
     case .gangAssigned(let task, let first, let nodes): gangAssigned = .init(task, first: first, nodes: nodes)
     case .membersStarted(let starts): membersStarted = Reeve_V1_StartColumns(starts)
     case .membersEnded(let ends): membersEnded = Reeve_V1_EndColumns(ends)
@@ -35,9 +33,7 @@ extension Reeve_V1_Fact {
       (resized.tasks, resized.change) = (Reeve_V1_TaskRuns(runs), Reeve_V1_ResourceChange(change))
     case .repeatsCounted(let rows): repeatsCounted = Reeve_V1_RepeatColumns(rows)
     case .policySet(let setting): policySet = Reeve_V1_PolicySet(setting)
-    case .jobClosed(let job, let reason, let wall):
-      jobClosed.job = job.rawValue
-      (jobClosed.reason, jobClosed.wallMicros) = (UInt32(reason.rawValue), wall.microseconds)
+    case .jobClosed(let job, let reason, let wall): jobClosed = .init(job, reason, at: wall)
     case .frameworkSubscribed(let framework): frameworkSubscribed = Reeve_V1_SubscribedFramework(framework)
     case .frameworkRemoved(let number, let end):
       (frameworkRemoved.framework, frameworkRemoved.end) = (number.rawValue, Reeve_V1_FrameworkEnd(end))
@@ -289,6 +285,21 @@ extension RackOwnership {
       generation: try Generation("generation", wire: wire.generation),
       isSetByOperator: wire.byOrder
     )
+  }
+}
+
+extension Reeve_V1_Assigned {
+  fileprivate init(_ numbers: [TaskNumber], first: AttemptID, rack: RackNumber) {
+    self.init()
+    (self.rack, firstAttempt) = (rack.rawValue, first.rawValue)
+    tasks = numbers.map { $0.rawValue }
+  }
+}
+
+extension Reeve_V1_JobClosed {
+  fileprivate init(_ job: JobNumber, _ reason: FailureReason, at wall: WallTime) {
+    self.init()
+    (self.job, self.reason, wallMicros) = (job.rawValue, UInt32(reason.rawValue), wall.microseconds)
   }
 }
 

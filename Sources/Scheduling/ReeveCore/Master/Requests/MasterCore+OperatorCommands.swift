@@ -61,19 +61,7 @@ extension MasterCore {
       var heads: Set<JobNumber> = []
       for selector in selectors { heads.insert(try openJob(selector)) }
       return heads.sorted().reduce(0) { $0 + close($1, .none, at: now.wall, into: &effects) }
-    case .cancel:
-      for selector in selectors { try checkCancel(selector) }
-      let runs = try runs(selectors)
-      // Open jobs are also closed. Otherwise they would never end.
-      for head in selectors.compactMap(openHead) { _ = close(head, .cancelled, at: now.wall, into: &effects) }
-      let count = end(runs, .cancelled, at: now.wall, into: &effects)
-      // A framework would replace its cancelled tasks.
-      for selector in selectors {
-        if let framework = liveFramework(selector) {
-          dismiss(framework, "was cancelled", at: now, into: &effects)
-        }
-      }
-      return count
+    case .cancel: return try cancelTasks(selectors, at: now, into: &effects)
     case .deleteFiles:
       let count = try state.checkDeletion(of: selectors)
       let jobs = Set(selectors.compactMap { cluster.state.jobs[JobID($0.job)] }).sorted()
@@ -106,6 +94,25 @@ extension MasterCore {
         into: &effects
       )
     }
+  }
+
+  private mutating func cancelTasks(
+    _ selectors: [TaskSelector],
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) throws(Refusal) -> Int {
+    for selector in selectors { try checkCancel(selector) }
+    let runs = try runs(selectors)
+    // Open jobs are also closed. Otherwise they would never end.
+    for head in selectors.compactMap(openHead) { _ = close(head, .cancelled, at: now.wall, into: &effects) }
+    let count = end(runs, .cancelled, at: now.wall, into: &effects)
+    // A framework would replace its cancelled tasks.
+    for selector in selectors {
+      if let framework = liveFramework(selector) {
+        dismiss(framework, "was cancelled", at: now, into: &effects)
+      }
+    }
+    return count
   }
 
   private mutating func requeue(
