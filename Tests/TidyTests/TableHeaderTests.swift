@@ -4,7 +4,7 @@ import Testing
 @Suite("Table headers") struct TableHeaderTests {
   private static let rows: [any Row.Type] = [
     ClusterRow.self, FrameworkRow.self, ImageRow.self, JobRow.self, MachineRow.self, MasterRow.self,
-    NodeRow.self, ResultRow.self,
+    NodeRow.self, ResultRow.self, ScheduleRow.self, MessageRow.self, ChannelRow.self,
     OfferRow.self, PoolRow.self, RackRow.self, RoleRow.self, TaskFileRow.self, TaskRow.self, TokenRow.self,
     UserRow.self, SecretRow.self, UsageRow.self, StepUsageRow.self, DataSetRow.self, DataCopyRow.self,
   ]

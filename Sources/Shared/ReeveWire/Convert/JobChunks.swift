@@ -54,7 +54,8 @@ extension JobSpec {
   /// The maximum number of bytes of each array, by its entry.
   private var arrayBytes: [Int: Int] {
     let bytes = arrays.map { array in
-      let valueBytes: Int = array.grid?.wireBytesMax ?? array.values.bytes.count + 5 * array.values.count
+      let valueBytes: Int =
+        (array.grid?.wireBytesMax ?? 0) + array.values.bytes.count + 5 * array.values.count
       return (Int(array.entry), 64 + 15 * array.runs.count + valueBytes)
     }
     return Dictionary(bytes) { $0 + $1 }
