@@ -122,7 +122,14 @@ def test_selected_nodes_are_drained(browser):
     browser.open("/nodes/node-0")
     browser.confirm("Resume node")
     browser.see("Drain node")
+    browser.click("button", "Plan maintenance of node")
+    browser.run("document.querySelector('#start').value = `${new Date().getFullYear() + 2}-01-01T10:00`")
+    browser.fill(length="4h", reason="new fan")
+    browser.click("dialog button.primary")
+    browser.see(f"new fan (by {USER}")
     browser.check("node")
+    browser.confirm("Cancel maintenance of node")
+    support.wait_for("the cancelled window", lambda: "windows" not in Client().GetNode(node="node-0"))
 
 
 def test_a_schedule_is_run_paused_and_removed(browser, api_cluster):
