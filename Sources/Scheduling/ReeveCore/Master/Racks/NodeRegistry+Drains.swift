@@ -55,7 +55,8 @@ extension NodeRegistry {
       case .plan(let start, let duration, let reason):
         try Self.check(start: start, at: now)
         let period = start..<WallTime(microseconds: start.microseconds + duration.microseconds)
-        let record = DrainRecord(reason: reason, author: author, time: now)
+        let formerReason = rows[i].windows.first { $0.period.lowerBound == start }?.record.reason ?? ""
+        let record = DrainRecord(reason: reason.isEmpty ? formerReason : reason, author: author, time: now)
         rows[i].windows.removeAll { $0.period.lowerBound == start }
         rows[i].windows.append(MaintenanceWindow(period: period, record: record))
         rows[i].windows.sort { $0.period.lowerBound < $1.period.lowerBound }
