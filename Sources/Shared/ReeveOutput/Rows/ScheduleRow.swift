@@ -40,6 +40,14 @@ package struct ScheduleRow: Row {
     ["\(schedule.overlap)", Cell.word(schedule.runs.first?.reason ?? "")]
   }
 
+  private var notify: Field {
+    let rule = schedule.spec.notify
+    var text: String = rule.events.map { $0.shown }.joined(separator: ", ")
+    if !rule.recipients.isEmpty { text += " to " + rule.recipients.joined(separator: ", ") }
+    if !rule.channel.isEmpty { text += " (channel \(rule.channel))" }
+    return Field("notify", .text(text))
+  }
+
   package var page: String {
     let tasks = schedule.spec.tasks
     let command: [String] = tasks.count == 1 ? tasks[0].command : []
@@ -47,7 +55,7 @@ package struct ScheduleRow: Row {
       command.isEmpty
       ? Field("tasks", .strings(tasks.map { $0.taskID })) : Field("command", .strings(command))
     let sheet = Sheet.text(
-      settings + [job, Field("next", .text(schedule.nextTimes.joined(separator: "\n")))]
+      settings + [job, notify, Field("next", .text(schedule.nextTimes.joined(separator: "\n")))]
     )
     var table = Table(["PLANNED", "RESULT", "JOB", "REASON"].map { Table.Column($0) })
     return schedule.runs.isEmpty ? sheet : sheet + "\n" + table.page(schedule.runs.map { $0.cells })
@@ -68,11 +76,10 @@ extension Reeve_Api_V1_ScheduleRun {
   }
 
   fileprivate var cells: [String] {
-    let notes = [
-      manual ? "started by hand" : "", lastPlanned.isEmpty ? "" : "all up to \(lastPlanned)", reason,
-    ]
+    let notes = [lastPlanned.isEmpty ? "" : "all up to \(lastPlanned)", reason]
+    let time: String = manual ? "\(planned) (by hand)" : planned
     return [
-      planned, result, Cell.word(jobID), Cell.word(notes.filter { !$0.isEmpty }.joined(separator: ": ")),
+      time, result, Cell.word(jobID), Cell.word(notes.filter { !$0.isEmpty }.joined(separator: ": ")),
     ]
   }
 }
