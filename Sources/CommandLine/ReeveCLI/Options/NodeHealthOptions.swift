@@ -1,4 +1,5 @@
 import ArgumentParser
+import Glibc
 import ReeveAgent
 import ReeveModel
 import ReeveRuntime
@@ -84,11 +85,27 @@ struct NodeHealthOptions: ParsableArguments {
         throw UsageError("\(error.field): \(error.message)", hint: error.hint)
       }
     }
+    if let prolog { try Self.checkExecutable(prolog, option: "--prolog") }
+    if let epilog { try Self.checkExecutable(epilog, option: "--epilog") }
     for case (let name, let time?) in times where time < .milliseconds(100) {
       throw UsageError.outOfRange(name, Quantity.text(time), use: "100ms or more")
     }
     if hookTimeout != nil, prolog == nil, epilog == nil {
       throw UsageError("--hook-timeout needs a program to limit", hint: "add --prolog or --epilog")
+    }
+  }
+
+  /// Checks a command that is only an absolute path. Others are left to the shell.
+  private static func checkExecutable(_ command: String, option: String) throws {
+    let punctuation: Set<Character> = ["/", ".", "_", "-", "+", "@"]
+    let isPlain = command.allSatisfy { $0.isLetter || $0.isNumber || punctuation.contains($0) }
+    guard isPlain, command.hasPrefix("/") else { return }
+    var fileStatus = stat()
+    guard stat(command, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFREG else {
+      throw UsageError("\(option): file \"\(command)\" not found", hint: "give the path of a program")
+    }
+    guard access(command, X_OK) == 0 else {
+      throw UsageError("\(option): \"\(command)\" isn't executable", hint: "run `chmod +x \(command)`")
     }
   }
 
