@@ -32,7 +32,7 @@ import Testing
   private static let fullMessage = """
     {"name": "all", "role": "lab",
      "labels": {"a": "b"}, "maxFailures": 4, "hold": true, "allowPending": true, "open": true,
-     "defaults": {"env": {"C": "3"}},
+     "defaults": {"env": {"C": "3"}}, "notify": {"events": ["MESSAGE_EVENT_FAILED"]},
      "localFiles": {"complete": true, "files": [
        {"name": "a.csv", "sizeBytes": 7, "modifyTime": "1970-01-01T00:00:02Z", "parameter": true}]},
      "tasks": [
@@ -57,7 +57,7 @@ import Testing
   private static let fullFile = """
     {"name": "all", "role": "lab",
      "labels": {"a": "b"}, "maxFailures": 4, "hold": true, "allowPending": true, "open": true,
-     "params": {"c": "3"}, "defaults": {"env": {"C": "%{params.c}"}},
+     "params": {"c": "3"}, "defaults": {"env": {"C": "%{params.c}"}}, "notify": "failed",
      "tasks": [
       {"id": "tile", "command": ["render", "%{value}"], "array": "1-5:2%2", "values": ["x", "y", "z"],
        "after": [{"task": "1", "when": "ended", "each": true}, {"job": "earlier", "task": "t", "when": "failed"}],

@@ -25,6 +25,10 @@ extension RandomValues {
     )
   }
 
+  mutating func serviceChange() -> ServiceChange {
+    ServiceChange(node: node(), isDrained: bool(), windows: list(0...2) { $0.window().period })
+  }
+
   mutating func userRecord() -> UserRecord {
     var record = UserRecord(name: word())
     (record.isDisabled, record.isOrdinary, record.revoked) = (bool(), bool(), wall())
@@ -38,7 +42,7 @@ extension RandomValues {
     return record
   }
 
-  static let factKinds = 0..<60
+  static let factKinds = 0..<61
   mutating func fact(_ kind: Int) -> JournalEntry {
     switch kind {
     case 0: .termBegan(term())
@@ -73,7 +77,8 @@ extension RandomValues {
     case 20: .jobClosed(JobNumber(u32()), reason(), at: wall())
     case 21: .nodeForgotten(node())
     case 27: .nodeDrained(node(), drain())
-    case 28: bool() ? .nodeResumed(node()) : .windowsSet(node(), list { $0.window() })
+    case 28: .nodeResumed(node())
+    case 60: .windowsSet(node(), list { $0.window() })
     case 29: .nodeKept(node(), bool())
     case 30: .resumed(list { $0.start() })
     case 22: .frameworkSubscribed(subscribedFramework())

@@ -278,7 +278,7 @@ extension RandomValues {
       term: term(),
       generation: generation(),
       nodes: list { $0.rosterNode() },
-      services: list { ServiceChange(node: $0.node(), isDrained: $0.bool(), windows: [$0.window().period]) },
+      services: list { $0.serviceChange() },
       placement: isFull ? .spread : rule(),
       nodeTimeout: TimeSpan(microseconds: max(1, amount())),
       removed: list { $0.node() }
@@ -367,7 +367,7 @@ extension RandomValues {
     orders.reservationClaims = list { ReservationClaim(attempt: $0.attempt(), reservation: $0.hold()) }
     orders.releases = list { $0.hold() }
     orders.placement = some { $0.rule() }
-    orders.services = list { ServiceChange(node: $0.node(), isDrained: $0.bool()) }
+    orders.services = list { $0.serviceChange() }
     orders.attemptFacts = list { random in
       AttemptFacts(
         attempt: random.attempt(),

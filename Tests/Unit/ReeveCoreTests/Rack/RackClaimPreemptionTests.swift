@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Rack core: preemption for custom resources and exclusive nodes") struct RackClaimPreemptionTests {
   /// Two nodes with four cores. Node 1 also has a GPU.
-  private var story = RackStory(RackCore(.prompt))
+  private var story = RackStory(RackCore(.patient))
   private let gpu = PlacementRequest(units: [CustomResourceAmount("gpu", 1)])
   private let alone = PlacementRequest(isExclusive: true)
 
@@ -15,7 +15,7 @@ import Testing
     story.turn(
       .ms(0),
       [
-        .masterConnected(1, .rack(1, nodes: [1, 2])), .nodeConnected(1, first),
+        .masterConnected(1, .rack(1, nodes: [1, 2], nodeTimeout: .seconds(60))), .nodeConnected(1, first),
         .nodeConnected(2, .node(2, .cores(4))),
       ]
     )

@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Rack core: preemption by priority") struct RackPreemptionTests {
   /// Two nodes with four cores.
-  var story = RackStory.rack([1, 2], .cores(4))
+  var story = RackStory.rack([1, 2], .cores(4), .patient, nodeTimeout: .seconds(60))
 
   /// Runs one attempt of one core for each priority. They start one second apart.
   ///

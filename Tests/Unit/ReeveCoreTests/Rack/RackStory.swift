@@ -63,4 +63,10 @@ let fourCores = TaskTemplate.needing(.cores(4)).numbered(4)
 extension RackSettings {
   /// Settings without delays, so that a story sees the effects of each event at once.
   static let prompt = RackSettings(batchInterval: .zero, acknowledgeWithin: .zero)
+  /// The same for stories whose nodes send no heartbeats while time passes.
+  static var patient: RackSettings {
+    var settings = prompt
+    settings.nodeSuspectAfter = .seconds(30)
+    return settings
+  }
 }

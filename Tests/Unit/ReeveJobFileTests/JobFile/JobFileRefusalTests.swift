@@ -147,7 +147,7 @@ import Testing
     #expect(refusal.text.contains(says), "\(refusal)")
   }
 
-  @Test(arguments: ["id", "command", "after", "array", "values"])
+  @Test(arguments: ["id", "command", "after", "array", "values", "grid"])
   func `keys that belong to a single task are refused as defaults`(key: String) throws {
     #expect(
       try refusal("{\"defaults\": {\"\(key)\": 1}}")

@@ -20,7 +20,9 @@ struct RealScriptTests {
     }
     var reasons: [String] = []
     for row in rows {
-      let lines = row.split(separator: "\t").dropFirst().map { "#SBATCH \($0)\n" }
+      // The data set also has a placeholder for the types of mail.
+      let text: String = String(row).replacingOccurrences(of: "mail-type=NAME", with: "mail-type=END")
+      let lines = text.split(separator: "\t").dropFirst().map { "#SBATCH \($0)\n" }
       do throws(Refusal) {
         let script = try Script.read(Array("#!/bin/bash\n\(lines.joined())srun ./program\n".utf8))
         try Self.validate(script.directives.slurmRequest().allocation)
