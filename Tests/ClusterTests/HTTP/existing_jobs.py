@@ -30,11 +30,13 @@ def before_call(context, case, kwargs):
     if definition["operationId"] in ("DrainNodes", "ResumeNodes") and isinstance(case.body, dict):
         if case.body.get("all") is True:
             case.body["all"] = False
+        if isinstance(case.body.get("nodes"), list):
+            case.body["nodes"] = ["missing" if node in ("node-0", "node-1") else node for node in case.body["nodes"]]
         if isinstance(case.body.get("racks"), list):
             case.body["racks"] = [rack for rack in case.body["racks"] if not str(rack).startswith("rack-")]
-    # A valid channel could send mail to a random domain.
-    if definition["operationId"] == "SetChannel":
-        case.path_parameters["name"] = "-invalid"
+    # A valid channel could send mail to a random domain, and a schedule could run a random command after the drain.
+    if definition["operationId"] in ("SetChannel", "SetSchedule"):
+        case.path_parameters["name"] = "-invalid!"
     # The stream of another job might never end.
     is_stream = "text/event-stream" in definition["responses"]["200"]["content"]
     # The other jobs keep their states for later requests.
