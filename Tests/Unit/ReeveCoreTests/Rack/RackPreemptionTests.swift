@@ -177,6 +177,7 @@ import Testing
   @Test mutating func `an offer lists the lowest priority of each role`() {
     run([5, 2, 5])
     run([7], from: 4, role: 2)
+    story.at(9_000, .nodeReported(1, 1, NodeReport(ends: [AttemptID(1).end(on: 1)])))
     #expect(
       story.report.offer?.lowestPriorities == [.init(role: 1, priority: 2), .init(role: 2, priority: 7)]
     )
