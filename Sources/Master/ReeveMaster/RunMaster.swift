@@ -94,20 +94,19 @@ private struct MasterEnding {
   _ ending: MasterEnding,
   _ log: Logger
 ) async throws {
-  let lease = succession.lease
+  let (lease, replica) = (succession.lease, succession.replica)
   let keeper = LeaseKeeper(lease, data: options.data, log: log)
   let files = try MasterFiles(
     under: succession.files,
     after: succession.followed.take(),
-    replica: succession.replica,
-    isCopy: succession.replica != nil
+    replica: replica,
+    isCopy: replica != nil
   ) { log.warning("journal problem", metadata: ["reason": "\($0)"]) }
   files.importBackup(of: StoreLayout(options.data), log: log)
   let runtime = try MasterRuntime(files, options, token: token, logins: logins, log: log)
   let compactor = Compactor(files.compaction, after: files.restored, minimum: options.snapshotBytes, log: log)
   let writer = try runtime.start(files, compactor, options.core, under: lease, after: succession.term)
   startMaintenance(of: runtime, options)
-  let replica = succession.replica
   keeper.follow { replica?.isAppending ?? writer.isWriting ? nil : runtime.countTurns() }
   // The standby's proxies release the ports here.
   await succession.proxies?.close()

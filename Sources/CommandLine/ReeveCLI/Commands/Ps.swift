@@ -112,6 +112,12 @@ struct Ps: Command {
       let shown = tasks.filter { user == nil || jobs[$0.jobID]?.user == user }.prefix(limit)
       output.page(rows(of: Array(shown), in: jobs, for: user ?? client.connection.user))
       output.end()
+      if let user, tasks.count == Self.queueMax, shown.count < limit {
+        StandardError.notice(
+          "only the first \(Self.queueMax) tasks of the queue were searched",
+          hint: "list all jobs with `reeve ps -u \(user)`"
+        )
+      }
     } else if !selectors.isEmpty || node != nil {
       try await listTasks(of: user, client)
     } else {

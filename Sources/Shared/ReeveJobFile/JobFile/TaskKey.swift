@@ -65,8 +65,7 @@ extension JobFileReader {
     case .secrets: fields.template.add(secrets: try texts(of: value, field))
     case .onNodeLoss: fields.template.onNodeLoss = try nodeLossChoice(of: value, field)
     case .labels:
-      let taskVariables = try variables(of: value, field.path)
-      fields.template.labels = merged(fields.template.labels, taskVariables)
+      fields.template.labels = merged(fields.template.labels, try variables(of: value, field.path))
     case .constraints:
       let taskConstraints = try constraints(of: value, field)
       let constrainedAttributes = Set(taskConstraints.map(\.attribute))
