@@ -44,6 +44,12 @@ extension ReferenceLedger {
       && tasks[a].runsAlone == tasks[b].runsAlone
       && tasks[a].role == tasks[b].role
       && (!policy.backfills || tasks[a].template.timeLimit == tasks[b].template.timeLimit)
+      && (nodesWithWindows.isEmpty || endAlike(tasks[a].template, tasks[b].template))
+  }
+
+  /// Before a maintenance window, a task passes those that take longer to run or to stop.
+  private func endAlike(_ a: TaskTemplate, _ b: TaskTemplate) -> Bool {
+    a.timeLimit == b.timeLimit && a.grace == b.grace && a.checkpoint == b.checkpoint
   }
 
   /// Whether a task certainly comes before another one of the same user.

@@ -27,6 +27,7 @@ struct ReferenceLedger: Sendable {
   private(set) var lastWall = WallTime.none
   /// The names of the nodes in the node registry.
   private(set) var nodeNames: [NodeNumber: String] = [:]
+  private(set) var nodesWithWindows: Set<NodeNumber> = []
   private(set) var unfinishedCount = 0
   /// Whether nodes can lose files. A dependent task then waits while the node of a dependency is away.
   private var hasUnsyncedFiles = false
@@ -182,7 +183,9 @@ struct ReferenceLedger: Sendable {
     case .frameworkSubscribed(let framework):
       guard frameworkJobs.insert(framework.jobID).inserted else { return }
       add(framework.openJob(before: TaskNumber(UInt64(tasks.count)), TemplateNumber(0)))
-    case .nodeMarked, .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .windowsSet, .filesDeleted,
+    case .windowsSet(let node, []): nodesWithWindows.remove(node)
+    case .windowsSet(let node, _): nodesWithWindows.insert(node)
+    case .nodeMarked, .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted,
       .filesRecorded, .sharesPinned, .jobsArchived, .jobUnarchived, .jobsForgotten, .nodeKept,
       .nodeForgotten, .frameworkRemoved, .endsAcknowledged, .roleSet, .roleForgotten, .accessChanged,
       .commanded, .receiptIssued, .poolChanged, .messagesChanged, .scheduleChanged, .writesSettled,
