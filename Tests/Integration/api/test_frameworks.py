@@ -60,7 +60,7 @@ class FrameworkTests(unittest.TestCase):
         running = session.update("reader", "RUNNING")
         self.assertEqual((listed("whole")["offer_counts"], api.GetJob(job_id="whole")["framework_id"]), ({"accepted": "1"}, "whole"))
         loads = [load for node in api.ListNodes(loads=True)["nodes"] for load in node.get("loads", [])]
-        self.assertIn({"framework_id": "whole", "user": api.GetCaller()["user"], "task_count": 1, "cpus": 1}, loads)
+        self.assertIn({"framework_id": "whole", "user": api.GetCaller()["user"], "task_count": 1, "cpus": 1, "part": 0.5}, loads)
         self.assertNotIn("exit_code", running)
         self.assertEqual(session.ask(accept=accept), {"count": "1"})
         shown = listed("whole")
