@@ -6,7 +6,7 @@ package struct ReadyQueue: Sendable {
   private(set) var backfills = false
   private var priorityTerm = (weight: 0.0, per: 1.0)
   private(set) var distinguishesUsers = false
-  /// Whether the tasks of a lane have the same `TimeNeed`. It stays set after the last maintenance window.
+  /// Whether the tasks of a lane have the same `TimeNeed`. It is set while nodes have maintenance windows.
   var distinguishesTimeNeeds = false
   /// Orders the queues, and the frameworks that compete with them.
   var shares = ShareTree()

@@ -81,6 +81,8 @@ extension MasterCore {
     for (node, entries) in membership.windows.takeDueEntries(in: cluster.state.registry, at: now) {
       serve(node, entries, into: &effects)
     }
+    // Tasks of one shape could still pass each other in their separate lanes.
+    if queue.ready.distinguishesTimeNeeds, cluster.state.registry.windows.isEmpty { rebuildQueue(at: now) }
     let nodes = membership.takeEvictions(cluster.state.registry.drains, at: now)
     if !nodes.isEmpty { evict { nodes.contains($0.node) } }
     for task in cluster.state.gangsToSave(at: now, after: leadership.decidedAt) {
