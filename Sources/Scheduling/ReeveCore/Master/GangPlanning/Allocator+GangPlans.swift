@@ -193,8 +193,17 @@ extension Allocator {
     _ frameworks: FrameworkSessions
   ) -> (NodeChoice, isCompact: Bool)? {
     let (count, held) = (cluster.shapes[request.shape].nodes, Set(holds.nodes(of: request.key)))
+    let (maintenance, rooms) = (holds.maintenance, cluster.nodes.rooms)
+    // A node that is free now must still be clear of its maintenance window when the last one is ready.
+    func choose(among set: [MemberForecast]) -> NodeChoice? {
+      let choice = NodeChoice(count, among: set, held: held)
+      guard !maintenance.isEmpty, let start = choice?.start else { return choice }
+      let end = start + request.timeNeed.span
+      let clear = set.filter { maintenance.start(on: rooms[$0.node].number).map { end < $0 } ?? true }
+      return clear.count == set.count ? choice : choose(among: clear)
+    }
     func earliest(of sets: [[MemberForecast]]) -> NodeChoice? {
-      sets.compactMap { NodeChoice(count, among: $0, held: held) }.min { $0.order < $1.order }
+      sets.compactMap(choose).min { $0.order < $1.order }
     }
     guard var best = earliest(of: memberForecasts(for: request, &cluster)),
       let gang = gangs.waiting[request.key]
