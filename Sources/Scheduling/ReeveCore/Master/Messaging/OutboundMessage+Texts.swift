@@ -15,7 +15,7 @@ extension OutboundMessage {
     let tasks = counts.filter { $0.count > 0 }.map { "\(Amounts.count($0.count)) \($0.word)" }
     self.init(
       state == "failed" ? .failed : event,
-      subject: "Job \(job.id)\(job.name.isEmpty ? "" : " (\(job.name))") \(state)",
+      subject: "Job \(job.id)\(["", job.id.text].contains(job.name) ? "" : " (\(job.name))") \(state)",
       text: "User: \(job.user)\nTasks: \(tasks.isEmpty ? "none" : tasks.joined(separator: ", "))"
     )
     self.job = job.serial
