@@ -58,6 +58,7 @@ import Testing
        "endTime": "1970-01-01T00:00:03Z", "awaitsNode": true,
        "usage": {"cpuTime": "5s", "peakMemoryBytes": 6, "readBytes": 7, "writeBytes": 8},
        "details": {"command": ["secret"], "env": {"A": "secret"}, "arrayValue": "secret", "results": {"rows": "secret"},
+         "parameters": [{"name": "value", "value": "secret"}],
          "message": "secret", "stdoutTail": "AQ==", "stderrTail": "Ag==", "dependencies": ["fetch"],
          "attempts": [{"attemptId": "1.3", "node": "n2", "rack": "r2", "ended": true, "exitCode": 3,
            "reason": "FAILURE_REASON_EXIT_CODE", "startTime": "1970-01-01T00:00:05Z",
