@@ -40,18 +40,10 @@ import Testing
     Worlds(name: "large", nodes: 24, racks: 4, jobs: 80, seeds: seeds(20)),
   ]
 
-  /// Faults that are listed in the manual's limitations, by seed. Any other finding of such a seed still fails.
-  private static let knownFindings: [UInt64: [String]] = [
-    // A growing task takes the room that a preemption frees.
-    566: [#"at 135.0 s, against "a preemption starts a task": [7.29] were preempted for nothing"#]
-  ]
-
   @Test(arguments: worlds) func `every invariant holds, and all kinds of events occur`(_ worlds: Worlds) async
   {
     let summary = await simulate(worlds.seeds.map(worlds.options))
-    for result in summary.failures where result.findings != Self.knownFindings[result.seed] {
-      Issue.record("\(result.command): \(result.findings)")
-    }
+    for result in summary.failures { Issue.record("\(result.command): \(result.findings)") }
     let tally = summary.tally
     let seeds = worlds.seeds.count
     #expect(tally.ended == tally[.submitted] + tally[.reopened])
