@@ -71,6 +71,57 @@ public nonisolated enum Reeve_Api_V1_TimelineRows: SwiftProtobuf.Enum, Swift.Cas
 
 }
 
+/// The reason why a forecast has no time.
+public nonisolated enum Reeve_Api_V1_ForecastObstacle: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+
+  /// It has a time.
+  case unspecified // = 0
+
+  /// The task, or one in its way, has neither a time limit nor a known run time.
+  case unknownRunTime // = 1
+
+  /// The forecast used up its budget first.
+  case horizon // = 2
+
+  /// Waiting isn't enough. For example, the task is held, or no node can run it. TaskService.ExplainTask says why.
+  case needsChange // = 3
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .unspecified
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .unknownRunTime
+    case 2: self = .horizon
+    case 3: self = .needsChange
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .unknownRunTime: return 1
+    case .horizon: return 2
+    case .needsChange: return 3
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [Reeve_Api_V1_ForecastObstacle] = [
+    .unspecified,
+    .unknownRunTime,
+    .horizon,
+    .needsChange,
+  ]
+
+}
+
 /// The failed tasks of a job by cause, without those that never ran because a dependency failed.
 public nonisolated struct Reeve_Api_V1_JobFailures: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -448,12 +499,228 @@ public nonisolated struct Reeve_Api_V1_WaitingJob: Sendable {
   fileprivate var _explanation: Reeve_Api_V1_Explanation? = nil
 }
 
+/// The request of JobService.ForecastJobs.
+public nonisolated struct Reeve_Api_V1_ForecastJobsRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. The IDs of at most 1,000 jobs.
+  public var jobIds: [String] = []
+
+  /// Only with one job: a task or an array, which is forecast instead of the whole job.
+  public var taskID: String = String()
+
+  /// Only with one job: if true, the forecast has `steps`.
+  public var includeSteps: Bool = false
+
+  /// Only with one job that you may change: if true, the forecast has `advice`. This takes longer.
+  public var includeAdvice: Bool = false
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The response of JobService.ForecastJobs.
+public nonisolated struct Reeve_Api_V1_ForecastJobsResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// One forecast for each requested ID, in the same order.
+  public var forecasts: [Reeve_Api_V1_Forecast] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The expected start and end of some tasks, if no further jobs arrive and no task fails.
+public nonisolated struct Reeve_Api_V1_Forecast: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The ID of the job. Empty for a job that isn't submitted.
+  public var jobID: String {
+    get {_storage._jobID}
+    set {_uniqueStorage()._jobID = newValue}
+  }
+
+  /// The ID of the task, array or step. Empty: the whole job.
+  public var taskID: String {
+    get {_storage._taskID}
+    set {_uniqueStorage()._taskID = newValue}
+  }
+
+  /// The time of the state from which the forecast was made. On a busy cluster, expected times can have passed.
+  public var createTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._createTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._createTime = newValue}
+  }
+  /// Returns true if `createTime` has been explicitly set.
+  public var hasCreateTime: Bool {_storage._createTime != nil}
+  /// Clears the value of `createTime`. Subsequent reads from it will return its default value.
+  public mutating func clearCreateTime() {_uniqueStorage()._createTime = nil}
+
+  /// The next start of a pending task. Not set: none is pending.
+  public var start: Reeve_Api_V1_ForecastTime {
+    get {_storage._start ?? Reeve_Api_V1_ForecastTime()}
+    set {_uniqueStorage()._start = newValue}
+  }
+  /// Returns true if `start` has been explicitly set.
+  public var hasStart: Bool {_storage._start != nil}
+  /// Clears the value of `start`. Subsequent reads from it will return its default value.
+  public mutating func clearStart() {_uniqueStorage()._start = nil}
+
+  /// The end of the last task. Not set: all have ended.
+  public var end: Reeve_Api_V1_ForecastTime {
+    get {_storage._end ?? Reeve_Api_V1_ForecastTime()}
+    set {_uniqueStorage()._end = newValue}
+  }
+  /// Returns true if `end` has been explicitly set.
+  public var hasEnd: Bool {_storage._end != nil}
+  /// Clears the value of `end`. Subsequent reads from it will return its default value.
+  public mutating func clearEnd() {_uniqueStorage()._end = nil}
+
+  /// The likely nodes of that start. Empty: unknown.
+  public var nodes: [String] {
+    get {_storage._nodes}
+    set {_uniqueStorage()._nodes = newValue}
+  }
+
+  /// The steps that haven't ended, at most 200. See `StepUsage.step`.
+  public var steps: [Reeve_Api_V1_Forecast] {
+    get {_storage._steps}
+    set {_uniqueStorage()._steps = newValue}
+  }
+
+  /// Changes that make `start` much earlier, the best first.
+  public var advice: [Reeve_Api_V1_Advice] {
+    get {_storage._advice}
+    set {_uniqueStorage()._advice = newValue}
+  }
+
+  /// The number of changes for which the master had no time left. They may help, too.
+  public var untriedChangeCount: Int32 {
+    get {_storage._untriedChangeCount}
+    set {_uniqueStorage()._untriedChangeCount = newValue}
+  }
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The expected time of a start or an end.
+public nonisolated struct Reeve_Api_V1_ForecastTime: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The time if tasks run as long as similar ones did, or as their progress suggests. Not set: see `obstacle`.
+  public var likelyTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_likelyTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_likelyTime = newValue}
+  }
+  /// Returns true if `likelyTime` has been explicitly set.
+  public var hasLikelyTime: Bool {self._likelyTime != nil}
+  /// Clears the value of `likelyTime`. Subsequent reads from it will return its default value.
+  public mutating func clearLikelyTime() {self._likelyTime = nil}
+
+  /// The time if tasks use up their time limits. It is never before `likely_time`. Not set: there is no such bound.
+  public var lateTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_lateTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_lateTime = newValue}
+  }
+  /// Returns true if `lateTime` has been explicitly set.
+  public var hasLateTime: Bool {self._lateTime != nil}
+  /// Clears the value of `lateTime`. Subsequent reads from it will return its default value.
+  public mutating func clearLateTime() {self._lateTime = nil}
+
+  /// The reason why `likely_time` isn't set.
+  public var obstacle: Reeve_Api_V1_ForecastObstacle = .unspecified
+
+  /// Only with FORECAST_OBSTACLE_HORIZON: the time up to which the forecast got.
+  public var notBeforeTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_notBeforeTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_notBeforeTime = newValue}
+  }
+  /// Returns true if `notBeforeTime` has been explicitly set.
+  public var hasNotBeforeTime: Bool {self._notBeforeTime != nil}
+  /// Clears the value of `notBeforeTime`. Subsequent reads from it will return its default value.
+  public mutating func clearNotBeforeTime() {self._notBeforeTime = nil}
+
+  /// Only with FORECAST_OBSTACLE_UNKNOWN_RUN_TIME: that task, as "JOB/TASK". Empty: a task of the new job.
+  public var blockingTask: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _likelyTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _lateTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _notBeforeTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+/// A change that lets pending tasks start earlier.
+public nonisolated struct Reeve_Api_V1_Advice: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The change for TaskService.ResizeTasks. Select the pending tasks of `task_id`.
+  public var change: Reeve_Api_V1_ResourceChange {
+    get {_storage._change ?? Reeve_Api_V1_ResourceChange()}
+    set {_uniqueStorage()._change = newValue}
+  }
+  /// Returns true if `change` has been explicitly set.
+  public var hasChange: Bool {_storage._change != nil}
+  /// Clears the value of `change`. Subsequent reads from it will return its default value.
+  public mutating func clearChange() {_uniqueStorage()._change = nil}
+
+  /// The task or array to change. Empty: the whole job.
+  public var taskID: String {
+    get {_storage._taskID}
+    set {_uniqueStorage()._taskID = newValue}
+  }
+
+  /// A command that makes the change, such as "reeve resize 12 --time 2h".
+  public var command: String {
+    get {_storage._command}
+    set {_uniqueStorage()._command = newValue}
+  }
+
+  /// The start after the change.
+  public var start: Reeve_Api_V1_ForecastTime {
+    get {_storage._start ?? Reeve_Api_V1_ForecastTime()}
+    set {_uniqueStorage()._start = newValue}
+  }
+  /// Returns true if `start` has been explicitly set.
+  public var hasStart: Bool {_storage._start != nil}
+  /// Clears the value of `start`. Subsequent reads from it will return its default value.
+  public mutating func clearStart() {_uniqueStorage()._start = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "reeve.api.v1"
 
 nonisolated extension Reeve_Api_V1_TimelineRows: SwiftProtobuf._ProtoNameProviding {
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0TIMELINE_ROWS_UNSPECIFIED\0\u{1}TIMELINE_ROWS_STEP\0\u{1}TIMELINE_ROWS_NODE\0\u{1}TIMELINE_ROWS_RACK\0")
+}
+
+nonisolated extension Reeve_Api_V1_ForecastObstacle: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FORECAST_OBSTACLE_UNSPECIFIED\0\u{1}FORECAST_OBSTACLE_UNKNOWN_RUN_TIME\0\u{1}FORECAST_OBSTACLE_HORIZON\0\u{1}FORECAST_OBSTACLE_NEEDS_CHANGE\0")
 }
 
 nonisolated extension Reeve_Api_V1_JobFailures: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -1025,6 +1292,352 @@ nonisolated extension Reeve_Api_V1_WaitingJob: SwiftProtobuf.Message, SwiftProto
     if lhs._job != rhs._job {return false}
     if lhs._explanation != rhs._explanation {return false}
     if lhs.stuck != rhs.stuck {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ForecastJobsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ForecastJobsRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_ids\0\u{3}task_id\0\u{3}include_steps\0\u{3}include_advice\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.jobIds) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.taskID) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.includeSteps) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.includeAdvice) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.jobIds.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.jobIds, fieldNumber: 1)
+    }
+    if !self.taskID.isEmpty {
+      try visitor.visitSingularStringField(value: self.taskID, fieldNumber: 2)
+    }
+    if self.includeSteps != false {
+      try visitor.visitSingularBoolField(value: self.includeSteps, fieldNumber: 3)
+    }
+    if self.includeAdvice != false {
+      try visitor.visitSingularBoolField(value: self.includeAdvice, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ForecastJobsRequest, rhs: Reeve_Api_V1_ForecastJobsRequest) -> Bool {
+    if lhs.jobIds != rhs.jobIds {return false}
+    if lhs.taskID != rhs.taskID {return false}
+    if lhs.includeSteps != rhs.includeSteps {return false}
+    if lhs.includeAdvice != rhs.includeAdvice {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ForecastJobsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ForecastJobsResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}forecasts\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.forecasts) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.forecasts.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.forecasts, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ForecastJobsResponse, rhs: Reeve_Api_V1_ForecastJobsResponse) -> Bool {
+    if lhs.forecasts != rhs.forecasts {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_Forecast: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".Forecast"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{3}create_time\0\u{1}start\0\u{1}end\0\u{1}nodes\0\u{1}steps\0\u{1}advice\0\u{3}untried_change_count\0")
+
+  fileprivate class _StorageClass {
+    var _jobID: String = String()
+    var _taskID: String = String()
+    var _createTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _start: Reeve_Api_V1_ForecastTime? = nil
+    var _end: Reeve_Api_V1_ForecastTime? = nil
+    var _nodes: [String] = []
+    var _steps: [Reeve_Api_V1_Forecast] = []
+    var _advice: [Reeve_Api_V1_Advice] = []
+    var _untriedChangeCount: Int32 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _jobID = source._jobID
+      _taskID = source._taskID
+      _createTime = source._createTime
+      _start = source._start
+      _end = source._end
+      _nodes = source._nodes
+      _steps = source._steps
+      _advice = source._advice
+      _untriedChangeCount = source._untriedChangeCount
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._jobID) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._taskID) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._createTime) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._start) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._end) }()
+        case 6: try { try decoder.decodeRepeatedStringField(value: &_storage._nodes) }()
+        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._steps) }()
+        case 8: try { try decoder.decodeRepeatedMessageField(value: &_storage._advice) }()
+        case 9: try { try decoder.decodeSingularInt32Field(value: &_storage._untriedChangeCount) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._jobID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._jobID, fieldNumber: 1)
+      }
+      if !_storage._taskID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._taskID, fieldNumber: 2)
+      }
+      try { if let v = _storage._createTime {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      try { if let v = _storage._start {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      try { if let v = _storage._end {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      if !_storage._nodes.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._nodes, fieldNumber: 6)
+      }
+      if !_storage._steps.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._steps, fieldNumber: 7)
+      }
+      if !_storage._advice.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._advice, fieldNumber: 8)
+      }
+      if _storage._untriedChangeCount != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._untriedChangeCount, fieldNumber: 9)
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_Forecast, rhs: Reeve_Api_V1_Forecast) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._jobID != rhs_storage._jobID {return false}
+        if _storage._taskID != rhs_storage._taskID {return false}
+        if _storage._createTime != rhs_storage._createTime {return false}
+        if _storage._start != rhs_storage._start {return false}
+        if _storage._end != rhs_storage._end {return false}
+        if _storage._nodes != rhs_storage._nodes {return false}
+        if _storage._steps != rhs_storage._steps {return false}
+        if _storage._advice != rhs_storage._advice {return false}
+        if _storage._untriedChangeCount != rhs_storage._untriedChangeCount {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ForecastTime: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ForecastTime"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}likely_time\0\u{3}late_time\0\u{1}obstacle\0\u{3}not_before_time\0\u{3}blocking_task\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._likelyTime) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._lateTime) }()
+      case 3: try { try decoder.decodeSingularEnumField(value: &self.obstacle) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._notBeforeTime) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.blockingTask) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._likelyTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._lateTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.obstacle != .unspecified {
+      try visitor.visitSingularEnumField(value: self.obstacle, fieldNumber: 3)
+    }
+    try { if let v = self._notBeforeTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if !self.blockingTask.isEmpty {
+      try visitor.visitSingularStringField(value: self.blockingTask, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ForecastTime, rhs: Reeve_Api_V1_ForecastTime) -> Bool {
+    if lhs._likelyTime != rhs._likelyTime {return false}
+    if lhs._lateTime != rhs._lateTime {return false}
+    if lhs.obstacle != rhs.obstacle {return false}
+    if lhs._notBeforeTime != rhs._notBeforeTime {return false}
+    if lhs.blockingTask != rhs.blockingTask {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_Advice: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".Advice"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}change\0\u{3}task_id\0\u{1}command\0\u{1}start\0")
+
+  fileprivate class _StorageClass {
+    var _change: Reeve_Api_V1_ResourceChange? = nil
+    var _taskID: String = String()
+    var _command: String = String()
+    var _start: Reeve_Api_V1_ForecastTime? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _change = source._change
+      _taskID = source._taskID
+      _command = source._command
+      _start = source._start
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._change) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._taskID) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._command) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._start) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._change {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if !_storage._taskID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._taskID, fieldNumber: 2)
+      }
+      if !_storage._command.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._command, fieldNumber: 3)
+      }
+      try { if let v = _storage._start {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_Advice, rhs: Reeve_Api_V1_Advice) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._change != rhs_storage._change {return false}
+        if _storage._taskID != rhs_storage._taskID {return false}
+        if _storage._command != rhs_storage._command {return false}
+        if _storage._start != rhs_storage._start {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

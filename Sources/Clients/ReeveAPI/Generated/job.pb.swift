@@ -1505,6 +1505,29 @@ public nonisolated struct Reeve_Api_V1_ResourceChange: Sendable {
   /// Clears the value of `addedTimeLimit`. Subsequent reads from it will return its default value.
   public mutating func clearAddedTimeLimit() {self._addedTimeLimit = nil}
 
+  /// The GPUs on each node, like TaskSpec.gpus. Not for running tasks.
+  public var gpus: Double {
+    get {_gpus ?? 0}
+    set {_gpus = newValue}
+  }
+  /// Returns true if `gpus` has been explicitly set.
+  public var hasGpus: Bool {self._gpus != nil}
+  /// Clears the value of `gpus`. Subsequent reads from it will return its default value.
+  public mutating func clearGpus() {self._gpus = nil}
+
+  /// The number of nodes, like TaskSpec.nodes. Not for running tasks, or for scripts of Slurm.
+  public var nodes: Int32 {
+    get {_nodes ?? 0}
+    set {_nodes = newValue}
+  }
+  /// Returns true if `nodes` has been explicitly set.
+  public var hasNodes: Bool {self._nodes != nil}
+  /// Clears the value of `nodes`. Subsequent reads from it will return its default value.
+  public mutating func clearNodes() {self._nodes = nil}
+
+  /// An attribute, such as "zone". The tasks lose their constraints on it. Not for running tasks.
+  public var droppedConstraint: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1517,6 +1540,8 @@ public nonisolated struct Reeve_Api_V1_ResourceChange: Sendable {
   fileprivate var _addedDiskBytes: Int64? = nil
   fileprivate var _timeLimit: SwiftProtobuf.Google_Protobuf_Duration? = nil
   fileprivate var _addedTimeLimit: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _gpus: Double? = nil
+  fileprivate var _nodes: Int32? = nil
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -3025,7 +3050,7 @@ nonisolated extension Reeve_Api_V1_RunReason: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_Api_V1_ResourceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ResourceChange"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}disk_bytes\0\u{3}added_cpus\0\u{3}added_memory_bytes\0\u{3}added_disk_bytes\0\u{3}time_limit\0\u{3}added_time_limit\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}disk_bytes\0\u{3}added_cpus\0\u{3}added_memory_bytes\0\u{3}added_disk_bytes\0\u{3}time_limit\0\u{3}added_time_limit\0\u{2}v\u{2}gpus\0\u{1}nodes\0\u{3}dropped_constraint\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3041,6 +3066,9 @@ nonisolated extension Reeve_Api_V1_ResourceChange: SwiftProtobuf.Message, SwiftP
       case 6: try { try decoder.decodeSingularInt64Field(value: &self._addedDiskBytes) }()
       case 7: try { try decoder.decodeSingularMessageField(value: &self._timeLimit) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._addedTimeLimit) }()
+      case 190: try { try decoder.decodeSingularDoubleField(value: &self._gpus) }()
+      case 191: try { try decoder.decodeSingularInt32Field(value: &self._nodes) }()
+      case 192: try { try decoder.decodeSingularStringField(value: &self.droppedConstraint) }()
       default: break
       }
     }
@@ -3075,6 +3103,15 @@ nonisolated extension Reeve_Api_V1_ResourceChange: SwiftProtobuf.Message, SwiftP
     try { if let v = self._addedTimeLimit {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
     } }()
+    try { if let v = self._gpus {
+      try visitor.visitSingularDoubleField(value: v, fieldNumber: 190)
+    } }()
+    try { if let v = self._nodes {
+      try visitor.visitSingularInt32Field(value: v, fieldNumber: 191)
+    } }()
+    if !self.droppedConstraint.isEmpty {
+      try visitor.visitSingularStringField(value: self.droppedConstraint, fieldNumber: 192)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3087,6 +3124,9 @@ nonisolated extension Reeve_Api_V1_ResourceChange: SwiftProtobuf.Message, SwiftP
     if lhs._addedDiskBytes != rhs._addedDiskBytes {return false}
     if lhs._timeLimit != rhs._timeLimit {return false}
     if lhs._addedTimeLimit != rhs._addedTimeLimit {return false}
+    if lhs._gpus != rhs._gpus {return false}
+    if lhs._nodes != rhs._nodes {return false}
+    if lhs.droppedConstraint != rhs.droppedConstraint {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -176,6 +176,32 @@ public enum Reeve_Api_V1_JobService: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "ForecastJobs" metadata.
+        public enum ForecastJobs: Sendable {
+            /// Request type for "ForecastJobs".
+            public typealias Input = Reeve_Api_V1_ForecastJobsRequest
+            /// Response type for "ForecastJobs".
+            public typealias Output = Reeve_Api_V1_ForecastJobsResponse
+            /// Descriptor for "ForecastJobs".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "ForecastJobs",
+                type: .unary
+            )
+        }
+        /// Namespace for "ForecastNewJob" metadata.
+        public enum ForecastNewJob: Sendable {
+            /// Request type for "ForecastNewJob".
+            public typealias Input = Reeve_Api_V1_CreateJobRequest
+            /// Response type for "ForecastNewJob".
+            public typealias Output = Reeve_Api_V1_Forecast
+            /// Descriptor for "ForecastNewJob".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "ForecastNewJob",
+                type: .unary
+            )
+        }
         /// Namespace for "ListJobs" metadata.
         public enum ListJobs: Sendable {
             /// Request type for "ListJobs".
@@ -554,6 +580,8 @@ public enum Reeve_Api_V1_JobService: Sendable {
             GetJobUsage.descriptor,
             GetJobSpec.descriptor,
             ExplainJobs.descriptor,
+            ForecastJobs.descriptor,
+            ForecastNewJob.descriptor,
             ListJobs.descriptor,
             WatchJob.descriptor,
             WatchJobs.descriptor,
@@ -902,6 +930,56 @@ extension Reeve_Api_V1_JobService {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ExplainJobsResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ExplainJobsResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ForecastJobs" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Says when jobs will start and end. The master runs its scheduler forward on a copy of its state.
+        /// > 
+        /// > Callers share a result for a few seconds, and longer if it was expensive. A call can take several seconds.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ForecastJobsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ForecastJobsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ForecastJobsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func forecastJobs<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ForecastJobsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ForecastJobsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ForecastJobsResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ForecastJobsResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ForecastNewJob" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Says when a job would start and end if you submitted it now. It has the checks of CreateJob, but changes nothing.
+        /// > 
+        /// > You can't set `resume`.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_CreateJobRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_CreateJobRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Forecast` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func forecastNewJob<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_CreateJobRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_CreateJobRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Forecast>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Forecast>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "ListJobs" method.
@@ -2005,6 +2083,78 @@ extension Reeve_Api_V1_JobService {
             try await self.client.unary(
                 request: request,
                 descriptor: Reeve_Api_V1_JobService.Method.ExplainJobs.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ForecastJobs" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Says when jobs will start and end. The master runs its scheduler forward on a copy of its state.
+        /// > 
+        /// > Callers share a result for a few seconds, and longer if it was expensive. A call can take several seconds.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ForecastJobsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ForecastJobsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ForecastJobsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func forecastJobs<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ForecastJobsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ForecastJobsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ForecastJobsResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ForecastJobsResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.ForecastJobs.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ForecastNewJob" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Says when a job would start and end if you submitted it now. It has the checks of CreateJob, but changes nothing.
+        /// > 
+        /// > You can't set `resume`.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_CreateJobRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_CreateJobRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Forecast` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func forecastNewJob<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_CreateJobRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_CreateJobRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Forecast>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Forecast>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.ForecastNewJob.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -3332,6 +3482,68 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
         )
     }
 
+    /// Call the "ForecastJobs" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Says when jobs will start and end. The master runs its scheduler forward on a copy of its state.
+    /// > 
+    /// > Callers share a result for a few seconds, and longer if it was expensive. A call can take several seconds.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_ForecastJobsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func forecastJobs<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_ForecastJobsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ForecastJobsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.forecastJobs(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ForecastJobsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ForecastJobsResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ForecastNewJob" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Says when a job would start and end if you submitted it now. It has the checks of CreateJob, but changes nothing.
+    /// > 
+    /// > You can't set `resume`.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_CreateJobRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func forecastNewJob<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_CreateJobRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Forecast>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.forecastNewJob(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_CreateJobRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_Forecast>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "ListJobs" method.
     ///
     /// > Source IDL Documentation:
@@ -4554,6 +4766,76 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
             metadata: metadata
         )
         return try await self.explainJobs(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ForecastJobs" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Says when jobs will start and end. The master runs its scheduler forward on a copy of its state.
+    /// > 
+    /// > Callers share a result for a few seconds, and longer if it was expensive. A call can take several seconds.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func forecastJobs<Result>(
+        _ message: Reeve_Api_V1_ForecastJobsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ForecastJobsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_ForecastJobsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.forecastJobs(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ForecastNewJob" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Says when a job would start and end if you submitted it now. It has the checks of CreateJob, but changes nothing.
+    /// > 
+    /// > You can't set `resume`.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func forecastNewJob<Result>(
+        _ message: Reeve_Api_V1_CreateJobRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Forecast>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_CreateJobRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.forecastNewJob(
             request: request,
             options: options,
             onResponse: handleResponse

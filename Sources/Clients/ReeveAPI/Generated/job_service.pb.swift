@@ -636,40 +636,52 @@ public nonisolated struct Reeve_Api_V1_CancelJobRequest: Sendable {
 }
 
 /// The request of JobService.RetryJob.
-public nonisolated struct Reeve_Api_V1_RetryJobRequest: Sendable {
+public nonisolated struct Reeve_Api_V1_RetryJobRequest: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// Required. The ID of the job.
-  public var jobID: String = String()
+  public var jobID: String {
+    get {_storage._jobID}
+    set {_uniqueStorage()._jobID = newValue}
+  }
 
   /// If true, cancelled tasks run again, too.
-  public var includeCancelled: Bool = false
+  public var includeCancelled: Bool {
+    get {_storage._includeCancelled}
+    set {_uniqueStorage()._includeCancelled = newValue}
+  }
 
   /// A unique text of at most 128 bytes. If you repeat the call with it, tasks that have failed again aren't retried
   /// again. The cluster remembers your last 10,000 IDs for a day. Default: the header "idempotency-key".
-  public var requestID: String = String()
+  public var requestID: String {
+    get {_storage._requestID}
+    set {_uniqueStorage()._requestID = newValue}
+  }
 
   /// If true, completed tasks run again, too. Their declared outputs are deleted first.
-  public var includeCompleted: Bool = false
+  public var includeCompleted: Bool {
+    get {_storage._includeCompleted}
+    set {_uniqueStorage()._includeCompleted = newValue}
+  }
 
   /// New resources for the retried tasks, except those that never ran because of a dependency. If a task would fit on
   /// no node, the call changes nothing. Default: unchanged.
   public var change: Reeve_Api_V1_ResourceChange {
-    get {_change ?? Reeve_Api_V1_ResourceChange()}
-    set {_change = newValue}
+    get {_storage._change ?? Reeve_Api_V1_ResourceChange()}
+    set {_uniqueStorage()._change = newValue}
   }
   /// Returns true if `change` has been explicitly set.
-  public var hasChange: Bool {self._change != nil}
+  public var hasChange: Bool {_storage._change != nil}
   /// Clears the value of `change`. Subsequent reads from it will return its default value.
-  public mutating func clearChange() {self._change = nil}
+  public mutating func clearChange() {_uniqueStorage()._change = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _change: Reeve_Api_V1_ResourceChange? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// The request of JobService.HoldJob.
@@ -1920,51 +1932,95 @@ nonisolated extension Reeve_Api_V1_RetryJobRequest: SwiftProtobuf.Message, Swift
   public static let protoMessageName: String = _protobuf_package + ".RetryJobRequest"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}include_cancelled\0\u{3}request_id\0\u{3}include_completed\0\u{1}change\0")
 
+  fileprivate class _StorageClass {
+    var _jobID: String = String()
+    var _includeCancelled: Bool = false
+    var _requestID: String = String()
+    var _includeCompleted: Bool = false
+    var _change: Reeve_Api_V1_ResourceChange? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _jobID = source._jobID
+      _includeCancelled = source._includeCancelled
+      _requestID = source._requestID
+      _includeCompleted = source._includeCompleted
+      _change = source._change
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
-      case 2: try { try decoder.decodeSingularBoolField(value: &self.includeCancelled) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.includeCompleted) }()
-      case 5: try { try decoder.decodeSingularMessageField(value: &self._change) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._jobID) }()
+        case 2: try { try decoder.decodeSingularBoolField(value: &_storage._includeCancelled) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._requestID) }()
+        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._includeCompleted) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._change) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.jobID.isEmpty {
-      try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._jobID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._jobID, fieldNumber: 1)
+      }
+      if _storage._includeCancelled != false {
+        try visitor.visitSingularBoolField(value: _storage._includeCancelled, fieldNumber: 2)
+      }
+      if !_storage._requestID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._requestID, fieldNumber: 3)
+      }
+      if _storage._includeCompleted != false {
+        try visitor.visitSingularBoolField(value: _storage._includeCompleted, fieldNumber: 4)
+      }
+      try { if let v = _storage._change {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
     }
-    if self.includeCancelled != false {
-      try visitor.visitSingularBoolField(value: self.includeCancelled, fieldNumber: 2)
-    }
-    if !self.requestID.isEmpty {
-      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 3)
-    }
-    if self.includeCompleted != false {
-      try visitor.visitSingularBoolField(value: self.includeCompleted, fieldNumber: 4)
-    }
-    try { if let v = self._change {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_RetryJobRequest, rhs: Reeve_Api_V1_RetryJobRequest) -> Bool {
-    if lhs.jobID != rhs.jobID {return false}
-    if lhs.includeCancelled != rhs.includeCancelled {return false}
-    if lhs.requestID != rhs.requestID {return false}
-    if lhs.includeCompleted != rhs.includeCompleted {return false}
-    if lhs._change != rhs._change {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._jobID != rhs_storage._jobID {return false}
+        if _storage._includeCancelled != rhs_storage._includeCancelled {return false}
+        if _storage._requestID != rhs_storage._requestID {return false}
+        if _storage._includeCompleted != rhs_storage._includeCompleted {return false}
+        if _storage._change != rhs_storage._change {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -510,37 +510,36 @@ public nonisolated struct Reeve_Api_V1_ExplainTaskRequest: Sendable {
 }
 
 /// The request of TaskService.ResizeTasks.
-public nonisolated struct Reeve_Api_V1_ResizeTasksRequest: Sendable {
+public nonisolated struct Reeve_Api_V1_ResizeTasksRequest: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// Required. The tasks to change. At most 1,000 of them may be running or starting.
   public var selector: Reeve_Api_V1_TaskSelector {
-    get {_selector ?? Reeve_Api_V1_TaskSelector()}
-    set {_selector = newValue}
+    get {_storage._selector ?? Reeve_Api_V1_TaskSelector()}
+    set {_uniqueStorage()._selector = newValue}
   }
   /// Returns true if `selector` has been explicitly set.
-  public var hasSelector: Bool {self._selector != nil}
+  public var hasSelector: Bool {_storage._selector != nil}
   /// Clears the value of `selector`. Subsequent reads from it will return its default value.
-  public mutating func clearSelector() {self._selector = nil}
+  public mutating func clearSelector() {_uniqueStorage()._selector = nil}
 
   /// Required. Set at least one amount.
   public var change: Reeve_Api_V1_ResourceChange {
-    get {_change ?? Reeve_Api_V1_ResourceChange()}
-    set {_change = newValue}
+    get {_storage._change ?? Reeve_Api_V1_ResourceChange()}
+    set {_uniqueStorage()._change = newValue}
   }
   /// Returns true if `change` has been explicitly set.
-  public var hasChange: Bool {self._change != nil}
+  public var hasChange: Bool {_storage._change != nil}
   /// Clears the value of `change`. Subsequent reads from it will return its default value.
-  public mutating func clearChange() {self._change = nil}
+  public mutating func clearChange() {_uniqueStorage()._change = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _selector: Reeve_Api_V1_TaskSelector? = nil
-  fileprivate var _change: Reeve_Api_V1_ResourceChange? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// The response of TaskService.ResizeTasks.
@@ -625,40 +624,52 @@ public nonisolated struct Reeve_Api_V1_CancelTasksRequest: Sendable {
 }
 
 /// The request of TaskService.RetryTasks.
-public nonisolated struct Reeve_Api_V1_RetryTasksRequest: Sendable {
+public nonisolated struct Reeve_Api_V1_RetryTasksRequest: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// Required. The command applies to the tasks that match any of these. At most 100,000. At most 64 of them may
   /// have no `job_id`, or apply a further filter to the same job, task or array.
-  public var selectors: [Reeve_Api_V1_TaskSelector] = []
+  public var selectors: [Reeve_Api_V1_TaskSelector] {
+    get {_storage._selectors}
+    set {_uniqueStorage()._selectors = newValue}
+  }
 
   /// If true, cancelled tasks run again, too.
-  public var includeCancelled: Bool = false
+  public var includeCancelled: Bool {
+    get {_storage._includeCancelled}
+    set {_uniqueStorage()._includeCancelled = newValue}
+  }
 
   /// See RetryJobRequest.request_id.
-  public var requestID: String = String()
+  public var requestID: String {
+    get {_storage._requestID}
+    set {_uniqueStorage()._requestID = newValue}
+  }
 
   /// If true, completed tasks run again, too. Their declared outputs are deleted first.
-  public var includeCompleted: Bool = false
+  public var includeCompleted: Bool {
+    get {_storage._includeCompleted}
+    set {_uniqueStorage()._includeCompleted = newValue}
+  }
 
   /// New resources for the retried tasks, except those that never ran because of a dependency. If a task would fit on
   /// no node, the call changes nothing. Default: unchanged.
   public var change: Reeve_Api_V1_ResourceChange {
-    get {_change ?? Reeve_Api_V1_ResourceChange()}
-    set {_change = newValue}
+    get {_storage._change ?? Reeve_Api_V1_ResourceChange()}
+    set {_uniqueStorage()._change = newValue}
   }
   /// Returns true if `change` has been explicitly set.
-  public var hasChange: Bool {self._change != nil}
+  public var hasChange: Bool {_storage._change != nil}
   /// Clears the value of `change`. Subsequent reads from it will return its default value.
-  public mutating func clearChange() {self._change = nil}
+  public mutating func clearChange() {_uniqueStorage()._change = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _change: Reeve_Api_V1_ResourceChange? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// The request of TaskService.HoldTasks.
@@ -1645,36 +1656,74 @@ nonisolated extension Reeve_Api_V1_ResizeTasksRequest: SwiftProtobuf.Message, Sw
   public static let protoMessageName: String = _protobuf_package + ".ResizeTasksRequest"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}selector\0\u{1}change\0")
 
+  fileprivate class _StorageClass {
+    var _selector: Reeve_Api_V1_TaskSelector? = nil
+    var _change: Reeve_Api_V1_ResourceChange? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _selector = source._selector
+      _change = source._change
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._selector) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._change) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._selector) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._change) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._selector {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    try { if let v = self._change {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._selector {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      try { if let v = _storage._change {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_ResizeTasksRequest, rhs: Reeve_Api_V1_ResizeTasksRequest) -> Bool {
-    if lhs._selector != rhs._selector {return false}
-    if lhs._change != rhs._change {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._selector != rhs_storage._selector {return false}
+        if _storage._change != rhs_storage._change {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1808,51 +1857,95 @@ nonisolated extension Reeve_Api_V1_RetryTasksRequest: SwiftProtobuf.Message, Swi
   public static let protoMessageName: String = _protobuf_package + ".RetryTasksRequest"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}selectors\0\u{3}include_cancelled\0\u{3}request_id\0\u{3}include_completed\0\u{1}change\0")
 
+  fileprivate class _StorageClass {
+    var _selectors: [Reeve_Api_V1_TaskSelector] = []
+    var _includeCancelled: Bool = false
+    var _requestID: String = String()
+    var _includeCompleted: Bool = false
+    var _change: Reeve_Api_V1_ResourceChange? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _selectors = source._selectors
+      _includeCancelled = source._includeCancelled
+      _requestID = source._requestID
+      _includeCompleted = source._includeCompleted
+      _change = source._change
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.selectors) }()
-      case 2: try { try decoder.decodeSingularBoolField(value: &self.includeCancelled) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.includeCompleted) }()
-      case 5: try { try decoder.decodeSingularMessageField(value: &self._change) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeRepeatedMessageField(value: &_storage._selectors) }()
+        case 2: try { try decoder.decodeSingularBoolField(value: &_storage._includeCancelled) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._requestID) }()
+        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._includeCompleted) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._change) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.selectors.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.selectors, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._selectors.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._selectors, fieldNumber: 1)
+      }
+      if _storage._includeCancelled != false {
+        try visitor.visitSingularBoolField(value: _storage._includeCancelled, fieldNumber: 2)
+      }
+      if !_storage._requestID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._requestID, fieldNumber: 3)
+      }
+      if _storage._includeCompleted != false {
+        try visitor.visitSingularBoolField(value: _storage._includeCompleted, fieldNumber: 4)
+      }
+      try { if let v = _storage._change {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
     }
-    if self.includeCancelled != false {
-      try visitor.visitSingularBoolField(value: self.includeCancelled, fieldNumber: 2)
-    }
-    if !self.requestID.isEmpty {
-      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 3)
-    }
-    if self.includeCompleted != false {
-      try visitor.visitSingularBoolField(value: self.includeCompleted, fieldNumber: 4)
-    }
-    try { if let v = self._change {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_RetryTasksRequest, rhs: Reeve_Api_V1_RetryTasksRequest) -> Bool {
-    if lhs.selectors != rhs.selectors {return false}
-    if lhs.includeCancelled != rhs.includeCancelled {return false}
-    if lhs.requestID != rhs.requestID {return false}
-    if lhs.includeCompleted != rhs.includeCompleted {return false}
-    if lhs._change != rhs._change {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._selectors != rhs_storage._selectors {return false}
+        if _storage._includeCancelled != rhs_storage._includeCancelled {return false}
+        if _storage._requestID != rhs_storage._requestID {return false}
+        if _storage._includeCompleted != rhs_storage._includeCompleted {return false}
+        if _storage._change != rhs_storage._change {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -701,6 +701,22 @@ package nonisolated struct Reeve_V1_ResourceChange: Sendable {
   /// Clears the value of `timeMicros`. Subsequent reads from it will return its default value.
   package mutating func clearTimeMicros() {self._timeMicros = nil}
 
+  /// never relative
+  package var gpuMillis: Reeve_V1_AmountChange {
+    get {_gpuMillis ?? Reeve_V1_AmountChange()}
+    set {_gpuMillis = newValue}
+  }
+  /// Returns true if `gpuMillis` has been explicitly set.
+  package var hasGpuMillis: Bool {self._gpuMillis != nil}
+  /// Clears the value of `gpuMillis`. Subsequent reads from it will return its default value.
+  package mutating func clearGpuMillis() {self._gpuMillis = nil}
+
+  /// 0: as before
+  package var nodes: UInt32 = 0
+
+  /// an attribute; empty: none
+  package var droppedConstraint: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -709,6 +725,7 @@ package nonisolated struct Reeve_V1_ResourceChange: Sendable {
   fileprivate var _memory: Reeve_V1_AmountChange? = nil
   fileprivate var _disk: Reeve_V1_AmountChange? = nil
   fileprivate var _timeMicros: Reeve_V1_AmountChange? = nil
+  fileprivate var _gpuMillis: Reeve_V1_AmountChange? = nil
 }
 
 package nonisolated struct Reeve_V1_AmountChange: Sendable {
@@ -2305,7 +2322,7 @@ nonisolated extension Reeve_V1_OutputFiles: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_ResourceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ResourceChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cpu_millis\0\u{1}memory\0\u{1}disk\0\u{3}time_micros\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cpu_millis\0\u{1}memory\0\u{1}disk\0\u{3}time_micros\0\u{4}z\u{2}gpu_millis\0\u{1}nodes\0\u{3}dropped_constraint\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2317,6 +2334,9 @@ nonisolated extension Reeve_V1_ResourceChange: SwiftProtobuf.Message, SwiftProto
       case 2: try { try decoder.decodeSingularMessageField(value: &self._memory) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._disk) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._timeMicros) }()
+      case 190: try { try decoder.decodeSingularMessageField(value: &self._gpuMillis) }()
+      case 191: try { try decoder.decodeSingularUInt32Field(value: &self.nodes) }()
+      case 192: try { try decoder.decodeSingularStringField(value: &self.droppedConstraint) }()
       default: break
       }
     }
@@ -2339,6 +2359,15 @@ nonisolated extension Reeve_V1_ResourceChange: SwiftProtobuf.Message, SwiftProto
     try { if let v = self._timeMicros {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
+    try { if let v = self._gpuMillis {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 190)
+    } }()
+    if self.nodes != 0 {
+      try visitor.visitSingularUInt32Field(value: self.nodes, fieldNumber: 191)
+    }
+    if !self.droppedConstraint.isEmpty {
+      try visitor.visitSingularStringField(value: self.droppedConstraint, fieldNumber: 192)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2347,6 +2376,9 @@ nonisolated extension Reeve_V1_ResourceChange: SwiftProtobuf.Message, SwiftProto
     if lhs._memory != rhs._memory {return false}
     if lhs._disk != rhs._disk {return false}
     if lhs._timeMicros != rhs._timeMicros {return false}
+    if lhs._gpuMillis != rhs._gpuMillis {return false}
+    if lhs.nodes != rhs.nodes {return false}
+    if lhs.droppedConstraint != rhs.droppedConstraint {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -42,6 +42,9 @@ package nonisolated struct Reeve_V1_SubmitRequest: Sendable {
   /// an encoded reeve.api.v1.ResumeOptions. Empty: none
   package var resume: Data = Data()
 
+  /// only forecast the job
+  package var forecast: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -109,6 +112,9 @@ package nonisolated struct Reeve_V1_SubmitCommit: Sendable {
   /// an encoded reeve.api.v1.ResumeOptions. Empty: none
   package var resume: Data = Data()
 
+  /// only forecast the job
+  package var forecast: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -141,6 +147,9 @@ package nonisolated struct Reeve_V1_SubmitReply: Sendable {
 
   /// an encoded reeve.api.v1.ResumeReport
   package var resumeReport: Data = Data()
+
+  /// an encoded reeve.api.v1.Forecast
+  package var forecast: Data = Data()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -241,7 +250,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_SubmitRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{2}E\u{1}resume\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{2}E\u{1}resume\0\u{2}x\u{1}forecast\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -251,6 +260,7 @@ nonisolated extension Reeve_V1_SubmitRequest: SwiftProtobuf.Message, SwiftProtob
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._job) }()
       case 70: try { try decoder.decodeSingularBytesField(value: &self.resume) }()
+      case 190: try { try decoder.decodeSingularBoolField(value: &self.forecast) }()
       default: break
       }
     }
@@ -267,12 +277,16 @@ nonisolated extension Reeve_V1_SubmitRequest: SwiftProtobuf.Message, SwiftProtob
     if !self.resume.isEmpty {
       try visitor.visitSingularBytesField(value: self.resume, fieldNumber: 70)
     }
+    if self.forecast != false {
+      try visitor.visitSingularBoolField(value: self.forecast, fieldNumber: 190)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_SubmitRequest, rhs: Reeve_V1_SubmitRequest) -> Bool {
     if lhs._job != rhs._job {return false}
     if lhs.resume != rhs.resume {return false}
+    if lhs.forecast != rhs.forecast {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -364,7 +378,7 @@ nonisolated extension Reeve_V1_SubmitChunk: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_SubmitCommit: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitCommit"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{2}E\u{1}resume\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{2}E\u{1}resume\0\u{2}x\u{1}forecast\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -374,6 +388,7 @@ nonisolated extension Reeve_V1_SubmitCommit: SwiftProtobuf.Message, SwiftProtobu
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.tasks) }()
       case 70: try { try decoder.decodeSingularBytesField(value: &self.resume) }()
+      case 190: try { try decoder.decodeSingularBoolField(value: &self.forecast) }()
       default: break
       }
     }
@@ -386,12 +401,16 @@ nonisolated extension Reeve_V1_SubmitCommit: SwiftProtobuf.Message, SwiftProtobu
     if !self.resume.isEmpty {
       try visitor.visitSingularBytesField(value: self.resume, fieldNumber: 70)
     }
+    if self.forecast != false {
+      try visitor.visitSingularBoolField(value: self.forecast, fieldNumber: 190)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_SubmitCommit, rhs: Reeve_V1_SubmitCommit) -> Bool {
     if lhs.tasks != rhs.tasks {return false}
     if lhs.resume != rhs.resume {return false}
+    if lhs.forecast != rhs.forecast {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -399,7 +418,7 @@ nonisolated extension Reeve_V1_SubmitCommit: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_SubmitReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitReply"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}tasks\0\u{1}known\0\u{1}problem\0\u{1}warnings\0\u{4}A\u{1}resume_report\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}tasks\0\u{1}known\0\u{1}problem\0\u{1}warnings\0\u{4}A\u{1}resume_report\0\u{2}x\u{1}forecast\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -413,6 +432,7 @@ nonisolated extension Reeve_V1_SubmitReply: SwiftProtobuf.Message, SwiftProtobuf
       case 4: try { try decoder.decodeSingularMessageField(value: &self._problem) }()
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.warnings) }()
       case 70: try { try decoder.decodeSingularBytesField(value: &self.resumeReport) }()
+      case 190: try { try decoder.decodeSingularBytesField(value: &self.forecast) }()
       default: break
       }
     }
@@ -441,6 +461,9 @@ nonisolated extension Reeve_V1_SubmitReply: SwiftProtobuf.Message, SwiftProtobuf
     if !self.resumeReport.isEmpty {
       try visitor.visitSingularBytesField(value: self.resumeReport, fieldNumber: 70)
     }
+    if !self.forecast.isEmpty {
+      try visitor.visitSingularBytesField(value: self.forecast, fieldNumber: 190)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -451,6 +474,7 @@ nonisolated extension Reeve_V1_SubmitReply: SwiftProtobuf.Message, SwiftProtobuf
     if lhs._problem != rhs._problem {return false}
     if lhs.warnings != rhs.warnings {return false}
     if lhs.resumeReport != rhs.resumeReport {return false}
+    if lhs.forecast != rhs.forecast {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

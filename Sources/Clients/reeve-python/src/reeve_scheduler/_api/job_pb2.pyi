@@ -234,14 +234,17 @@ class LocalFiles(_message.Message):
     def __init__(self, files: _Optional[_Iterable[_Union[LocalFile, _Mapping]]] = ..., complete: bool = ...) -> None: ...
 
 class ResourceChange(_message.Message):
-    __slots__ = ["added_cpus", "added_disk_bytes", "added_memory_bytes", "added_time_limit", "cpus", "disk_bytes", "memory_bytes", "time_limit"]
+    __slots__ = ["added_cpus", "added_disk_bytes", "added_memory_bytes", "added_time_limit", "cpus", "disk_bytes", "dropped_constraint", "gpus", "memory_bytes", "nodes", "time_limit"]
     ADDED_CPUS_FIELD_NUMBER: _ClassVar[int]
     ADDED_DISK_BYTES_FIELD_NUMBER: _ClassVar[int]
     ADDED_MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
     ADDED_TIME_LIMIT_FIELD_NUMBER: _ClassVar[int]
     CPUS_FIELD_NUMBER: _ClassVar[int]
     DISK_BYTES_FIELD_NUMBER: _ClassVar[int]
+    DROPPED_CONSTRAINT_FIELD_NUMBER: _ClassVar[int]
+    GPUS_FIELD_NUMBER: _ClassVar[int]
     MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    NODES_FIELD_NUMBER: _ClassVar[int]
     TIME_LIMIT_FIELD_NUMBER: _ClassVar[int]
     added_cpus: float
     added_disk_bytes: int
@@ -249,9 +252,12 @@ class ResourceChange(_message.Message):
     added_time_limit: _duration_pb2.Duration
     cpus: float
     disk_bytes: int
+    dropped_constraint: str
+    gpus: float
     memory_bytes: int
+    nodes: int
     time_limit: _duration_pb2.Duration
-    def __init__(self, cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ..., added_cpus: _Optional[float] = ..., added_memory_bytes: _Optional[int] = ..., added_disk_bytes: _Optional[int] = ..., time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., added_time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ...) -> None: ...
+    def __init__(self, cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ..., added_cpus: _Optional[float] = ..., added_memory_bytes: _Optional[int] = ..., added_disk_bytes: _Optional[int] = ..., time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., added_time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., gpus: _Optional[float] = ..., nodes: _Optional[int] = ..., dropped_constraint: _Optional[str] = ...) -> None: ...
 
 class ResumeOptions(_message.Message):
     __slots__ = ["dry_run", "job_id", "rerun"]

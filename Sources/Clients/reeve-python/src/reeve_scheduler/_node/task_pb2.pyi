@@ -24,16 +24,22 @@ class PublishFiles(_message.Message):
     def __init__(self, paths: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class ResourceChange(_message.Message):
-    __slots__ = ["cpu_millis", "disk", "memory", "time_micros"]
+    __slots__ = ["cpu_millis", "disk", "dropped_constraint", "gpu_millis", "memory", "nodes", "time_micros"]
     CPU_MILLIS_FIELD_NUMBER: _ClassVar[int]
     DISK_FIELD_NUMBER: _ClassVar[int]
+    DROPPED_CONSTRAINT_FIELD_NUMBER: _ClassVar[int]
+    GPU_MILLIS_FIELD_NUMBER: _ClassVar[int]
     MEMORY_FIELD_NUMBER: _ClassVar[int]
+    NODES_FIELD_NUMBER: _ClassVar[int]
     TIME_MICROS_FIELD_NUMBER: _ClassVar[int]
     cpu_millis: AmountChange
     disk: AmountChange
+    dropped_constraint: str
+    gpu_millis: AmountChange
     memory: AmountChange
+    nodes: int
     time_micros: AmountChange
-    def __init__(self, cpu_millis: _Optional[_Union[AmountChange, _Mapping]] = ..., memory: _Optional[_Union[AmountChange, _Mapping]] = ..., disk: _Optional[_Union[AmountChange, _Mapping]] = ..., time_micros: _Optional[_Union[AmountChange, _Mapping]] = ...) -> None: ...
+    def __init__(self, cpu_millis: _Optional[_Union[AmountChange, _Mapping]] = ..., memory: _Optional[_Union[AmountChange, _Mapping]] = ..., disk: _Optional[_Union[AmountChange, _Mapping]] = ..., time_micros: _Optional[_Union[AmountChange, _Mapping]] = ..., gpu_millis: _Optional[_Union[AmountChange, _Mapping]] = ..., nodes: _Optional[int] = ..., dropped_constraint: _Optional[str] = ...) -> None: ...
 
 class Resources(_message.Message):
     __slots__ = ["cpu_millis", "disk", "memory"]
