@@ -508,8 +508,8 @@ public nonisolated struct Reeve_Api_V1_ForecastJobsRequest: Sendable {
   /// Required. The IDs of at most 1,000 jobs.
   public var jobIds: [String] = []
 
-  /// Only with one job: a task or an array, which is forecast instead of the whole job.
-  public var taskID: String = String()
+  /// For each of `job_ids`, a task or an array to forecast instead of the whole job, or "". Default: whole jobs.
+  public var taskIds: [String] = []
 
   /// Only with one job: if true, the forecast has `steps`.
   public var includeSteps: Bool = false
@@ -1299,7 +1299,7 @@ nonisolated extension Reeve_Api_V1_WaitingJob: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Reeve_Api_V1_ForecastJobsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ForecastJobsRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_ids\0\u{3}task_id\0\u{3}include_steps\0\u{3}include_advice\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_ids\0\u{3}task_ids\0\u{3}include_steps\0\u{3}include_advice\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1308,7 +1308,7 @@ nonisolated extension Reeve_Api_V1_ForecastJobsRequest: SwiftProtobuf.Message, S
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedStringField(value: &self.jobIds) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.taskID) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.taskIds) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.includeSteps) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.includeAdvice) }()
       default: break
@@ -1320,8 +1320,8 @@ nonisolated extension Reeve_Api_V1_ForecastJobsRequest: SwiftProtobuf.Message, S
     if !self.jobIds.isEmpty {
       try visitor.visitRepeatedStringField(value: self.jobIds, fieldNumber: 1)
     }
-    if !self.taskID.isEmpty {
-      try visitor.visitSingularStringField(value: self.taskID, fieldNumber: 2)
+    if !self.taskIds.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.taskIds, fieldNumber: 2)
     }
     if self.includeSteps != false {
       try visitor.visitSingularBoolField(value: self.includeSteps, fieldNumber: 3)
@@ -1334,7 +1334,7 @@ nonisolated extension Reeve_Api_V1_ForecastJobsRequest: SwiftProtobuf.Message, S
 
   public static func ==(lhs: Reeve_Api_V1_ForecastJobsRequest, rhs: Reeve_Api_V1_ForecastJobsRequest) -> Bool {
     if lhs.jobIds != rhs.jobIds {return false}
-    if lhs.taskID != rhs.taskID {return false}
+    if lhs.taskIds != rhs.taskIds {return false}
     if lhs.includeSteps != rhs.includeSteps {return false}
     if lhs.includeAdvice != rhs.includeAdvice {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
