@@ -34,14 +34,12 @@ struct Standby: Sendable {
 
   /// The interval of checks for the lease and for new entries.
   private static let pollInterval = Duration.milliseconds(20)
-  /// The time after which a standby kills a leader whose core has stopped deciding.
+  /// The time after which a standby kills a leader whose core has stopped deciding, or passes over a successor.
   private static let lease = Duration.seconds(3)
   /// The pause before the standby reads the journal.
   private static let firstPause = Duration.seconds(1)
   /// The pause before the next try to load a snapshot, because snapshots are large.
   private static let restorePause = Duration.milliseconds(500)
-  /// The time for which a chosen successor comes first, after the leader has ended.
-  private static let successorHeadStart = Duration.seconds(1)
 
   /// Waits until this master leads.
   /// - Returns: `nil` if the process must end.
@@ -63,18 +61,20 @@ struct Standby: Sendable {
     let ownAddress = "\(proxies.address)"
     let record = try StandbyRecord(in: directory, at: ownAddress, http: "\(proxies.http)")
     var follower: Follower?
-    var leaderLiveness = Self.newWatch
+    var (leaderLiveness, successorLiveness) = (Self.newWatch, Self.newWatch)
     var last = ContinuousClock.now
     // This process may be the restarted leader. The new leader needs the CPU more, so this one waits before
     // it reads.
     var resumesAt = last + Self.firstPause
-    var deferredFor = Duration.zero
     while isEnding.value != true {
       let now = ContinuousClock.now
       let holder = FileLease.holder(of: directory)
-      if deferredFor < Self.successorHeadStart, Self.isForAnother(holder, than: ownAddress, in: directory) {
-        deferredFor = holder?.process.isAlive == true ? .zero : deferredFor + (now - last)
-      } else if let lease = try FileLease.acquire(directory, on: nil) {
+      // The successor's time counts only while the lock is free. A dead leader has it until its last thread ends.
+      let lease = try FileLease.acquire(directory, on: nil) {
+        Self.isForAnother($0, than: ownAddress, in: directory)
+          && !successorLiveness.check($0, after: now - last)
+      }
+      if let lease {
         // Reads the last entries. If that fails, the new leader starts with a snapshot.
         if (try? follower?.catchUp()) == nil { follower = nil }
         return Succession(

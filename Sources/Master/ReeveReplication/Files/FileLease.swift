@@ -28,11 +28,13 @@ package final class FileLease: Lease {
   ///   - directory: The directory. It is created if necessary.
   ///   - fileSystem: The name of the network file system. `nil`: only this machine can see the directory.
   ///   - timing: The times for claims, which tests can shorten.
+  ///   - isReserved: Whether to leave the free lock to another master. It gets the last holder's final record.
   /// - Throws: `.locked` if another master holds the directory.
   package init(
     taking directory: String,
     on fileSystem: String?,
-    timing: MachineClaim.Timing = .usual
+    timing: MachineClaim.Timing = .usual,
+    unless isReserved: (MasterRecord?) -> Bool = { _ in false }
   ) throws(JournalError) {
     try Directory.make(directory)
     let file = try Descriptor(opening: Self.path(directory), flags: O_RDWR | O_CREAT)
@@ -42,6 +44,7 @@ package final class FileLease: Lease {
       throw .isShared(directory, on: fileSystem, by: Self.holder(of: directory))
     }
     let former = Self.holder(of: directory)
+    if isReserved(former) { throw Self.lockedError(directory) }
     hadLeader = former.map { !$0.address.isEmpty } ?? false
     claim = fileSystem.map { MachineClaim(on: $0, timing) }
     try claim?.awaitOthers(in: directory)
@@ -66,10 +69,13 @@ package final class FileLease: Lease {
   }
 
   /// Takes the lock on a known file system. Standbys call this many times a second.
-  package static func acquire(_ directory: String, on fileSystem: String?) throws(JournalError) -> FileLease?
-  {
+  package static func acquire(
+    _ directory: String,
+    on fileSystem: String?,
+    unless isReserved: (MasterRecord?) -> Bool = { _ in false }
+  ) throws(JournalError) -> FileLease? {
     do throws(JournalError) {
-      return try FileLease(taking: directory, on: fileSystem)
+      return try FileLease(taking: directory, on: fileSystem, unless: isReserved)
     } catch {
       guard error.code == .locked, fileSystem == nil else { throw error }
       return nil

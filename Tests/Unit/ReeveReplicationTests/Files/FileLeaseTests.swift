@@ -18,7 +18,10 @@ import Testing
     #expect(try FileLease.acquire(directory) == nil)
     let error = #expect(throws: JournalError.self) { try FileLease(taking: directory) }
     #expect(error?.code == .locked)
+    first?.handOver(to: "next:1")
     first = nil
+    #expect(try FileLease.acquire(directory, on: nil) { $0?.successor == "next:1" } == nil)
+    #expect(FileLease.holder(of: directory)?.successor == "next:1")
     #expect(try FileLease.acquire(directory) != nil)
   }
 
