@@ -131,17 +131,22 @@ extension ClusterClient {
   }
 
   /// Makes a standby master the leader. `nil`: the healthiest one that is least behind.
-  /// - Returns: Its address.
+  /// - Returns: Its address, once it leads.
   @concurrent package func promote(_ address: String?) async throws -> String {
-    // Always names the successor, so that the call can be repeated. The answer may be lost when the old
-    // leader exits.
+    // Always names the successor, so that the call can be repeated if the old leader exits before its answer.
     let healthiest = try await masters().dropFirst().min {
       (MasterFaults(names: $0.faults), $0.lag) < (MasterFaults(names: $1.faults), $1.lag)
     }
-    let successor = address ?? healthiest?.address ?? ""
-    return try await change {
-      try await $0.cluster.promoteMaster(.with { $0.address = successor }, options: $0.options).address
+    let wanted = address ?? healthiest?.address ?? ""
+    let successor = try await change {
+      try await $0.cluster.promoteMaster(.with { $0.address = wanted }, options: $0.options).address
     }
+    let deadline = ContinuousClock.now + 3 * OutagePolicy.usualLimit
+    while ContinuousClock.now < deadline {
+      if (try? await masters())?.first?.address == successor { return successor }
+      try await Task.sleep(for: .milliseconds(20))
+    }
+    throw Refusal(.unavailable, "\(successor) hasn't taken over in time", hint: "check `reeve masters`")
   }
 }
 
