@@ -32,8 +32,7 @@ import Testing
         let (record, report) = try await run.run()
         print("chaos on \(store): \(report.text)")
         for finding in report.findings { Issue.record("\(finding)") }
-        // A run without enough activity proves nothing.
-        #expect(report.count == faults && report.tasksStarted > 5 * faults, "\(report.text)")
+        #expect(report.count == faults && report.tasksStarted > ChaosRun.scriptsPerFault * faults)
         if !report.findings.isEmpty {
           attach(record, run, again)
           cluster.attachLogs()
@@ -53,7 +52,7 @@ import Testing
         cluster.keep(in: &group)
         let client = Client(cluster.address)
         defer { client.close() }
-        try await wait("nodes are up") { await client.nodesUp() == Layout.nodes }
+        try await waitUntil("nodes are up") { await client.nodesUp() == Layout.nodes }
         let isOver = Shared(false)
         for _ in 0..<8 {
           group.addTask {
@@ -62,7 +61,7 @@ import Testing
         }
         for role in Layout.roles(.files) + [.master, .master] {
           let process = try #require(cluster.roles[role])
-          try await wait("\(role) is there") { process.pid > 0 }
+          try await waitUntil("\(role) is there") { process.pid > 0 }
           let silent = cluster.connect(to: role)
           defer { silent.map { _ = close($0) } }
           for line in Layout.lines(.files) where line != .clientToMaster {
@@ -72,7 +71,7 @@ import Testing
           try await Task.sleep(for: .milliseconds(300))
           let pid = process.pid
           process.send(SIGTERM)
-          try await wait("\(role) has ended") { process.pid != pid }
+          try await waitUntil("\(role) has ended") { process.pid != pid }
         }
         isOver.withLock { $0 = true }
         cluster.end()
@@ -88,32 +87,19 @@ import Testing
         cluster.keep(in: &group)
         let client = Client(cluster.address)
         defer { client.close() }
-        try await wait("nodes are up") { await client.nodesUp() == Layout.nodes }
+        try await waitUntil("nodes are up") { await client.nodesUp() == Layout.nodes }
         let cuts: [Fault] = [.cut(.nodeToRack(0), .swallow, 0), .cut(.rackToMaster(1), .swallow, 0)]
         for cut in cuts { cluster.begin(cut) }
-        try await wait("both roles notice the silence") {
+        try await waitUntil("both roles notice the silence") {
           [Role.node(0), .rack(1)].allSatisfy { cluster.log(of: $0).contains("silent for") }
         }
         // They open new connections, which are silent, too.
         try await Task.sleep(for: .seconds(3))
         for cut in cuts { cluster.heal(cut) }
-        try await wait("nodes are up again") { await client.nodesUp() == Layout.nodes }
+        try await waitUntil("nodes are up again") { await client.nodesUp() == Layout.nodes }
         cluster.end()
         try await group.waitForAll()
       }
-    }
-  }
-
-  private func wait(
-    _ what: String,
-    // The limit is long because the machine may be busy with other tests.
-    within limit: Duration = .seconds(120),
-    _ condition: () async -> Bool
-  ) async throws {
-    let deadline = ContinuousClock.now + limit
-    while await !condition() {
-      guard ContinuousClock.now < deadline else { throw ChaosError("not within \(limit): \(what)") }
-      try await Task.sleep(for: .milliseconds(20))
     }
   }
 

@@ -24,6 +24,10 @@ final class ChaosRun: Sendable {
   private static let activeMax = 3
   /// Maximum number of unfinished tasks. Beyond it, no job is added, so that all tasks can end in time.
   private static let unfinishedMax = 150
+  /// A run must start more scripts than this for each fault. With less activity, it proves nothing.
+  static let scriptsPerFault = 5
+  /// Number of faults that follow each other without waiting for scripts, so that they also hit recoveries.
+  private static let burst = 10
   /// Maximum time until all accepted tasks have ended after the last fault.
   static let restMax = Duration.seconds(60)
 
@@ -64,7 +68,7 @@ final class ChaosRun: Sendable {
   }
 
   private func live() async throws -> Record {
-    try await waitForNodes()
+    try await waitUntil("nodes are up") { await client.nodesUp() == Layout.nodes }
     let isOver = Shared(false)
     let jobs = try await withThrowingTaskGroup(of: Int.self) { group in
       group.addTask { try await self.submit { isOver.withLock { $0 } } }
@@ -102,19 +106,9 @@ final class ChaosRun: Sendable {
     return record
   }
 
-  private func waitForNodes() async throws {
-    let deadline = ContinuousClock.now + .seconds(120)
-    while await client.nodesUp() < Layout.nodes {
-      guard ContinuousClock.now < deadline else { throw ChaosError("the cluster does not come up") }
-      try await Task.sleep(for: .milliseconds(50))
-    }
-  }
-
   private func waitForEnd(_ isSelected: (Role) -> Bool) async throws {
-    let deadline = ContinuousClock.now + .seconds(120)
-    while cluster.roles.contains(where: { $0.value.pid > 0 && isSelected($0.key) }) {
-      guard ContinuousClock.now < deadline else { throw ChaosError("roles do not end after TERM") }
-      try await Task.sleep(for: .milliseconds(20))
+    try await waitUntil("roles end after TERM") {
+      !cluster.roles.contains { $0.value.pid > 0 && isSelected($0.key) }
     }
   }
 
@@ -141,16 +135,20 @@ final class ChaosRun: Sendable {
 
   private func strike() async throws {
     try await withThrowingDiscardingTaskGroup { group in
-      for step in plan.steps {
+      for (number, step) in zip(1..., plan.steps) {
+        // A busy machine recovers slowly, and the faults would leave it no time for work.
+        if number.isMultiple(of: Self.burst) || number == plan.steps.count {
+          try await waitUntil("scripts start") { watcher.starts.count > Self.scriptsPerFault * number }
+        }
         try await Task.sleep(for: .milliseconds(step.wait))
         if step.fault.isAlone {
-          try await wait { $0 == 0 }
+          try await waitUntil("all faults end") { active.withLock { $0 == 0 } }
           // Waits so that the effects of this fault and of earlier ones aren't confused.
           try await Task.sleep(for: .seconds(4))
           try await apply(step.fault)
           try await Task.sleep(for: .seconds(3))
         } else {
-          try await wait { $0 < Self.activeMax }
+          try await waitUntil("a fault ends") { active.withLock { $0 < Self.activeMax } }
           active.withLock { $0 += 1 }
           group.addTask {
             try await self.apply(step.fault)
@@ -159,10 +157,6 @@ final class ChaosRun: Sendable {
         }
       }
     }
-  }
-
-  private func wait(_ condition: (Int) -> Bool) async throws {
-    while !condition(active.withLock { $0 }) { try await Task.sleep(for: .milliseconds(20)) }
   }
 
   @concurrent private func apply(_ fault: Fault) async throws {
@@ -205,5 +199,15 @@ final class ChaosRun: Sendable {
     var payloads: [[UInt8]] = []
     try journal.replay { payloads.append($1) }
     return payloads
+  }
+}
+
+func waitUntil(_ what: String, _ condition: () async -> Bool) async throws {
+  // The limit is long because the machine may be busy with other tests.
+  let limit = Duration.seconds(120)
+  let deadline = ContinuousClock.now + limit
+  while await !condition() {
+    guard ContinuousClock.now < deadline else { throw ChaosError("not within \(limit): \(what)") }
+    try await Task.sleep(for: .milliseconds(20))
   }
 }
