@@ -27,16 +27,13 @@ final class GPUSampler: Sendable {
 
   /// Starts to measure. Fails if the node has no GPUs, or no program that it can trust.
   init?(_ options: AgentOptions, _ running: LockedDictionary<AttemptID, AttemptMetadata>, log: Logger) {
-    let directories = getenv("PATH").map { String(cString: $0) }?.split(separator: ":") ?? []
-    let paths: [String] = directories.map { "\($0)/nvidia-smi" }
-    guard !options.membership.units.gpuIDs.isEmpty,
-      let program = paths.first(where: { access($0, X_OK) == 0 })
+    guard !options.membership.units.gpuIDs.isEmpty, let program = Executable.find("nvidia-smi")
     else { return nil }
     do throws(Refusal) { try FileTrust.check(program: program, field: "") } catch {
       log.warning("load of GPUs not measured", metadata: ["reason": "\(error.message)"])
       return nil
     }
-    command = ShellCommand("exec nvidia-smi \(Self.query)", environment: [:], timeout: Self.timeout)
+    command = ShellCommand("exec \(program.shellWord) \(Self.query)", environment: [:], timeout: Self.timeout)
     self.running = running
     Thread.detachNewThread { [self] in
       var hasWarned = false

@@ -22,6 +22,12 @@ package enum Executable {
     return path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
   }()
 
+  /// Finds a program in the absolute directories of `PATH`, and then in `others`.
+  package static func find(_ name: String, alsoIn others: [Substring] = []) -> String? {
+    let directories = (getenv("PATH").map { String(cString: $0) } ?? "").split(separator: ":") + others
+    return directories.map { "\($0)/\(name)" }.first { $0.hasPrefix("/") && access($0, X_OK) == 0 }
+  }
+
   /// The path of a program in the same directory.
   package static func beside(_ name: String) -> String { "\(directory)/\(name)" }
 }

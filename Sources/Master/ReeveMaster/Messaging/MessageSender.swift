@@ -41,11 +41,7 @@ struct MessageSender: Sendable {
 
   /// Finds the system's program. No request can choose another one.
   static func findSendmail() throws(Refusal) -> String {
-    let directories = "\(ProcessInfo.processInfo.environment["PATH"] ?? ""):/usr/sbin:/usr/lib".split(
-      separator: ":"
-    )
-    let paths = directories.filter { $0.hasPrefix("/") }.map { "\($0)/sendmail" }
-    guard let path = paths.first(where: { access($0, X_OK) == 0 }) else {
+    guard let path = Executable.find("sendmail", alsoIn: ["/usr/sbin", "/usr/lib"]) else {
       let hint = "install a package that has it, such as msmtp-mta, on the machine of each master"
       throw Refusal(.invalid, field: "mail_domains", "the master can't find the program sendmail", hint: hint)
     }
