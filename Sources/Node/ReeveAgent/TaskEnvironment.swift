@@ -131,9 +131,7 @@ struct TaskEnvironment {
     }
     if !isExclusive { variables += inherited.unbinding }
     if let index = spawn.index { variables.append("REEVE_ARRAY_INDEX=\(index)") }
-    if let value = spawn.value {
-      variables += ["REEVE_ARRAY_VALUE=\(value)"] + ValueFields(of: value).variables
-    }
+    if let value = spawn.value { variables += ["REEVE_ARRAY_VALUE=\(value)"] + placeholders.fields.variables }
     if let rule = template.checkpoint {
       variables.append("REEVE_CHECKPOINT=\(sandbox)/\(rule.directory)")
     }

@@ -8,6 +8,7 @@ package struct Placeholders: Sendable {
   private let attempt: AttemptID
   private let index: UInt32?
   private let value: String?
+  package let fields: ValueFields
   /// The name of the node. `nil`: `%{node}` stays as it is.
   package var node: String?
   /// The fields of the value and the outputs of other tasks, by their placeholders.
@@ -38,9 +39,8 @@ package struct Placeholders: Sendable {
     self.index = index
     self.value = value
     self.node = node
-    if let value {
-      for field in ValueFields(of: value).all { named[ValueFields.prefix + field.name] = field.value }
-    }
+    fields = value.map(ValueFields.init(of:)) ?? ValueFields([])
+    for field in fields.all { named[ValueFields.prefix + field.name] = field.value }
     for output in outputs {
       if output.name == InputBinding.key {
         bindingText = output.value
