@@ -60,7 +60,8 @@ struct InteractiveJob: ForegroundJob {
   }
 
   func submit() async throws -> (id: JobID, isDuplicate: Bool) {
-    let job = try await cluster.submit(spec)
+    // Under preemption, each call would warn about `onNodeLoss`, which the user hasn't chosen.
+    let job = try await cluster.submit(spec, warns: spec.hasNotify)
     watchdog.watch(job.jobID)
     return (JobID(job.jobID), false)
   }
