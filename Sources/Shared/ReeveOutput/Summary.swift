@@ -72,7 +72,10 @@ package struct Summary: Sendable {
     if details.hasContainer { addContainer(of: details) }
     addNodes(of: task)
     addRequest(of: task)
-    add("assigned", details.resourceIds.map { "\($0.key) ID \($0.value)" }.sorted().joined(separator: "\n"))
+    let ids = details.resourceIds.map {
+      $0 == "port" ? "port \($1)" : "\($0) ID \($1)"
+    }
+    add("assigned", ids.sorted().joined(separator: "\n"))
     if job.taskCounts.total == 1 { addLocality(of: job) }
     for warning in job.dataWarnings { add("data", warning) }
     // The live usage of a task on several nodes is that of the first.

@@ -60,7 +60,7 @@ def test_a_new_leader_knows_ports_results_and_accepted_nodes(api_cluster, subscr
     os.kill(Client().ListMasters()["masters"][0]["pid"], signal.SIGKILL)
     session = subscribe(job_id=session.job_id)
     assert session.update("server", "RUNNING")["resource_ids"] == {"port": ports}
-    assert f"port ID {ports}" in reeve("show", f"{session.job_id}/server")
+    assert f"port {ports}" in reeve("show", f"{session.job_id}/server")
     assert session.ask(accept=accept) == {"count": "1"}
     unsent = {"offer_ids": [unused["offer_id"]], "tasks": [{"task_id": "new", "command": ["true"]}], "request_id": "new"}
     assert session.ask(accept=unsent)["error"]["code"] == "conflict"

@@ -46,6 +46,9 @@ def test_a_retried_gang_is_one_task_without_an_old_reason():
     with contextlib.closing(Cluster()) as cluster:
         data = cluster.directory / "data"
         cluster.environment.update(cluster.up("--data", data, *UP_OPTIONS))
+        # After a forgotten job, the files of the next one get another name than its ID.
+        cluster.reeve("run", "--id", "again", "--", "true")
+        cluster.reeve("delete", "--forget", "again")
         script = f"mkdir {cluster.directory}/tried && exit 3; sleep 600"
         cluster.reeve("submit", "--id", "again", "-N2", "--retries", "1", "--", "sh", "-c", script)
         wait_for("the second attempt", lambda: "2. running" in cluster.reeve("show", "again/sh"))

@@ -22,9 +22,13 @@ extension JobID {
   }
 
   /// Whether the text has the form of `fileID(serial:)`.
-  package var isFileID: Bool {
+  package var isFileID: Bool { stem.utf8.count < text.utf8.count }
+
+  /// The text without the ending of `fileID(serial:)`.
+  package var stem: String {
     let digits = text.utf8.reversed().prefix { (0x30...0x39).contains($0) }.count
-    return digits > 0 && text.utf8.dropLast(digits).suffix(2).elementsEqual("--".utf8)
+    guard digits > 0, text.utf8.dropLast(digits).suffix(2).elementsEqual("--".utf8) else { return text }
+    return String(decoding: text.utf8.dropLast(digits + 2), as: UTF8.self)
   }
 
   /// Rejects texts that are neither an ID nor `USER@ID`.

@@ -85,8 +85,7 @@ package struct NodeRow: Row {
     [
       Table.Column("NODE"), Table.Column("RACK"), Table.Column("STATE"),
       Table.Column("RUNNING", isNumber: true),
-    ]
-      + CapacityFields.columns + [Table.Column("PROBLEM")]
+    ] + CapacityFields.columns
   }
 
   package static var wideColumns: [Table.Column] {
@@ -99,7 +98,6 @@ package struct NodeRow: Row {
   package func cells(at now: WallTime) -> [String] {
     [node.name, Cell.word(node.rack), state, "\(node.runningTaskCount)"]
       + CapacityFields.cells(total: node.total, free: node.free)
-      + [Cell.word(node.problem.isEmpty ? node.drainRecord.reason : node.problem)]
   }
 
   package func wideCells(at now: WallTime) -> [String] {
@@ -111,12 +109,12 @@ package struct NodeRow: Row {
   }
 
   package static var optionalColumns: [String] {
-    CapacityFields.customColumns + ["ENFORCES", "PLANNED FOR", "MAINTENANCE"]
+    CapacityFields.customColumns + ["PROBLEM", "ENFORCES", "PLANNED FOR", "MAINTENANCE"]
   }
   package var optionalCells: [String] {
     CapacityFields.customCells(node.occupancy) + [
-      node.attributes[Enforcement.attribute] ?? "",
-      node.plannedFor, maintenance,
+      Cell.word(node.problem.isEmpty ? node.drainRecord.reason : node.problem),
+      node.attributes[Enforcement.attribute] ?? "", node.plannedFor, maintenance,
     ]
   }
 

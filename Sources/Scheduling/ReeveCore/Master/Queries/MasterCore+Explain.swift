@@ -277,7 +277,7 @@ extension MasterCore {
   private func preempted(_ retryState: RetryState) -> String {
     guard retryState.preemptions > 0 else {
       return
-        "The task was stopped and requeued, for example for a drain, or for the guarantee of another role."
+        "The task was stopped and requeued, for example for a drain, a maintenance window, or the guarantee of another role."
     }
     let times =
       retryState.preemptions == 1 ? "" : " (\(retryState.preemptions) preemptions in total)"
