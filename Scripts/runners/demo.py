@@ -7,6 +7,7 @@ import signal
 import subprocess
 import sys
 import time
+from datetime import datetime
 from statistics import mean
 
 from workspace import ROOT, Workspace, descendants, remove_control_groups, send_signal
@@ -91,6 +92,25 @@ class Demo:
             f"{job['remoteStarts']} remote. {job['remoteBytes'] / 2**20:.0f} MiB moved between racks."
         )
 
+    def forecast_end(self):
+        """The master learns the run time from the first results."""
+        reeve("submit", "--id", "sweep", "--array", "1-32", "--", "sleep", "1")
+        self.wait_for("the first results", lambda: rows("ps", "sweep", state="completed"))
+
+        def show_end(text, job, end):
+            seconds = (datetime.fromisoformat(end) - datetime.fromisoformat(job["submitted"])).total_seconds()
+            self.show(f"{text} {seconds:.1f} s after its submission.")
+
+        def show_forecast():
+            job = json.loads(reeve("show", "sweep", "--json"))
+            if end := (job.get("forecast", {}).get("end") or {}).get("likely"):
+                show_end("A job of 32 tasks is running. Forecast: it ends", job, end)
+            return end or job["ended"]
+
+        self.wait_for("a forecast", show_forecast)
+        job = json.loads(reeve("wait", "sweep", "--json"))
+        show_end("The job really ended", job, job["ended"])
+
     def submit_picture(self):
         (self.directory / "picture").mkdir()
         job = subprocess.check_output([ROOT / "Examples/mandelbrot/make-job", self.directory / "picture", PAUSE_SECONDS])
@@ -157,6 +177,7 @@ Requeued   {sum(task["attempts"] > 1 for task in picture + words)} of the tasks 
     def run(self):
         self.start_cluster()
         self.read_data()
+        self.forecast_end()
         self.submit_picture()
         self.start_framework()
         self.measure_shares()

@@ -47,6 +47,9 @@ static const unsigned char figure_js[] = {
 static const unsigned char filter_js[] = {
 #embed "Files/filter.js"
 };
+static const unsigned char forecast_js[] = {
+#embed "Files/forecast.js"
+};
 static const unsigned char form_js[] = {
 #embed "Files/form.js"
 };
@@ -201,6 +204,7 @@ static const struct reeve_web_file files[] = {
     FILE("explain.js", explain_js),
     FILE("figure.js", figure_js),
     FILE("filter.js", filter_js),
+    FILE("forecast.js", forecast_js),
     FILE("form.js", form_js),
     FILE("graph.js", graph_js),
     FILE("heatmap.js", heatmap_js),

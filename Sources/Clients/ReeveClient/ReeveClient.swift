@@ -61,6 +61,9 @@ package final class ReeveClient: Sendable {
   /// Starts to connect before the first call. If that fails, the first call reports it.
   package func connect() { state.withLock { dial(&$0) } }
 
+  /// `nil`: no connection is open.
+  var openServices: ClusterClient.Services? { state.withLock { $0.connection?.services } }
+
   /// Closes the connection. Calls in progress throw an error.
   package func close() {
     let (connection, dialing) = state.withLock { state -> (Connection?, Task<Void, Never>?) in

@@ -1,11 +1,19 @@
 package import ReeveAPI
-import ReeveModel
+package import ReeveModel
 
 /// The output of `reeve explain`: why a task is in its state.
 package struct ExplanationSheet: Sendable {
   private let explanation: Reeve_Api_V1_Explanation
+  private let forecast: Reeve_Api_V1_Forecast?
+  private let now: WallTime
 
-  package init(_ explanation: Reeve_Api_V1_Explanation) { self.explanation = explanation }
+  package init(
+    _ explanation: Reeve_Api_V1_Explanation,
+    forecast: Reeve_Api_V1_Forecast? = nil,
+    at now: WallTime = .none
+  ) {
+    (self.explanation, self.forecast, self.now) = (explanation, forecast, now)
+  }
 
   private var selector: String { explanation.task.fullName }
   private var memoryMax: Int64? {
@@ -34,7 +42,7 @@ package struct ExplanationSheet: Sendable {
         )
       ),
       Field("racks", .list(explanation.racks.map { .object(Self.fields(of: $0)) })),
-      Field("plannedStart", .time(explanation.plannedStartTime.wall)),
+      Field("forecast", forecast.map { .object($0.fields) } ?? .null),
     ]
   }
 
@@ -89,6 +97,8 @@ package struct ExplanationSheet: Sendable {
     if omittedCount > 0 {
       lines.append("  … and \(omittedCount) more")
     }
+    // If the task needs a change, the explanation has said which.
+    if let forecast, forecast.start.obstacle != .needsChange { lines += forecast.sentences(at: now) }
     // A table isn't needed if the priority is the only term.
     if explanation.rankTerms.contains(where: { $0.name != "priority" }) { lines.append(priorityTermsTable) }
     let text = lines.joined(separator: "\n") + "\n"

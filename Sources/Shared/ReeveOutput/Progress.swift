@@ -7,6 +7,8 @@ package struct Progress: Sendable {
   private let began: Instant
   /// Tasks that had already ended at the start. They don't count for the rate.
   private var endedBefore: Int?
+  /// The expected time, such as `ends at about 14:10`. Empty: unknown.
+  package var forecast = ""
 
   package init(at now: Instant) { began = now }
 
@@ -39,10 +41,19 @@ package struct Progress: Sendable {
   package func plainLine(at now: Instant) -> String {
     if let work { return work.sentence }
     // The most important parts come first, because narrow terminals cut off the end.
-    var parts = ["\(Amounts.count(ended))/\(Amounts.count(total))"]
+    var parts = ["\(Amounts.count(ended))/\(Amounts.count(total))", forecast]
     if let pace = pace(at: now) { parts.append(pace) }
     parts.append(Self.states(of: jobs.values).joined(separator: ", "))
     return parts.filter { !$0.isEmpty }.joined(separator: "  ")
+  }
+
+  /// Words the last end of the jobs. For a single job that hasn't started, it adds the start.
+  package func text(of forecasts: [Reeve_Api_V1_Forecast], at now: WallTime) -> String {
+    let ends = forecasts.filter(\.hasEnd).map(\.end)
+    let end = ends.first { !$0.hasLikelyTime } ?? ends.max { $0.likelyTime.wall < $1.likelyTime.wall }
+    let start = jobs.count == 1 && jobs.first?.value.state == .pending ? forecasts.first?.start : nil
+    let parts = [("starts", start?.phrase(at: now) ?? ""), ("ends", end?.phrase(at: now) ?? "")]
+    return parts.filter { !$0.1.isEmpty }.map { "\($0.0) \($0.1)" }.joined(separator: ", ")
   }
 
   /// The number of tasks in each state that occurs, such as `3 failed`.

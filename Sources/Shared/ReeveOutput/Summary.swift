@@ -48,6 +48,12 @@ package struct Summary: Sendable {
     return summary
   }
 
+  package func adding(belowState more: [Field]) -> Summary {
+    var summary = self
+    summary.fields.insert(contentsOf: more, at: fields.prefix { $0.name != "state" }.count + 1)
+    return summary
+  }
+
   /// Summarises a task, which must have its details.
   package init(_ task: Reeve_Api_V1_Task, of job: Reeve_Api_V1_Job, at now: WallTime) {
     let (row, details) = (TaskRow(task, labels: job.labels), task.details)

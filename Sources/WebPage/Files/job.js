@@ -7,6 +7,7 @@ import { failures, waiting } from './causes.js';
 import { deliveries } from './channels.js';
 import { draw, h, link, named, tabs, time } from './dom.js';
 import { efficiencyOf } from './efficiency.js';
+import { followForecast, forecastText } from './forecast.js';
 import { Graph } from './graph.js';
 import { HeatMap } from './heatmap.js';
 import { Listing } from './listing.js';
@@ -23,7 +24,7 @@ import { Timeline } from './timeline.js';
 
 // Each view has an `element` and the function `refresh`.
 const views = {
-  timeline: { label: 'Timeline', method: 'GetJobTimeline', create: (page, id) => new Timeline(page, id) },
+  timeline: { label: 'Timeline', method: 'GetJobTimeline', create: (page, id, known) => new Timeline(page, id, known) },
   graph: { label: 'Graph', method: 'GetJobGraph', create: graphOf },
   tasks: { label: 'Tasks', method: 'ListTasks', create: tasksOf },
   results: {
@@ -86,6 +87,10 @@ export default async function show(page, jobId, tab) {
   };
   paint();
   page.watch({ jobIds: [jobId] }, { job: receive });
+  followForecast(page, { jobIds: [jobId], includeSteps: true }, () => !known.job.endTime && !job.frameworkId, (forecast) => {
+    known.forecast = forecast;
+    drawHead(head, known);
+  });
   const loads = [follow(page, known, loadCauses), follow(page, known, () => view.refresh())];
   if (mayChange(job)) loads.push(page.every(5, loadMessages));
   page.element.append(view.element);
@@ -221,6 +226,7 @@ function drawHead(holder, known) {
       orderButtons(verbsOf(known), job),
     ),
     h('p.quiet', facts.filter(Boolean).map((fact, i) => [i > 0 && ' · ', fact]), labels(job.labels)),
+    known.forecast && !job.endTime && h('p.forecast', named(forecastText(known.forecast, job.state === 'pending'))),
     work.total > 0 && bar(work),
     job.progress && h('p', `${doneText(job)} completed, ${count(work.running)} running, ${count(work.failed)} failed`),
     h(

@@ -4,6 +4,7 @@ import { between, count, decimal, fullDate, size, span } from './amounts.js';
 import { sentence } from './causes.js';
 import { draw, fact, h, link, named, pairs, sortsBy, table, time } from './dom.js';
 import { drawExplanation } from './explain.js';
+import { followForecast, forecastText } from './forecast.js';
 import { labels } from './job.js';
 import { Output } from './output.js';
 import { quoted } from './page.js';
@@ -20,6 +21,7 @@ export default async function show(page, jobId, taskId) {
   const [ids, name] = [{ jobId, taskId }, `${jobId}/${taskId}`];
   page.title(name);
   let [task, job] = await Promise.all([page.call('GetTask', ids), page.call('GetJob', { jobId })]);
+  let forecast = null;
   const head = h('section.head');
   const why = h('section.why', { hidden: true, 'aria-label': 'Reason' });
   const details = h('section.card.settings');
@@ -36,7 +38,7 @@ export default async function show(page, jobId, taskId) {
     drawExplanation(why, explanation);
   };
   const paint = () => {
-    drawHead(head, task, job);
+    drawHead(head, task, job, forecast);
     drawDetails(details, task);
     if (task.state !== 'pending') why.hidden = true;
     const started = numbered(task).filter((attempt) => attempt.node);
@@ -60,6 +62,10 @@ export default async function show(page, jobId, taskId) {
       paint();
     },
   });
+  followForecast(page, { jobIds: [jobId], taskIds: [taskId] }, () => !hasEnded(task), (next) => {
+    forecast = next;
+    drawHead(head, task, job, forecast);
+  });
   await page.every(2, async () => {
     if (hasEnded(task)) return;
     task = await page.call('GetTask', ids);
@@ -73,7 +79,7 @@ function numbered({ attemptCount, details: { attempts } }) {
   return attempts.map((attempt, i) => ({ ...attempt, number: i + 1 + Math.max(0, attemptCount - attempts.length) }));
 }
 
-function drawHead(holder, task, job) {
+function drawHead(holder, task, job, forecast) {
   const duration = between(task.startTime, task.endTime);
   const end = ending(task);
   const others = task.nodeCount > 1 && ` and ${count(task.nodeCount - 1, 'other node')}`;
@@ -95,6 +101,7 @@ function drawHead(holder, task, job) {
       hasEnded(task) && !['', 'exit-code', 'signal'].includes(task.reason) && ` · ${reasonText(task.reason)}`,
       end && ` · ${end}`,
     ),
+    forecast && !hasEnded(task) && h('p.forecast', named(forecastText(forecast, task.state === 'pending'))),
     [message, failureHint].map((text) => text && h('p.message', sentence(text))),
     taskId && h('p.advice', "The task didn't run again. It has the result of ", taskLink({ jobId, taskId }), '.'),
     rerunMessage && h('p.advice', 'The task ', named(rerunMessage), '.'),

@@ -14,14 +14,16 @@ const axisHeight = 22;
 
 export class Timeline extends Picture {
   #rows = [];
+  // The seconds that the bins cover, and those of the axis, which includes the forecast.
+  #elapsed = 1;
   #duration = 1;
   // The start and the length of the time axis, in pixels.
   #left = 0;
   #width = 1;
 
-  constructor(page, jobId) {
+  constructor(page, jobId, known) {
     super(page, 'timeline', 'Timeline');
-    Object.assign(this, { page, jobId });
+    Object.assign(this, { page, jobId, known });
     const option = (value) => h('option', { value }, `${value}s`);
     const onchange = () => {
       history.replaceState(null, '', `?rows=${this.choice.value}`);
@@ -34,7 +36,7 @@ export class Timeline extends Picture {
       'figure.card',
       h('figcaption', this.caption, h('label.last', 'Rows ', this.choice)),
       this.frame,
-      h('ul.legend', { 'aria-label': 'Legend' }, ['waiting', ...stacked.toReversed()].map(key)),
+      h('ul.legend', { 'aria-label': 'Legend' }, ['waiting', ...stacked.toReversed(), 'forecast'].map(key)),
     );
     this.canvas.onpointermove = (event) => this.#point(event);
     this.canvas.onclick = (event) => {
@@ -47,9 +49,11 @@ export class Timeline extends Picture {
     const kind = new URLSearchParams(location.search).get('rows') ?? 'step';
     this.choice.value = kind;
     const request = { jobId: this.jobId, rows: kind, binCount: kind === 'node' ? 60 : 200 };
-    const { rows, duration } = await this.page.call('GetJobTimeline', request);
+    const { rows, duration, startTime } = await this.page.call('GetJobTimeline', request);
     if (kind !== this.choice.value) return;
-    [this.#rows, this.#duration] = [rows, duration || 1];
+    [this.#rows, this.#elapsed] = [rows, duration || 1];
+    if (kind === 'step' && !this.known.job.endTime) addForecast(rows, this.known.forecast?.steps ?? [], startTime, duration);
+    this.#duration = Math.max(this.#elapsed, ...rows.map((row) => row.expected?.to ?? 0));
     this.frame.style.height = `${arrange(rows) + axisHeight}px`;
     this.frame.hidden = !rows.length;
     const meaning = rows[0]?.bars.length ? 'Each bar is a task while it ran.' : 'The height is the number of tasks.';
@@ -72,6 +76,10 @@ export class Timeline extends Picture {
       pen.fillStyle = colour('text');
       pen.fillText(names[i], 0, row.top + Math.min(14, row.height - 2));
       this.#paintBins(pen, row, ['waiting']);
+      if (!row.expected) return;
+      const [from, to] = [this.#x(row.expected.from), this.#x(row.expected.to)];
+      pen.fillStyle = colour('forecast');
+      pen.fillRect(from, row.top, Math.max(2, to - from), row.height);
     });
     this.#paintAxis(pen, height);
     for (const row of this.#rows) {
@@ -110,7 +118,7 @@ export class Timeline extends Picture {
     const sums = Array.from({ length }, (_, i) => kinds.reduce((sum, kind) => sum + (row[kind][i] ?? 0), 0));
     const scale = row.height / Math.max(...sums);
     const floors = sums.map(() => row.top + row.height);
-    const edge = (i) => Math.round(this.#left + (i / length) * this.#width);
+    const edge = (i) => Math.round(this.#x((i / length) * this.#elapsed));
     for (const kind of kinds) {
       pen.fillStyle = colour(kind);
       row[kind].forEach((tasks, i) => {
@@ -140,11 +148,22 @@ export class Timeline extends Picture {
       const [waited, ran] = [bar.startSeconds - bar.createSeconds, bar.endSeconds - bar.startSeconds];
       return say(bar.taskId, `${bar.state}, waited ${span(waited)}, ran ${span(ran)}`);
     }
-    const part = (event.offsetX - this.#left) / this.#width;
-    if (part < 0) return say(row.name, count(row.taskCount, 'task'));
+    const part = (event.offsetX - this.#left) / (this.#x(this.#elapsed) - this.#left);
+    if (part > 1 && row.expected) return say(row.name, `expected from +${span(row.expected.from)} to +${span(row.expected.to)}`);
+    if (part < 0 || part > 1) return say(row.name, count(row.taskCount, 'task'));
     const at = (kind) => row[kind][Math.floor(part * binCountOf(row))] ?? 0;
     const ran = stacked.reduce((sum, kind) => sum + at(kind), 0);
-    say(row.name, `at +${span(part * this.#duration)}: ${decimal(ran)} running, ${decimal(at('waiting'))} waiting`);
+    say(row.name, `at +${span(part * this.#elapsed)}: ${decimal(ran)} running, ${decimal(at('waiting'))} waiting`);
+  }
+}
+
+// Gives each row the seconds in which its remaining tasks are expected to run.
+function addForecast(rows, steps, startTime, elapsed) {
+  const secondsOf = ({ likelyTime }) => Math.max(elapsed, (Date.parse(likelyTime) - Date.parse(startTime)) / 1000);
+  for (const row of rows) {
+    const { start, end } = steps.find((step) => step.taskId === row.name) ?? {};
+    if (!end?.likelyTime) continue;
+    row.expected = { from: start?.likelyTime && !row.running.length ? secondsOf(start) : elapsed, to: secondsOf(end) };
   }
 }
 

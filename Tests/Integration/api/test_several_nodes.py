@@ -37,7 +37,7 @@ def test_running_and_waiting_tasks_show_their_nodes(api_cluster):
     wait_for("the usage of both members", lambda: measured_nodes() == NODES)
     assert timeline_rows("first") == NODES
     api_cluster.reeve("submit", "--id", "second", *options)
-    wait_for("the plan", lambda: show("explain", "second/sleep")["plannedStart"])
+    wait_for("the plan", lambda: show("explain", "second/sleep")["code"] == "gathering")
     assert api_cluster.reeve("nodes").count("second/sleep") == 2
     api_cluster.reeve("cancel", "second", "first")
 

@@ -1325,23 +1325,11 @@ public nonisolated struct Reeve_Api_V1_Explanation: Sendable {
   /// See `TaskDetails.priority_source`.
   public var prioritySource: String = String()
 
-  /// The latest start of a task on several nodes, unless more urgent tasks come or nodes fail. Not set: the task
-  /// isn't next, or tasks without a time limit are in its way.
-  public var plannedStartTime: SwiftProtobuf.Google_Protobuf_Timestamp {
-    get {_plannedStartTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
-    set {_plannedStartTime = newValue}
-  }
-  /// Returns true if `plannedStartTime` has been explicitly set.
-  public var hasPlannedStartTime: Bool {self._plannedStartTime != nil}
-  /// Clears the value of `plannedStartTime`. Subsequent reads from it will return its default value.
-  public mutating func clearPlannedStartTime() {self._plannedStartTime = nil}
-
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _task: Reeve_Api_V1_Task? = nil
-  fileprivate var _plannedStartTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 /// A task or an open job that another task waits for.
@@ -2555,7 +2543,7 @@ nonisolated extension Reeve_Api_V1_Attempt: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_Api_V1_Explanation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Explanation"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}code\0\u{1}message\0\u{3}queue_position\0\u{3}unmet_dependencies\0\u{3}unmet_dependency_count\0\u{1}racks\0\u{3}rank_terms\0\u{3}priority_source\0\u{3}planned_start_time\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}code\0\u{1}message\0\u{3}queue_position\0\u{3}unmet_dependencies\0\u{3}unmet_dependency_count\0\u{1}racks\0\u{3}rank_terms\0\u{3}priority_source\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2572,7 +2560,6 @@ nonisolated extension Reeve_Api_V1_Explanation: SwiftProtobuf.Message, SwiftProt
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.racks) }()
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.rankTerms) }()
       case 9: try { try decoder.decodeSingularStringField(value: &self.prioritySource) }()
-      case 10: try { try decoder.decodeSingularMessageField(value: &self._plannedStartTime) }()
       default: break
       }
     }
@@ -2610,9 +2597,6 @@ nonisolated extension Reeve_Api_V1_Explanation: SwiftProtobuf.Message, SwiftProt
     if !self.prioritySource.isEmpty {
       try visitor.visitSingularStringField(value: self.prioritySource, fieldNumber: 9)
     }
-    try { if let v = self._plannedStartTime {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2626,7 +2610,6 @@ nonisolated extension Reeve_Api_V1_Explanation: SwiftProtobuf.Message, SwiftProt
     if lhs.racks != rhs.racks {return false}
     if lhs.rankTerms != rhs.rankTerms {return false}
     if lhs.prioritySource != rhs.prioritySource {return false}
-    if lhs._plannedStartTime != rhs._plannedStartTime {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -252,7 +252,7 @@ extension ClusterClient {
   }
 
   /// Adds the variables and the directory of this process.
-  private func prepare(_ tasks: inout [Reeve_Api_V1_TaskSpec], _ defaults: inout Reeve_Api_V1_TaskSpec) {
+  func prepare(_ tasks: inout [Reeve_Api_V1_TaskSpec], _ defaults: inout Reeve_Api_V1_TaskSpec) {
     func usesSandbox(_ task: Reeve_Api_V1_TaskSpec) -> Bool {
       !task.uploads.isEmpty || !task.inputs.isEmpty || !task.outputs.isEmpty || task.hasCheckpoint
     }

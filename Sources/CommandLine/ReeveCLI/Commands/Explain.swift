@@ -4,6 +4,7 @@ import ReeveClient
 import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
+import ReeveRuntime
 
 struct Explain: Command {
   static let configuration = CommandConfiguration(
@@ -40,7 +41,7 @@ struct Explain: Command {
       self.selector.noticeSkippedArchive()
       let first = try await client.firstTasks(2, of: selector)
       guard first.count > 1 else {
-        show(try await client.explain(first[0].taskID, in: first[0].jobID))
+        try await explain(first[0].taskID, in: first[0].jobID, client)
         if self.selector.isWholeJob, !output.json {
           try await client.job(first[0].jobID).reportFrameworkFailure()
         }
@@ -50,7 +51,7 @@ struct Explain: Command {
         throw try await Self.severalTasks(selector, first: first[0], client)
       }
       let job = try await client.job(selector.job)
-      show(try await client.explain(try await Self.task(of: job, client), in: job.jobID))
+      try await explain(Self.task(of: job, client), in: job.jobID, client)
       if !output.json {
         job.reportFrameworkFailure()
         StandardError.notice(
@@ -77,10 +78,16 @@ struct Explain: Command {
     )
   }
 
-  private func show(_ explanation: Reeve_Api_V1_Explanation) {
-    let sheet = ExplanationSheet(explanation)
+  private func explain(_ task: String, in job: String, _ client: ClusterClient) async throws {
+    let explanation = try await client.explain(task, in: job)
+    let targets = explanation.task.state.isTerminal ? [] : [(job: job, task: task)]
+    let forecast = await client.availableForecasts(of: targets).first
+    let sheet = ExplanationSheet(explanation, forecast: forecast, at: BootClock().now().wall)
     StandardOutput.write(output.json ? JSON.pretty(.object(sheet.fields)) + "\n" : sheet.text)
     StandardOutput.flush()
+    if forecast == nil, !explanation.racks.isEmpty, !output.json {
+      StandardError.notice("the forecast isn't ready", hint: "repeat the command in a few seconds")
+    }
   }
 
   /// The name of the first task that failed by itself, or else of the first pending task, or else of the first.

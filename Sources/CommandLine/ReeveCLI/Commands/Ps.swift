@@ -4,6 +4,7 @@ import ReeveClient
 import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
+import ReeveRuntime
 import SwiftProtobuf
 import Synchronization
 
@@ -110,7 +111,11 @@ struct Ps: Command {
       let tasks = try await client.call { try await $0.cluster.getQueue(request, options: $0.options).tasks }
       let jobs = try await JobCache().jobs(of: tasks, client)
       let shown = tasks.filter { user == nil || jobs[$0.jobID]?.user == user }.prefix(limit)
-      output.page(rows(of: Array(shown), in: jobs, for: user ?? client.connection.user))
+      var page = rows(of: Array(shown), in: jobs, for: user ?? client.connection.user)
+      let targets = list.format == .name ? [] : shown.map { (job: $0.jobID, task: $0.taskID) }
+      let (forecasts, now) = (await client.availableForecasts(of: targets), BootClock().now().wall)
+      for i in page.indices { page[i].setForecast(i < forecasts.count ? forecasts[i] : nil, at: now) }
+      output.page(page)
       output.end()
       if let user, tasks.count == Self.queueMax, shown.count < limit {
         StandardError.notice(

@@ -64,7 +64,7 @@ struct Show: Command {
       } else {
         let task = try await client.task(selector, details: true)
         let messages = jobs.isEmpty ? [] : try await client.messages(of: task.jobID)
-        show(task, of: try await client.job(task.jobID), messages.map { MessageRow($0) })
+        try await show(task, of: client.job(task.jobID), messages.map { MessageRow($0) }, client)
         self.selector.noticeSkippedArchive()
       }
       return ExitStatus.done
@@ -85,18 +85,38 @@ struct Show: Command {
   private func show(_ job: Reeve_Api_V1_Job, _ client: ClusterClient) async throws {
     let messages = try await client.messages(of: job.jobID).map { MessageRow($0) }
     let deliveries = messages.isEmpty ? [] : [Field("messages", .list(messages.map { .object($0.fields) }))]
-    guard isSummary else { return show(JobRow(job).fields + deliveries, cancelledBy: job.cancellingUsers) }
+    let forecast = job.hasEndTime ? [] : await forecastFields(of: job, client)
+    guard isSummary else {
+      return show(JobRow(job).fields + deliveries + forecast, cancelledBy: job.cancellingUsers)
+    }
     let failures = job.taskCounts.ownFailures > 0 ? try await client.failures(of: job.jobID) : .init()
-    StandardOutput.write(Summary(job, failures: failures).adding(messages).text)
+    StandardOutput.write(Summary(job, failures: failures).adding(messages).adding(belowState: forecast).text)
   }
 
-  private func show(_ task: Reeve_Api_V1_Task, of job: Reeve_Api_V1_Job, _ messages: [MessageRow]) {
+  private func show(
+    _ task: Reeve_Api_V1_Task,
+    of job: Reeve_Api_V1_Job,
+    _ messages: [MessageRow],
+    _ client: ClusterClient
+  ) async {
+    let forecast = task.state.isTerminal ? [] : await forecastFields(of: job, task: task.taskID, client)
     guard !isSummary else {
-      return StandardOutput.write(Summary(task, of: job, at: BootClock().now().wall).adding(messages).text)
+      let summary = Summary(task, of: job, at: BootClock().now().wall)
+      return StandardOutput.write(summary.adding(messages).adding(belowState: forecast).text)
     }
     let fields =
       TaskRow(task, labels: job.labels).fields + [Field("keptUntil", .time(job.filesExpireTime.wall))]
-    show(fields, cancelledBy: [task.details.cancellingUser].filter { !$0.isEmpty })
+    show(fields + forecast, cancelledBy: [task.details.cancellingUser].filter { !$0.isEmpty })
+  }
+
+  private func forecastFields(of job: Reeve_Api_V1_Job, task: String = "", _ client: ClusterClient) async
+    -> [Field]
+  {
+    guard var forecast = await client.availableForecasts(of: [(job.jobID, task)]).first else { return [] }
+    if isJSON { return [Field("forecast", .object(forecast.fields))] }
+    // The job has started, and this is only the start of its next task.
+    if task.isEmpty, job.state != .pending { forecast.clearStart() }
+    return [Field("forecast", .word(forecast.sentences(at: BootClock().now().wall).joined(separator: "\n")))]
   }
 
   private func show(_ fields: [Field], cancelledBy users: [String]) {

@@ -90,6 +90,12 @@ struct JobWait: Sendable {
           onProgress: display.recordProgress
         )
       }
+      if !quiet {
+        group.addTask {
+          try await display.followForecasts(client)
+          return nil
+        }
+      }
       if let timeout {
         group.addTask {
           try await Task.sleep(for: timeout)

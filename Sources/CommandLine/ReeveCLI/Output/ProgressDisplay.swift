@@ -1,4 +1,5 @@
 import ReeveAPI
+import ReeveClient
 import ReeveModel
 import ReeveOutput
 import ReeveRuntime
@@ -38,10 +39,30 @@ final class ProgressDisplay: Sendable {
     {
       printMessage("reeve: \(notice)")
     }
+    update { progress in
+      progress.recordProgress(job)
+      if progress.progressByJob.count == jobs { progress.start() }
+    }
+  }
+
+  /// Keeps the expected end up to date until it is cancelled. Short waits cost the master no forecast.
+  func followForecasts(_ client: ClusterClient) async throws {
+    try await Task.sleep(for: .seconds(isTerminal ? 2 : 8))
+    while true {
+      let targets = state.withLock { $0.progress.progressByJob.keys.map { (job: $0, task: "") } }
+      let forecasts = await client.availableForecasts(of: targets, within: .seconds(30))
+      try Task.checkCancellation()
+      let shown = state.withLock { $0.progress }
+      let text = forecasts.count == jobs ? shown.text(of: forecasts, at: BootClock().now().wall) : ""
+      if text != shown.forecast { update { $0.forecast = text } }
+      try await Task.sleep(for: .seconds(10))
+    }
+  }
+
+  private func update(_ change: (inout Progress) -> Void) {
     let now = BootClock.boot()
     let delay = state.withLock { state -> TimeSpan? in
-      state.progress.recordProgress(job)
-      if state.progress.progressByJob.count == jobs { state.progress.start() }
+      change(&state.progress)
       guard !isQuiet, let delay = state.pace.delay(ofChangeAt: now) else { return nil }
       if delay > .zero { return delay }
       show(&state, now)
@@ -70,7 +91,7 @@ final class ProgressDisplay: Sendable {
   func end() {
     guard !isQuiet else { return }
     state.withLock { state in
-      state.hasEnded = true
+      (state.hasEnded, state.progress.forecast) = (true, "")
       clear(&state)
       StandardError.write(state.progress.plainLine(at: BootClock.boot()) + "\n")
     }

@@ -12,12 +12,15 @@ struct SlurmJob: Sendable {
   let state: SlurmState
   /// Whether the line has its indices in brackets.
   let isRange: Bool
+  /// The likely start of the first task, and its nodes. 0: unknown.
+  var forecast: (startMicros: Int64, nodes: [String]) = (0, [])
 
   init(_ task: Reeve_Api_V1_TaskRecord, of record: Reeve_Api_V1_JobRecord, isRange: Bool) {
     (self.record, self.task, self.isRange, state) = (record, task, isRange, SlurmState(task))
   }
 
   var name: String { record.name.nonEmpty ?? record.jobID }
+  var firstTaskID: String { task.arrayStep > 0 ? "\(record.taskID).\(task.arrayIndex)" : record.taskID }
   var isElement: Bool { task.arrayStep > 0 || record.partial }
   var isHeld: Bool { task.phase == .held || task.phase == .heldByOperator }
   /// The element's own number, or else that of the job.

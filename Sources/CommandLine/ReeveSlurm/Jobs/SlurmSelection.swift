@@ -4,6 +4,7 @@ import ReeveAPI
 import ReeveClient
 import ReeveConsole
 import ReeveModel
+import ReeveOutput
 import SwiftProtobuf
 
 /// The filters of a command. A job must match all that aren't empty.
@@ -28,6 +29,8 @@ struct SlurmSelection: Sendable {
   /// Whether each waiting element gets a line of its own.
   var splitsArrays = false
   var needsDetails = false
+  /// The longest wait for the expected starts. `nil`: they aren't needed.
+  var forecastWait: Duration?
 
   /// Includes the jobs that ended within `endedAgeMax`.
   mutating func includeRecent() { (includesEnded, since) = (true, Int64(time(nil) - Self.endedAgeMax)) }
@@ -53,9 +56,20 @@ struct SlurmSelection: Sendable {
       let jobs = try await currentJobs(in: client)
       guard .now < deadline,
         jobs.contains(where: { $0.task.phase == .queued && !$0.isRange && $0.number == own })
-      else { return jobs }
+      else { return await addingForecasts(to: jobs, client) }
       try await Task.sleep(for: .milliseconds(20))
     }
+  }
+
+  private func addingForecasts(to jobs: [SlurmJob], _ client: ClusterClient) async -> [SlurmJob] {
+    guard let forecastWait else { return jobs }
+    var jobs = jobs
+    let waiting = jobs.indices.filter { jobs[$0].state == .pending && !jobs[$0].isHeld }
+    let targets = waiting.map { (job: jobs[$0].record.jobID, task: jobs[$0].firstTaskID) }
+    for (i, forecast) in zip(waiting, await client.availableForecasts(of: targets, within: forecastWait)) {
+      jobs[i].forecast = (forecast.start.likelyTime.wall.microseconds, forecast.nodes)
+    }
+    return jobs
   }
 
   private func currentJobs(in client: ClusterClient) async throws -> [SlurmJob] {

@@ -98,7 +98,7 @@ struct JobField: Sendable {
     Self("NODELIST(REASON) R ReasonList") { job, _ in job.reason == "None" ? job.nodeList : "(\(job.reason))"
     },
     Self("EXEC_HOST B BatchHost") { $0.nodes.first ?? ($1.command == .squeue ? "n/a" : nil) },
-    Self("SCHEDNODES Y SchedNodes") { _, _ in nil },
+    Self("SCHEDNODES Y SchedNodes") { job, _ in HostList.compress(job.forecast.nodes).nonEmpty },
   ]
 
   private static let times: [Self] = [
@@ -107,6 +107,7 @@ struct JobField: Sendable {
       $1.time(max($0.record.createMicros, $0.record.beginMicros))
     },
     Self("START_TIME S StartTime", "Start", 19) { job, style in
+      if job.forecast.startMicros > 0 { return style.time(max(job.forecast.startMicros, style.now)) }
       if job.task.phase == .delayed, style.command != .sacct { return style.time(job.record.beginMicros) }
       return style.time(job.task.startMicros > 0 ? job.task.startMicros : job.task.endMicros)
     },

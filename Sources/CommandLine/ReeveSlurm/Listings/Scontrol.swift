@@ -101,7 +101,7 @@ enum Scontrol: SlurmCommand {
   private static func showJobs(_ list: String?, in client: ClusterClient, _ write: ([String]) -> Void)
     async throws
   {
-    var selection = SlurmSelection(needsDetails: true)
+    var selection = SlurmSelection(needsDetails: true, forecastWait: ClusterClient.briefWait)
     selection.ids = try SlurmJobID.all(in: list.map { [$0] } ?? []) { _ in Squeue.unknownJob }
     selection.includeRecent()
     let (jobs, style) = (try await selection.jobs(in: client), try SlurmStyle(.scontrol))

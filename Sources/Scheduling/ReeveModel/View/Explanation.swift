@@ -74,8 +74,6 @@ package struct Explanation: Hashable, Sendable {
   package var waitsFor: [Ancestor]
   /// Number of all dependencies that aren't met.
   package var waitsForCount: Int
-  /// The latest start of a task on several nodes. `nil`: it has no plan, or tasks without limits are in its way.
-  package var plannedStart: WallTime?
 
   package struct PriorityPart: Hashable, Sendable {
     package var name: String

@@ -9,11 +9,18 @@ package struct TaskRow: Row {
   package let labels: [String: String]
   /// Empty: the table doesn't show the user.
   private let user: String
+  /// Only rows of the queue have a forecast.
+  private var forecast: (fields: [Field], cell: String) = ([], "")
 
   package init(_ task: Reeve_Api_V1_Task, labels: [String: String] = [:], user: String = "") {
     self.user = user
     self.task = task
     self.labels = labels
+  }
+
+  package mutating func setForecast(_ times: Reeve_Api_V1_Forecast?, at now: WallTime) {
+    forecast.fields = [Field("forecast", times.map { .object($0.fields) } ?? .null)]
+    forecast.cell = times?.start.range(at: now) ?? ""
   }
 
   package var selector: String { task.fullName }
@@ -62,7 +69,7 @@ package struct TaskRow: Row {
       Field("nodes", .integer(task.nodeCount)),
       Field("sameRack", details.sameRack ? .flag(true) : .null),
     ]
-    guard task.hasDetails, !details.settingsOnly else { return fields }
+    guard task.hasDetails, !details.settingsOnly else { return fields + forecast.fields }
     let launchFields = [
       Field("container", Self.container(of: details)),
       Field("resourceIds", .variables(details.resourceIds)),
@@ -208,10 +215,10 @@ package struct TaskRow: Row {
     ]
   }
 
-  package static var optionalColumns: [String] { ["USER", "VALUE"] }
+  package static var optionalColumns: [String] { ["USER", "VALUE", "START"] }
 
   /// Line breaks and escape sequences would damage the table.
-  package var optionalCells: [String] { [user, TailText.plain(task.arrayValuePreview[...])] }
+  package var optionalCells: [String] { [user, TailText.plain(task.arrayValuePreview[...]), forecast.cell] }
 
   /// The exit code, or the number of the signal.
   package var exit: String {

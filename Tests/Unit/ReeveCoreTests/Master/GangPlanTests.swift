@@ -63,10 +63,7 @@ import Testing
   @Test mutating func `only tasks that end in time or fit beside the gang pass it`() {
     submit("a", nodes: 2, for: 20)
     submit("g", nodes: 4, cores: 3)
-    #expect(
-      sentence("g").hasSuffix(#"2 are free. It starts within 20s, when a/t0 on node "n-2" has ended."#)
-    )
-    #expect(cluster.explain(task("g"))?.plannedStart != nil)
+    #expect(sentence("g").hasSuffix(#"2 are free. It waits for a/t0 on node "n-2"."#))
     submit("long", cores: 2, for: 30)
     #expect(sentence("long").contains("is reserved for g/t0, which comes first and needs 4 nodes."))
     submit("short", nodes: 2, cores: 3)
@@ -102,7 +99,7 @@ import Testing
     submit("a", cores: 1, for: 2, hasLimit: false)
     submit("g", nodes: 4)
     submit("later", count: 200, cores: 1, for: 3, hasLimit: false, user: user)
-    #expect(sentence("g").contains("Its start is unknown, because a/t0"))
+    #expect(sentence("g").contains("It waits for a/t0") && sentence("g").contains("has no time limit"))
     #expect(starts("g", within: 3) == true)
   }
 

@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from .client.client import Client
     from .client.data import DataCopy, DataSet, DataState
     from .client.files import TaskFile
+    from .client.forecasts import Forecast, ForecastTime
     from .client.messages import Message, MessageState
     from .client.schedules import Cron, Schedule, ScheduleRun
     from .client.spec import After, Checkpoint, JobSettings, Resume, Retry, Settings, Signal, TaskSpec
@@ -54,6 +55,8 @@ _MODULES = {
     "DrainRecord": "client.status",
     "FailureReason": "client.status",
     "FileLocation": "model",
+    "Forecast": "client.forecasts",
+    "ForecastTime": "client.forecasts",
     "Framework": "framework",
     "FrameworkGone": "errors",
     "InverseOffer": "model",
@@ -104,6 +107,8 @@ __all__ = [
     "DrainRecord",
     "FailureReason",
     "FileLocation",
+    "Forecast",
+    "ForecastTime",
     "Framework",
     "FrameworkGone",
     "InverseOffer",

@@ -9,7 +9,6 @@ extension Reeve_Api_V1_Explanation {
     prioritySource = explanation.prioritySource?.task ?? ""
     code = Reeve_Api_V1_ExplanationCode(explanation.code)
     message = explanation.sentence
-    if let time = explanation.plannedStart { plannedStartTime = Google_Protobuf_Timestamp(time) }
     queuePosition = Int32(clamping: explanation.ahead)
     unmetDependencies = explanation.waitsFor.map { ancestor in
       var message = Reeve_Api_V1_UnmetDependency()

@@ -7,8 +7,7 @@ extension AllocatorView {
     _ view: TaskView,
     _ recorded: Explanation?,
     tasksAhead: Int,
-    _ racks: [Explanation.RackFunnel],
-    at now: Now
+    _ racks: [Explanation.RackFunnel]
   )
     -> Explanation
   {
@@ -26,16 +25,12 @@ extension AllocatorView {
     var explanation = Explanation(task: view, code: tasksAhead > 0 ? .priority : .resources, sentence: "")
     if let plan = plans.first(where: { $0.request.run?.front.first == view.number }) {
       if let recorded, recorded.code == .gathering { sentences.append(recorded.sentence) }
-      let wait = plan.start.map { max(.zero, $0 - now.boot) }
-      explanation.plannedStart = wait.map {
-        WallTime(microseconds: now.machineWall.microseconds + $0.microseconds)
-      }
       explanation.code =
         allocator.gangs.victims.values.contains { $0.preemptor == plan.request.key }
         ? .preempting : .gathering
       sentences.append(
         explanation.code == .preempting
-          ? "Other tasks are being preempted for it." : sentence(about: plan, wait: wait)
+          ? "Other tasks are being preempted for it." : sentence(about: plan)
       )
     } else if let obstacle = allocator.gangs.waiting.values.filter({ $0.task == view.number }).compactMap(
       \.obstacle
@@ -78,15 +73,10 @@ extension AllocatorView {
     return (.tooLarge, sentence + " `reeve nodes` lists all nodes.")
   }
 
-  private func sentence(about plan: GangPlan, wait: TimeSpan?) -> String {
-    guard let wait else {
-      return plan.last.blocker == nil
-        ? "Its start is unknown, because other tasks or offers get node \(name(of: plan.last.node)) first."
-        : "Its start is unknown, because \(blockerText(plan.last)) has no time limit."
-    }
-    // Whole seconds, rounded up.
-    let time = Quantity.text(.seconds((wait.microseconds + 999_999) / 1_000_000))
-    return "It starts \(wait > .zero ? "within \(time), " : "")when \(blockerText(plan.last)) has ended."
+  private func sentence(about plan: GangPlan) -> String {
+    plan.start == nil && plan.last.blocker == nil
+      ? "Other tasks or offers get node \(name(of: plan.last.node)) first."
+      : "It waits for \(blockerText(plan.last))\(plan.start == nil ? ", which has no time limit" : "")."
   }
 
   private func blockerText(_ forecast: MemberForecast) -> String {

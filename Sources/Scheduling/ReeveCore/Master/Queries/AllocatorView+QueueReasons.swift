@@ -6,8 +6,7 @@ extension AllocatorView {
     _ view: TaskView,
     in job: JobNumber,
     tasksAhead: Int,
-    _ racks: [Explanation.RackFunnel],
-    at now: Now
+    _ racks: [Explanation.RackFunnel]
   )
     -> Explanation
   {
@@ -26,7 +25,7 @@ extension AllocatorView {
     }
     guard view.shape.nodes == 1 else {
       if let recorded, reason?.concernsNodes == false { return recorded }
-      return explainGang(view, recorded, tasksAhead: tasksAhead, racks, at: now)
+      return explainGang(view, recorded, tasksAhead: tasksAhead, racks)
     }
     if let explanation = ownReservation(view, tasksAhead: tasksAhead) ?? recorded { return explanation }
     let hasRoom = racks.contains { $0.fitsNow > 0 }

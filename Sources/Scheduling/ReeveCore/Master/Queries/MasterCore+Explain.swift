@@ -248,7 +248,7 @@ extension MasterCore {
       } ?? 0
     let allocation = allocation
     let funnels = cluster.state.registry.rackList.map { allocation.funnel(of: $0, for: view.shape) }
-    var explanation = allocation.queueExplanation(view, in: job, tasksAhead: tasksAhead, funnels, at: now)
+    var explanation = allocation.queueExplanation(view, in: job, tasksAhead: tasksAhead, funnels)
     if range.excessPriority > 0, cluster.state.policy.looksAtPriorities {
       explanation.sentence +=
         " Against other users, its priority counts as \(cappedPriority), the highest of its user."

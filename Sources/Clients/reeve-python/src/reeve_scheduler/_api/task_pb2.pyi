@@ -103,10 +103,9 @@ class CheckpointStatus(_message.Message):
     def __init__(self, save_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., size_bytes: _Optional[int] = ..., resumed_save_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., problem: _Optional[str] = ...) -> None: ...
 
 class Explanation(_message.Message):
-    __slots__ = ["code", "message", "planned_start_time", "priority_source", "queue_position", "racks", "rank_terms", "task", "unmet_dependencies", "unmet_dependency_count"]
+    __slots__ = ["code", "message", "priority_source", "queue_position", "racks", "rank_terms", "task", "unmet_dependencies", "unmet_dependency_count"]
     CODE_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
-    PLANNED_START_TIME_FIELD_NUMBER: _ClassVar[int]
     PRIORITY_SOURCE_FIELD_NUMBER: _ClassVar[int]
     QUEUE_POSITION_FIELD_NUMBER: _ClassVar[int]
     RACKS_FIELD_NUMBER: _ClassVar[int]
@@ -116,7 +115,6 @@ class Explanation(_message.Message):
     UNMET_DEPENDENCY_COUNT_FIELD_NUMBER: _ClassVar[int]
     code: ExplanationCode
     message: str
-    planned_start_time: _timestamp_pb2.Timestamp
     priority_source: str
     queue_position: int
     racks: _containers.RepeatedCompositeFieldContainer[RackFit]
@@ -124,7 +122,7 @@ class Explanation(_message.Message):
     task: Task
     unmet_dependencies: _containers.RepeatedCompositeFieldContainer[UnmetDependency]
     unmet_dependency_count: int
-    def __init__(self, task: _Optional[_Union[Task, _Mapping]] = ..., code: _Optional[_Union[ExplanationCode, str]] = ..., message: _Optional[str] = ..., queue_position: _Optional[int] = ..., unmet_dependencies: _Optional[_Iterable[_Union[UnmetDependency, _Mapping]]] = ..., unmet_dependency_count: _Optional[int] = ..., racks: _Optional[_Iterable[_Union[RackFit, _Mapping]]] = ..., rank_terms: _Optional[_Iterable[_Union[RankTerm, _Mapping]]] = ..., priority_source: _Optional[str] = ..., planned_start_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    def __init__(self, task: _Optional[_Union[Task, _Mapping]] = ..., code: _Optional[_Union[ExplanationCode, str]] = ..., message: _Optional[str] = ..., queue_position: _Optional[int] = ..., unmet_dependencies: _Optional[_Iterable[_Union[UnmetDependency, _Mapping]]] = ..., unmet_dependency_count: _Optional[int] = ..., racks: _Optional[_Iterable[_Union[RackFit, _Mapping]]] = ..., rank_terms: _Optional[_Iterable[_Union[RankTerm, _Mapping]]] = ..., priority_source: _Optional[str] = ...) -> None: ...
 
 class LiveUsage(_message.Message):
     __slots__ = ["cpus", "memory_bytes", "process_count"]

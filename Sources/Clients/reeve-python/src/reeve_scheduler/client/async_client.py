@@ -115,6 +115,8 @@ class AsyncClient:
     job = _awaitable(Client.job)
     task = _awaitable(Client.task)
     explain = _awaitable(Client.explain)
+    forecast = _awaitable(Client.forecast)
+    forecast_new = _awaitable(Client.forecast_new)
     cancel = _awaitable(Client.cancel)
     retry = _awaitable(Client.retry)
     hold = _awaitable(Client.hold)

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any, Literal, Self, TypeVar, Unpack, cast
 
 from .. import quantity
-from .._api import channel_pb2, common_pb2, job_pb2, task_pb2
+from .._api import analysis_pb2, channel_pb2, common_pb2, job_pb2, task_pb2
 from .._api import job_service_pb2 as jobs_pb
 from .._api import node_service_pb2 as nodes_pb
 from .._api import task_service_pb2 as tasks_pb
@@ -19,6 +19,7 @@ from . import local_files, spec, submission
 from .connection import Connection
 from .data import DataCopy, DataSet, decode_data_copy, decode_data_set
 from .files import Sandbox, TaskFile
+from .forecasts import Forecast, decode_forecast
 from .logs import LogReader
 from .messages import Message, decode_message, split_words
 from .resizing import Resize, encode_change
@@ -263,6 +264,21 @@ class Client:
         """Returns a sentence that says why a task waits, like `reeve explain`."""
         request = tasks_pb.ExplainTaskRequest(**self._one_task(task))
         return self._connection.call("TaskService/ExplainTask", request, task_pb2.Explanation).message
+
+    def forecast(self, target: Target, *, advice: bool = False) -> Forecast:
+        """Says when a job, array or task starts and ends. With `advice`, it looks for changes that start it earlier."""
+        job_id, task_id = spec.split(target)
+        request = analysis_pb2.ForecastJobsRequest(job_ids=[job_id], task_ids=[task_id], include_advice=advice)
+        response = self._connection.call("JobService/ForecastJobs", request, analysis_pb2.ForecastJobsResponse)
+        return decode_forecast(response.forecasts[0])
+
+    def forecast_new(self, work: Command | Sequence[TaskSpec], **settings: Unpack[JobSettings]) -> Forecast:
+        """Says when a command, or up to 1,000 tasks and arrays, would start and end. It submits nothing."""
+        if not any(isinstance(task, TaskSpec) for task in work):
+            # Run times are learned by the name that `submit` gives the job.
+            settings["name"] = settings.get("name") or submission.single_task(cast(Command, work), ())[0]
+        request = self._job_request(work, settings)
+        return decode_forecast(self._connection.call("JobService/ForecastNewJob", request, analysis_pb2.Forecast))
 
     def jobs(
         self,
@@ -513,13 +529,16 @@ class Client:
         self, schedule: str, cron: Cron | str, work: Command | Sequence[TaskSpec], **settings: Unpack[JobSettings]
     ) -> Schedule:
         """Submits a command, or up to 1,000 tasks and arrays, at recurring times. Replaces a schedule with this name."""
+        return self._schedule("Set", encode_schedule(schedule, cron, self._job_request(work, settings)))
+
+    def _job_request(self, work: Command | Sequence[TaskSpec], settings: JobSettings) -> jobs_pb.CreateJobRequest:
         tasks = [task for task in work if isinstance(task, TaskSpec)]
         if len(tasks) < len(work):
             tasks = [submission.single_task(cast(Command, work), ())[1]]
         _, job = submission.create_job(self._connection, tasks, spec.given(settings))
         if not isinstance(job, jobs_pb.CreateJobRequest):
-            raise ReeveError("too-large", f"the schedule has {len(tasks)} tasks", "work", "use arrays, or a job file")
-        return self._schedule("Set", encode_schedule(schedule, cron, job))
+            raise ReeveError("too-large", f"the job has {len(tasks)} tasks", "work", "use arrays, or a job file")
+        return job
 
     def set_schedule_file(
         self,
