@@ -1,6 +1,5 @@
 from google.protobuf import duration_pb2 as _duration_pb2
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
-from reeve_scheduler._api import analysis_pb2 as _analysis_pb2
 from reeve_scheduler._api import common_pb2 as _common_pb2
 from reeve_scheduler._api import job_pb2 as _job_pb2
 from google.protobuf.internal import containers as _containers
