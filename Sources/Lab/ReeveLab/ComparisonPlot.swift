@@ -29,11 +29,12 @@ struct ComparisonPlot {
       return #"<path d="M\#(x) \#(y - 4)h20" \#(Self.stroke(i))/><text x="\#(x + 26)" y="\#(y)">"#
         + "\(run.policy), \(run.racks) \(run.racks == 1 ? "rack" : "racks")</text>"
     }
+    let panels = runs.first?.result.forecasts == nil ? usePanel + waitPanel : forecastPanels
     return """
       <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 790 \(bottom)" \
       font-family="sans-serif" font-size="12">
       <rect width="790" height="\(bottom)" fill="#fff"/>
-      \((usePanel + waitPanel + legend).joined(separator: "\n"))
+      \((panels + legend).joined(separator: "\n"))
       </svg>
 
       """
@@ -78,18 +79,38 @@ struct ComparisonPlot {
     return Self.panel("Started after at most this wait", left: 440, ticks: ticks, lines: lines)
   }
 
+  /// One dot per job that has waited, on logarithmic axes from 10 s to 30 days.
+  private var forecastPanels: [String] {
+    func position(_ wait: Double) -> Double { min(1, log(max(1, wait / 10)) / log(259_200)) }
+    let ticks = Self.units.dropFirst().map { (position($0.seconds), "1 \($0.name)") } + [(1, "30 d")]
+    return [false, true].flatMap { isLate -> [String] in
+      let dots = runs.enumerated().map { i, run -> String in
+        let path = (run.result.forecasts?.waits ?? []).filter { $0.real > 1 }.map { wait -> String in
+          let y = 1 - position(isLate ? wait.late : wait.likely)
+          return "M\(Int(position(wait.real) * Self.width)) \(Int(y * Self.height))h2"
+        }
+        return #"<path d="\#(path.joined())" \#(Self.stroke(i))/>"#
+      }
+      let diagonal = #"<path d="M0 \#(Int(Self.height))L\#(Int(Self.width)) 0" stroke="gray"/>"#
+      let title = "\(isLate ? "Late bound" : "Likely wait") (up) against real wait"
+      return Self.panel(title, left: isLate ? 440 : 50, ticks: ticks, levels: ticks, marks: [diagonal] + dots)
+    }
+  }
+
   /// Draws a chart whose coordinates range from 0 to 1.
   private static func panel(
     _ title: String,
     left: Int,
     ticks: [(Double, String)],
-    lines: [[(Double, Double)]]
+    levels: [(Double, String)] = (0...4).map { (Double($0) / 4, "\(25 * $0) %") },
+    lines: [[(Double, Double)]] = [],
+    marks: [String] = []
   ) -> [String] {
     var parts = [#"<g transform="translate(\#(left) 32)"><text y="-12" font-weight="bold">\#(title)</text>"#]
-    for percent in stride(from: 0, through: 100, by: 25) {
-      let y = Int(height) * (100 - percent) / 100
+    for (level, label) in levels {
+      let y = Int(height * (1 - level))
       parts.append(#"<path d="M0 \#(y)h\#(Int(width))" stroke="silver"/>"#)
-      parts.append(#"<text x="-6" y="\#(y + 4)" text-anchor="end">\#(percent) %</text>"#)
+      parts.append(#"<text x="-6" y="\#(y + 4)" text-anchor="end">\#(label)</text>"#)
     }
     for (x, label) in ticks {
       parts.append(
@@ -100,7 +121,7 @@ struct ComparisonPlot {
       let points = line.map { "\(Int($0 * width)),\(Int((1 - $1) * height))" }.joined(separator: " ")
       parts.append(#"<polyline points="\#(points)" fill="none" \#(stroke(i))/>"#)
     }
-    return parts + ["</g>"]
+    return parts + marks + ["</g>"]
   }
 
   /// Later lines have wider gaps, so that equal runs don't hide each other.

@@ -26,7 +26,17 @@ extension Simulate {
       if let file = workloads.starts { try write(comparison.startsCSV, to: file) }
       if let file = workloads.svg { try write(ComparisonPlot(runs: comparison.runs).svg, to: file) }
     }
-    if let cells = workloads.shares {
+    if let cells = workloads.shares, workloads.forecast {
+      for cell in try ShareMatrix.numbers(in: cells) {
+        let accuracy = try ForecastAccuracy(of: ShareCell.matrix[cell - 1], seed: first)
+        let (count, exact) = (accuracy.waits.count, accuracy.exactCount)
+        let fields = [("cell", cell), ("starts", count), ("within_1s", exact)].map {
+          Field($0.0, .integer($0.1))
+        }
+        let text = "cell \(cell): \(exact) of \(count) starts within 1 s of the forecast"
+        StandardOutput.line(workloads.output.json ? JSON.line(.object(fields)) : text)
+      }
+    } else if let cells = workloads.shares {
       let matrix = try ShareMatrix(running: cells, seed: first)
       for line in workloads.output.json ? matrix.jsonLines : matrix.lines { StandardOutput.line(line) }
     }
@@ -92,7 +102,7 @@ extension Simulate {
       )
     }
     var log = try LogWorkload(trace, cores: cores, nodes: nodes ?? 1, memory: workloads.memory)
-    log.hasUsers = workloads.users
+    (log.hasUsers, log.judgesForecasts) = (workloads.users, workloads.forecast)
     return log
   }
 

@@ -1,3 +1,4 @@
+import ReeveCore
 import ReeveModel
 
 /// A process of the simulation. Racks and agents keep their index when they restart.

@@ -62,8 +62,11 @@
   @usableFromInline package var wall: WallTime
   /// The time that the machine's clock shows. It is before `wall` after the clock was set back.
   @usableFromInline package var machineWall: WallTime
+  /// Whether the machine's clock can't be set, as in a forecast.
+  @usableFromInline package var isWallSteady: Bool
 
   @inlinable package init(boot: Instant, wall: WallTime, machineWall: WallTime? = nil) {
+    isWallSteady = false
     self.boot = boot
     self.wall = wall
     self.machineWall = machineWall ?? wall

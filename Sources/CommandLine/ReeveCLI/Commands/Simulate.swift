@@ -93,8 +93,9 @@ package struct Simulate: ParsableCommand, Sendable {
     ]
     for (name, isGiven, kinds) in usedOptions where isGiven {
       if workloads.chosen.isEmpty, !kinds.contains(.faults) {
+        let needed = kinds.count > 2 ? "a file or --blocks" : kinds.map(\.rawValue).joined(separator: " or ")
         throw UsageError(
-          "\(name) needs \(kinds.count == 1 ? kinds[0].rawValue : "a file or --blocks")",
+          "\(name) needs \(needed)",
           hint: "add that, or leave out the option"
         )
       }

@@ -93,6 +93,8 @@ package struct WorkloadOptions: ParsableArguments, Sendable {
     )
   )
   package var shares: String?
+  @Flag(help: "Compare forecasts with the real starts, for a job log or --shares") package var forecast =
+    false
 
   package init() {}
 
@@ -122,7 +124,7 @@ package struct WorkloadOptions: ParsableArguments, Sendable {
       ("--unknown-times", unknownTimes, [.workflow]), ("--inventory", inventory != nil, [.pods]),
       ("--whole-gpus", wholeGpus, [.pods]), ("--gpu-models", gpuModels, [.pods]),
       ("--replicas", replicas != nil, [.blocks]), ("--run-time", runTime != nil, [.blocks]),
-      ("--prefer", prefer, [.blocks]),
+      ("--prefer", prefer, [.blocks]), ("--forecast", forecast, [.log, .shares]),
     ]
   }
 

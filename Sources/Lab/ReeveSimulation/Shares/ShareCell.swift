@@ -99,8 +99,8 @@ package struct ShareCell: Sendable {
     period = TimeSpan.seconds(3 * seconds)..<TimeSpan.seconds((3 + rounds) * seconds)
   }
 
-  /// Runs the cell to the end of its period. Run times vary by half of their mean, so that tasks don't end together.
-  package func run(seed: UInt64 = 1) throws(Refusal) -> VirtualCluster {
+  /// Submits the work of all users. Run times vary by half of their mean, so that tasks don't end together.
+  func start(seed: UInt64) throws(Refusal) -> VirtualCluster {
     var policy = PolicySetting.ofNewCluster
     policy.criteria.shares = users.filter { $0.weight != 1 }.map { .init(user: $0.name, share: $0.weight) }
     let machines = try nodes.inRacks(traits.contains(.racks) ? 4 : 1)
@@ -113,6 +113,12 @@ package struct ShareCell: Sendable {
       submitTasks(of: user, to: cluster)
       cluster.run(for: .seconds(1))
     }
+    return cluster
+  }
+
+  /// Runs the cell to the end of its period.
+  package func run(seed: UInt64 = 1) throws(Refusal) -> VirtualCluster {
+    let cluster = try start(seed: seed)
     cluster.run(until: period.upperBound)
     // An accept may cross the withdrawal of its offer.
     if let refusal = cluster.refusals.first(where: { $0.code != .conflict }) { throw refusal }

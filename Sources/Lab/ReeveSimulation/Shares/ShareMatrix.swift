@@ -12,7 +12,7 @@ package struct ShareMatrix: Sendable {
     }
   }
 
-  private static func numbers(in selection: String) throws(Refusal) -> [Int] {
+  package static func numbers(in selection: String) throws(Refusal) -> [Int] {
     let numbers = 1...ShareCell.matrix.count
     guard selection != "all" else { return Array(numbers) }
     return try selection.split(separator: ",", omittingEmptySubsequences: false).map { word throws(Refusal) in

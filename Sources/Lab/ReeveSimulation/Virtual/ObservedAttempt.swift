@@ -7,6 +7,8 @@ package struct ObservedAttempt: Sendable {
   /// The index of the node.
   package let node: Int
   package let start: TimeSpan
+  /// The time after which the attempt ends by itself. `nil`: never.
+  let runTime: TimeSpan?
   /// `nil`: the attempt still runs.
   package var end: TimeSpan?
   /// The reason of the kill. `.none`: the attempt wasn't killed.

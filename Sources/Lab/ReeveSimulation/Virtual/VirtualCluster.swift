@@ -1,25 +1,16 @@
 package import ReeveCore
 package import ReeveModel
 
-/// Runs the real cores of a master, its racks and their agents in virtual time, without faults.
-///
-/// At each instant, tasks end first. Then agents, racks and the master take turns, and a level waits until
-/// the levels below it are quiet. Without a link delay, the master therefore sees the ends and the
-/// submissions of an instant in one turn.
-///
-/// The timeouts that detect silence and suspension are infinite, so that idle time needs no heartbeats or
-/// ticks. All other settings are the defaults.
+/// Runs a new cluster with default settings in a `VirtualLoop`, and records its attempts.
 package final class VirtualCluster {
   package let nodes: [NodeBlueprint]
   /// The time since the cluster was ready.
-  package private(set) var now: TimeSpan
+  package var now: TimeSpan { loop.time.boot - Self.origin }
   /// All attempts, in the order of their starts.
   package internal(set) var attempts: [ObservedAttempt] = []
   package internal(set) var transfers: [ObservedTransfer] = []
   /// The master's refusals of jobs, commands and requests of frameworks.
   package internal(set) var refusals: [Refusal] = []
-  /// The time that the master's turns took by `clock`.
-  package internal(set) var masterTime = Duration.zero
 
   /// The run time of an attempt. `nil`: it never ends. By default, the command's last word gives the seconds.
   package var runTime: (AgentEffect.Spawn) -> TimeSpan? = { spawn in
@@ -31,14 +22,9 @@ package final class VirtualCluster {
   package var onAttempt: ((ObservedAttempt) -> Void)?
   /// Receives each effect of the master, such as its journal entries. It must not run the cluster.
   package var onMasterEffect: ((MasterEffect) -> Void)?
-  package var clock: (() -> Duration)?
 
-  let linkDelay: TimeSpan
-  var masters: CoreGroup<MasterCore>
-  var rackSchedulers: CoreGroup<RackCore>
-  var agents: CoreGroup<AgentCore>
+  let loop: VirtualLoop
   var frameworks: [EagerFramework] = []
-  var plannedEnds = EventQueue<AttemptID>()
   /// The indices in `attempts` of the running ones.
   var runningIndices: [AttemptID: Int] = [:]
   /// The number of submitted tasks that haven't succeeded.
@@ -59,30 +45,39 @@ package final class VirtualCluster {
   ///
   /// `linkDelay` is the time of a message between the master and a rack. Other messages take no time.
   package init(_ nodes: [NodeBlueprint], policy: PolicySetting? = nil, linkDelay: TimeSpan = .zero) {
-    (self.nodes, self.linkDelay) = (nodes, linkDelay)
-    let boot = Now(boot: Instant(microseconds: 0), wall: Self.wall(at: Instant(microseconds: 0)))
-    now = boot.boot - Self.origin
+    self.nodes = nodes
+    let boot = Now(boot: Instant(microseconds: 0), wall: WallTime(microseconds: 1_700_000_000_000_000))
     var settings = MasterCore.Settings()
     settings.nodeTimeout = .never
     settings.finishedMax = .unlimited
-    masters = CoreGroup([MasterCore(settings: settings)])
-    let rack = RackCore(RackSettings(nodeSuspectAfter: .never, lateTurn: .never))
-    rackSchedulers = CoreGroup(Array(repeating: rack, count: (nodes.map(\.rack).max() ?? 0) + 1))
-    agents = CoreGroup(nodes.indices.map { Self.agent(of: nodes[$0], index: $0, at: boot) })
+    loop = VirtualLoop(MasterCore(settings: settings), racks: (nodes.map(\.rack).max() ?? 0) + 1, at: boot)
+    loop.linkDelay = linkDelay
     sendToMaster(.leading(Term(1)))
     for i in racks.indices {
       let hello = RackHello(rack: "rack-\(i)", address: "rack-\(i)", incarnation: UInt64(i) + 1)
       sendToMaster(.rackConnected(SessionNumber(peer: i), hello))
     }
-    for i in nodes.indices {
-      sendToMaster(.nodeLocated(nextRequest(), node: "node-\(i)", rack: "rack-\(nodes[i].rack)"))
+    for (i, node) in nodes.enumerated() {
+      let agent = AgentCore(
+        name: "node-\(i)",
+        address: "\(i)",
+        incarnation: UInt64(i) + 1,
+        total: node.resources,
+        attributes: node.attributes,
+        units: node.units,
+        data: node.files.map { HeldData($0, isCopy: false) },
+        at: boot
+      )
+      loop.add(agent, as: NodeNumber(UInt32(i) + 1), toRack: node.rack)
+      sendToMaster(.nodeLocated(nextRequest(), node: "node-\(i)", rack: "rack-\(node.rack)"))
     }
     if let policy { execute(.policy(policy)) }
     run(until: .zero)
   }
 
-  package var master: MasterCore { masters.cores[0] }
-  package var racks: [RackCore] { rackSchedulers.cores }
+  package var master: MasterCore { loop.master }
+  package var racks: [RackCore] { loop.racks }
+  package var snapshot: ForecastSnapshot { ForecastSnapshot(master, at: loop.time) }
   /// The running attempts, in the order of their starts.
   package var running: [ObservedAttempt] { runningIndices.values.sorted().map { attempts[$0] } }
 
@@ -97,7 +92,7 @@ package final class VirtualCluster {
     let time = max(time ?? now, now)
     unfinished += job.count
     lastProgress = max(lastProgress, time)
-    masters.send(.submitted(nextRequest(), job), to: 0, at: Self.origin + time)
+    loop.sendToMaster(.submitted(nextRequest(), job), after: Self.origin + time - loop.time.boot)
   }
 
   package func execute(_ command: OperatorCommand, _ tasks: [TaskSelector] = []) {
@@ -123,7 +118,7 @@ package final class VirtualCluster {
   /// Runs all instants up to and including `end`.
   package func run(until end: TimeSpan) {
     while let next = nextTime, next <= end { runInstant(next) }
-    now = max(now, end)
+    loop.advance(to: Self.origin + max(now, end))
   }
 
   /// Runs until all submitted tasks have succeeded.
@@ -131,7 +126,7 @@ package final class VirtualCluster {
   package func finish() throws(Refusal) {
     while unfinished > 0 {
       if let refusal = refusals.first { throw refusal }
-      guard let next = nextTime, !plannedEnds.isEmpty || next <= lastProgress + Self.stuckAfter else {
+      guard let next = nextTime, loop.hasPlannedEnds || next <= lastProgress + Self.stuckAfter else {
         throw Refusal(
           .unavailable,
           "the simulated cluster is stuck after \(lastProgress), with \(unfinished) tasks left",
@@ -142,26 +137,16 @@ package final class VirtualCluster {
     }
   }
 
-  private var nextTime: TimeSpan? {
-    [plannedEnds.nextTime, agents.nextTime, rackSchedulers.nextTime, masters.nextTime].lazy.compactMap { $0 }
-      .min().map { $0 - Self.origin }
-  }
+  private var nextTime: TimeSpan? { loop.nextTime.map { $0 - Self.origin } }
 
   private func runInstant(_ next: TimeSpan) {
-    now = next
+    loop.advance(to: Self.origin + next)
     var (starts, idleRounds) = (attempts.count, 0)
     repeat {
-      endDueAttempts()
       idleRounds = starts == attempts.count ? idleRounds + 1 : 0
       starts = attempts.count
       precondition(idleRounds < Self.idleRoundsMax, "the cores exchange messages endlessly at \(now)")
-    } while runAgents() || runRacks() || runMaster()
-  }
-
-  var time: Now { Now(boot: Self.origin + now, wall: Self.wall(at: Self.origin + now)) }
-
-  private static func wall(at instant: Instant) -> WallTime {
-    WallTime(microseconds: 1_700_000_000_000_000 + instant.microseconds)
+    } while loop.runRound(for: self)
   }
 
   /// Requests are numbered from 1. The first ones locate the nodes, in their order.
@@ -170,14 +155,5 @@ package final class VirtualCluster {
     return RequestNumber(UInt64(requests))
   }
 
-  func sendToMaster(_ event: MasterEvent, after delay: TimeSpan = .zero) {
-    masters.send(event, to: 0, at: time.boot + delay)
-  }
-}
-
-extension SessionNumber {
-  /// The only session of the node, rack or framework with this index.
-  init(peer: Int) { self.init(UInt64(peer) + 1) }
-
-  var peer: Int { index - 1 }
+  func sendToMaster(_ event: MasterEvent) { loop.sendToMaster(event) }
 }

@@ -11,6 +11,8 @@ package struct LogWorkload: MeasuredWorkload {
   package let cores: Int
   /// Whether jobs belong to the users of the log. Otherwise one user submits all of them.
   package var hasUsers = false
+  /// Whether forecasts are judged. A user's jobs with equal requests then share their learned run time.
+  package var judgesForecasts = false
   private let nodes: Int
   /// The memory of each node. `nil`: memory doesn't count.
   private let memory: Int64?
@@ -45,9 +47,10 @@ package struct LogWorkload: MeasuredWorkload {
   package func run(racks: Int, policy: PolicySetting) throws(Refusal) -> WorkloadResult {
     let cluster = VirtualCluster(try (node * nodes).inRacks(racks), policy: policy)
     let first = trace.jobs.map(\.submit).min() ?? .zero
-    for (i, job) in trace.jobs.enumerated() {
-      cluster.submit(spec(of: job, index: i), at: .microseconds(job.submit.microseconds - first.microseconds))
-    }
+    let times = trace.jobs.map { TimeSpan.microseconds($0.submit.microseconds - first.microseconds) }
+    for (i, job) in trace.jobs.enumerated() { cluster.submit(spec(of: job, index: i), at: times[i]) }
+    cluster.runTime = { [jobs = trace.jobs] spawn in Int(spawn.job.text.dropFirst()).map { jobs[$0].run } }
+    let forecasts = judgesForecasts ? try ForecastAccuracy(of: cluster, submissions: times.sorted()) : nil
     try cluster.finish()
     var starts = trace.jobs.map(\.submit)
     var racksByGang: [Int: Set<Int>] = [:]
@@ -59,7 +62,7 @@ package struct LogWorkload: MeasuredWorkload {
       }
     }
     let figures = TraceFigures(of: trace, starts: starts, cores: cores)
-    return WorkloadResult(
+    var result = WorkloadResult(
       cluster,
       waits: zip(starts, trace.jobs).map { $0.seconds - $1.submit.seconds },
       figures: [
@@ -71,6 +74,9 @@ package struct LogWorkload: MeasuredWorkload {
         + (racksByGang.isEmpty
           ? [] : [("in_fewest_racks", shareInFewestRacks(racksByGang, of: cluster.nodes))])
     )
+    result.forecasts = forecasts
+    result.figures += forecasts?.figures ?? []
+    return result
   }
 
   /// The share of the gangs that used no more racks than they would need in an empty cluster.
@@ -87,10 +93,12 @@ package struct LogWorkload: MeasuredWorkload {
   }
 
   private func spec(of job: JobTrace.LoggedJob, index: Int) -> JobSpec {
-    var template = TaskTemplate.sleeping(job.run)
+    var template = TaskTemplate.sleeping(job.limit)
     template.timeLimit = job.limit
     template.nodes = nodeCount(of: job)
     template.resources = perCore(of: job) * ((job.cores - 1) / template.nodes + 1)
-    return JobSpec(index: index, user: hasUsers ? "\(job.user)" : "", of: template)
+    var spec = JobSpec(index: index, user: hasUsers ? "\(job.user)" : "", of: template)
+    if judgesForecasts { spec.name = "user\(job.user)" }
+    return spec
   }
 }

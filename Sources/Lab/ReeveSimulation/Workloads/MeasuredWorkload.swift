@@ -8,12 +8,13 @@ package protocol MeasuredWorkload: Sendable {
 /// The figures of one run. They come from the starts and ends on the nodes, not from counters of the cores.
 package struct WorkloadResult: Sendable {
   /// The figures by their names in JSON. Shares are fractions of 1.
-  package let figures: [(name: String, value: Double)]
+  package internal(set) var figures: [(name: String, value: Double)]
   /// The waiting times in seconds. For a job log, they have the order of its jobs.
   package let waits: [Double]
   package let duration: TimeSpan
   /// Whether `use` counts GPUs instead of CPUs.
   package let countsGPUs: Bool
+  package internal(set) var forecasts: ForecastAccuracy?
   private let attempts: [ObservedAttempt]
   private let total: ResourceSet
 

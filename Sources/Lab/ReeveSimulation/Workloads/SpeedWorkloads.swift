@@ -1,3 +1,4 @@
+import ReeveCore
 package import ReeveModel
 
 extension VirtualCluster {
@@ -13,14 +14,14 @@ extension VirtualCluster {
   /// Runs a job, and measures the time of the master's core per task.
   /// - Throws: `CancellationError` if the caller's task is cancelled, or the refusal of `finish`.
   package func masterTimePerTask(of job: JobSpec, clock: @escaping () -> Duration) throws -> Duration {
-    (self.clock, masterTime) = (clock, .zero)
+    (loop.clock, loop.masterTime) = (clock, .zero)
     submit(job)
     repeat {
       try Task.checkCancellation()
       run(for: .milliseconds(100))
     } while !plannedEnds.isEmpty
     try finish()
-    return masterTime / job.count
+    return loop.masterTime / job.count
   }
 }
 

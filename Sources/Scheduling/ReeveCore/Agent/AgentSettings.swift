@@ -14,6 +14,8 @@ package struct AgentSettings: Hashable, Sendable {
   package var launchesWait: TimeSpan
   /// Launches wait until their inputs and images are on the node. Virtual nodes need neither.
   package var needsInputs: Bool
+  /// Whether a launch fails without the values of other tasks. In a forecast, tasks set none.
+  package var needsValues = true
   /// Whether inputs that no node has are searched in the object storage.
   package var searchesStorage: Bool
   /// Whether the master is asked for inputs that may be in shared directories.

@@ -30,5 +30,8 @@ extension Now {
   }
 
   /// The same, but soon enough to notice that the clock was set.
-  func nextCheck(for time: WallTime) -> Instant { min(instant(showing: time), boot + .seconds(1)) }
+  func nextCheck(for time: WallTime, every interval: TimeSpan = .seconds(1)) -> Instant {
+    // An agent needs a turn in the last day before a window.
+    min(instant(showing: time), boot + (isWallSteady ? .seconds(43_200) : interval))
+  }
 }

@@ -5,7 +5,7 @@ extension AgentCore {
   /// Starts a launch that has its resources, now or when its inputs have arrived.
   mutating func prepare(_ spawn: consuming AgentEffect.Spawn, at now: Now) {
     if let unresolvedOutput = spawn.outputs.first(where: {
-      !$0.problem.isEmpty && (settings.needsInputs || $0.name != InputBinding.key)
+      !$0.problem.isEmpty && settings.needsValues && (settings.needsInputs || $0.name != InputBinding.key)
     }) {
       // A retry or another node wouldn't help.
       return abandon(spawn, .dependencyFailed, unresolvedOutput.problem, at: now)

@@ -18,6 +18,8 @@ struct Allocator: Sendable {
   var round = AllocationRound()
   /// The part of each limit that endless attempts use.
   var endlessUse = (amounts: [LimitOwner: ResourceSet](), validUntil: Instant(microseconds: .min))
+  /// The interval at which the endless attempts are summed up again. That examines all attempts.
+  private(set) var endlessUseInterval = TimeSpan.seconds(10)
   /// The reasons of the last round that has reached all lanes.
   var earlierReasons: [(key: RequestKey, reason: WaitReason)] = []
   /// The earliest time for a round that passes more than `shallowDepth` lanes.
@@ -118,6 +120,14 @@ extension Allocator {
     for node in cluster.nodes.nodes(of: rack) { holds.release(node) }
     holds.maintenance.open(cluster.nodes.nodes(of: rack))
     holds.replaceGPURooms(by: holds.gpuRooms.filter { cluster.nodes.rows[$0.key].rack != rack })
+  }
+
+  /// Restores the plans that ended with the sessions of the real racks.
+  mutating func beginForecast(continuing live: Allocator) {
+    (holds, failedPreemptions) = (live.holds, live.failedPreemptions)
+    holds.changedNodes += live.holds.closedNodes.members()
+    // Otherwise each day at a limit would take thousands of rounds.
+    endlessUseInterval = .seconds(600)
   }
 
   /// The shapes that a later round may look up.

@@ -125,6 +125,12 @@ struct RackSession: Sendable {
     return Int(max(shortAttemptEnds, longAttemptEnds))
   }
 
+  /// Continues the measurements of another session, which decide the size of the backlog.
+  mutating func inheritPace(from other: RackSession) {
+    (shortTermEndRate, longTermEndRate) = (other.shortTermEndRate, other.longTermEndRate)
+    (lastFreedNeeds, roundTrip) = (other.lastFreedNeeds, other.roundTrip)
+  }
+
   /// Notes that a gang takes the nodes of the attempts that have just ended. These predict no further ends.
   mutating func noteGangStart() { shortTermEndRate = EventRate() }
 

@@ -16,9 +16,6 @@ struct LimitHold: Sendable {
 
 // The limits of users and roles.
 extension Allocator {
-  /// The interval at which the endless attempts are summed up again. That examines all attempts.
-  private static let endlessUseInterval = TimeSpan.seconds(10)
-
   /// The number of tasks that the limits of a request allow in one turn.
   mutating func allowance(
     for request: AllocationRequest,
@@ -89,7 +86,7 @@ extension Allocator {
     }
     guard cluster.state.policy.backfills else { return }
     if endlessUse.validUntil <= round.now {
-      endlessUse = (sumEndlessAttempts(&cluster, queue), round.now + Self.endlessUseInterval)
+      endlessUse = (sumEndlessAttempts(&cluster, queue), round.now + endlessUseInterval)
     }
     guard quota.count(of: amounts, usage: endlessUse.amounts[owner] ?? .zero) > 0 else { return }
     round.heldLimits[owner] = LimitHold(owner: request.key, amounts: amounts, rank: -.infinity)

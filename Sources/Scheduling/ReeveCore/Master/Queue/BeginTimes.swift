@@ -55,8 +55,7 @@ struct BeginTimes: Sendable {
 
   private mutating func schedule(at now: Now) {
     nextDeadline = begins.min.map { first in
-      let wait = TimeSpan(microseconds: first.beginsAt.microseconds - now.machineWall.microseconds)
-      return now.boot + max(.microseconds(1), min(wait, Self.checkInterval))
+      max(now.boot + .microseconds(1), now.nextCheck(for: first.beginsAt, every: Self.checkInterval))
     }
   }
 }

@@ -1,20 +1,21 @@
-import ReeveCore
-import ReeveModel
+package import ReeveModel
 
 /// The cores of one role, with the events and deadlines that await them.
 struct CoreGroup<Member: Core> {
-  private(set) var cores: [Member]
+  private(set) var cores: [Member] = []
   /// Events by their time of arrival. `nil`: a deadline, which counts only if it matches `deadlines`.
   private var queue = EventQueue<(index: Int, event: Member.Event?)>()
-  private var deadlines: [Instant?]
-  private var inboxes: [[Member.Event]]
-  private var isDue: [Bool]
+  private var deadlines: [Instant?] = []
+  private var inboxes: [[Member.Event]] = []
+  private var isDue: [Bool] = []
 
-  init(_ cores: [Member]) {
-    self.cores = cores
-    deadlines = cores.map { _ in nil }
-    inboxes = cores.map { _ in [] }
-    isDue = cores.map { _ in false }
+  init(_ cores: [Member]) { for core in cores { append(core) } }
+
+  mutating func append(_ core: Member) {
+    cores.append(core)
+    deadlines.append(nil)
+    inboxes.append([])
+    isDue.append(false)
   }
 
   var nextTime: Instant? { queue.nextTime }
@@ -53,5 +54,5 @@ struct CoreGroup<Member: Core> {
 
 extension TimeSpan {
   /// A timeout that no simulation reaches. Sums with it don't overflow.
-  static var never: TimeSpan { .microseconds(1 << 61) }
+  package static var never: TimeSpan { .microseconds(1 << 61) }
 }

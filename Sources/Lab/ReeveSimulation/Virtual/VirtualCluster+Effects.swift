@@ -1,4 +1,4 @@
-import ReeveCore
+package import ReeveCore
 package import ReeveModel
 
 /// A framework that accepts all offers at once.
@@ -9,58 +9,64 @@ struct EagerFramework {
   var accepts = 0
 }
 
-// Performs the effects of the racks and the master, and answers for the frameworks.
-extension VirtualCluster {
+// Records attempts, copies files, and answers for the frameworks.
+extension VirtualCluster: VirtualHost {
   /// Adds a framework that wants `count` tasks and accepts all offers.
   package func subscribe(_ info: FrameworkInfo, count: Int, of template: TaskTemplate) {
     sendToMaster(.frameworkSubscribed(SessionNumber(peer: racks.count + frameworks.count), info))
     frameworks.append(EagerFramework(id: info.id, template: template, count: count))
   }
 
-  /// - Returns: whether any rack had a turn.
-  func runRacks() -> Bool {
-    let dueRacks = rackSchedulers.deliverEvents(at: time.boot)
-    for rack in dueRacks {
-      for effect in rackSchedulers.runTurn(of: rack, at: time) { perform(effect) }
+  func withdrawDemands() {
+    for i in frameworks.indices {
+      sendToMaster(.frameworkSaid(SessionNumber(peer: racks.count + i), nextRequest(), .demand([])))
     }
-    return !dueRacks.isEmpty
   }
 
-  /// - Returns: whether the master had a turn.
-  func runMaster() -> Bool {
-    guard !masters.deliverEvents(at: time.boot).isEmpty else { return false }
-    let begin = clock?()
-    let effects = masters.runTurn(of: 0, at: time)
-    if let begin, let clock { masterTime += clock() - begin }
-    for effect in effects {
-      onMasterEffect?(effect)
-      perform(effect)
-    }
-    return true
+  package func attemptStarted(_ spawn: AgentEffect.Spawn, on node: Int) -> TimeSpan? {
+    let attempt = ObservedAttempt(
+      spawn: spawn,
+      node: node,
+      start: now,
+      runTime: spawn.runsCommand ? runTime(spawn) : nil
+    )
+    runningIndices[spawn.attempt] = attempts.count
+    attempts.append(attempt)
+    onAttempt?(attempt)
+    return attempt.runTime
   }
 
-  private func perform(_ effect: RackEffect) {
+  package func attemptEnded(_ end: TaskEnd) {
+    guard let index = runningIndices.removeValue(forKey: end.attempt) else { return }
+    attempts[index].end = now
+    attempts[index].reason = end.reason
+    let attempt = attempts[index]
+    if end.reason == .none, !frameworks.contains(where: { $0.id == attempt.spawn.job }) { unfinished -= 1 }
+    lastProgress = max(lastProgress, now)
+    onAttempt?(attempt)
+  }
+
+  package func perform(_ effect: AgentEffect, on node: Int) {
     switch effect {
-    case .state(let session, let report): sendToMaster(.rackRegistered(session, report), after: linkDelay)
-    case .report(let session, let report): sendToMaster(.rackReported(session, report), after: linkDelay)
-    case .welcome(let session, _, let generation):
-      agents.send(.rackWelcomed(session, generation), to: session.peer, at: time.boot)
-    case .order(let session, _, let commands):
-      agents.send(.rackOrdered(session, commands), to: session.peer, at: time.boot)
-    case .refuse(_, let node, let reason): preconditionFailure("a rack has refused node \(node): \(reason)")
+    case .fetch(let item, let address):
+      guard let source = Int(address) else { preconditionFailure("no node has the address \(address)") }
+      let transfer = ObservedTransfer(item: item, source: source, target: node)
+      transfers.append(transfer)
+      loop.send(.fetched(item), toNode: node, after: transferTime(transfer))
+    case .disconnect(_, let reason): preconditionFailure("node \(node) has left its rack: \(reason)")
+    default: break
     }
   }
 
-  private func perform(_ effect: MasterEffect) {
+  package func perform(_ effect: RackEffect) {
+    guard case .refuse(_, let node, let reason) = effect else { return }
+    preconditionFailure("a rack has refused node \(node): \(reason)")
+  }
+
+  package func perform(_ effect: MasterEffect) {
+    onMasterEffect?(effect)
     switch effect {
-    case .assign(let session, let assignment):
-      rackSchedulers.send(.masterConnected(session, assignment), to: session.peer, at: time.boot + linkDelay)
-    case .order(let session, let commands):
-      rackSchedulers.send(.masterOrdered(session, commands), to: session.peer, at: time.boot + linkDelay)
-    case .located(let request, .success(let location)):
-      let node = request.index - 1
-      agents.send(.placed(location.node), to: node, at: time.boot)
-      agents.send(.rackConnected(SessionNumber(peer: node)), to: node, at: time.boot)
+    case .located(let request, .success): loop.connect(node: request.index - 1)
     case .answered(_, let answer): lastAnswer = answer
     case .welcomed(let session, _): sendDemand(on: session)
     case .offered(let session, let offers): for offer in offers { accept(offer, on: session) }
