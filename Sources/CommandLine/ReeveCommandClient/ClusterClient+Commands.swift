@@ -2,6 +2,7 @@ import GRPCCore
 package import ReeveAPI
 package import ReeveClient
 package import ReeveModel
+import ReeveOutput
 import ReeveRuntime
 import SwiftProtobuf
 
@@ -20,7 +21,7 @@ extension ClusterClient {
     "disk_bytes": "disk", "framework_id": "framework", "token_id": "id", "selectors": "what",
     "selectors.job_id": "job", "selectors.task_id": "task", "selectors.user": "user",
     "selector.job_id": "job", "selector.task_id": "task", "change.cpus": "cpus",
-    "change.memory_bytes": "memory",
+    "change.memory_bytes": "memory", "change.nodes": "nodes", "change.dropped_constraint": "constraint",
     "change.disk_bytes": "disk", "change.time_limit": "time",
     "selector.user": "user", "selector.state": "state", "selector.label": "label",
     "limits.resources": "--limit", "limits.roles": "--roles", "limits.max_priority": "--max-priority",
@@ -153,22 +154,5 @@ extension ClusterClient {
 extension Refusal {
   fileprivate func withField(from names: [String: String]) -> Refusal {
     Refusal(code, field: names[field] ?? field, message, hint: hint)
-  }
-}
-
-extension Reeve_Api_V1_ResourceChange {
-  fileprivate init(_ change: ResourceChange) {
-    func duration(_ micros: Int64) -> Google_Protobuf_Duration {
-      Google_Protobuf_Duration(seconds: micros / 1_000_000, nanos: Int32(micros % 1_000_000) * 1_000)
-    }
-    self.init()
-    if case .to(let millis) = change.cpuMillis { cpus = Double(millis) / 1_000 }
-    if case .by(let millis) = change.cpuMillis { addedCpus = Double(millis) / 1_000 }
-    if case .to(let bytes) = change.memory { memoryBytes = bytes }
-    if case .by(let bytes) = change.memory { addedMemoryBytes = bytes }
-    if case .to(let bytes) = change.disk { diskBytes = bytes }
-    if case .by(let bytes) = change.disk { addedDiskBytes = bytes }
-    if case .to(let micros) = change.time { timeLimit = duration(micros) }
-    if case .by(let micros) = change.time { addedTimeLimit = duration(micros) }
   }
 }

@@ -17,7 +17,8 @@ struct Resize: Command {
         reeve resize flow/align --cpus 4   Set the CPUs of a step
 
       A running task stays on its node, so it can get only free resources of that node. Its next attempt \
-      keeps only the new time limit. Pending tasks keep all changes. For ended tasks, use `reeve retry`.
+      keeps only the new time limit. Pending tasks keep all changes, and only they can get other GPUs, \
+      nodes or constraints. For ended tasks, use `reeve retry`.
       """
   )
 
@@ -49,7 +50,9 @@ struct Resize: Command {
     let size = response.resources
     var line = Resources(cpuMillis: size.cpuMillis, memory: size.memoryBytes, disk: size.diskBytes).line
     if response.hasTimeLimit { line += ", time limit \(Quantity.text(response.timeLimit.span))" }
-    if !response.hasResources { line = "resized: \(Amounts.count(Int(response.changedCount), "task"))" }
+    if !response.hasResources || request.change.affectsPlacement {
+      line = "resized: \(Amounts.count(Int(response.changedCount), "task"))"
+    }
     StandardOutput.write(line + "\n")
     return ExitStatus.done
   }

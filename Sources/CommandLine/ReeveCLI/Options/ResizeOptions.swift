@@ -44,12 +44,25 @@ struct RequestOptions: ParsableArguments {
   )
   var time: ResourceChange.Amount?
 
+  @Option(
+    help: ArgumentHelp("New GPUs, such as 1 or 0.5", valueName: "n"),
+    transform: { try CustomResourceAmount.gpus($0, field: "")?.millis ?? 0 }
+  )
+  var gpus: Int64?
+
+  @Option(help: ArgumentHelp("New number of nodes", valueName: "n")) var nodes: Int?
+
+  @Option(help: ArgumentHelp("Remove the constraints on this attribute", valueName: "name"))
+  var dropConstraint: String?
+
   private static func microseconds(_ text: String) throws(Refusal) -> Int64 {
     try Quantity.duration(text, field: "").microseconds
   }
 
   var change: ResourceChange {
-    ResourceChange(cpuMillis: size.cpus, memory: size.memory, disk: size.disk, time: time)
+    var change = ResourceChange(cpuMillis: size.cpus, memory: size.memory, disk: size.disk, time: time)
+    (change.gpuMillis, change.nodes, change.droppedConstraint) = (gpus, nodes, dropConstraint)
+    return change
   }
 }
 

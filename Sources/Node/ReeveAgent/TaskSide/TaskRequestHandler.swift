@@ -148,11 +148,11 @@ final class TaskRequestHandler: Sendable {
       throw Refusal(.invalid, field: "resize", "\(error)")
     }
     // The master plans with time limits, so it must hear of each change.
-    guard change.time == nil else {
+    guard change.time == nil, !change.affectsPlacement else {
       throw Refusal(
         .invalid,
         field: "time",
-        "a task can't change its time limit here",
+        "a task can't change its time limit or its placement here",
         hint: "use `reeve resize`"
       )
     }

@@ -33,6 +33,12 @@ package struct ResourceChange: Hashable, Sendable {
   package var disk: Amount?
   /// The time limit in microseconds. `nil`: unchanged.
   package var time: Amount?
+  /// Thousandths of a GPU on each node. `nil`: unchanged.
+  package var gpuMillis: Int64?
+  /// `nil`: unchanged.
+  package var nodes: Int?
+  /// The attribute whose constraints are removed. `nil`: none.
+  package var droppedConstraint: String?
 
   package init(cpuMillis: Amount? = nil, memory: Amount? = nil, disk: Amount? = nil, time: Amount? = nil) {
     self.cpuMillis = cpuMillis
@@ -44,6 +50,8 @@ package struct ResourceChange: Hashable, Sendable {
   package var isEmpty: Bool { self == ResourceChange() }
   /// Whether more than the time limit changes.
   package var affectsResources: Bool { self != ResourceChange(time: time) }
+  /// Whether a setting changes that a running attempt must keep.
+  package var affectsPlacement: Bool { gpuMillis != nil || nodes != nil || droppedConstraint != nil }
 
   /// Whether applying the change twice has another result than applying it once.
   package var isRelative: Bool {
@@ -53,6 +61,24 @@ package struct ResourceChange: Hashable, Sendable {
   /// The new time limit. `nil`: none.
   package func timeLimit(replacing oldLimit: TimeSpan?) -> TimeSpan? {
     time.map { TimeSpan(microseconds: $0.applied(to: oldLimit?.microseconds ?? 0)) } ?? oldLimit
+  }
+
+  /// Rejects a change that makes a template invalid, or that doesn't apply to it.
+  package func validate(for template: TaskTemplate) throws(Refusal) {
+    try validateTime(replacing: template.timeLimit, warning: template.warning)
+    if nodes != nil, template.isForSlurm {
+      let problem = "a script for Slurm keeps its number of nodes"
+      throw Refusal(.conflict, field: "nodes", problem, hint: "submit it again with other options")
+    }
+    if let name = droppedConstraint,
+      !template.constraints.contains(where: { $0.attribute == name && !$0.isAboutTimeLeft })
+    {
+      let problem = "there is no constraint on \(name.quoted) that can be dropped"
+      throw Refusal(.conflict, field: "constraint", problem, hint: "name only the attribute, such as zone")
+    }
+    let changed = template.resized(by: self)
+    try changed.resources.validate(at: "")
+    try changed.validateCombination(at: "")
   }
 
   /// Rejects a time limit that a task with these settings can't get.
@@ -110,10 +136,15 @@ extension TaskTemplate {
       template.memoryLimit = memory > 0 ? memory : nil
       template.memoryMax = memory > 0 ? memoryMax.map { max($0, memory) } : nil
     }
+    if let millis = change.gpuMillis {
+      template.placement.units.setGPUs(millis > 0 ? CustomResourceAmount(gpuMillis: millis) : nil)
+    }
+    template.nodes = change.nodes ?? nodes
+    if let name = change.droppedConstraint { template.constraints.removeAll { $0.attribute == name } }
     template.updateSlurmAmounts(after: change)
     // A constraint that follows from the time limit changes with it.
     guard change.time != nil, let timeLimit,
-      let index = constraints.firstIndex(
+      let index = template.constraints.firstIndex(
         of: AttributeConstraint(NodeLifetime.attribute, in: [Quantity.text(timeLimit)])
       )
     else { return template }

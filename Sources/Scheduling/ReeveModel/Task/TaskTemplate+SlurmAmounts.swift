@@ -23,9 +23,15 @@ extension TaskTemplate {
 
   /// Gives a resized script the variables of a submission with its new request.
   mutating func updateSlurmAmounts(after change: ResourceChange) {
-    guard change.cpuMillis != nil || change.memory != nil, isForSlurm else { return }
+    guard change.cpuMillis != nil || change.memory != nil || change.gpuMillis != nil, isForSlurm else {
+      return
+    }
     let processes = change.cpuMillis == nil ? nil : slurmCount("SLURM_TASKS_PER_NODE")
-    let amounts = slurmAmounts(nodes: Int64(nodes), processes: processes)
+    var amounts = slurmAmounts(nodes: Int64(nodes), processes: processes)
+    if change.gpuMillis != nil {
+      environment.removeAll { $0.name.hasPrefix("SLURM_GPUS") }
+      amounts["SLURM_GPUS_ON_NODE"] = placement.units[CustomResourceAmount.gpuName].map { "\($0.count)" }
+    }
     environment.removeAll { amounts[$0.name] != nil || $0.name.hasPrefix("SLURM_MEM_PER_") }
     environment += amounts.map { Variable(name: $0.key, value: $0.value) }
     environment.sort { $0.name < $1.name }

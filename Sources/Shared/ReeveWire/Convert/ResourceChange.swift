@@ -7,6 +7,8 @@ extension Reeve_V1_ResourceChange {
     if let amount = change.memory { memory = Reeve_V1_AmountChange(amount) }
     if let amount = change.disk { disk = Reeve_V1_AmountChange(amount) }
     if let amount = change.time { timeMicros = Reeve_V1_AmountChange(amount) }
+    if let millis = change.gpuMillis { gpuMillis.amount = millis }
+    (nodes, droppedConstraint) = (UInt32(clamping: change.nodes ?? 0), change.droppedConstraint ?? "")
   }
 }
 
@@ -28,6 +30,9 @@ extension ResourceChange {
       disk: wire.hasDisk ? try Amount("disk", wire: wire.disk) : nil,
       time: wire.hasTimeMicros ? try Amount("time_micros", wire: wire.timeMicros) : nil
     )
+    if wire.hasGpuMillis { gpuMillis = try check("gpu_millis", wire.gpuMillis.amount, in: Limits.amounts) }
+    if wire.nodes > 0 { nodes = try check("nodes", Int(wire.nodes), in: 1...Limits.gangNodes) }
+    if !wire.droppedConstraint.isEmpty { droppedConstraint = wire.droppedConstraint }
   }
 }
 

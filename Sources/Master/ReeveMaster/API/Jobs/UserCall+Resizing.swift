@@ -14,7 +14,7 @@ extension UserCall {
   {
     let change = try ResourceChange(request.change)
     guard !change.isEmpty else {
-      throw .missing("change", hint: "set cpus, memory_bytes, disk_bytes or time_limit")
+      throw .missing("change", hint: "set one of its fields, such as cpus or time_limit")
     }
     do throws(Refusal) {
       var selector = try TaskSelector(request.selector)
@@ -108,12 +108,12 @@ extension UserCall {
     until deadline: ContinuousClock.Instant
   ) async throws(Refusal) -> Resources? {
     guard let task = try await awaitStart(of: view, until: deadline) else { return nil }
-    guard task.state == .running else {
+    guard task.state == .running, !change.affectsPlacement else {
       throw Refusal(
         .conflict,
         field: "task",
         "a node is already starting the task with its old request",
-        hint: "resize it again when it runs"
+        hint: change.affectsPlacement ? "restart it with `reeve requeue`" : "resize it again when it runs"
       )
     }
     var wire = Reeve_V1_ResizeRequest()
@@ -195,13 +195,23 @@ extension ResourceChange {
       by: request.hasAddedTimeLimit
         ? TimeSpan(request.addedTimeLimit, field: "change.added_time_limit").microseconds : nil
     )
+    if request.hasGpus {
+      gpuMillis = try CustomResourceAmount.gpus("\(request.gpus)", field: "change.gpus")?.millis ?? 0
+    }
+    if request.hasNodes {
+      nodes = try Refusal.check(Int(request.nodes), in: 1...Limits.gangNodes, field: "change.nodes")
+    }
+    if !request.droppedConstraint.isEmpty { droppedConstraint = request.droppedConstraint }
   }
 }
 
 extension Refusal {
   /// Replaces the name of a resource by its field in a request.
   var withChangeField: Refusal {
-    let fields = ["cpus": "cpus", "memory": "memory_bytes", "disk": "disk_bytes", "time": "time_limit"]
+    let fields = [
+      "cpus": "cpus", "memory": "memory_bytes", "disk": "disk_bytes", "time": "time_limit", "nodes": "nodes",
+      "constraint": "dropped_constraint",
+    ]
     return fields[field].map { at("change.\($0)") } ?? self
   }
 }

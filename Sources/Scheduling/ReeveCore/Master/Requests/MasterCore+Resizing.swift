@@ -12,6 +12,7 @@ extension MasterCore {
     where change.affectsResources && selected.contains(where: { $0.first <= task && task < $0.end }) {
       throw Refusal(resizingGang: "task \(cluster.state.fullName(of: task))")
     }
+    if change.affectsPlacement { try cluster.state.checkUnplaced(selected, for: change) }
     let pending = runs(selected.filter(isOfQueue)) { state, _ in !state.isTerminal && state != .running }
     try check(change, of: pending)
     try admit(pending, by: change)
@@ -37,12 +38,9 @@ extension MasterCore {
     for (job, taskIndices, number) in cluster.state.pieces(of: tasks)
     where seenTemplates.insert(number).inserted {
       let template = cluster.state.templates[number.index]
-      let changed = template.resized(by: change)
-      let shape = changed.shape
+      let shape = template.resized(by: change).shape
       do throws(Refusal) {
-        try change.validateTime(replacing: template.timeLimit, warning: template.warning)
-        try shape.resources.validate(at: "")
-        try changed.validateCombination(at: "")
+        try change.validate(for: template)
         if !cluster.state.jobs[job].spec.mayWaitForNodes, let refusal = neverFits(shape, field: "", &nodes) {
           throw refusal
         }

@@ -65,6 +65,20 @@ extension ClusterState {
     return pieces
   }
 
+  /// Rejects other GPUs, nodes or constraints for tasks that run, or whose lost attempt may be resumed.
+  func checkUnplaced(_ tasks: [TaskRange], for change: ResourceChange) throws(Refusal) {
+    let placed =
+      active.compactMap { $0.value.hasStarted || change.nodes != nil ? $0.key : nil }
+      + retryStates.compactMap { $0.value.missing != nil && state(of: $0.key) == .queued ? $0.key : nil }
+    guard let task = placed.filter(tasks.distinct.hasTask).min() else { return }
+    throw Refusal(
+      .conflict,
+      field: "task",
+      "task \(fullName(of: task)) may be running, so it keeps its GPUs, nodes and constraints",
+      hint: "select only waiting tasks, or cancel it and use `reeve retry --cancelled` with the same options"
+    )
+  }
+
   mutating func resize(_ runs: [TaskRange], by change: ResourceChange) {
     for (job, taskIndices, base) in pieces(of: runs) {
       let number = resizedTemplates.numbers[change]?[base] ?? nextTemplate

@@ -14,6 +14,9 @@ class Resize(TypedDict, total=False):
     memory: int | str
     disk: int | str
     time_limit: spec.Time
+    gpus: float
+    nodes: int
+    drop_constraint: str
 
 
 def encode_change(amounts: Resize) -> job_pb2.ResourceChange:
@@ -26,4 +29,7 @@ def encode_change(amounts: Resize) -> job_pb2.ResourceChange:
         memory_bytes=quantity.size(given["memory"], "memory") if "memory" in given else None,
         disk_bytes=quantity.size(given["disk"], "disk") if "disk" in given else None,
         time_limit=spec.duration(given["time_limit"], "time_limit") if "time_limit" in given else None,
+        gpus=given.get("gpus"),
+        nodes=given.get("nodes"),
+        dropped_constraint=given.get("drop_constraint"),
     )
