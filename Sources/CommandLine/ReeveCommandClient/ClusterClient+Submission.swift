@@ -60,18 +60,30 @@ extension ClusterClient {
     return try Submitted(wire: reply)
   }
 
+  /// Forecasts a job without submitting it.
+  @concurrent package func forecast(ofNew job: JobSpec) async throws -> Reeve_Api_V1_Forecast {
+    let reply = try await sendChunks(of: job) { $0.forecast = true }
+    if reply.hasProblem { throw try Refusal(wire: reply.problem) }
+    return try Reeve_Api_V1_Forecast(serializedBytes: reply.forecast)
+  }
+
   private func submitLarge(_ job: JobSpec, _ resume: Data) async throws -> Submitted {
-    let reply = try await call { services in
+    try Submitted(wire: await sendChunks(of: job) { $0.resume = resume })
+  }
+
+  private func sendChunks(of job: JobSpec, finish: @escaping @Sendable (inout Reeve_V1_SubmitCommit) -> Void)
+    async throws -> Reeve_V1_SubmitReply
+  {
+    try await call { services in
       try await services.scheduler.submitLarge(
         options: callOptions,
         requestProducer: { writer in
           var chunks = job.chunks()
-          chunks[chunks.count - 1].commit.resume = resume
+          finish(&chunks[chunks.count - 1].commit)
           for chunk in chunks { try await writer.write(chunk) }
         }
       ).unlessRateLimited()
     }
-    return try Submitted(wire: reply)
   }
 
   /// Maximum number of unanswered submissions.

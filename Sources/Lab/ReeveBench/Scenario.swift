@@ -17,7 +17,7 @@ package let scenarios: [any Scenario] = [
   SubmitScenario(), QueueScenario(), SpawnScenario(), ThroughputScenario(), GrowthScenario(), DagScenario(),
   MixedScenario(), ChaosScenario(), RestartScenario(), FailoverScenario(), SharingScenario(),
   OffersScenario(), UsersScenario(), ShapesScenario(), GangScenario(),
-  WatchScenario(), BucketTransferScenario(),
+  WatchScenario(), ForecastScenario(), BucketTransferScenario(),
 ]
 
 /// The cluster to measure, and the number of repetitions.

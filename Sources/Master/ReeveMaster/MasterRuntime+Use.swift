@@ -30,14 +30,7 @@ extension MasterRuntime {
     for member in members where members.count <= Self.examinedMax && !member.isOver {
       attempts[member.node, default: []].append(member.attempt)
     }
-    let usageByAttempt = await withTaskGroup(of: [AttemptUse].self) { [attempts] group in
-      for (node, attempts) in attempts {
-        group.addTask { await self.readUse(of: attempts, on: node) }
-      }
-      return await group.reduce(into: [AttemptID: AttemptUse]()) { usages, nodeUsages in
-        for usage in nodeUsages { usages[usage.attempt] = usage }
-      }
-    }
+    let usageByAttempt = await readUse(of: attempts, within: Self.usageTimeout)
     for i in running {
       guard let usage = usageByAttempt[views[i].attempt] else { continue }
       (views[i].usage, views[i].gpuUse) = (usage.total, usage.gpuUse)
@@ -68,12 +61,28 @@ extension MasterRuntime {
     }
   }
 
+  /// Reads the usage of attempts from their nodes, all at once.
+  @concurrent func readUse(of attempts: [String: [AttemptID]], within timeout: TimeSpan) async -> [AttemptID:
+    AttemptUse]
+  {
+    await withTaskGroup(of: [AttemptUse].self) { group in
+      for (node, attempts) in attempts {
+        group.addTask { await self.readUse(of: attempts, on: node, within: timeout) }
+      }
+      return await group.reduce(into: [AttemptID: AttemptUse]()) { usages, nodeUsages in
+        for usage in nodeUsages { usages[usage.attempt] = usage }
+      }
+    }
+  }
+
   /// Reads the usage of attempts from a node. Empty: the node can't be reached.
-  @concurrent private func readUse(of attempts: [AttemptID], on node: String) async -> [AttemptUse] {
+  @concurrent private func readUse(of attempts: [AttemptID], on node: String, within timeout: TimeSpan) async
+    -> [AttemptUse]
+  {
     var request = Reeve_V1_ReadUseRequest()
     request.attempts = attempts.map(\.rawValue)
     let reply = LatestValue<Reeve_V1_ReadUseReply>()
-    try? await openStream(answeredWithin: Self.usageTimeout) { [request, nodes] _ in
+    try? await openStream(answeredWithin: timeout) { [request, nodes] _ in
       reply.value = try await nodes.call(node, awaitsRestart: false) {
         try await $0.readUse(request, options: callOptions)
       }

@@ -43,6 +43,8 @@ final class MasterRuntime: Sendable {
   let archive: JobArchive
   let keepFinished: TimeSpan
   let lookUps = DispatchQueue(label: "archive look-ups")
+  let forecasts = ForecastQueue()
+  let created = ContinuousClock.now
   let commitTimes = CommitTimes()
   let awsCache = AWSCache()
   /// The address of this master, and all masters. `nil`: it doesn't listen yet.
@@ -212,12 +214,7 @@ final class MasterRuntime: Sendable {
     StageTrace.shared?.end(.request)
     var submission = PendingSubmission(id: spec.id, permit: permit)
     let bytes: Int
-    do throws(Refusal) {
-      try spec.validate()
-      bytes = spec.wireBytesMax
-      if let refusal = Self.refusal(ofBytes: bytes) { throw refusal }
-      try spec.checkRecord()
-    } catch {
+    do throws(Refusal) { bytes = try Self.checkedBytes(of: spec) } catch {
       submission.finish(.failure(error))
       return submission.reply
     }
@@ -259,6 +256,15 @@ final class MasterRuntime: Sendable {
     frameworks[pending.session]?.post(.reply(pending.serial, result))
   }
 
+  /// Validates a job, and returns the most bytes that it takes in the journal.
+  static func checkedBytes(of spec: JobSpec) throws(Refusal) -> Int {
+    try spec.validate()
+    let bytes = spec.wireBytesMax
+    if let refusal = refusal(ofBytes: bytes) { throw refusal }
+    try spec.checkRecord()
+    return bytes
+  }
+
   private static func refusal(ofBytes bytes: Int) -> Refusal? {
     guard bytes > JournalCapacity.payloadBytesMax else { return nil }
     return Refusal(
@@ -272,6 +278,7 @@ final class MasterRuntime: Sendable {
   private func answer(_ request: RequestNumber, _ result: Result<Submission, Refusal>) {
     guard let submission = submissions.remove(request) else { return }
     room.release(submission.room)
+    forecasts.noteChange(by: submission.permit.caller.user)
     submission.finish(result)
   }
 

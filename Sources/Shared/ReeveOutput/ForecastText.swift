@@ -10,6 +10,22 @@ extension Reeve_Api_V1_Forecast {
     return start.hasLikelyTime && hasEnd ? [first, end.sentence("End", at: now)] : [first]
   }
 
+  package func adviceText(at now: WallTime) -> String {
+    let text = advice.map { "With `\($0.command)`, it starts \($0.start.phrase(at: now)).\n" }.joined()
+    guard untriedChangeCount == 0 else {
+      return text + "There was no time to try \(Amounts.count(Int(untriedChangeCount), "change")).\n"
+    }
+    guard text.isEmpty else { return text }
+    return hasStart ? "No smaller request starts it much earlier.\n" : "Advice is only for waiting tasks.\n"
+  }
+
+  package var adviceFields: [Field] {
+    let rows: [Value] = advice.map {
+      .object([Field("command", .text($0.command)), Field("start", .time($0.start.likelyTime.wall))])
+    }
+    return [Field("advice", .list(rows)), Field("untriedChanges", .integer(untriedChangeCount))]
+  }
+
   package var fields: [Field] {
     [
       Field("start", hasStart ? .object(start.fields) : .null),

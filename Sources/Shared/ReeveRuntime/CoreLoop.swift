@@ -16,6 +16,7 @@ public import Synchronization
   @usableFromInline let questions = Mutex<[C.Event]>([])
   /// At most one step of each user.
   @usableFromInline let steps = Mutex<[UserStep]>([])
+  @usableFromInline let readers = Mutex<[@Sendable (C, Now) -> Void]>([])
   @usableFromInline let stopping = Atomic<Bool>(false)
   @usableFromInline let turns = Atomic<Int>(0)
   @usableFromInline let clock: BootClock
@@ -74,6 +75,14 @@ public import Synchronization
     if wasEmpty { mailbox.wake() }
   }
 
+  /// Takes a value from the core after its next turn. The core decides nothing meanwhile, so `body` must be fast.
+  package func read<Value: Sendable>(_ body: @escaping @Sendable (C, Now) -> Value) async -> Value {
+    let reply = Promise<Value>()
+    readers.withLock { $0.append { reply.fulfill(body($0, $1)) } }
+    mailbox.wake()
+    return await reply.value
+  }
+
   /// Wakes the loop and returns the number of turns so far. If the number stays the same, the core hangs.
   package func countTurns() -> Int {
     mailbox.wake()
@@ -102,6 +111,7 @@ public import Synchronization
         }
         handleSteps(core: &core, at: now, into: &effects)
         core.decide(at: now, into: &effects)
+        while let reader = readers.withLock({ $0.popLast() }) { reader(core, now) }
         times.recordTurn(since: now.boot)
         if !effects.isEmpty {
           perform(effects)
@@ -161,7 +171,7 @@ extension CoreLoop {
   }
 }
 
-@usableFromInline func startThread(_ name: String, _ body: @escaping @Sendable () -> Void) {
+@usableFromInline package func startThread(_ name: String, _ body: @escaping @Sendable () -> Void) {
   let thread = Thread(block: body)
   thread.name = name
   thread.stackSize = 8 << 20

@@ -30,6 +30,9 @@ struct Explain: Command {
   )
   var selector: Selector
 
+  @Flag(help: "Look for smaller requests that start the task much earlier")
+  var advice = false
+
   @OptionGroup var output: JSONOption
   @OptionGroup var connection: ConnectionOptions
 
@@ -81,9 +84,17 @@ struct Explain: Command {
   private func explain(_ task: String, in job: String, _ client: ClusterClient) async throws {
     let explanation = try await client.explain(task, in: job)
     let targets = explanation.task.state.isTerminal ? [] : [(job: job, task: task)]
-    let forecast = await client.availableForecasts(of: targets).first
+    let forecast =
+      advice
+      ? try await client.forecast(of: job, task: task, advice: true)
+      : await client.availableForecasts(of: targets).first
     let sheet = ExplanationSheet(explanation, forecast: forecast, at: BootClock().now().wall)
-    StandardOutput.write(output.json ? JSON.pretty(.object(sheet.fields)) + "\n" : sheet.text)
+    var (fields, text) = (sheet.fields, sheet.text)
+    if advice, let forecast {
+      fields += forecast.adviceFields
+      text += "\n" + forecast.adviceText(at: BootClock().now().wall)
+    }
+    StandardOutput.write(output.json ? JSON.pretty(.object(fields)) + "\n" : text)
     StandardOutput.flush()
     if forecast == nil, !explanation.racks.isEmpty, !output.json {
       StandardError.notice("the forecast isn't ready", hint: "repeat the command in a few seconds")

@@ -35,6 +35,9 @@ struct Submit: Command {
 
   @OptionGroup var options: SubmitOptions
 
+  @Flag(help: "Say when the job would start and end, but don't submit it")
+  var forecast = false
+
   // All words after the script's name are its own arguments, even if they look like options.
   @Argument(
     parsing: .captureForPassthrough,
@@ -71,6 +74,7 @@ struct Submit: Command {
     let inputs = try Upload(ofInputsIn: &job)
     if !output.json { LikelyMistake.engine(in: job)?.report() }
     if !output.json, !words.isEmpty { LikelyMistake.slurmHabits(in: job, task).forEach { $0.report() } }
+    if forecast { return try await options.printForecast(of: job) }
     let dryRunWarnings = options.dryRun ? job.optionWarnings() : []
     if !output.json { dryRunWarnings.report() }
     if options.dryRun, options.resuming.resume == nil {

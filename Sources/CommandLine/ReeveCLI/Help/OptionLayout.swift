@@ -19,7 +19,7 @@ struct OptionLayout {
 
   private static let tasks = OptionLayout(
     titles: [
-      ("Job", "file param name id label role comment wait dry-run resume rerun keep open job"),
+      ("Job", "file param name id label role comment wait dry-run forecast resume rerun keep open job"),
       ("Resources", "cpus memory gpus time memory-max disk resource exclusive"),
       ("Several nodes", "nodes per-node same-rack"),
       ("Arrays", "array grid each-line from-json from-csv max-failures"),

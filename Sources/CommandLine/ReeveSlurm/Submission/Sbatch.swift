@@ -1,9 +1,12 @@
 import Foundation
+import GRPCCore
 import ReeveAPI
 import ReeveClient
 import ReeveConsole
 import ReeveJobFile
 import ReeveModel
+import ReeveOutput
+import SwiftProtobuf
 
 /// Submits a script.
 enum Sbatch: SlurmCommand {
@@ -21,9 +24,9 @@ enum Sbatch: SlurmCommand {
     }
     var job = try await request.job(called: name, on: cluster)
     job.notes.scriptPath = try arguments.operands.first.map(SubmitterContext.absolutePath) ?? ""
-    guard request[.testOnly] == nil else { return try await test(job, of: request, on: cluster) }
     let words = Array(arguments.operands.dropFirst())
     let command = request.command(of: script, name: name, arguments: words, in: job, isLiteral: true)
+    guard request[.testOnly] == nil else { return try await test(job, command: command, on: cluster) }
     let id = try await cluster.submit(Reeve_Api_V1_JobSpec(job, command: command)).jobID
     if request[.quiet] == nil {
       StandardOutput.line(request[.parsable] == nil ? "Submitted batch job \(id)" : id)
@@ -83,17 +86,26 @@ enum Sbatch: SlurmCommand {
     }
   }
 
-  /// Checks that the cluster has nodes for the job.
-  private static func test(_ job: JobSpec, of request: SlurmRequest, on cluster: SlurmCluster) async throws
-    -> Int32
+  /// Prints the forecast of the job. It has no number, so the line has 0 in its place.
+  private static func test(_ job: JobSpec, command: [String], on cluster: SlurmCluster) async throws -> Int32
   {
-    let task = job.templates[0]
-    guard try await ClusterInventory(for: request, cluster.client()).canHold(task) else {
-      throw SlurmError(submission: Refusal(.noMatchingNode, "no set of nodes can hold the job"))
-    }
+    let request = Reeve_Api_V1_CreateJobRequest.with { $0.spec = Reeve_Api_V1_JobSpec(job, command: command) }
+    let forecast: Reeve_Api_V1_Forecast
+    do {
+      forecast = try await cluster.call { try await $0.jobs.forecastNewJob(request, options: $0.options) }
+    } catch let refusal as Refusal { throw SlurmError(submission: refusal) }
+    let (task, style) = (job.templates[0], try SlurmStyle(.scontrol))
+    let partition = task.constraints.first { $0.attribute == "partition" }?.values.joined(separator: ",")
+    let start = style.time(forecast.start.likelyTime.wall.microseconds)
+    let cpus = (task.resources.cpuMillis + 999) / 1_000 * Int64(task.nodes)
+    let nodes = forecast.nodes.isEmpty ? "(null)" : HostList.compress(forecast.nodes)
     SlurmProgram.notice(
-      "Job can start using \(task.resources.cpuMillis / 1_000 * Int64(task.nodes)) processors"
+      "Job 0 to start at \(start) using \(cpus) processors on nodes \(nodes) in partition "
+        + (partition ?? SlurmVariable.defaultPartition)
     )
+    if !forecast.start.hasLikelyTime {
+      forecast.sentences(at: WallTime(microseconds: style.now)).forEach(SlurmProgram.notice)
+    }
     return 0
   }
 

@@ -7,7 +7,7 @@ package import ReeveModel
 extension SlurmRequest {
   package var needsInventory: Bool { dependsOnNodes || self[.account] != nil }
   var dependsOnNodes: Bool {
-    self[.partition] != nil || self[.testOnly] != nil || !allocation.largerNodeCounts.isEmpty
+    self[.partition] != nil || !allocation.largerNodeCounts.isEmpty
   }
 
   package var variableChoice: VariableChoice { exports.exportsAll ? .allButSlurm : .none }

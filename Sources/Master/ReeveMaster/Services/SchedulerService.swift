@@ -46,6 +46,11 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
     for try await chunk in request {
       do {
         guard let spec = try staging.addChunk(chunk) else { continue }
+        if chunk.commit.forecast {
+          // A small job must not delay large submissions while it waits.
+          if spec.wireBytesMax < 1 << 20 { pass?.release() }
+          return await call.forecastReply(for: spec)
+        }
         guard chunk.commit.resume.isEmpty else { return await call.resume(spec, chunk.commit.resume) }
         return Reeve_V1_SubmitReply(await call.submit(spec).value)
       } catch {
@@ -94,6 +99,13 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
 }
 
 extension UserCall {
+  fileprivate func forecastReply(for spec: JobSpec) async -> Reeve_V1_SubmitReply {
+    do {
+      let bytes: Data = try await forecast(of: { spec }).serializedBytes()
+      return .with { $0.forecast = bytes }
+    } catch { return Reeve_V1_SubmitReply(.failure(error as? Refusal ?? Refusal(ofRequest: error))) }
+  }
+
   fileprivate func resume(_ spec: JobSpec, _ options: Data) async -> Reeve_V1_SubmitReply {
     do {
       let (submission, report) = try await submit(

@@ -42,9 +42,6 @@ package nonisolated struct Reeve_V1_SubmitRequest: Sendable {
   /// an encoded reeve.api.v1.ResumeOptions. Empty: none
   package var resume: Data = Data()
 
-  /// only forecast the job
-  package var forecast: Bool = false
-
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -250,7 +247,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_SubmitRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{2}E\u{1}resume\0\u{2}x\u{1}forecast\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{2}E\u{1}resume\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -260,7 +257,6 @@ nonisolated extension Reeve_V1_SubmitRequest: SwiftProtobuf.Message, SwiftProtob
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._job) }()
       case 70: try { try decoder.decodeSingularBytesField(value: &self.resume) }()
-      case 190: try { try decoder.decodeSingularBoolField(value: &self.forecast) }()
       default: break
       }
     }
@@ -277,16 +273,12 @@ nonisolated extension Reeve_V1_SubmitRequest: SwiftProtobuf.Message, SwiftProtob
     if !self.resume.isEmpty {
       try visitor.visitSingularBytesField(value: self.resume, fieldNumber: 70)
     }
-    if self.forecast != false {
-      try visitor.visitSingularBoolField(value: self.forecast, fieldNumber: 190)
-    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_SubmitRequest, rhs: Reeve_V1_SubmitRequest) -> Bool {
     if lhs._job != rhs._job {return false}
     if lhs.resume != rhs.resume {return false}
-    if lhs.forecast != rhs.forecast {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -21,6 +21,12 @@ enum AnalysisMethods {
       try await call.spec(ofJob: request.jobID)
     },
     .unary(Method.ExplainJobs.descriptor, .view) { try await explainJobs($0, $1) },
+    .unary(Method.ForecastJobs.descriptor, .view) { (request: Reeve_Api_V1_ForecastJobsRequest, call) in
+      do { return try await call.forecastJobs(request) } catch let refusal as Refusal {
+        throw refusal.field == "task_id" ? refusal.at("task_ids") : BatchJobMethods.withRequestField(refusal)
+      }
+    },
+    .unary(Method.ForecastNewJob.descriptor, .submit) { try await $1.forecastNewJob($0) },
   ]
 
   /// Each explanation examines all nodes.

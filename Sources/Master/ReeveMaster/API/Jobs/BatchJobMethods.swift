@@ -91,7 +91,7 @@ enum BatchJobMethods {
     } catch { throw withRequestField(error) }
   }
 
-  private static func ids(of request: Request, limit: Int = jobsMax) throws -> [JobID] {
+  static func ids(of request: Reeve_Api_V1_BatchJobsRequest, limit: Int = jobsMax) throws -> [JobID] {
     let ids = request.jobIds.map { JobID($0) }
     guard !ids.isEmpty else { throw Refusal.missing("job_ids") }
     guard ids.count <= limit else {
@@ -106,7 +106,7 @@ enum BatchJobMethods {
     return ids
   }
 
-  private static func withRequestField(_ refusal: Refusal) -> Refusal {
+  static func withRequestField(_ refusal: Refusal) -> Refusal {
     ["job", "job_id"].contains(refusal.field) ? refusal.at("job_ids") : refusal
   }
 }

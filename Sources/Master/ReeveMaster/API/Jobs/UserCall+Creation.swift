@@ -42,6 +42,15 @@ extension UserCall {
     return job
   }
 
+  func forecastNewJob(_ request: Reeve_Api_V1_CreateJobRequest) async throws -> Reeve_Api_V1_Forecast {
+    guard !request.hasResume else { throw Refusal.mutuallyExclusive("resume", and: "a forecast") }
+    let source = try JobSource(request)
+    _ = try creationKey(jobID: request.jobID, requestID: request.requestID)
+    return try await forecast(locate: { $0.field == "id" ? $0.at("job_id") : source.locate($0) }) {
+      try source.read(id: request.jobID, addition: "")
+    }
+  }
+
   func addTasks(_ request: Reeve_Api_V1_AddTasksRequest) async throws(Refusal)
     -> Reeve_Api_V1_AddTasksResponse
   {

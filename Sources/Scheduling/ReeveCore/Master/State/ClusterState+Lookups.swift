@@ -25,7 +25,7 @@ extension ClusterState {
   }
 
   /// `JOB/TASK`, or `USER@JOB/TASK` if other users have a job with the same ID.
-  func fullName(of task: TaskNumber) -> String {
+  package func fullName(of task: TaskNumber) -> String {
     let job = jobs.job(of: task)
     return "\(fullName(ofJob: job))/\(jobs[job].name(at: jobs[job].taskIndex(task)))"
   }

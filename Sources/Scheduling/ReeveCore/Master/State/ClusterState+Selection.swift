@@ -8,6 +8,18 @@ extension ClusterState {
     return select(selector, &names)
   }
 
+  /// Finds the tasks of many selectors, for a caller that examines each task. Unknown names are left out.
+  package func select(each selectors: Set<TaskSelector>) throws(Refusal) -> [TaskSelector: [TaskRange]] {
+    var (names, found) = (EntryFinder(), [TaskSelector: [TaskRange]]())
+    for selector in selectors {
+      guard !names.budget.isExhausted else { throw Refusal.tooManySelectors }
+      found[selector] = try? select(selector, &names).get()
+      // Parts of an array can overlap.
+      if selector.task != nil { names.budget.spend(steps: 4 * (found[selector]?.taskCount ?? 0)) }
+    }
+    return found
+  }
+
   /// Finds the tasks for one of many selectors. `names` caches name lookups for all of them.
   func select(_ selector: TaskSelector, _ names: inout EntryFinder) -> Result<[TaskRange], Refusal> {
     do throws(Refusal) {

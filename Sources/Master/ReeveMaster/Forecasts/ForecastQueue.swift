@@ -1,0 +1,143 @@
+import Dispatch
+import ReeveCore
+import ReeveModel
+import ReeveRuntime
+import Synchronization
+
+/// Runs one forecast at a time, for a small part of all time, and shares the last one of the whole cluster.
+///
+/// Each user has one place in the queue, and too little time to use up that of the others.
+final class ForecastQueue: Sendable {
+  typealias Source = @Sendable () async -> ForecastSnapshot
+
+  /// A token bucket for running time.
+  private struct DutyCycle {
+    let share: Double
+    let burst: Duration
+    var paidOff = ContinuousClock.now
+
+    var credit: Duration { burst - max(.zero, ContinuousClock.now.duration(to: paidOff)) * share }
+    /// The time until the credit suffices for a run.
+    var delay: Duration { max(.zero, (ForecastQueue.runTimes.lowerBound - credit) / share) }
+    mutating func charge(_ cost: Duration) { paidOff = max(paidOff, .now) + cost / share }
+  }
+
+  private struct Account {
+    let place = AsyncSemaphore(1)
+    var time = DutyCycle(share: 0.05, burst: .seconds(20))
+    var lastChange = ContinuousClock.now
+  }
+
+  private struct State {
+    var accounts: [String: Account] = [:]
+    var time = DutyCycle(share: 0.08, burst: .seconds(40))
+    var shared: (forecast: ClusterForecast, begin: ContinuousClock.Instant, cost: Duration)?
+
+    func credit(of user: String) -> Duration { min(time.credit, accounts[user]?.time.credit ?? time.credit) }
+  }
+
+  private let state = Mutex(State())
+  private let thread = AsyncSemaphore(1)
+
+  /// The bounds of a budget. The longest leaves time for an answer within ten seconds.
+  private static let runTimes = Duration.milliseconds(250)...Duration.seconds(7)
+  /// An old forecast serves users without credit. It is dropped in the end, because it keeps a copy of the state.
+  private static let keptSeconds = 200.0
+
+  /// Makes the user's next forecast show a submission or a command.
+  func noteChange(by user: String) {
+    state.withLock { $0.accounts[user, default: Account()].lastChange = .now }
+  }
+
+  /// The forecast of all jobs. If the user has credit, it begins after `earliest` and after the user's last change.
+  func shared(for user: String, after earliest: ContinuousClock.Instant?, from source: Source) async throws
+    -> ClusterForecast
+  {
+    let earliest = earliest ?? state.withLock { $0.accounts[user]?.lastChange }
+    if let forecast = reusable(by: user, after: earliest) { return forecast }
+    return try await withTurn(of: user) {
+      if let forecast = reusable(by: user, after: earliest) { return forecast }
+      let (begin, credit) = (ContinuousClock.now, state.withLock { $0.credit(of: user) })
+      let (forecast, isPartial, cost) = try await perform(for: user, from: source) { snapshot, budget in
+        (
+          try ClusterForecast(snapshot, within: budget) { _ in nil }, budget.hasInterrupted,
+          budget.begin.duration(to: .now)
+        )
+      }
+      state.withLock { state in
+        // A user without credit must not shorten the horizon of the others.
+        guard
+          state.shared == nil || !isPartial
+            || credit >= min(state.shared?.cost ?? .zero, Self.runTimes.upperBound)
+        else { return }
+        state.shared = (forecast, begin, cost)
+      }
+      DispatchQueue.global().asyncAfter(deadline: .now() + Self.keptSeconds) { [self] in
+        state.withLock { if $0.shared?.begin == begin { $0.shared = nil } }
+      }
+      return forecast
+    }
+  }
+
+  /// Runs forecasts that only this user needs.
+  func run<Value: Sendable>(
+    for user: String,
+    from source: Source,
+    _ body: @escaping @Sendable (ForecastSnapshot, ForecastBudget) throws -> Value
+  ) async throws -> Value {
+    try await withTurn(of: user) { try await perform(for: user, from: source, body) }
+  }
+
+  private func reusable(by user: String, after earliest: ContinuousClock.Instant?) -> ClusterForecast? {
+    state.withLock { state in
+      guard let (forecast, begin, cost) = state.shared else { return nil }
+      let credit = state.credit(of: user)
+      if let earliest, begin < earliest { return credit < Self.runTimes.lowerBound ? forecast : nil }
+      // At this pace, a user who keeps asking still saves credit.
+      let isRecent = begin.duration(to: .now) < max(.seconds(2), cost * 25)
+      return isRecent || credit < max(cost, Self.runTimes.lowerBound) ? forecast : nil
+    }
+  }
+
+  private func withTurn<Value>(of user: String, _ body: () async throws -> Value) async throws -> Value {
+    let account = state.withLock { state in
+      let account = state.accounts[user] ?? Account()
+      state.accounts[user] = account
+      return account
+    }
+    let passes = [try await account.place.passUnlessCancelled(), try await thread.passUnlessCancelled()]
+    defer { for pass in passes { pass.release() } }
+    return try await body()
+  }
+
+  /// A run continues if its caller leaves, so that the next one finds its result.
+  private func perform<Value: Sendable>(
+    for user: String,
+    from source: Source,
+    _ body: @escaping @Sendable (ForecastSnapshot, ForecastBudget) throws -> Value
+  ) async throws -> Value {
+    if let delay = state.withLock({ $0.accounts[user]?.time.delay }), delay > .zero {
+      let seconds = delay.components.seconds + 1
+      var refusal = Refusal(
+        .rateLimited,
+        "you have used up your time for forecasts",
+        hint: "try again in \(seconds)s"
+      )
+      refusal.retryMillis = Int32(clamping: seconds * 1_000)
+      throw refusal
+    }
+    try await Task.sleep(for: state.withLock { $0.time.delay })
+    let (snapshot, reply) = (await source(), Promise<Result<Value, any Error>>())
+    let (begin, time) = (
+      ContinuousClock.now, min(state.withLock { $0.credit(of: user) }, Self.runTimes.upperBound)
+    )
+    startThread("forecast") { reply.fulfill(Result { try body(snapshot, ForecastBudget(time: time)) }) }
+    let (result, cost) = (await reply.value, begin.duration(to: .now))
+    state.withLock { state in
+      state.time.charge(cost)
+      state.accounts[user]?.time.charge(cost)
+    }
+    if cost > Self.runTimes.lowerBound { FreedMemory.trimSoon() }
+    return try result.get()
+  }
+}

@@ -1,0 +1,115 @@
+package import ReeveModel
+
+/// Finds the smallest changes of a request that at least halve the wait of a pending task.
+///
+/// For each setting, it tries the largest change first. If that helps, a bisection finds the smallest one that is as good.
+package struct AdviceSearch {
+  package struct Advice: Sendable {
+    package let change: ResourceChange
+    /// The option of `reeve resize`, with its value.
+    package let option: String
+    package var start = WallTime.none
+  }
+
+  package let task: TaskNumber
+  /// The array or task to change. `nil`: the whole job. It has no running tasks, because a change could end them.
+  package let scope: String?
+  /// For each setting, its changes from the largest to the smallest.
+  private let candidates: [[Advice]]
+
+  /// A smaller gain is gone before a user has typed the command.
+  private static let gainMin = TimeSpan.seconds(10)
+  /// Round time limits in seconds, up to a week.
+  private static let timeLimits: [Int64] = [
+    10, 30, 60, 120, 300, 600, 900, 1_800, 2_700, 3_600, 7_200, 10_800, 14_400, 21_600, 28_800, 43_200,
+    86_400,
+    172_800, 345_600, 604_800,
+  ]
+  /// Bounds the candidates for a request that no node can meet.
+  private static let countMax: Int64 = 4_096
+
+  /// Prepares the search for the first pending task of a selector. `nil`: there is none.
+  package init?(for selector: TaskSelector, in state: ClusterState) {
+    func tasks(_ name: String?, _ shown: ShownState) -> [TaskRange] {
+      (try? state.select(TaskSelector(job: selector.job, task: name, state: shown.rawValue)).get()) ?? []
+    }
+    guard let first = tasks(selector.task, .pending).first?.first else { return nil }
+    let (job, template) = (state.jobs[state.jobs.job(of: first)], state.template(of: first))
+    let groups: [String?] = [nil, job.spec.taskNames[job.layout.entry(at: job.taskIndex(first))]]
+    let widest = groups.firstIndex { name in
+      tasks(name, .running).isEmpty
+        && state.pieces(of: tasks(name, .pending)).allSatisfy { $0.template == template }
+    }
+    scope = if let widest { groups[widest] } else { job.name(at: job.taskIndex(first)) }
+    (task, candidates) = (first, Self.candidates(for: state.templates[template.index]))
+  }
+
+  /// - Parameters:
+  ///   - start: the start without a change.
+  ///   - now: the time of the state.
+  ///   - forecast: the start with a change, within a horizon. `nil`: the budget is used up.
+  /// - Returns: the advice with the best first, and the number of settings without a result.
+  package func run(
+    improving start: Forecast.Estimate,
+    at now: WallTime,
+    forecast: (ResourceChange, TimeSpan) -> Forecast.Estimate?
+  ) -> (advice: [Advice], untriedCount: Int) {
+    func wait(until time: WallTime) -> Int64 { time.microseconds - now.microseconds }
+    let waitMax: Int64 =
+      switch start {
+      case .at(let time), .notBefore(let time):
+        min(wait(until: time) / 2, wait(until: time) - Self.gainMin.microseconds)
+      case .unknown, .never: TimeSpan.seconds(30 * 86_400).microseconds
+      }
+    if waitMax <= 0, case .at = start { return ([], 0) }
+    guard waitMax > 0 else { return ([], candidates.count) }
+    let starts = candidates.map { forecast($0[0].change, .microseconds(waitMax)) }
+    let advice = zip(candidates, starts).compactMap { changes, start -> Advice? in
+      guard case .at(var time) = start else { return nil }
+      let horizon = TimeSpan.microseconds(min(waitMax, wait(until: time) * 11 / 10 + 1_000_000))
+      var (helpful, useless) = (0, changes.count)
+      while useless - helpful > 1 {
+        let middle = (helpful + useless) / 2
+        if case .at(let found) = forecast(changes[middle].change, horizon) {
+          (helpful, time) = (middle, found)
+        } else {
+          useless = middle
+        }
+      }
+      return Advice(change: changes[helpful].change, option: changes[helpful].option, start: time)
+    }
+    return (advice.sorted { $0.start < $1.start }, starts.count { $0 == nil })
+  }
+
+  private static func candidates(for template: TaskTemplate) -> [[Advice]] {
+    func advice<Value>(_ option: String, _ field: WritableKeyPath<ResourceChange, Value?>, _ value: Value)
+      -> Advice
+    {
+      var change = ResourceChange()
+      change[keyPath: field] = value
+      return Advice(change: change, option: option)
+    }
+    func counts(from least: Int64 = 1, below count: Int64) -> StrideTo<Int64> {
+      stride(from: max(1, least), to: min(count, countMax), by: 1)
+    }
+    let (shortest, longest) = (template.warning?.before ?? .zero, template.timeLimit ?? Limits.timeLimit)
+    let times = timeLimits.map(TimeSpan.seconds).filter { shortest < $0 && $0 < longest }
+    let cpus = counts(
+      from: template.slurmCount("SLURM_TASKS_PER_NODE"),
+      below: (template.resources.cpuMillis + 999) / 1_000
+    )
+    let gpus = counts(below: template.placement.units[CustomResourceAmount.gpuName]?.count ?? 0)
+    var settings: [[Advice]] = [
+      times.map { advice("--time \(Quantity.text($0))", \.time, .to($0.microseconds)) }
+    ]
+    settings.append(cpus.map { advice("--cpus \($0)", \.cpuMillis, .to($0 * 1_000)) })
+    settings.append(gpus.map { advice("--gpus \($0)", \.gpuMillis, $0 * 1_000) })
+    settings.append(counts(below: Int64(template.nodes)).map { advice("--nodes \($0)", \.nodes, Int($0)) })
+    for name in Set(template.constraints.map(\.attribute)).sorted() {
+      settings.append([advice("--drop-constraint=\(name.shellWord)", \.droppedConstraint, name)])
+    }
+    return settings.map { changes in
+      Array(changes.drop { (try? $0.change.validate(for: template)) == nil })
+    }.filter { !$0.isEmpty }
+  }
+}
