@@ -33,6 +33,8 @@ CALLS = {
     "GetJobUsage": (VIEWER, DONE, ""),
     "GetJobSpec": (OWNER, DONE, ""),
     "ExplainJobs": (VIEWER, {}, ""),
+    "ForecastJobs": (VIEWER, {"job_ids": ["done", "waiting"]}, ""),
+    "ForecastNewJob": (OTHER, {"spec": HELD}, ""),
     "ListJobs": (VIEWER, {}, ""),
     "WatchJob": (VIEWER, DONE, ""),
     "CancelJob": (OWNER, DONE, ""),

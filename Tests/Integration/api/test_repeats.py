@@ -11,7 +11,7 @@ from support import wait_for
 pytestmark = [pytest.mark.api, pytest.mark.usefixtures("api_cluster")]
 UP_OPTIONS = ["--masters", "2", "--nodes", "2"]
 
-READS = ("Get", "BatchGet", "List", "Watch", "Explain", "Stream", "Read", "Locate")
+READS = ("Get", "BatchGet", "List", "Watch", "Explain", "Forecast", "Stream", "Read", "Locate")
 # The manual says how to repeat these.
 WITHOUT_HEADER = {"RunJobs", "OpenSession", "WriteUpload", "WriteStdin", "CreateLoginLink", "Exec"}
 # These answers show the current state of a resource.

@@ -131,12 +131,15 @@ extension RandomValues {
   }
 
   mutating func resourceChange() -> ResourceChange {
-    ResourceChange(
+    var change = ResourceChange(
       cpuMillis: .to(Int64(u32())),
       memory: .by(Int64(i32())),
       disk: .to(Int64(u32())),
       time: some { .by(Int64($0.i32())) }
     )
+    (change.gpuMillis, change.nodes) = (Int64(u32()), Int(u32() % 9) + 1)
+    change.droppedConstraint = "zone"
+    return change
   }
 
   mutating func repeats() -> [NumberedTask<RepeatRecord>] {

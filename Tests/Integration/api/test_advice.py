@@ -1,0 +1,100 @@
+"""Forecasts of new jobs, and advice that works. One task occupies half of node-0 for an hour."""
+import os
+import re
+import shlex
+import signal
+from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime, timezone
+
+import pytest
+from reflected import Client
+from support import wait_for
+
+pytestmark = pytest.mark.api
+UP_OPTIONS = ["--nodes", "2", "--racks", "2", "--masters", "2", "--resource", "gpu=[0,1,2,3]"]
+PINNED = "--constraint node=node-0"
+WIDE = f"{PINNED} --cpus 2 --time 2h"
+
+
+def submit(cluster, options):
+    return cluster.reeve("submit", "-q", *options.split(), "--", "sleep", "600").strip()
+
+
+def await_start(cluster, job):
+    wait_for(f"the start of {job}", lambda: cluster.try_reeve("ps", job, "--state", "running", "-o", "name").stdout)
+
+
+def cancel(cluster, *jobs):
+    cluster.reeve("cancel", *jobs)
+    cluster.try_reeve("wait", *jobs)
+
+
+def forecast(cluster, options):
+    return cluster.reeve("submit", "--forecast", *options.split(), "--", "true")
+
+
+@pytest.fixture(scope="module")
+def cluster(api_cluster):
+    await_start(api_cluster, submit(api_cluster, f"--id busy {PINNED} --gpus 1 --time 1h"))
+    return api_cluster
+
+
+@pytest.mark.parametrize(
+    "requests, change",
+    [
+        ([WIDE], "--cpus 1"),
+        ([WIDE], "--drop-constraint=node"),
+        ([f"{PINNED} --gpus 2"], "--gpus 1"),
+        (["--nodes 2 --cpus 2"], "--nodes 1"),
+        (["--cpus 9 --allow-pending"], "--cpus 2"),
+        ([WIDE, f"{PINNED} --time 5h"], "--time 45m"),
+    ],
+)
+def test_a_task_starts_after_the_advised_command(cluster, requests, change):
+    jobs = [submit(cluster, options) for options in requests]
+    try:
+        command = f"reeve resize {jobs[-1]} {change}"
+        assert f"With `{command}`, it starts now." in cluster.reeve("explain", "--advice", jobs[-1])
+        assert cluster.reeve("ps", jobs[-1], "--state", "pending", "-o", "name")
+        cluster.reeve(*shlex.split(command)[1:])
+        await_start(cluster, jobs[-1])
+    finally:
+        cancel(cluster, *jobs)
+
+
+def test_running_tasks_and_other_users_get_no_advice(cluster):
+    job = submit(cluster, "--array 1-2 --cpus 2 --time 1h")
+    await_start(cluster, job)
+    assert [each["command"] for each in cluster.json("explain", "--advice", job)["advice"]] == [f"reeve resize {job}/sleep.2 --cpus 1"]
+    assert "keeps its GPUs" in cluster.try_reeve("resize", job, "--gpus", "1").stderr
+    other = Client().login("ada", "USER")
+    assert "likely_time" in other.ForecastJobs(job_ids=[job])["forecasts"][0]["start"]
+    assert other.failure("ForecastJobs", job_ids=[job], include_advice=True)[1] == "denied"
+    assert other.failure("ForecastJobs", job_ids=["missing"])[1:] == ("not-found", "job_ids")
+    assert other.failure("ForecastJobs", job_ids=[job], task_ids=["missing"])[1:] == ("not-found", "task_ids")
+    cancel(cluster, job)
+
+
+def test_the_forecast_of_a_new_job_changes_nothing(cluster):
+    before = Client().ListJobs()
+    (cluster.directory / "file").write_text("text")
+    assert forecast(cluster, "--upload file --time 1h").startswith("Starts now")
+    assert "has no time limit" in forecast(cluster, "")
+    assert "waiting isn't enough" in forecast(cluster, "--cpus 9 --allow-pending")
+    assert cluster.try_reeve("submit", "--forecast", "--cpus", "9", "--", "true").returncode != 0
+    cluster.reeve("slurm", "install", cluster.directory / "links")
+    line = cluster.run(cluster.directory / "links/sbatch", "--test-only", "-w", "node-0", "-c", "2", "--wrap", "true").stderr
+    (start,) = re.findall(r"^sbatch: Job 0 to start at (\S+) using 2 processors on nodes node-0 in partition main$", line)
+    assert 3000 < (datetime.fromisoformat(start).astimezone() - datetime.now(timezone.utc)).total_seconds() < 3602
+    assert [job["job_id"] for job in Client().ListJobs()["jobs"]] == [job["job_id"] for job in before["jobs"]]
+
+
+@pytest.mark.long
+def test_a_million_tasks_and_a_fail_over_get_a_bounded_answer(cluster):
+    submit(cluster, "--array 1-1000000 --time 1h --id many")
+    with ThreadPoolExecutor() as pool:
+        answer = pool.submit(forecast, cluster, "--after many")
+        leader = int(Client().ListMasters()["masters"][0]["pid"])
+        wait_for("the forecast", lambda: "forecast" in cluster.run("sh", "-c", f"cat /proc/{leader}/task/*/comm").stdout)
+        os.kill(leader, signal.SIGKILL)
+        assert answer.result().startswith("Starts not before")
