@@ -69,6 +69,7 @@ extension ClusterTests.ParallelTests {
       try await client.wait(for: id)
       #expect(try await client.task(failed.taskID, in: id).attemptID != failed.attemptID)
       #expect(try await client.explain(failed.taskID, in: id).code == .ended)
+      #expect(try await client.forecast(submitting: .with { $0.tasks = [task] }).hasStart)
     }
 
     private func runShortJobs(_ client: ClusterClient) async throws {

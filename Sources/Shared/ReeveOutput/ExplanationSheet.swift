@@ -4,7 +4,7 @@ package import ReeveModel
 /// The output of `reeve explain`: why a task is in its state.
 package struct ExplanationSheet: Sendable {
   private let explanation: Reeve_Api_V1_Explanation
-  private let forecast: Reeve_Api_V1_Forecast?
+  private var forecast: Reeve_Api_V1_Forecast?
   private let now: WallTime
 
   package init(
@@ -13,6 +13,8 @@ package struct ExplanationSheet: Sendable {
     at now: WallTime = .none
   ) {
     (self.explanation, self.forecast, self.now) = (explanation, forecast, now)
+    // A shared forecast can be older than the start.
+    if explanation.task.state != .pending { self.forecast?.clearStart() }
   }
 
   private var selector: String { explanation.task.fullName }

@@ -62,6 +62,28 @@ def test_a_task_starts_after_the_advised_command(cluster, requests, change):
         cancel(cluster, *jobs)
 
 
+def test_all_commands_show_the_same_start(cluster):
+    job = submit(cluster, f"{WIDE} --array 1-2")
+    start = datetime.fromisoformat(cluster.json("show", "busy/sleep")["started"]).timestamp() + 3600
+
+    def hours(row, event):
+        """From the end of the running task. A slow master leaves the forecast out."""
+        return row.get("forecast") and round((datetime.fromisoformat(row["forecast"][event]["likely"]).timestamp() - start) / 3600, 1)
+
+    def slurm(*words):
+        return cluster.run("env", "SLURM_TIME_FORMAT=%s", "reeve", "slurm", *words).stdout
+
+    wait_for("the starts", lambda: [hours(row, "start") for row in cluster.json("ps", "--queue")] == [0, 2])
+    wait_for("the job's end", lambda: hours(cluster.json("show", job), "end") == 4)
+    wait_for("the task's end", lambda: hours(cluster.json("explain", job), "end") == 2)
+    for words in ["explain", job], ["show", job], ["show", f"{job}.2"], ["ps", "--queue"]:
+        wait_for(f"the text of {words}", lambda: re.search(r"at about \d\d:\d\d.*, by \d\d:\d\d", cluster.reeve(*words)))
+    seconds, node = slurm("squeue", "--start", "-h", "-o", "%S %Y").split()
+    assert abs(int(seconds) - start) < 180 and node == "node-0"
+    wait_for("StartTime", lambda: re.search(r"StartTime=\d", slurm("scontrol", "show", "job", job)))
+    cancel(cluster, job)
+
+
 def test_running_tasks_and_other_users_get_no_advice(cluster):
     job = submit(cluster, "--array 1-2 --cpus 2 --time 1h")
     await_start(cluster, job)

@@ -96,6 +96,18 @@ def test_timeline_of_a_large_job_has_bins(browser):
     browser.wait("one failure is visible", PIXEL, "failed")
 
 
+def test_job_and_task_show_their_forecast(browser):
+    first = {"id": "first", "command": "sleep 600", "time": "1h"}
+    submit("planned", first, {**first, "id": "second", "after": ["first"]})
+    browser.open("/jobs/planned")
+    browser.see("Ends at about", ".forecast")
+    browser.wait("the timeline shows the forecast", PIXEL, "forecast")
+    browser.open("/jobs/planned/tasks/second")
+    browser.see("if nothing more urgent arrives", ".forecast")
+    Client().CancelJob(job_id="planned")
+    wait_for_end("planned")
+
+
 def test_graph_marks_skipped_steps_and_stays_readable(browser):
     browser.open("/jobs/flow")
     browser.run(RECORD_TEXTS)

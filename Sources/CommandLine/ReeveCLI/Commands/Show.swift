@@ -99,7 +99,7 @@ struct Show: Command {
     _ messages: [MessageRow],
     _ client: ClusterClient
   ) async {
-    let forecast = task.state.isTerminal ? [] : await forecastFields(of: job, task: task.taskID, client)
+    let forecast = task.state.isTerminal ? [] : await forecastFields(of: job, task: task, client)
     guard !isSummary else {
       let summary = Summary(task, of: job, at: BootClock().now().wall)
       return StandardOutput.write(summary.adding(messages).adding(belowState: forecast).text)
@@ -109,13 +109,18 @@ struct Show: Command {
     show(fields + forecast, cancelledBy: [task.details.cancellingUser].filter { !$0.isEmpty })
   }
 
-  private func forecastFields(of job: Reeve_Api_V1_Job, task: String = "", _ client: ClusterClient) async
+  private func forecastFields(
+    of job: Reeve_Api_V1_Job,
+    task: Reeve_Api_V1_Task? = nil,
+    _ client: ClusterClient
+  ) async
     -> [Field]
   {
-    guard var forecast = await client.availableForecasts(of: [(job.jobID, task)]).first else { return [] }
+    let target = (job: job.jobID, task: task?.taskID ?? "")
+    guard var forecast = await client.availableForecasts(of: [target]).first else { return [] }
     if isJSON { return [Field("forecast", .object(forecast.fields))] }
-    // The job has started, and this is only the start of its next task.
-    if task.isEmpty, job.state != .pending { forecast.clearStart() }
+    // After the start, only the end matters.
+    if (task?.state.shown ?? job.state.shown) != "pending" { forecast.clearStart() }
     return [Field("forecast", .word(forecast.sentences(at: BootClock().now().wall).joined(separator: "\n")))]
   }
 

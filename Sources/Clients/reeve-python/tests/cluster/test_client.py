@@ -292,6 +292,17 @@ def test_the_command_and_the_client_upload_the_same_files(client: Client, start:
         assert text in ended.stderr and any(text in str(each.message) for each in warnings)
 
 
+def test_forecasts_have_times_obstacles_and_advice(client: Client) -> None:
+    begin = datetime.now(UTC) + timedelta(hours=1)
+    start = client.forecast_new(["true"], begin_time=begin, time_limit="1m").start
+    assert start and start.likely and abs(start.likely - begin) < timedelta(minutes=1)
+    job = client.submit(["true"], constraints=[Constraint("node", ("none",))], allow_pending=True)
+    forecast = client.forecast(job, advice=True)
+    assert forecast.start and forecast.start.obstacle == "needs-change"
+    assert list(forecast.advice) == [f"reeve resize {job} --drop-constraint=node"]
+    client.cancel(job)
+
+
 def test_a_job_file_takes_parameters_and_gathers_new_files(client: Client) -> None:
     Path("job.yaml").write_text("""
         params: {names: [a]}
