@@ -30,15 +30,15 @@ package struct AdviceSearch {
 
   /// Prepares the search for the first pending task of a selector. `nil`: there is none.
   package init?(for selector: TaskSelector, in state: ClusterState) {
-    func tasks(_ name: String?, _ shown: ShownState) -> [TaskRange] {
-      (try? state.select(TaskSelector(job: selector.job, task: name, state: shown.rawValue)).get()) ?? []
+    func tasks(_ name: String?, _ example: TaskState) -> [TaskRange] {
+      (try? state.select(TaskSelector(job: selector.job, task: name, state: example.shown)).get()) ?? []
     }
-    guard let first = tasks(selector.task, .pending).first?.first else { return nil }
+    guard let first = tasks(selector.task, .queued).first?.first else { return nil }
     let (job, template) = (state.jobs[state.jobs.job(of: first)], state.template(of: first))
     let groups: [String?] = [nil, job.spec.taskNames[job.layout.entry(at: job.taskIndex(first))]]
     let widest = groups.firstIndex { name in
       tasks(name, .running).isEmpty
-        && state.pieces(of: tasks(name, .pending)).allSatisfy { $0.template == template }
+        && state.pieces(of: tasks(name, .queued)).allSatisfy { $0.template == template }
     }
     scope = if let widest { groups[widest] } else { job.name(at: job.taskIndex(first)) }
     (task, candidates) = (first, Self.candidates(for: state.templates[template.index]))

@@ -31,7 +31,7 @@ extension ResourceChange {
       time: wire.hasTimeMicros ? try Amount("time_micros", wire: wire.timeMicros) : nil
     )
     if wire.hasGpuMillis { gpuMillis = try check("gpu_millis", wire.gpuMillis.amount, in: Limits.amounts) }
-    if wire.nodes > 0 { nodes = try check("nodes", Int(wire.nodes), in: 1...Limits.gangNodes) }
+    if wire.nodes > 0 { nodes = Int(try check("nodes", Int64(wire.nodes), in: 1...Int64(Limits.gangNodes))) }
     if !wire.droppedConstraint.isEmpty { droppedConstraint = wire.droppedConstraint }
   }
 }
