@@ -27,18 +27,19 @@ extension BenchCluster {
 
   /// Runs `body` with a cluster that `start` creates, and then checks it.
   ///
-  /// If there is a problem, the files of the cluster are kept.
+  /// If there is a problem, the files of the cluster are kept. `review` adds checks of the journal.
   static func audited<More: Sendable>(
     _ scenario: String,
     _ report: @Sendable (Figure) -> Void,
     start: @Sendable (_ directory: String) async throws -> (BenchCluster, More),
-    body: @escaping @Sendable (BenchCluster, More) async throws -> Void
+    body: @escaping @Sendable (BenchCluster, More) async throws -> Void,
+    review: (JournalArchive) throws -> Void = { _ in }
   ) async throws {
     let directory = try TemporaryDirectory(scenario)
     var isKept = false
     defer { if !isKept { directory.remove() } }
     let (cluster, companion) = try await start(directory.path)
-    let record = JournalArchive(of: "\(directory.path)/data/master", in: "\(directory.path)/record")
+    let record = JournalArchive(of: cluster.masterDirectory, in: "\(directory.path)/record")
     var flaws: [String] = []
     do { try await cluster.withStallCheck { try await body(cluster, companion) } } catch {
       flaws.append("\(error)")
@@ -51,6 +52,7 @@ extension BenchCluster {
     do { try record.read { for entry in $0 { audit.checkEntry(entry) } } } catch { flaws.append("\(error)") }
     cluster.observations.close(&audit)
     flaws += audit.findings
+    do { if flaws.isEmpty { try review(record) } } catch { flaws.append("\(error)") }
     guard flaws.isEmpty else {
       isKept = true
       throw Refusal(

@@ -3,7 +3,9 @@ import ReeveAPI
 import ReeveClient
 import ReeveCommandClient
 import ReeveModel
+import ReeveOutput
 import ReeveRuntime
+import SwiftProtobuf
 
 /// A cluster of processes in a directory of its own.
 struct BenchCluster: Sendable {
@@ -11,6 +13,8 @@ struct BenchCluster: Sendable {
   /// The variables with which other processes find the cluster.
   let variables: [String: String]
   let directory: String
+  /// The directory with the journal, or with the leader's copy of it.
+  var masterDirectory: String
   let executable: String
   let observations = ClientObservations()
   /// The parent process of the roles.
@@ -110,7 +114,7 @@ struct BenchCluster: Sendable {
   ) throws(Refusal) {
     client = ClusterClient(try ClusterAddress.find { variables[$0] })
     (executable, realNodes) = (setting.executable, setting.isVirtual ? 0 : setting.nodes)
-    (self.directory, self.variables) = (directory, variables)
+    (self.directory, self.variables, masterDirectory) = (directory, variables, "\(directory)/data/master")
     (self.starter, self.relayedBytes, self.stop) = (starter, relayedBytes, stop)
   }
 
@@ -192,6 +196,26 @@ struct BenchCluster: Sendable {
     ClusterClient(try ClusterAddress.find { [variables] in variables[$0] })
   }
 
+  /// Opens a connection with a new login of a user.
+  func connect(as user: String) async throws -> ClusterClient {
+    var address = try ClusterAddress.find { variables[$0] }
+    let login = try await client.change {
+      try await $0.cluster.createToken(.with { $0.user = user }, options: $0.options).login
+    }
+    address.credentials = Credentials(try ClusterLogin(parsing: login, from: "the answer"))
+    let connection = ClusterClient(address)
+    // Connects before the measurement.
+    _ = try await connection.policy()
+    return connection
+  }
+
+  /// Waits until all tasks have ended.
+  func waitUntilIdle() async throws {
+    while (try? await client.overview())?.taskCounts.unfinished != 0 {
+      try await Task.sleep(for: .milliseconds(20))
+    }
+  }
+
   /// Runs `reeve` with these arguments to its end.
   func command(_ arguments: [String]) throws -> Duration {
     let start = ContinuousClock.now
@@ -221,8 +245,8 @@ extension BenchCluster {
     return Samples(spans)
   }
 
-  /// Cancels all tasks that haven't started.
-  func cancelAll() async throws {
-    _ = try await client.apply(.cancel, to: [TaskSelector(job: "", state: "pending")])
+  /// Cancels all tasks in a state.
+  func cancelAll(_ state: String = "pending") async throws {
+    _ = try await client.apply(.cancel, to: [TaskSelector(job: "", state: state)])
   }
 }

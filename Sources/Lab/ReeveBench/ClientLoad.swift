@@ -2,7 +2,6 @@ import ReeveAPI
 import ReeveClient
 import ReeveCommandClient
 import ReeveModel
-import ReeveOutput
 import Synchronization
 
 /// Simulates many clients at once, each with its own connection.
@@ -22,7 +21,7 @@ struct ClientLoad: Sendable {
   let tasks: Int
 
   private static let submitters = 100
-  private static let askers = 20
+  static let askers = 20
   static let jobSize = 100
   static let jobsPerQuery = 10
   /// The time between two queries of a client. All clients together ask for 2,500 jobs per second.
@@ -35,10 +34,11 @@ struct ClientLoad: Sendable {
     let start = ContinuousClock.now
     return try await withThrowingTaskGroup(of: [Double].self) { group in
       // Real clients would be other programs, which don't wait for the threads of this one.
-      for _ in 0..<Self.askers { group.addTask(priority: .high) { try await ask() } }
+      for _ in 0..<Self.askers { group.addTask(priority: .high) { try await Self.ask(cluster) } }
       try await submitAll()
       let accepting = ContinuousClock.now - start
-      try await waitForEnd()
+      try await cluster.waitUntilIdle()
+      cluster.observations.recordAnswer(try await cluster.client.jobs())
       let ending = ContinuousClock.now - start
       group.cancelAll()
       return Result(accepting: accepting, ending: ending, questions: try await group.reduce([], +))
@@ -78,7 +78,7 @@ struct ClientLoad: Sendable {
 
   /// Queries the counts of the last acknowledged jobs, until this is cancelled.
   /// - Returns: the time of the answer for each job, in milliseconds.
-  private func ask() async throws -> [Double] {
+  static func ask(_ cluster: BenchCluster) async throws -> [Double] {
     let client = try cluster.connect()
     defer { client.close() }
     var times: [Double] = []
@@ -95,14 +95,6 @@ struct ClientLoad: Sendable {
       try? await Task.sleep(until: start + Self.queryInterval, clock: .continuous)
     }
     return times
-  }
-
-  private func waitForEnd() async throws {
-    while true {
-      if let overview = try? await cluster.client.overview(), overview.taskCounts.unfinished == 0 { break }
-      try await Task.sleep(for: .milliseconds(20))
-    }
-    cluster.observations.recordAnswer(try await cluster.client.jobs())
   }
 }
 

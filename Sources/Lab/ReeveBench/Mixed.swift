@@ -23,8 +23,6 @@ extension ClientLoad.Result {
     report(Figure("\(scenario).accepted_per_second", Double(tasks) / accepting.seconds, "tasks/s"))
     report(Figure("\(scenario).tasks_per_second", Double(tasks) / ending.seconds, "tasks/s"))
     report(Figure("\(scenario).status_per_second", Double(questions.count) / ending.seconds, "1/s"))
-    let questions = Samples(questions)
-    report(Figure("\(scenario).status_p50", questions.percentile(50), "ms"))
-    report(Figure("\(scenario).status_p99", questions.percentile(99), "ms"))
+    for figure in Figure.percentiles("\(scenario).status", ofMillis: questions) { report(figure) }
   }
 }

@@ -22,3 +22,12 @@ extension Duration {
   }
   var milliseconds: Double { seconds * 1e3 }
 }
+
+extension Figure {
+  /// The usual percentiles of some times. Empty: nothing was measured.
+  static func percentiles(_ name: String, ofMillis times: [Double]) -> [Figure] {
+    guard !times.isEmpty else { return [] }
+    let samples = Samples(times)
+    return [50, 90, 99].map { Figure("\(name)_p\($0)", samples.percentile($0), "ms") }
+  }
+}

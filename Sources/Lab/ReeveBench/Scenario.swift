@@ -1,3 +1,4 @@
+package import ReeveModel
 package import ReeveSimulation
 
 /// A measurement. Add new ones to `scenarios`, too.
@@ -18,6 +19,8 @@ package let scenarios: [any Scenario] = [
   MixedScenario(), ChaosScenario(), RestartScenario(), FailoverScenario(), SharingScenario(),
   OffersScenario(), UsersScenario(), ShapesScenario(), GangScenario(),
   WatchScenario(), ForecastScenario(), BucketTransferScenario(),
+  SiteScenario(isBusy: false), SiteScenario(isBusy: true),
+  SimulatedSiteScenario(grows: false), SimulatedSiteScenario(grows: true),
 ]
 
 /// The cluster to measure, and the number of repetitions.
@@ -37,8 +40,10 @@ package struct BenchSetting: Sendable {
   package var limits: String?
   /// The run time of tasks on virtual nodes, as for `reeve up`.
   package var runTime: String?
-  /// Recorded nodes for the scenario `shapes`. `nil`: it uses equal nodes.
+  /// Recorded nodes for the scenarios `shapes` and `site`. `nil`: they use built-in ones.
   package var inventory: [NodeBlueprint]?
+  /// Recorded pods for `site`. `nil`: it uses built-in ones.
+  package var pods: [TaskTemplate]?
   /// The S3 URL of a prefix for the scenario `s3`. `nil`: it is skipped.
   package var bucket: String?
   /// The number of repetitions of measurements that take seconds.

@@ -37,6 +37,7 @@ extension Bench {
     )
     (setting.virtualNodes, setting.tasks) = (virtual, tasks)
     setting.inventory = try inventory.map { try readLog($0, as: [NodeBlueprint].init(inventory:)) }
+    setting.pods = try pods.map { try readLog($0, as: [TaskTemplate].init(pods:)) }
     setting.bucket = bucket
     // The first reason to end decides the exit status.
     let end = Promise<Int32>()
@@ -63,11 +64,12 @@ extension Bench {
     if scenario.isEmpty { return scenarios }
     var selectedScenarios: [any Scenario] = []
     for name in scenario {
-      guard let scenario = scenarios.first(where: { $0.name == name }) else {
+      let matches = scenarios.filter { $0.name == name || $0.name.hasPrefix("\(name)-") }
+      guard !matches.isEmpty else {
         let names = scenarios.map(\.name).joined(separator: ", ")
         throw UsageError("unknown scenario \(name.quoted)", hint: "use one of: \(names)")
       }
-      selectedScenarios.append(scenario)
+      selectedScenarios += matches
     }
     return selectedScenarios
   }

@@ -8,6 +8,7 @@ package struct Bench: ParsableCommand, Sendable {
       Examples:
         reeve bench spawn                      Run one scenario
         reeve bench throughput --tasks 100000  Run a scenario with fewer tasks
+        reeve bench site                       Run all scenarios that start with site-
 
       Each result is a line `name value unit`. Ratios compare Reeve with this machine without any \
       scheduler, measured right before and after.
@@ -24,13 +25,15 @@ package struct Bench: ParsableCommand, Sendable {
     var cpus: String?
   @Option(
     help: ArgumentHelp(
-      "CSV file with recorded nodes, for shapes",
-      discussion: "Without it, the scenario uses the equal nodes of --virtual.",
+      "CSV file with recorded nodes, for shapes and site",
+      discussion: "Without it, shapes uses equal nodes, and site three kinds.",
       valueName: "file"
     ),
     completion: .file()
   )
   package var inventory: String?
+  @Option(help: ArgumentHelp("CSV file with recorded pods, for site", valueName: "file"), completion: .file())
+  package var pods: String?
   @Option(
     help: ArgumentHelp("Prefix for a temporary object, as s3://BUCKET/PREFIX, for s3", valueName: "url")
   )
@@ -50,8 +53,15 @@ package struct Bench: ParsableCommand, Sendable {
 
   package func validate() throws {
     if let bucket { try BucketOptions.check(bucket, as: "--bucket") }
-    if inventory != nil, !scenario.isEmpty, !scenario.contains("shapes") {
-      throw UsageError("--inventory needs the scenario shapes", hint: "add shapes, or leave out the option")
+    let hasSite = scenario.isEmpty || scenario.contains { $0.hasPrefix("site") }
+    if inventory != nil, !hasSite, !scenario.contains("shapes") {
+      throw UsageError(
+        "--inventory needs the scenario shapes or site",
+        hint: "add one, or leave out the option"
+      )
+    }
+    if pods != nil, !hasSite {
+      throw UsageError("--pods needs the scenario site", hint: "add site, or leave out the option")
     }
     if bucket == nil, scenario.contains("s3") {
       throw UsageError("the scenario s3 needs a bucket", hint: "add --bucket s3://BUCKET/PREFIX")

@@ -12,7 +12,7 @@ struct ChaosScenario: Scenario {
 
   @concurrent func run(_ setting: BenchSetting, report: @escaping @Sendable (Figure) -> Void) async throws {
     try await BenchCluster.audited(name, report) {
-      try await FragileCluster.start(setting.virtual(), directory: $0)
+      try await FragileCluster.start(setting.virtual(), FragileCluster.Plan(hasRelays: true), directory: $0)
     } body: { cluster, fragile in
       _ = try await cluster.run(.array(20_000))
       let tasks = Double(setting.tasks)

@@ -20,15 +20,29 @@ struct FragileCluster: Sendable {
   let agents: [RoleProcess]
   /// The proxies in front of the masters, and then those in front of the rack scheduler processes.
   let relays: [DelayingProxy]
+  private let etcd: RoleProcess?
+  private let wiring: Wiring
   private let directory: String
+
+  struct Plan {
+    var hasRelays = false
+    /// Whether the journal is in an etcd with one member.
+    var usesEtcd = false
+    /// The options of each agent. `nil`: the agents have the equal nodes of the setting.
+    var agents: [[String]]?
+  }
 
   private static let schedulers = 4
   private static let players = 4
   private static let timeout = Duration.seconds(60)
 
   /// Starts the cluster, and waits until all of its nodes are up.
-  static func start(_ setting: BenchSetting, directory: String) async throws -> (BenchCluster, FragileCluster)
+  static func start(_ setting: BenchSetting, _ plan: Plan, directory: String) async throws
+    -> (BenchCluster, FragileCluster)
   {
+    if plan.usesEtcd, try Program(["/bin/sh", "-c", "command -v etcd"]).wait() != 0 {
+      throw Refusal(.unavailable, "etcd not found", hint: "install it, as with `apt install etcd-server`")
+    }
     let data = "\(directory)/data"
     for path in [data, "\(directory)/log"] {
       try FileManager.default.createDirectory(
@@ -39,31 +53,31 @@ struct FragileCluster: Sendable {
     }
     _ = try Token.readOrCreate("\(data)/token")
     let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-    let ports = Loopback.freePorts(setting.masters + schedulers)
-    let relays = try await relays(to: ports, on: group)
+    var wiring = Wiring(setting, data: data, schedulers: schedulers)
+    let relays = try await relays(to: plan.hasRelays ? wiring.ports : [], on: group)
+    if plan.hasRelays { wiring.relays = relays.map(\.port) }
     let parentDeathPipe = try ParentDeathPipe()
-    let wiring = Wiring(setting, data: data, ports: ports, relays: relays.map(\.port))
     func start(_ name: String, _ arguments: [String], yields: Bool = true) -> RoleProcess {
       let role = RoleProcess {
-        let program = try Program(
-          [setting.executable] + arguments + ["--exit-with-parent"],
-          log: "\(directory)/log/\(name).log",
-          parentDeathPipe: parentDeathPipe,
-          yields: yields
-        )
-        return program.pid
+        let log = "\(directory)/log/\(name).log"
+        return try Program(arguments, log: log, parentDeathPipe: parentDeathPipe, yields: yields).pid
       }
       Task { try? await role.keepRunning() }
       return role
     }
+    let agents = plan.agents ?? (0..<players).map { wiring.equalNodes($0, of: players) }
     let cluster = FragileCluster(
-      masters: (0..<setting.masters).map { start("master-\($0 + 1)", wiring.master($0), yields: false) },
+      masters: (0..<setting.masters).map {
+        start("master-\($0 + 1)", wiring.master($0, usesEtcd: plan.usesEtcd), yields: false)
+      },
       racks: (0..<schedulers).map { start("rack-\($0)", wiring.rack($0, of: schedulers)) },
-      agents: (0..<players).map { start("nodes-\($0)", wiring.agent($0, of: players)) },
+      agents: agents.indices.map { start("nodes-\($0)", wiring.agent(agents[$0])) },
       relays: relays,
+      etcd: plan.usesEtcd ? start("etcd", wiring.etcd, yields: false) : nil,
+      wiring: wiring,
       directory: directory
     )
-    let bench = try BenchCluster(
+    var bench = try BenchCluster(
       setting,
       directory: directory,
       variables: ["REEVE_ADDRESS": wiring.masters.list, "REEVE_TOKEN_FILE": "\(data)/token"],
@@ -73,7 +87,12 @@ struct FragileCluster: Sendable {
       cluster.end()
       try? group.syncShutdownGracefully()
     }
-    do { try await cluster.waitForNodes(setting.nodes, bench.client) } catch {
+    do {
+      try await cluster.waitForNodes(setting.nodes, bench.client)
+      if plan.usesEtcd {
+        bench.masterDirectory = "\(data)/masters/\(try await cluster.leadingMaster(bench.client).address)"
+      }
+    } catch {
       bench.end()
       throw error
     }
@@ -104,6 +123,18 @@ struct FragileCluster: Sendable {
     return masters.first { $0.pid == pid }
   }
 
+  /// The current leader, according to its own answer.
+  func leadingMaster(_ client: ClusterClient) async throws
+    -> (process: ClusterProcess, address: String, metrics: String)
+  {
+    guard let address = try await client.masters().first(where: \.leader)?.address,
+      let index = wiring.masters.firstIndex(where: { "\($0)" == address })
+    else { throw Refusal(.unavailable, "the cluster has no leader") }
+    return (
+      ClusterProcess(name: "leader", role: "master", pid: masters[index].pid), address, wiring.metrics[index]
+    )
+  }
+
   /// The masters that could lead at once, because they have read the whole journal.
   var successors: [RoleProcess] {
     let ready = StandbyRecord.all(in: "\(directory)/data/master").filter { $0.count > 0 }.map(\.process.pid)
@@ -114,6 +145,8 @@ struct FragileCluster: Sendable {
     let allProcesses = agents + racks + masters
     for role in allProcesses { role.end() }
     for role in allProcesses { role.waitForEnd() }
+    etcd?.end()
+    etcd?.waitForEnd()
   }
 }
 
@@ -123,32 +156,56 @@ private struct Wiring {
   let data: String
   /// The ports of the roles: first the masters, then the rack scheduler processes.
   let ports: [Int]
-  /// The ports of their proxies.
-  let relays: [Int]
+  /// The ports at which other roles reach them, which may be those of proxies.
+  var relays: [Int]
+  /// The addresses of the masters' metrics.
+  let metrics: [String]
+  private let etcdAddresses: (clients: String, peers: String)
 
-  init(_ setting: BenchSetting, data: String, ports: [Int], relays: [Int]) {
-    (self.setting, self.data, self.ports, self.relays) = (setting, data, ports, relays)
+  init(_ setting: BenchSetting, data: String, schedulers: Int) {
+    let free = Loopback.freePorts(2 * setting.masters + schedulers + 2)
+    let others = free.suffix(setting.masters + 2).map { "127.0.0.1:\($0)" }
+    (self.setting, self.data, ports) = (setting, data, free.dropLast(others.count))
+    (relays, metrics, etcdAddresses) = (ports, Array(others[2...]), (others[0], others[1]))
   }
 
+  private func role(_ name: String) -> [String] { [setting.executable, name, "--exit-with-parent"] }
   private func address(_ port: Int) -> Address { Address(host: "127.0.0.1", port: port) }
 
   var masters: [Address] { ports.prefix(setting.masters).map(address) }
   private var token: [String] { ["--token-file", "\(data)/token"] }
   private var way: [String] { ["--master", relays.prefix(setting.masters).map(address).list] + token }
 
-  func master(_ index: Int) -> [String] { ["master", "--data", data, "--address", "\(masters[index])"] }
+  /// A shell that ends etcd after SIGTERM, or when this process is gone.
+  var etcd: [String] {
+    [
+      "/bin/sh", "-c",
+      "trap : TERM INT; etcd \"$@\" & read _ <&\(ParentDeathPipe.descriptor); kill -9 $!; wait",
+      "sh", "--data-dir=\(data)-etcd", "--listen-peer-urls=http://\(etcdAddresses.peers)",
+    ] + ["listen", "advertise"].map { "--\($0)-client-urls=http://\(etcdAddresses.clients)" }
+  }
+
+  func master(_ index: Int, usesEtcd: Bool) -> [String] {
+    role("master") + ["--data", data, "--address", "\(masters[index])", "--metrics", metrics[index]]
+      + (usesEtcd ? ["--store", "etcd://\(etcdAddresses.clients)"] : [])
+  }
 
   func rack(_ index: Int, of count: Int) -> [String] {
     let names = stride(from: index, to: setting.racks, by: count).flatMap { ["--name", "rack-\($0)"] }
     let (rackPort, relay) = (ports[setting.masters + index], relays[setting.masters + index])
-    return ["rack"] + names + way + ["--address", "\(address(rackPort))", "--advertise", "\(address(relay))"]
+    return role("rack") + names + way + [
+      "--address", "\(address(rackPort))", "--advertise", "\(address(relay))",
+    ]
   }
 
-  func agent(_ index: Int, of count: Int) -> [String] {
+  func agent(_ options: [String]) -> [String] {
+    role("agent") + ["--address", "127.0.0.1:0"] + way + options
+  }
+
+  func equalNodes(_ index: Int, of count: Int) -> [String] {
     let nodes = (index + 1) * setting.nodes / count - index * setting.nodes / count
     let racks = (0..<setting.racks).flatMap { ["--rack", "rack-\($0)"] }
     let offer = ["--cpus", setting.cpus ?? "64", "--memory", setting.memory ?? "64GiB"]
-    return ["agent", "--name", "nodes-\(index)", "--virtual", "\(nodes)", "--address", "127.0.0.1:0"]
-      + racks + way + offer
+    return ["--name", "nodes-\(index)", "--virtual", "\(nodes)"] + racks + offer
   }
 }

@@ -1,0 +1,95 @@
+import ReeveCore
+import ReeveModel
+import ReeveRuntime
+import ReeveSimulation
+
+/// Measures the master's core with the work of a site, in virtual time and without faults or queries.
+struct SimulatedSiteScenario: Scenario {
+  /// Whether a site with ten times the nodes, users and tasks follows.
+  let grows: Bool
+  var name: String { grows ? "site-scale" : "site-core" }
+  var summary: String {
+    grows
+      ? "Like site-core, compared with ten times the nodes, users and tasks"
+      : "Master's CPU time per task for a tenth of that work, simulated"
+  }
+
+  @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
+    var times: [Double] = []
+    for factor in grows ? [1, 10] : [1] {
+      let (nodes, tasks) = (setting.virtualNodes * factor, setting.tasks / 10 * factor)
+      let site = try SiteWorkload(
+        nodes: nodes,
+        tasks: tasks,
+        inventory: setting.inventory,
+        pods: setting.pods
+      )
+      let (time, record) = try simulate(site)
+      let (prefix, micros) = ("\(name).\(nodes)_nodes", time.seconds * 1e6 / Double(tasks))
+      for figure in try record.figures(prefix, period: nil) { report(figure) }
+      report(Figure("\(prefix).master_per_task", micros, "us"))
+      times.append(micros)
+    }
+    if grows { report(Figure("\(name).ratio", times[1] / times[0], "ratio")) }
+  }
+
+  private func simulate(_ site: SiteWorkload) throws -> (masterTime: Duration, SiteRecord) {
+    let (cluster, names) = (try makeCluster(for: site), site.nodes.indices.map { "node-\($0)" })
+    var (audit, record) = (RecordAudit(), SiteRecord(site.nodes, names: names))
+    // The nodes have registered in their order, before the journal could be observed.
+    for (number, name) in zip(UInt32(1)..., names) {
+      record.add(.nodePlaced(RegisteredNode(number: NodeNumber(number), name: name), RackNumber(0)))
+    }
+    cluster.onMasterEffect = { effect in
+      guard case .record(let entry) = effect else { return }
+      audit.checkEntry(entry)
+      record.add(entry)
+    }
+    cluster.clock = BootClock.threadTime
+    for (arrival, job) in site.jobs(nodeNames: names, period: .seconds(10)) {
+      cluster.submit(job, at: arrival)
+    }
+    for (id, role, tasks) in site.frameworks {
+      cluster.subscribe(
+        FrameworkInfo(id: JobID(id), role: role),
+        count: tasks,
+        of: SiteWorkload.frameworkTask
+      )
+    }
+    // A minute without a start shows that the remaining tasks are stuck.
+    while record.completed < site.tasks, cluster.now < (cluster.attempts.last?.start ?? .zero) + .seconds(60)
+    {
+      try Task.checkCancellation()
+      cluster.run(for: .milliseconds(100))
+      if let refusal = cluster.refusals.first { throw refusal }
+    }
+    audit.close(acknowledged: [:], shown: [])
+    if let finding = audit.findings.first { throw Refusal(.conflict, "\(name): \(finding)") }
+    try record.checkResults(tasks: site.tasks)
+    return (cluster.masterTime, record)
+  }
+
+  private func makeCluster(for site: SiteWorkload) throws -> VirtualCluster {
+    var (nodes, policy) = (site.nodes, PolicySetting.ofNewCluster)
+    for block in 0..<site.blocks {
+      let name = try DataName(set: "blocks", path: "\(block)")
+      nodes[block % site.nodes.count].files.append(DataItem(name: name, size: 64 << 20, checksum: .zero))
+    }
+    policy.preempts = true
+    let cluster = VirtualCluster(nodes, policy: policy, linkDelay: .milliseconds(1))
+    // On 1,000 nodes, about 8,000 tasks end per second. The ends of a millisecond share a turn.
+    cluster.drawRunTimes(from: .recorded((1_000...6_000).map { .milliseconds($0) }))
+    for (name, weight, cpus) in site.roles {
+      let limit = try RoleChange.Quota(parsing: "cpus=\(cpus)", field: "limit")
+      cluster.execute(.role(RoleChange(name: name, weight: Double(weight), limit: limit)))
+    }
+    for (name, role, cpus) in site.users {
+      var user = UserChange(name: name)
+      user.limits.resources = try RoleChange.Quota(parsing: "cpus=\(cpus)", field: "limit").change
+      (user.limits.roles, user.limits.priority) = ([role], SiteWorkload.urgentPriority)
+      cluster.execute(.user(user))
+    }
+    cluster.run(for: .zero)
+    return cluster
+  }
+}
