@@ -20,6 +20,7 @@ struct LivingCluster {
   /// Run times by job ID or framework ID. The tasks of a job use them in turn.
   private var runTimes: [String: [TimeSpan]] = [:]
   private var startedOf: [String: Int] = [:]
+  private(set) var promisedMemory: [NodeNumber: [PromisedMemory]] = [:]
 
   /// A simulated framework.
   struct Player {
@@ -205,6 +206,7 @@ struct LivingCluster {
   }
 
   private mutating func apply(_ commands: NodeCommands, _ node: NodeNumber, _ rack: Int) {
+    if let promises = commands.promisedMemory { promisedMemory[node] = promises }
     var starts: [TaskStart] = []
     for launch in commands.launches.launches {
       let name = TaskAttempt(attempt: launch.attempt, task: launch.task)

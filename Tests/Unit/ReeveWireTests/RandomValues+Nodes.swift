@@ -77,11 +77,16 @@ extension RandomValues {
     orders.acknowledged = list { $0.attempt() }
     orders.recalled = list { $0.attempt() }
     orders.confirmsDrain = bool()
+    orders.promisedMemory = some { $0.list { $0.promise() } }
     orders.windows = some { $0.list { $0.window().period } }
     orders.recordedPowerCut = WriteEpoch(u32())
     (orders.messages, orders.controls) = (messages(), controls())
     orders.data = nodeDataOrders()
     return orders
+  }
+
+  mutating func promise() -> PromisedMemory {
+    PromisedMemory(node: node(), bytes: Int64(u32()), ending: Set(list { $0.attempt() }))
   }
 
   mutating func controls() -> [AttemptControl] {

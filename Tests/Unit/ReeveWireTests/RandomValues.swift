@@ -377,6 +377,7 @@ extension RandomValues {
       )
     }
     (orders.dropsTemplates, orders.droppedShapes) = (bool(), [3, 8].map { ShapeNumber($0) })
+    orders.promisedMemory = some { $0.list { $0.promise() } }
     orders.reservedNodes = some { $0.list { $0.node() } }
     orders.suggestions = list {
       NodeSuggestion(

@@ -246,6 +246,7 @@ extension AgentCore {
 
   private mutating func apply(_ commands: NodeCommands, at now: Now) {
     if let windows = commands.windows { record.maintenance.windows = windows }
+    if let promises = commands.promisedMemory { rack.promisedMemory = promises }
     if !commands.data.isEmpty { apply(commands.data, at: now) }
     if commands.recordedPowerCut != .none { acknowledgePowerCut(commands.recordedPowerCut) }
     for template in commands.launches.newTemplates { rack.add(template) }

@@ -179,6 +179,13 @@ package struct AttemptTable: Sendable {
     rows[attempt]?.isSavedElsewhere = rank > 0
   }
 
+  /// The bytes that are free when some attempts have ended, and all that are being stopped.
+  func freeMemory(after ending: Set<AttemptID>) -> Int64 {
+    rows.reduce(free.memory) { sum, row in
+      row.value.kill != .none || ending.contains(row.key) ? sum + row.value.resources.memory : sum
+    }
+  }
+
   /// Changes the resources of an attempt.
   package mutating func resize(_ attempt: AttemptID, to resources: Resources) {
     guard let row = rows[attempt] else { return }

@@ -13,6 +13,7 @@ package struct RackSchedulerSession: Sendable {
   private var lastEnvironment: [TaskTemplate.Variable] = []
   /// The node's use last reported in the session.
   var reportedUse: NodeUse?
+  var promisedMemory: [PromisedMemory] = []
 
   package init(obeyed: Generation) { self.obeyed = obeyed }
 

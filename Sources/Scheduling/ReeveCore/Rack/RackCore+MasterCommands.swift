@@ -66,6 +66,7 @@ extension RackCore {
       placeWaiting(at: now, into: &effects)
       nodes.reserve(reserved)
     }
+    if let promises = commands.promisedMemory { reservations.plannedMemory = promises }
     if commands.dropsTemplates { dropTemplates() }
     accept(commands.launches)
     // Requests come before releases. The master can request and release a reservation in one turn.

@@ -47,6 +47,7 @@ extension RackCore {
   mutating func dropReservations() {
     for row in reservations.rows { release(row.id) }
     nodes.reserve([])
+    reservations.plannedMemory = []
   }
 
   /// Withdraws the reservations on a node that is gone or takes no tasks.

@@ -57,6 +57,7 @@ package struct RackCore: Core {
     settleReservations(at: now)
     placeWaiting(at: now.boot, into: &effects)
     returnStalled(at: now.boot)
+    outbox.send(promises: reservations.promisedMemory(on: nodes))
     sendCommands(at: now.boot, into: &effects)
     sendReport(at: now.boot, into: &effects)
     clock.tick(at: now.boot, every: settings.lateTurn)

@@ -170,6 +170,8 @@ package struct NodeCommands: Hashable, Sendable {
   package var confirmsDrain = false
   /// The maintenance windows of the node, sorted by start. `nil`: unchanged.
   package var windows: [Range<WallTime>]?
+  /// Replaces the promises of this session. `nil`: unchanged.
+  package var promisedMemory: [PromisedMemory]?
 
   package init() {
     launches = LaunchBatch()
@@ -181,5 +183,6 @@ package struct NodeCommands: Hashable, Sendable {
   package var isEmpty: Bool {
     launches.isEmpty && kills.isEmpty && acknowledged.isEmpty && recalled.isEmpty && messages.isEmpty
       && data.isEmpty && recordedPowerCut == .none && !confirmsDrain && controls.isEmpty && windows == nil
+      && promisedMemory == nil
   }
 }

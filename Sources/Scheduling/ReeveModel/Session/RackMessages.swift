@@ -240,6 +240,8 @@ package struct RackCommands: Hashable, Sendable {
   ///
   /// `nil`: unchanged. A session starts with none.
   package var reservedNodes: [NodeNumber]?
+  /// Replaces the promises of this session. `nil`: unchanged.
+  package var promisedMemory: [PromisedMemory]?
   package var suggestions: [NodeSuggestion] = []
   package var reservations: [ReservationRequest]
   /// Launches in this message that use a reservation. Resources that they leave over become free.
@@ -286,7 +288,7 @@ package struct RackCommands: Hashable, Sendable {
       && suggestions.isEmpty && reservations.isEmpty
       && releases.isEmpty
       && attemptFacts.isEmpty && services.isEmpty && arrivals.isEmpty && departures.isEmpty
-      && placement == nil
+      && placement == nil && promisedMemory == nil
       && messages.isEmpty && reservationClaims.isEmpty && data.isEmpty && removals.isEmpty
       && recordedPowerCuts.isEmpty && droppedShapes.isEmpty && controls.isEmpty
   }

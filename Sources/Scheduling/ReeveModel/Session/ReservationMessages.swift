@@ -96,6 +96,18 @@ package struct GrantedReservation: Hashable, Sendable {
   }
 }
 
+/// Memory of a node that a coming start counts on. Attempts can't grow into it.
+package struct PromisedMemory: Hashable, Sendable {
+  package var node: NodeNumber
+  package var bytes: Int64
+  /// Attempts that end before the start, so that their size doesn't matter.
+  package var ending: Set<AttemptID>
+
+  package init(node: NodeNumber, bytes: Int64, ending: Set<AttemptID>) {
+    (self.node, self.bytes, self.ending) = (node, bytes, ending)
+  }
+}
+
 /// A launch that uses a reservation.
 package struct ReservationClaim: Hashable, Sendable {
   package var attempt: AttemptID

@@ -27,6 +27,7 @@ extension Reeve_V1_RackOrders {
       return wire
     }
     placement = commands.placement.number
+    if let promises = commands.promisedMemory { promisedMemory.promises = promises.map { .init($0) } }
     controls = commands.controls.map { Reeve_V1_AttemptControl($0) }
     if !commands.messages.isEmpty { messages = Reeve_V1_MessageColumns(commands.messages) }
     if !commands.data.isEmpty { data = Reeve_V1_DataExchange(commands.data) }
@@ -57,6 +58,7 @@ extension RackCommands {
       RecordedPowerCut(node: NodeNumber($0.node), epoch: WriteEpoch($0.epoch))
     }
     placement = try PlacementRule.numbered("placement", wire.placement)
+    if wire.hasPromisedMemory { promisedMemory = wire.promisedMemory.promises.map { .init(wire: $0) } }
     controls = try parts("controls", wire.controls, AttemptControl.init(wire:))
     messages = try TaskMessages("messages", wire: wire.messages)
     if wire.hasData { data = try DataExchange("data", wire: wire.data) }
@@ -69,6 +71,20 @@ extension RackCommands {
 extension LaunchBatch {
   /// Whether there are neither launches nor templates.
   var isNothing: Bool { isEmpty && newTemplates.isEmpty }
+}
+
+extension Reeve_V1_MemoryPromises.Promise {
+  init(_ promise: PromisedMemory) {
+    self.init()
+    (node, bytes, ending) = (promise.node.rawValue, promise.bytes, promise.ending.map(\.rawValue).sorted())
+  }
+}
+
+extension PromisedMemory {
+  init(wire: Reeve_V1_MemoryPromises.Promise) {
+    let ending = Set(wire.ending.map { AttemptID($0) })
+    self.init(node: NodeNumber(wire.node), bytes: wire.bytes.clamped(to: Limits.nodeAmounts), ending: ending)
+  }
 }
 
 extension Reeve_V1_Recall {

@@ -731,6 +731,16 @@ package nonisolated struct Reeve_V1_NodeOrders: @unchecked Sendable {
   /// Clears the value of `windows`. Subsequent reads from it will return its default value.
   package mutating func clearWindows() {_uniqueStorage()._windows = nil}
 
+  /// absent: unchanged
+  package var promisedMemory: Reeve_V1_MemoryPromises {
+    get {_storage._promisedMemory ?? Reeve_V1_MemoryPromises()}
+    set {_uniqueStorage()._promisedMemory = newValue}
+  }
+  /// Returns true if `promisedMemory` has been explicitly set.
+  package var hasPromisedMemory: Bool {_storage._promisedMemory != nil}
+  /// Clears the value of `promisedMemory`. Subsequent reads from it will return its default value.
+  package mutating func clearPromisedMemory() {_uniqueStorage()._promisedMemory = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2451,7 +2461,7 @@ nonisolated extension Reeve_V1_NodeWelcome: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeOrders"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalled\0\u{2}\u{b}messages\0\u{2}\u{5}data\0\u{3}recorded_power_cut\0\u{2}1controls\0\u{2}d\u{1}windows\0\u{4}\u{a}confirms_drain\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalled\0\u{2}\u{b}messages\0\u{2}\u{5}data\0\u{3}recorded_power_cut\0\u{2}1controls\0\u{2}d\u{1}windows\0\u{4}\u{a}confirms_drain\0\u{4}\u{1e}promised_memory\0")
 
   fileprivate class _StorageClass {
     var _launches: Reeve_V1_LaunchColumns? = nil
@@ -2464,6 +2474,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
     var _recordedPowerCut: UInt32 = 0
     var _confirmsDrain: Bool = false
     var _windows: Reeve_V1_NodeWindows? = nil
+    var _promisedMemory: Reeve_V1_MemoryPromises? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2484,6 +2495,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
       _recordedPowerCut = source._recordedPowerCut
       _confirmsDrain = source._confirmsDrain
       _windows = source._windows
+      _promisedMemory = source._promisedMemory
     }
   }
 
@@ -2512,6 +2524,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
         case 70: try { try decoder.decodeRepeatedMessageField(value: &_storage._controls) }()
         case 170: try { try decoder.decodeSingularMessageField(value: &_storage._windows) }()
         case 180: try { try decoder.decodeSingularBoolField(value: &_storage._confirmsDrain) }()
+        case 210: try { try decoder.decodeSingularMessageField(value: &_storage._promisedMemory) }()
         default: break
         }
       }
@@ -2554,6 +2567,9 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
       if _storage._confirmsDrain != false {
         try visitor.visitSingularBoolField(value: _storage._confirmsDrain, fieldNumber: 180)
       }
+      try { if let v = _storage._promisedMemory {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 210)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2573,6 +2589,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._recordedPowerCut != rhs_storage._recordedPowerCut {return false}
         if _storage._confirmsDrain != rhs_storage._confirmsDrain {return false}
         if _storage._windows != rhs_storage._windows {return false}
+        if _storage._promisedMemory != rhs_storage._promisedMemory {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -847,6 +847,16 @@ package nonisolated struct Reeve_V1_RackOrders: @unchecked Sendable {
   /// Clears the value of `reserved`. Subsequent reads from it will return its default value.
   package mutating func clearReserved() {_uniqueStorage()._reserved = nil}
 
+  /// absent: unchanged
+  package var promisedMemory: Reeve_V1_MemoryPromises {
+    get {_storage._promisedMemory ?? Reeve_V1_MemoryPromises()}
+    set {_uniqueStorage()._promisedMemory = newValue}
+  }
+  /// Returns true if `promisedMemory` has been explicitly set.
+  package var hasPromisedMemory: Bool {_storage._promisedMemory != nil}
+  /// Clears the value of `promisedMemory`. Subsequent reads from it will return its default value.
+  package mutating func clearPromisedMemory() {_uniqueStorage()._promisedMemory = nil}
+
   package var suggestions: Reeve_V1_SuggestionColumns {
     get {_storage._suggestions ?? Reeve_V1_SuggestionColumns()}
     set {_uniqueStorage()._suggestions = newValue}
@@ -1110,6 +1120,36 @@ package nonisolated struct Reeve_V1_Shape: Sendable {
 
   fileprivate var _resources: Reeve_V1_Resources? = nil
   fileprivate var _placement: Reeve_V1_PlacementRequest? = nil
+}
+
+/// Memory that coming starts count on.
+package nonisolated struct Reeve_V1_MemoryPromises: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var promises: [Reeve_V1_MemoryPromises.Promise] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated struct Promise: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var node: UInt32 = 0
+
+    package var bytes: Int64 = 0
+
+    /// attempts that end before the start
+    package var ending: [UInt64] = []
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package init() {}
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -2287,7 +2327,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RackOrders"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalls\0\u{1}shapes\0\u{1}holds\0\u{1}uses\0\u{1}releases\0\u{1}known\0\u{1}services\0\u{1}arrivals\0\u{1}departures\0\u{1}placement\0\u{1}messages\0\u{1}reserved\0\u{1}suggestions\0\u{2}\u{3}data\0\u{2}\u{a}removals\0\u{3}recorded_power_cuts\0\u{2}'controls\0\u{4}2drops_templates\0\u{3}dropped_shapes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalls\0\u{1}shapes\0\u{1}holds\0\u{1}uses\0\u{1}releases\0\u{1}known\0\u{1}services\0\u{1}arrivals\0\u{1}departures\0\u{1}placement\0\u{1}messages\0\u{1}reserved\0\u{1}suggestions\0\u{2}\u{3}data\0\u{2}\u{a}removals\0\u{3}recorded_power_cuts\0\u{2}'controls\0\u{4}2drops_templates\0\u{3}dropped_shapes\0\u{4}Y\u{1}promised_memory\0")
 
   fileprivate class _StorageClass {
     var _dropsTemplates: Bool = false
@@ -2309,6 +2349,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
     var _messages: Reeve_V1_MessageColumns? = nil
     var _controls: [Reeve_V1_AttemptControl] = []
     var _reserved: Reeve_V1_ReservedNodes? = nil
+    var _promisedMemory: Reeve_V1_MemoryPromises? = nil
     var _suggestions: Reeve_V1_SuggestionColumns? = nil
     var _removals: [UInt32] = []
     var _recordedPowerCuts: [Reeve_V1_RecordedPowerCut] = []
@@ -2342,6 +2383,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
       _messages = source._messages
       _controls = source._controls
       _reserved = source._reserved
+      _promisedMemory = source._promisedMemory
       _suggestions = source._suggestions
       _removals = source._removals
       _recordedPowerCuts = source._recordedPowerCuts
@@ -2387,6 +2429,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
         case 70: try { try decoder.decodeRepeatedMessageField(value: &_storage._controls) }()
         case 120: try { try decoder.decodeSingularBoolField(value: &_storage._dropsTemplates) }()
         case 121: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._droppedShapes) }()
+        case 210: try { try decoder.decodeSingularMessageField(value: &_storage._promisedMemory) }()
         default: break
         }
       }
@@ -2468,6 +2511,9 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._droppedShapes.isEmpty {
         try visitor.visitPackedUInt32Field(value: _storage._droppedShapes, fieldNumber: 121)
       }
+      try { if let v = _storage._promisedMemory {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 210)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2496,6 +2542,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._messages != rhs_storage._messages {return false}
         if _storage._controls != rhs_storage._controls {return false}
         if _storage._reserved != rhs_storage._reserved {return false}
+        if _storage._promisedMemory != rhs_storage._promisedMemory {return false}
         if _storage._suggestions != rhs_storage._suggestions {return false}
         if _storage._removals != rhs_storage._removals {return false}
         if _storage._recordedPowerCuts != rhs_storage._recordedPowerCuts {return false}
@@ -2946,6 +2993,76 @@ nonisolated extension Reeve_V1_Shape: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs._resources != rhs._resources {return false}
     if lhs.constraints != rhs.constraints {return false}
     if lhs._placement != rhs._placement {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_MemoryPromises: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".MemoryPromises"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}promises\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.promises) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.promises.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.promises, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_MemoryPromises, rhs: Reeve_V1_MemoryPromises) -> Bool {
+    if lhs.promises != rhs.promises {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_MemoryPromises.Promise: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Reeve_V1_MemoryPromises.protoMessageName + ".Promise"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}bytes\0\u{1}ending\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.node) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.bytes) }()
+      case 3: try { try decoder.decodeRepeatedFixed64Field(value: &self.ending) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.node != 0 {
+      try visitor.visitSingularUInt32Field(value: self.node, fieldNumber: 1)
+    }
+    if self.bytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.bytes, fieldNumber: 2)
+    }
+    if !self.ending.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.ending, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_MemoryPromises.Promise, rhs: Reeve_V1_MemoryPromises.Promise) -> Bool {
+    if lhs.node != rhs.node {return false}
+    if lhs.bytes != rhs.bytes {return false}
+    if lhs.ending != rhs.ending {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -55,6 +55,23 @@ import Testing
     #expect(changes == [])
   }
 
+  @Test mutating func `an attempt leaves promised memory, unless it ends before the start`() {
+    run()
+    leave(2 << 30)
+    var commands = NodeCommands()
+    commands.kills = [KillCommand(attempt: 2, reason: .preempted)]
+    commands.promisedMemory = [PromisedMemory(node: 1, bytes: 11 << 28, ending: [])]
+    story.at(3, .rackOrdered(1, commands))
+    use(900)
+    #expect(changes == resized(to: 5 << 28))
+    use(1_279)
+    #expect(changes == [])
+    commands.promisedMemory?[0].ending = [1]
+    story.at(4, .rackOrdered(1, commands))
+    use(1_279)
+    #expect(changes == resized(to: 15 << 27))
+  }
+
   @Test mutating func `if no memory is left, an attempt saves a checkpoint and is killed`() {
     run(savesState: true)
     leave(0)

@@ -60,6 +60,20 @@ import Testing
     #expect(racks("g") == expected)
   }
 
+  @Test(arguments: [1, 2])
+  mutating func `a node with a growing task keeps the memory of a known start`(nodes: Int) {
+    cluster = LivingCluster(racks: 1, nodes: nodes, .cores(4, memory: 8))
+    submit("a", count: nodes, cores: 3)
+    submit("g", nodes: nodes, cores: 3)
+    #expect(cluster.promisedMemory.isEmpty)
+    var growing = JobSpec.of(1, id: "growing", cores: 1)
+    growing.templates[0].mayGrow(from: 1 << 30, to: 8 << 30)
+    cluster.start([growing], for: [.seconds(99)])
+    #expect(cluster.promisedMemory.values.joined().map(\.ending.count) == [1])
+    #expect(starts("g", within: 11))
+    #expect(Array(cluster.promisedMemory.values) == [[]])
+  }
+
   @Test mutating func `only tasks that end in time or fit beside the gang pass it`() {
     submit("a", nodes: 2, for: 20)
     submit("g", nodes: 4, cores: 3)

@@ -98,6 +98,20 @@ import Testing
     #expect(story.launched == [2: [9]], "let go, it is for those who wait")
   }
 
+  @Test mutating func `a node keeps the memory of a preemptor from the kill until the release`() {
+    story = RackStory.rack([1], .cores(1, memory: 4), .patient, nodeTimeout: .seconds(60))
+    run([0])
+    story.at(19_000, .masterOrdered(1, .ask([.cores(1), .cores(4), .cores(2), .cores(1, memory: 3)])))
+    hold(1, of: 3, below: 1, at: 20_000)
+    #expect(story.commands[1]?.promisedMemory == [PromisedMemory(node: 1, bytes: 3 << 30, ending: [])])
+    story.at(20_001, .nodeReported(1, 1, NodeReport(ends: [AttemptID(1).end(on: 1, .preempted)])))
+    #expect(story.commands[1]?.promisedMemory == nil)
+    var commands = RackCommands()
+    commands.releases = [1]
+    story.at(20_002, .masterOrdered(1, commands))
+    #expect(story.commands[1]?.promisedMemory == [])
+  }
+
   @Test mutating func `only lower priorities are preempted, and none if that isn't enough`() {
     run([5, 5, 5, 0, 5, 5, 5, 5])
     hold(1, of: 0, below: 5, at: 20_000)

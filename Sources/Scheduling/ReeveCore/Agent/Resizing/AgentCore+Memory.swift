@@ -2,7 +2,7 @@ package import ReeveModel
 
 // Growth of memory for running attempts.
 extension AgentCore {
-  /// Gives an attempt more memory before it runs out.
+  /// Gives an attempt more memory before it runs out, except memory that is promised to another task.
   ///
   /// If the node has none left, an attempt with a checkpoint is stopped, so that its task continues on
   /// another node. Without a checkpoint it keeps running with its current memory.
@@ -11,13 +11,11 @@ extension AgentCore {
     else {
       return
     }
-    switch MemoryGrowth.next(
-      having: row.resources.memory,
-      using: bytes,
-      upTo: memoryLimit,
-      of: attempts.free.memory
-    )
-    {
+    var free = attempts.free.memory
+    for promise in rack.promisedMemory where !promise.ending.contains(attempt) {
+      free = min(free, attempts.freeMemory(after: promise.ending) - promise.bytes)
+    }
+    switch MemoryGrowth.next(having: row.resources.memory, using: bytes, upTo: memoryLimit, of: free) {
     case .nothing: break
     case .grow(let memory):
       var resources = row.resources

@@ -141,6 +141,7 @@ extension Allocator {
     reclaim(&cluster, &queue, &frameworks)
     settleReservedNodes(&cluster, queue, frameworks)
     settleGangs(&cluster)
+    announcePromisedMemory(&cluster)
     announceReservedNodes(&cluster)
     guard !round.postponed.isEmpty || !gangs.launched.isEmpty else { return }
     for rack in cluster.state.registry.rackList { cluster.nodes.removeCharges(of: rack) { $0 == .round } }

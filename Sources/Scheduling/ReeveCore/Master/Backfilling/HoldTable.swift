@@ -34,6 +34,8 @@ struct HeldNode: Sendable {
   var reviewInterval = TimeSpan.zero
   /// The time at which an attempt in the task's way counts as endless.
   var validUntil: Instant?
+  /// The promise to the task, with the revision of the node and the planned start for which it holds.
+  var promise: (memory: PromisedMemory?, revision: UInt64, planned: Instant?)?
 
   var due: Instant? { reviewAt.map { min($0, validUntil ?? $0) } }
 }

@@ -19,6 +19,7 @@ struct RackSession: Sendable {
   var commands = RackCommands()
   /// The nodes that the rack knows as reserved.
   var reservedNodes: [NodeNumber] = []
+  var promisedMemory: [PromisedMemory] = []
   /// The IDs of the queries about inputs that the rack hasn't answered.
   var openQueries: ClosedRange<UInt64>?
   /// The last offer, without its nodes. They are in `OfferedNodes`.

@@ -108,6 +108,12 @@ extension RackSessions {
     self[rack].commands.reservedNodes = nodes
   }
 
+  mutating func promise(_ memory: [PromisedMemory], on rack: RackNumber) {
+    guard memory != self[rack].promisedMemory else { return }
+    self[rack].promisedMemory = memory
+    self[rack].commands.promisedMemory = memory
+  }
+
   /// Tells a rack which launches of the same message use a reservation.
   mutating func claim(_ claims: [ReservationClaim], on rack: RackNumber) {
     self[rack].commands.reservationClaims += claims

@@ -148,7 +148,8 @@ struct NodeOccupancy: Sendable {
           latestEnd: latestEnd,
           endlessFrom: latestEnd == nil
             ? entry.since + max(waitLimit, expectedRunTime + expectedRunTime) : nil,
-          nodes: state.templates[template.index].nodes
+          nodes: state.templates[template.index].nodes,
+          canGrow: state.templates[template.index].memoryMax != nil
         )
       )
     }
@@ -169,4 +170,5 @@ struct NodeOccupant: Sendable {
   var endlessFrom: Instant?
   /// The number of nodes of the attempt's task.
   var nodes = 1
+  var canGrow = false
 }

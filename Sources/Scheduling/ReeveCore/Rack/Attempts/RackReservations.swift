@@ -14,6 +14,7 @@ package struct RackReservations: Sendable {
     /// Index in `NodeTable` of the node that grants the reservation or gathers resources for it.
     package fileprivate(set) var node: Int?
     package fileprivate(set) var isGranted = false
+    fileprivate var hasVictims = false
 
     package var resources: Resources { shape.resources }
     /// Whether attempts can be preempted for the reservation.
@@ -23,6 +24,8 @@ package struct RackReservations: Sendable {
   package private(set) var rows: [Reservation] = []
   /// Whether a reservation was added or changed since the caller cleared this.
   package var hasGrown = false
+  /// The promises of the master for its planned starts.
+  var plannedMemory: [PromisedMemory] = []
 
   package init() {}
 
@@ -64,7 +67,25 @@ package struct RackReservations: Sendable {
   }
 
   /// Sets the node on which a reservation waits for its victims to end.
-  package mutating func reserve(_ reservationIndex: Int, on node: Int) { rows[reservationIndex].node = node }
+  package mutating func reserve(_ reservationIndex: Int, on node: Int) {
+    (rows[reservationIndex].node, rows[reservationIndex].hasVictims) = (node, true)
+  }
+
+  /// The memory that planned starts and preemptors count on, by node index.
+  func promisedMemory(on nodes: borrowing NodeTable) -> [Int: [PromisedMemory]] {
+    var promises: [Int: [PromisedMemory]] = [:]
+    for row in rows where row.hasVictims {
+      guard let node = row.node, promises[node] == nil else { continue }
+      let sharers = rows.filter { $0.node == node }
+      let bytes = sharers.reduce(0) { $0 + $1.resources.memory }
+      let ending = Set(sharers.flatMap(\.stoppingMembers))
+      promises[node] = [PromisedMemory(node: nodes[node].number, bytes: bytes, ending: ending)]
+    }
+    for promise in plannedMemory {
+      if let node = nodes.index(of: promise.node) { promises[node, default: []].append(promise) }
+    }
+    return promises
+  }
 
   /// Lowers the amounts that can still be preempted from a role.
   mutating func spend(_ resources: Resources, of role: RoleNumber) {

@@ -12,6 +12,8 @@ package struct NodeCommandQueue: Sendable {
   private var sentTemplates: [[UInt64]] = []
   /// Deadlines of delayed acknowledgements, by node index.
   private var acknowledgementDeadlines: [Instant?] = []
+  /// The promises that each node's session has carried last, by node index.
+  private var sentPromises: [Int: [PromisedMemory]] = [:]
   /// Number of acknowledgements that are sent without delay.
   private static let acknowledgementsMax = 512
 
@@ -28,6 +30,7 @@ package struct NodeCommandQueue: Sendable {
     commands[node] = NodeCommands()
     hasCommands[node] = false
     sentTemplates[node] = []
+    sentPromises[node] = nil
     acknowledgementDeadlines[node] = nil
   }
 
@@ -71,6 +74,15 @@ package struct NodeCommandQueue: Sendable {
   mutating func send(windows: [Range<WallTime>], on node: Int) {
     commands[node].windows = windows
     hasCommands[node] = true
+  }
+
+  /// Replaces the promises of all nodes. Only changes are sent.
+  mutating func send(promises: [Int: [PromisedMemory]]) {
+    guard promises != sentPromises else { return }
+    for node in commands.indices where promises[node] != sentPromises[node] {
+      (commands[node].promisedMemory, hasCommands[node]) = (promises[node] ?? [], true)
+    }
+    sentPromises = promises
   }
 
   package mutating func locate(_ location: DataLocation, for node: Int) {
@@ -124,7 +136,7 @@ package struct NodeCommandQueue: Sendable {
     if commands[node].launches.isEmpty, commands[node].kills.isEmpty, commands[node].messages.isEmpty,
       commands[node].data.isEmpty, commands[node].recalled.isEmpty, commands[node].recordedPowerCut == .none,
       commands[node].controls.isEmpty, commands[node].windows == nil, !commands[node].confirmsDrain,
-      commands[node].acknowledged.count < Self.acknowledgementsMax
+      commands[node].promisedMemory == nil, commands[node].acknowledged.count < Self.acknowledgementsMax
     {
       let last = acknowledgementDeadlines[node] ?? now + acknowledgeWithin
       acknowledgementDeadlines[node] = last

@@ -1,0 +1,47 @@
+import ReeveModel
+
+// Growth follows the rule of backfilling: the attempt ends before a known start, or it fits next to that task.
+extension Allocator {
+  /// Tells racks which memory the tasks of held nodes count on.
+  mutating func announcePromisedMemory(_ cluster: inout Cluster) {
+    guard holds.count > 0 || !holds.changedNodes.isEmpty else { return }
+    var byRack: [RackNumber: [PromisedMemory]] = [:]
+    for node in holds.nodes.members() {
+      guard let row = holds[node] else { continue }
+      let (revision, planned) = (cluster.revision(of: node), holds.byOwner[row.request]?.plan?.start)
+      var memory = row.promise?.memory
+      if row.promise?.revision != revision || row.promise?.planned != planned {
+        memory = promisedMemory(on: node, for: row.request.shape, planned: planned, &cluster)
+        holds[node]?.promise = (memory, revision, planned)
+      }
+      if let memory { byRack[cluster.nodes.rows[node].rack, default: []].append(memory) }
+    }
+    for rack in cluster.state.registry.rackList { cluster.racks.promise(byRack[rack] ?? [], on: rack) }
+  }
+
+  /// `nil`: the start is unknown, or no attempt that can grow runs beyond it.
+  private func promisedMemory(
+    on node: Int,
+    for shape: ShapeNumber,
+    planned: Instant?,
+    _ cluster: inout Cluster
+  )
+    -> PromisedMemory?
+  {
+    let occupants = cluster.occupants(of: node, at: round.now)
+    guard occupants.contains(where: { $0.canGrow }) else { return nil }
+    let (room, needs) = (cluster.nodes.rooms[node], cluster.shapes.needs(of: shape))
+    let timeline = ReleaseTimeline(of: room, with: occupants, at: round.now)
+    guard let start = cluster.shapes.isGang(shape) ? planned : timeline.backfillWindow(for: needs).start
+    else {
+      return nil
+    }
+    var ending: Set<AttemptID> = []
+    for occupant in occupants
+    where occupant.latestEnd.map({ $0 <= start }) == true || isStopping(occupant.name.task, &cluster) {
+      ending.insert(occupant.name.attempt)
+    }
+    guard occupants.contains(where: { $0.canGrow && !ending.contains($0.name.attempt) }) else { return nil }
+    return PromisedMemory(node: room.number, bytes: needs.resources.memory, ending: ending)
+  }
+}
