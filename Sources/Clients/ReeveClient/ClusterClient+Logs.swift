@@ -1,8 +1,12 @@
-import FoundationEssentials
+package import FoundationEssentials
 import GRPCCore
 package import ReeveAPI
 package import ReeveModel
+import SwiftProtobuf
 import Synchronization
+
+/// Reads the encoded responses that follow a submission on its call, until the call ends or breaks.
+package typealias JobUpdates = @Sendable (@escaping @Sendable (Data) async throws -> Void) async -> Void
 
 /// The status of a task at the end of its output.
 package struct LogsEnd: Sendable {
@@ -30,30 +34,33 @@ extension ClusterClient {
   /// If the master restarts, the output continues without repetition.
   @concurrent package func logs(
     _ request: Reeve_Api_V1_StreamLogsRequest,
+    after updates: JobUpdates? = nil,
     outagePolicy: OutagePolicy = OutagePolicy(),
     onOutput: @escaping @Sendable (LogsPiece) async -> Void
   ) async throws -> LogsEnd {
     let delivered = DeliveredOutput(startsAtEnd: request.tailLines > 0)
+    let end = Mutex(LogsEnd())
+    @Sendable func receive(_ message: Reeve_Api_V1_StreamLogsResponse, onNew: () -> Void) async {
+      if !message.attemptID.isEmpty, let piece = delivered.undeliveredPiece(in: message) {
+        onNew()
+        await onOutput(piece)
+      }
+      if message.hasTask { end.withLock { $0.task = message.task } }
+      guard message.hasWarningError else { return }
+      let warning = Refusal(reply: message.warningError)
+      end.withLock { $0.missing = converted(warning) as? Refusal ?? warning }
+    }
+    await updates? { await receive(try .init(serializedBytes: $0)) {} }
+    if let result = end.withLock({ $0.task == nil ? nil : $0 }) { return result }
     return try await stream(outagePolicy: outagePolicy) { services, onResponse -> LogsEnd? in
       var next = request
       // Delivered output is skipped by its position, counted from the beginning.
       if delivered.count > 0 { next.tailLines = 0 }
-      let end = try await services.tasks.streamLogs(next, options: services.options) { response in
-        var end = LogsEnd()
-        for try await message in response.messages {
-          if !message.attemptID.isEmpty, let piece = delivered.undeliveredPiece(in: message) {
-            onResponse()
-            await onOutput(piece)
-          }
-          if message.hasTask { end.task = message.task }
-          if message.hasWarningError {
-            let warning = Refusal(reply: message.warningError)
-            end.missing = self.converted(warning) as? Refusal ?? warning
-          }
-        }
-        return end
+      end.withLock { $0 = LogsEnd() }
+      try await services.tasks.streamLogs(next, options: services.options) { response in
+        for try await message in response.messages { await receive(message, onNew: onResponse) }
       }
-      return end.task != nil || !request.follow ? end : nil
+      return end.withLock { $0.task != nil || !request.follow ? $0 : nil }
     }
   }
 }

@@ -10,7 +10,7 @@ import SwiftProtobuf
 import Synchronization
 
 /// The result of a submission.
-package struct Submitted: Hashable, Sendable {
+package struct Submitted: Sendable {
   package var id: JobID
   package var tasks: Int
   /// Whether an earlier call had submitted the same job.
@@ -19,6 +19,8 @@ package struct Submitted: Hashable, Sendable {
   package var warnings: [Refusal] = []
   /// `nil`: the job resumes no other one.
   package var report: Reeve_Api_V1_ResumeReport?
+  /// The rest of the call of `start`, for `watch` or `logs`. `nil`: the call has ended.
+  package var updates: JobUpdates?
 
   package init(id: JobID, tasks: Int, isDuplicate: Bool) {
     self.id = id
@@ -86,6 +88,25 @@ extension ClusterClient {
     }
   }
 
+  /// Submits a job like `submit`. The same call then brings its progress, or the output of `task`.
+  @concurrent package func start(
+    _ job: JobSpec,
+    resuming options: Reeve_Api_V1_ResumeOptions? = nil,
+    outputOf task: String = ""
+  ) async throws -> Submitted {
+    var job = job
+    job.addKey()
+    guard job.wireBytesMax <= Self.unaryBytesMax else { return try await submit(job, resuming: options) }
+    let request = try Reeve_V1_RunRequest.with {
+      ($0.submission, $0.outputTask) = (Reeve_V1_SubmitRequest(job), task)
+      $0.submission.resume = try options?.serializedBytes() ?? Data()
+    }
+    let (reply, updates) = try await call { try await $0.open(request) }
+    var submitted = try Submitted(wire: reply)
+    submitted.updates = updates
+    return submitted
+  }
+
   /// Maximum number of unanswered submissions.
   package static var window: Int { 64 }
 
@@ -128,6 +149,31 @@ extension ClusterClient {
 extension ClusterClient.Services {
   fileprivate var scheduler: some Reeve_V1_Scheduler.ClientProtocol {
     Reeve_V1_Scheduler.Client(wrapping: channel)
+  }
+
+  /// Calls `Run`, and returns at its first reply. Flow control holds the others back until they have a reader.
+  fileprivate func open(_ request: Reeve_V1_RunRequest) async throws -> (Reeve_V1_SubmitReply, JobUpdates) {
+    let answer = Promise<Result<Reeve_V1_SubmitReply, any Error>>()
+    let reader = Promise<@Sendable (Data) async throws -> Void>()
+    let call = Task { @concurrent in
+      do {
+        try await Reeve_V1_Foreground.Client(wrapping: channel).run(request, options: options) { response in
+          for try await reply in response.messages {
+            if reply.hasSubmitted {
+              answer.fulfill(.success(reply.submitted))
+            } else {
+              try await reader.value(reply.update)
+            }
+          }
+        }
+        throw Refusal(.unavailable, "the master ended the stream")
+      } catch { answer.fulfill(.failure(error)) }
+    }
+    let updates: JobUpdates = { read in
+      reader.fulfill(read)
+      await withTaskCancellationHandler(operation: { await call.value }, onCancel: { call.cancel() })
+    }
+    return (try await answer.value.get().unlessRateLimited(), updates)
   }
 }
 

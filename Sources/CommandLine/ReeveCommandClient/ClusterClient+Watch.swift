@@ -1,3 +1,4 @@
+import Foundation
 import GRPCCore
 package import ReeveAPI
 package import ReeveClient
@@ -11,11 +12,17 @@ extension ClusterClient {
   /// - Returns: the ended jobs, in the order of `jobs`.
   @concurrent package func watch(
     _ jobs: [JobID],
+    after updates: JobUpdates? = nil,
     outagePolicy: OutagePolicy = OutagePolicy(),
     onProgress: @escaping @Sendable (Reeve_Api_V1_Job) -> Void = { _ in }
   ) async throws -> [Reeve_Api_V1_Job] {
     let ids = jobs.map(\.text)
     let ended = Mutex<[String: Reeve_Api_V1_Job]>([:])
+    @Sendable func receive(_ job: Reeve_Api_V1_Job) {
+      ended.withLock { $0[job.jobID] = job.hasEndTime ? job : nil }
+      onProgress(job)
+    }
+    await updates? { receive(try .init(serializedBytes: $0)) }
     return try await stream(outagePolicy: outagePolicy) { services, onResponse -> [Reeve_Api_V1_Job]? in
       let openIDs = ended.withLock { ended in ids.filter { ended[$0] == nil } }
       if !openIDs.isEmpty {
@@ -23,8 +30,7 @@ extension ClusterClient {
           response in
           for try await job in response.messages {
             onResponse()
-            ended.withLock { $0[job.jobID] = job.hasEndTime ? job : nil }
-            onProgress(job)
+            receive(job)
           }
         }
       }

@@ -44,7 +44,7 @@ enum RunInterruption {
 /// If this process is told to end, or can't write the output, it cancels the job first.
 package struct RunSession: Sendable {
   private enum Event: Sendable {
-    case submitted(JobID, isDuplicate: Bool)
+    case submitted(JobID, isDuplicate: Bool, output: JobUpdates?)
     case interrupted(RunInterruption)
     /// The terminal is lost. The job isn't cancelled, because another client may have attached.
     case detached(RunInterruption)
@@ -92,18 +92,18 @@ package struct RunSession: Sendable {
     defer { LocalTerminal.restore(forGood: true) }
     start {
       let submitted = try await job.submit()
-      return .submitted(submitted.id, isDuplicate: submitted.isDuplicate)
+      return .submitted(submitted.id, isDuplicate: submitted.isDuplicate, output: submitted.output)
     }
     var (id, interruption): (JobID?, RunInterruption?) = (nil, nil)
     while let events = await events.next() {
       for event in events {
         switch event {
-        case .submitted(let submitted, let isDuplicate):
+        case .submitted(let submitted, let isDuplicate, let output):
           (id, submittedID.value) = (submitted, submitted)
           start {
             try await job.reportStart(of: submitted)
             let attachment = terminal.map { attach($0, to: submitted) }
-            let end = try await follow(submitted)
+            let end = try await follow(submitted, after: output)
             await attachment?.value
             return .ended(end)
           }
@@ -196,13 +196,13 @@ package struct RunSession: Sendable {
     }
   }
 
-  private func follow(_ id: JobID) async throws -> LogsEnd {
+  private func follow(_ id: JobID, after output: JobUpdates?) async throws -> LogsEnd {
     let logRequest = Reeve_Api_V1_StreamLogsRequest.with {
       ($0.jobID, $0.taskID, $0.follow) = (id.text, job.taskName, true)
     }
     let outagePolicy = OutagePolicy.announced { StandardError.write($0 + "\n") }
     let isLost = LatestValue<Bool>()
-    return try await client.logs(logRequest, outagePolicy: outagePolicy) { piece in
+    return try await client.logs(logRequest, after: output, outagePolicy: outagePolicy) { piece in
       guard isLost.value == nil else { return }
       if let notice = piece.cutNotice(of: id.text) {
         isCut.value = true

@@ -48,6 +48,11 @@ struct GateCall: Sendable {
       try await Scheduler(wrapping: $0).submitLarge { try await $0.write(.with { $0.head = held }) }.problem
         .code
     },
+    GateCall("Run", .other) {
+      try await Reeve_V1_Foreground.Client(wrapping: $0).run(Reeve_V1_RunRequest()) { response in
+        try await response.messages.reduce("") { $0 + $1.submitted.problem.code }
+      }
+    },
     GateCall("Submissions", .other) {
       try await Scheduler(wrapping: $0).submissions(
         requestProducer: { try await $0.write(.with { $0.job = held }) },

@@ -22,8 +22,8 @@ struct RunJob: ForegroundJob {
 
   func forward(_ signal: Int32, to id: JobID) -> Bool { false }
 
-  func submit() async throws -> (id: JobID, isDuplicate: Bool) {
-    let submitted = try await client.submit(job)
+  func submit() async throws -> (id: JobID, isDuplicate: Bool, output: JobUpdates?) {
+    let submitted = try await client.start(job, outputOf: taskName)
     if let earlierJob = try await client.earlierJob(submitted, job) {
       StandardError.write("reeve: \(earlierJob.line)\n")
     }
@@ -31,7 +31,7 @@ struct RunJob: ForegroundJob {
     if isKept {
       Interruption.explain("the job continues", hint: "follow it with `reeve logs -f \(submitted.id)`")
     }
-    return (submitted.id, submitted.isDuplicate)
+    return (submitted.id, submitted.isDuplicate, submitted.updates)
   }
 
   /// Tells people at a terminal that the job is queued, if it doesn't start soon.

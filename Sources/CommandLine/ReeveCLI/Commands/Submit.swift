@@ -103,11 +103,13 @@ struct Submit: Command {
       }
       try await upload?.send(client, isQuiet: options.quiet || output.json)
       try await inputs.send(client, isQuiet: options.quiet || output.json)
-      let submitted = try await client.submit(job, resuming: resume)
+      let submitted =
+        try await options.wait ? client.start(job, resuming: resume) : client.submit(job, resuming: resume)
       report(submitted, job, try await client.earlierJob(submitted, job))
       if !submitted.isDuplicate { wrongPlaceholder?.report(submitted: submitted.id.text) }
       guard options.wait else { return ExitStatus.done }
-      return try await JobWait(jobs: [submitted.id], quiet: options.quiet || output.json).perform(client)
+      return try await JobWait(jobs: [submitted.id], quiet: options.quiet || output.json)
+        .perform(client, after: submitted.updates)
     }
   }
 

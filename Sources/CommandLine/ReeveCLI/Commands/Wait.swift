@@ -74,7 +74,7 @@ struct JobWait: Sendable {
   }
 
   /// - Returns: the exit status.
-  @concurrent func perform(_ client: ClusterClient) async throws -> Int32 {
+  @concurrent func perform(_ client: ClusterClient, after updates: JobUpdates? = nil) async throws -> Int32 {
     let names = jobs.map(\.text).joined(separator: " ")
     let continues = jobs.count == 1 ? "the job continues" : "the jobs continue"
     Interruption.explain(
@@ -86,6 +86,7 @@ struct JobWait: Sendable {
       group.addTask {
         try await client.watch(
           jobs,
+          after: updates,
           outagePolicy: .announced(display.printMessage),
           onProgress: display.recordProgress
         )

@@ -59,11 +59,11 @@ struct InteractiveJob: ForegroundJob {
     return try await RunSession(job, input, keepsJob: false, try await cluster.client()).perform()
   }
 
-  func submit() async throws -> (id: JobID, isDuplicate: Bool) {
+  func submit() async throws -> (id: JobID, isDuplicate: Bool, output: JobUpdates?) {
     // Under preemption, each call would warn about `onNodeLoss`, which the user hasn't chosen.
     let job = try await cluster.submit(spec, warns: spec.hasNotify)
     watchdog.watch(job.jobID)
-    return (JobID(job.jobID), false)
+    return (JobID(job.jobID), false, nil)
   }
 
   func reportStart(of id: JobID) async throws {

@@ -76,7 +76,8 @@ struct LeaderEntrances: Sendable {
       as: runtime.certificate,
       services: [
         RackSessionService(runtime: runtime), DirectoryService(runtime: runtime),
-        SchedulerService(gate: users), HistoryService(runtime: runtime),
+        SchedulerService(gate: users), SchedulerService(gate: users).foreground,
+        HistoryService(runtime: runtime),
         AccessService(runtime: runtime, audit: gate.audit),
         publicServices, health, PeerRelay(tunnels: runtime.nodes),
         ReflectionService(gate: users),

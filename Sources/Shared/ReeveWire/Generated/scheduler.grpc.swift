@@ -792,3 +792,350 @@ extension Reeve_V1_Scheduler.ClientProtocol {
         )
     }
 }
+
+// MARK: - reeve.internal.v1.Foreground
+
+/// Namespace containing generated types for the "reeve.internal.v1.Foreground" service.
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+package enum Reeve_V1_Foreground: Sendable {
+    /// Service descriptor for the "reeve.internal.v1.Foreground" service.
+    package static let descriptor = GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Foreground")
+    /// Namespace for method metadata.
+    package enum Method: Sendable {
+        /// Namespace for "Run" metadata.
+        package enum Run: Sendable {
+            /// Request type for "Run".
+            package typealias Input = Reeve_V1_RunRequest
+            /// Response type for "Run".
+            package typealias Output = Reeve_V1_RunReply
+            /// Descriptor for "Run".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Foreground"),
+                method: "Run",
+                type: .serverStreaming
+            )
+        }
+        /// Descriptors for all methods in the "reeve.internal.v1.Foreground" service.
+        package static let descriptors: [GRPCCore.MethodDescriptor] = [
+            Run.descriptor
+        ]
+    }
+}
+
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension GRPCCore.ServiceDescriptor {
+    /// Service descriptor for the "reeve.internal.v1.Foreground" service.
+    package static let reeve_v1_Foreground = GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Foreground")
+}
+
+// MARK: reeve.internal.v1.Foreground (server)
+
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension Reeve_V1_Foreground {
+    /// Streaming variant of the service protocol for the "reeve.internal.v1.Foreground" service.
+    ///
+    /// This protocol is the lowest-level of the service protocols generated for this service
+    /// giving you the most flexibility over the implementation of your service. This comes at
+    /// the cost of more verbose and less strict APIs. Each RPC requires you to implement it in
+    /// terms of a request stream and response stream. Where the RPC expects only a single
+    /// request or response message, you are responsible for ensuring your implementation
+    /// maintains this invariant.
+    ///
+    /// Where possible, prefer using the stricter, less-verbose ``ServiceProtocol``
+    /// or ``SimpleServiceProtocol`` instead.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Serves commands that wait for their job. Unlike the public RunJobs, it reports the job before its end.
+    package protocol StreamingServiceProtocol: GRPCCore.RegistrableRPCService {
+        /// Handle the "Run" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Submits a job like Submit, and follows it. If the call breaks later, the public API continues it.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_RunRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_RunReply` messages.
+        func run(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_RunRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_RunReply>
+    }
+
+    /// Service protocol for the "reeve.internal.v1.Foreground" service.
+    ///
+    /// This protocol is higher level than ``StreamingServiceProtocol`` but lower level than
+    /// the ``SimpleServiceProtocol``, it provides access to request and response metadata and
+    /// trailing response metadata. If you don't need these then consider using
+    /// the ``SimpleServiceProtocol``. If you need fine grained control over your RPCs then
+    /// use ``StreamingServiceProtocol``.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Serves commands that wait for their job. Unlike the public RunJobs, it reports the job before its end.
+    package protocol ServiceProtocol: Reeve_V1_Foreground.StreamingServiceProtocol {
+        /// Handle the "Run" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Submits a job like Submit, and follows it. If the call breaks later, the public API continues it.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_RunRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_RunReply` messages.
+        func run(
+            request: GRPCCore.ServerRequest<Reeve_V1_RunRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_RunReply>
+    }
+
+    /// Simple service protocol for the "reeve.internal.v1.Foreground" service.
+    ///
+    /// This is the highest level protocol for the service. The API is the easiest to use but
+    /// doesn't provide access to request or response metadata. If you need access to these
+    /// then use ``ServiceProtocol`` instead.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Serves commands that wait for their job. Unlike the public RunJobs, it reports the job before its end.
+    package protocol SimpleServiceProtocol: Reeve_V1_Foreground.ServiceProtocol {
+        /// Handle the "Run" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Submits a job like Submit, and follows it. If the call breaks later, the public API continues it.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_RunRequest` message.
+        ///   - response: A response stream of `Reeve_V1_RunReply` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        func run(
+            request: Reeve_V1_RunRequest,
+            response: GRPCCore.RPCWriter<Reeve_V1_RunReply>,
+            context: GRPCCore.ServerContext
+        ) async throws
+    }
+}
+
+// Default implementation of 'registerMethods(with:)'.
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension Reeve_V1_Foreground.StreamingServiceProtocol {
+    package func registerMethods<Transport>(with router: inout GRPCCore.RPCRouter<Transport>) where Transport: GRPCCore.ServerTransport {
+        router.registerHandler(
+            forMethod: Reeve_V1_Foreground.Method.Run.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_RunRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_RunReply>(),
+            handler: { request, context in
+                try await self.run(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+    }
+}
+
+// Default implementation of streaming methods from 'StreamingServiceProtocol'.
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension Reeve_V1_Foreground.ServiceProtocol {
+    package func run(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_RunRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_RunReply> {
+        let response = try await self.run(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return response
+    }
+}
+
+// Default implementation of methods from 'ServiceProtocol'.
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension Reeve_V1_Foreground.SimpleServiceProtocol {
+    package func run(
+        request: GRPCCore.ServerRequest<Reeve_V1_RunRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_RunReply> {
+        return GRPCCore.StreamingServerResponse<Reeve_V1_RunReply>(
+            metadata: [:],
+            producer: { writer in
+                try await self.run(
+                    request: request.message,
+                    response: writer,
+                    context: context
+                )
+                return [:]
+            }
+        )
+    }
+}
+
+// MARK: reeve.internal.v1.Foreground (client)
+
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension Reeve_V1_Foreground {
+    /// Generated client protocol for the "reeve.internal.v1.Foreground" service.
+    ///
+    /// You don't need to implement this protocol directly, use the generated
+    /// implementation, ``Client``.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Serves commands that wait for their job. Unlike the public RunJobs, it reports the job before its end.
+    package protocol ClientProtocol: Sendable {
+        /// Call the "Run" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Submits a job like Submit, and follows it. If the call breaks later, the public API continues it.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_RunRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_RunRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_RunReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func run<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_RunRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_RunRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_RunReply>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_RunReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+    }
+
+    /// Generated client for the "reeve.internal.v1.Foreground" service.
+    ///
+    /// The ``Client`` provides an implementation of ``ClientProtocol`` which wraps
+    /// a `GRPCCore.GRPCCClient`. The underlying `GRPCClient` provides the long-lived
+    /// means of communication with the remote peer.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Serves commands that wait for their job. Unlike the public RunJobs, it reports the job before its end.
+    package struct Client<Transport>: ClientProtocol where Transport: GRPCCore.ClientTransport {
+        private let client: GRPCCore.GRPCClient<Transport>
+
+        /// Creates a new client wrapping the provided `GRPCCore.GRPCClient`.
+        ///
+        /// - Parameters:
+        ///   - client: A `GRPCCore.GRPCClient` providing a communication channel to the service.
+        package init(wrapping client: GRPCCore.GRPCClient<Transport>) {
+            self.client = client
+        }
+
+        /// Call the "Run" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Submits a job like Submit, and follows it. If the call breaks later, the public API continues it.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_RunRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_RunRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_RunReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func run<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_RunRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_RunRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_RunReply>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_RunReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.serverStreaming(
+                request: request,
+                descriptor: Reeve_V1_Foreground.Method.Run.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+    }
+}
+
+// Helpers providing default arguments to 'ClientProtocol' methods.
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension Reeve_V1_Foreground.ClientProtocol {
+    /// Call the "Run" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Submits a job like Submit, and follows it. If the call breaks later, the public API continues it.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_RunRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func run<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_RunRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_RunReply>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.run(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_RunRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_RunReply>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+}
+
+// Helpers providing sugared APIs for 'ClientProtocol' methods.
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension Reeve_V1_Foreground.ClientProtocol {
+    /// Call the "Run" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Submits a job like Submit, and follows it. If the call breaks later, the public API continues it.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func run<Result>(
+        _ message: Reeve_V1_RunRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_RunReply>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_RunRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.run(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+}

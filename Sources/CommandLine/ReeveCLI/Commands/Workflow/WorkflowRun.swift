@@ -54,7 +54,7 @@ struct WorkflowRun: Command {
   @concurrent func perform() async throws -> Int32 {
     let job = try makeJob()
     return try await connection.with { client in
-      let submitted = try await client.submit(job)
+      let submitted = try await wait ? client.start(job) : client.submit(job)
       let earlierJob = try await client.earlierJob(submitted, job)
       let line = "submitted job \(submitted.id): \(Amounts.count(submitted.tasks, "task"))"
       output.report(
@@ -62,7 +62,8 @@ struct WorkflowRun: Command {
         line: quiet ? submitted.id.text : earlierJob?.line ?? line
       )
       guard wait else { return ExitStatus.done }
-      return try await JobWait(jobs: [submitted.id], quiet: quiet || output.json).perform(client)
+      return try await JobWait(jobs: [submitted.id], quiet: quiet || output.json)
+        .perform(client, after: submitted.updates)
     }
   }
 

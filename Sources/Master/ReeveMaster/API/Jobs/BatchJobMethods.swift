@@ -55,8 +55,8 @@ enum BatchJobMethods {
     return response
   }
 
-  private static func watchJobs(
-    _ request: Request,
+  static func watchJobs(
+    _ request: Reeve_Api_V1_BatchJobsRequest,
     _ call: UserCall,
     _ writer: ResponseWriter<Reeve_Api_V1_Job>
   )
