@@ -209,6 +209,24 @@ def test_errors_have_code_field_and_hint(client: Client) -> None:
         client.logs(job)
 
 
+def test_run_never_returns_the_job_of_another_call(client: Client) -> None:
+    names = [f"run-{number}" for number in range(12)]
+    with ThreadPoolExecutor(3) as threads:
+        assert [job.name for job in threads.map(lambda name: client.run(["true"], name=name), names)] == names
+    with pytest.raises(ReeveError, match="priority"):
+        client.run(["true"], priority=10**7)
+    assert client.run(["false"]).state == "failed"
+
+    async def interrupt() -> None:
+        async with AsyncClient() as other:
+            await other.run(["true"])
+            with pytest.raises(TimeoutError):
+                await asyncio.wait_for(other.run(GATE), 0.2)
+            assert (await other.run(["touch", "gate"])).name == "touch"
+
+    asyncio.run(interrupt())
+
+
 def test_the_async_client_follows_and_can_be_cancelled(client: Client) -> None:
     async def main() -> None:
         async with AsyncClient() as other:
@@ -349,7 +367,12 @@ def test_calls_survive_the_death_of_the_leader(client: Client) -> None:
 
     with ThreadPoolExecutor() as threads:
         submitting = threads.submit(submit_until_the_gate_opens)
+        once = ["sh", "-c", f"echo >>starts; echo before; {GATE}; echo after"]
+        running = threads.submit(client.run, once)
+        printing = threads.submit(subprocess.check_output, ["reeve", "run", "-n", "--", *once])
+        waiting = threads.submit(subprocess.check_call, ["reeve", "submit", "--wait", "--", *once])
         try:
+            wait_until(lambda: Path("starts").exists() and Path("starts").read_text() == "\n" * 3)
             wait_until(lambda: submitted or submitting.done())
             os.kill(masters()[0]["pid"], signal.SIGKILL)
             before = len(submitted)
@@ -357,6 +380,8 @@ def test_calls_survive_the_death_of_the_leader(client: Client) -> None:
         finally:
             Path("gate").touch()
         submitting.result()
+    assert (running.result().state, printing.result(), waiting.result()) == ("completed", b"before\nafter\n", 0)
+    assert Path("starts").read_text() == "\n" * 3
     assert list(lines) == ["4", "5", "6"]
     assert [task.id for task in events] == ["long"]
     assert list(progress)[-1].state == "completed"

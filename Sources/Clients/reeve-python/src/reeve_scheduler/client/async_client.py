@@ -101,6 +101,7 @@ class AsyncClient:
 
     close = _awaitable(Client.close)
     submit = _awaitable(Client.submit)
+    run = _awaitable(Client.run)
     submit_graph = _awaitable(Client.submit_graph)
     submit_file = _awaitable(Client.submit_file)
     add_tasks = _awaitable(Client.add_tasks)

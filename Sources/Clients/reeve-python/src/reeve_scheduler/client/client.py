@@ -3,6 +3,7 @@
 import math
 import os
 import time
+import uuid
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 from pathlib import Path
@@ -16,7 +17,7 @@ from .._api import task_service_pb2 as tasks_pb
 from ..cluster import Cluster
 from ..errors import ReeveError
 from . import local_files, spec, submission
-from .connection import Connection
+from .connection import RUN_JOBS, Connection
 from .data import DataCopy, DataSet, decode_data_copy, decode_data_set
 from .files import Sandbox, TaskFile
 from .forecasts import Forecast, decode_forecast
@@ -97,6 +98,19 @@ class Client:
         )
         settings["name"] = settings.get("name") or name
         return self.submit_graph([task], **settings)
+
+    def run(self, command: Command, *, after: Dependencies = (), **settings: Unpack[JobSettings]) -> Job:
+        """Runs one task, and returns its ended job. It reuses an open call, which is faster than `submit` and `wait`.
+
+        A failed job raises no exception, so check its `state`. If you interrupt the wait, the job continues.
+        """
+        name, task = submission.single_task(command, after)
+        settings["name"] = settings.get("name") or name
+        _, request = submission.create_job(self._connection, [task], spec.given(settings))
+        # The call carries many jobs, so its header can't identify this one.
+        cast(jobs_pb.CreateJobRequest, request).request_id = uuid.uuid4().hex
+        (job,) = self._connection.stream(RUN_JOBS, lambda: request, job_pb2.Job, is_long=True)
+        return decode_job(job)
 
     def submit_graph(self, tasks: Iterable[TaskSpec], **settings: Unpack[JobSettings]) -> Job:
         """Submits tasks that can depend on each other. A task's own settings take precedence over `settings`."""

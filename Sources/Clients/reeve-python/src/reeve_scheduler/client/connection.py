@@ -2,6 +2,7 @@
 
 import logging
 import math
+import queue
 import random
 import threading
 import time
@@ -9,6 +10,7 @@ import uuid
 from collections.abc import Callable, Iterator, Sequence
 from contextvars import ContextVar
 from typing import Any, TypeVar
+from weakref import WeakKeyDictionary
 
 import grpc
 from google.protobuf.message import Message
@@ -36,6 +38,8 @@ _BROKEN = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.CANCELLED, grpc.StatusCo
 _PAUSE_SECONDS_FIRST, _PAUSE_SECONDS_MAX = 0.05, 1.0
 # An outage is logged as a warning only after this time, because a normal fail-over is shorter.
 _QUIET_SECONDS = 5
+# A call of this method answers each request once, and stays open for the next. Each counts against the user's limit of calls.
+RUN_JOBS, _IDLE_CALLS_MAX = "JobService/RunJobs", 16
 
 
 class Cancellation:
@@ -53,10 +57,10 @@ class Cancellation:
         if call := self._call:
             call.cancel()
 
-    def attach(self, call: grpc.RpcContext) -> None:
+    def attach(self, call: grpc.RpcContext | None) -> None:
         """Makes `call` the current call."""
         self._call = call
-        if self.requested.is_set():
+        if call and self.requested.is_set():
             call.cancel()
 
 
@@ -97,6 +101,8 @@ class Connection:
         self._connecting = threading.Lock()
         self._masters = Masters(cluster)
         self._channel: grpc.Channel | None = None
+        self._idle_calls: list[Any] = []
+        self._requests: WeakKeyDictionary[Any, queue.SimpleQueue[Any]] = WeakKeyDictionary()
         self._address = ""
         self._ping_millis = _PING_MILLIS_FIRST
         self._is_closed = False
@@ -132,6 +138,7 @@ class Connection:
         limit, outage, may_renew = self._patience, None, True
         while not cancellation.requested.is_set():
             channel = call = None
+            began = time.monotonic()
             try:
                 error = self._connect(lambda: cancellation.requested.is_set() or time.monotonic() >= end)
                 status = grpc.StatusCode.UNAVAILABLE
@@ -144,10 +151,20 @@ class Connection:
                         if count == 0:
                             self._masters.learn(call)
                         limit, outage, may_renew = math.inf if is_long else limit, None, True
+                        if method == RUN_JOBS:
+                            cancellation.attach(None)
+                            if len(self._idle_calls) < _IDLE_CALLS_MAX:
+                                self._idle_calls.append(call)
+                                call = None
+                            yield response
+                            return
                         yield response
                     return
             except grpc.RpcError as failure:
                 status, error = failure.code(), parse_status(failure)
+                # A master has kept the call open without a response. One that can't serve it ends it at once.
+                if is_long and call and time.monotonic() - began > _QUIET_SECONDS and call.initial_metadata():
+                    limit, outage, may_renew = math.inf, None, True
                 if error.code == "rate-limited":
                     outage = None
                     cancellation.requested.wait(min(_retry_seconds(failure), end - time.monotonic()))
@@ -201,13 +218,23 @@ class Connection:
                 raise ReeveError("conflict", "the client is closed", hint="use it inside its `with` block")
             if not (channel := self._channel):
                 return None, None
+            while method == RUN_JOBS and self._idle_calls:
+                if (call := self._idle_calls.pop()).is_active():
+                    self._requests[call].put(request)
+                    return channel, call
+            requests: queue.SimpleQueue[Any] = queue.SimpleQueue()
+            sent = iter(requests.get, None) if method == RUN_JOBS else request
             # On the wire, a single response is a stream of one message.
-            make: Any = channel.unary_stream if isinstance(request, Message) else channel.stream_stream
+            make: Any = channel.unary_stream if isinstance(sent, Message) else channel.stream_stream
             call = make(f"/reeve.api.v1.{method}", lambda message: message.SerializeToString(), kind.FromString)(
-                request if isinstance(request, Message) else iter(request),
+                sent if isinstance(sent, Message) else iter(sent),
                 timeout=None if end == math.inf else end - time.monotonic(),
                 metadata=(("authorization", f"Bearer {self._token}"), ("idempotency-key", request_id)),
             )
+            if method == RUN_JOBS:
+                # gRPC reads the requests in a thread, which must end with the call.
+                requests.put(request if call.add_callback(lambda: requests.put(None)) else None)
+                self._requests[call] = requests
             return channel, call
 
     def _move_on(self, failed: grpc.Channel, error: ReeveError) -> None:
