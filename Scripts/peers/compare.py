@@ -1,15 +1,17 @@
-"""Runs Reeve and its peers in alternating rounds, and prints medians and ratios for `Scripts/bench-peers`."""
+"""Runs Reeve and its peers in alternating rounds, and prints medians, ranges and ratios for `Scripts/bench-peers`."""
 
 import json
+import math
 import os
 import signal
 import subprocess
 import sys
 import tempfile
 from statistics import median
+from typing import NamedTuple
 
-ROUNDS = 3
-PATIENCE = 300  # seconds; a driver normally takes 10 to 60
+ROUNDS = 5
+PATIENCE = 600  # seconds; a driver normally takes 10 to 60, and that of Nomad 250
 
 NAMES = {
     "floor": "no scheduler",
@@ -18,6 +20,7 @@ NAMES = {
     "hyperqueue": "HyperQueue",
     "dask": "Dask",
     "slurm": "Slurm",
+    "nomad": "Nomad",
     "parallel": "GNU parallel",
 }
 # The unit and the table row of each figure, in the order of the table.
@@ -26,7 +29,7 @@ FIGURES = {
     "unlimited_true_per_second": ("tasks/s", "the same, with `--limits none`"),
     "latency_p50": ("ms", "one `/bin/true`, from submission to known end: ms, median"),
     "latency_p99": ("ms", "the same, 99th percentile"),
-    "two_calls_latency_p50": ("ms", "the median, with one call to submit and one to wait"),
+    "swift_latency_p50": ("ms", "the median, from Swift instead of Python"),
     "chain_hop": ("ms", "`/bin/true` after `/bin/true`: ms a hop"),
     "accept_100k": ("s", "100,000 different tasks taken on in one submission: s"),
     "accept_million": ("s", "1,000,000 of them: s"),
@@ -39,8 +42,18 @@ if os.getuid() != 0:
 ALONE += ["sh", "-c", 'hostname localhost && ip link set lo up && "$@"', "sh"]
 
 
+class Figure(NamedTuple):
+    """The result of all rounds, and the range of the single rounds."""
+
+    value: float
+    lowest: float
+    highest: float
+
+
 def sample(peer):
     """Runs a driver once. Each result has the scheduler, the name of the figure and its value."""
+    # These variables would lead to your own cluster.
+    variables = {name: value for name, value in os.environ.items() if not name.startswith(("REEVE_", "XDG_"))}
     with (
         tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as directory,
         tempfile.TemporaryFile("w+") as log,
@@ -48,7 +61,7 @@ def sample(peer):
         driver = subprocess.Popen(
             [*ALONE, sys.executable, "-m", f"peers.{peer}"],
             cwd=directory,
-            env=os.environ | {"HOME": directory, "TMPDIR": directory},
+            env=variables | {"HOME": directory, "TMPDIR": directory, "REEVE_DATA": f"{directory}/reeve"},
             stdout=subprocess.PIPE,
             stderr=log,
             text=True,
@@ -73,9 +86,9 @@ def sample(peer):
 
 
 def measure(peers):
-    """Returns the medians by scheduler and figure, and the versions. Peers that fail are removed from the list."""
+    """Returns the samples of each round by scheduler and figure, and the versions. Peers that fail are removed from the list."""
     samples, versions = {}, {}
-    for _ in range(ROUNDS):
+    for number in range(ROUNDS):
         for peer in ["reeve", *peers]:
             try:
                 lines = sample(peer)
@@ -89,8 +102,23 @@ def measure(peers):
                 if what == "version":
                     versions[who] = value
                 else:
-                    samples.setdefault((who, what), []).append(float(value))
-    return {key: median(values) for key, values in samples.items()}, versions
+                    samples.setdefault((who, what), {}).setdefault(number, []).append(float(value))
+    return samples, versions
+
+
+def percentile_99(values):
+    return sorted(values)[math.ceil(len(values) * 99 / 100) - 1]
+
+
+def summarised(samples):
+    """Returns each `Figure` by scheduler and name."""
+    figures = {}
+    for (who, what), rounds in samples.items():
+        statistics = {"latency_p50": median, "latency_p99": percentile_99} if what == "latency" else {what: median}
+        for name, statistic in statistics.items():
+            each = [statistic(values) for values in rounds.values()]
+            figures[who, name] = Figure(statistic(sum(rounds.values(), [])), min(each), max(each))
+    return figures
 
 
 def rounded(value):
@@ -103,13 +131,14 @@ def compared(figures, peers):
     for who in ["floor", "reeve", *peers]:
         for what, (unit, _) in FIGURES.items():
             if (who, what) in figures:
-                yield f"peers.{who}.{what}", rounded(figures[who, what]), unit
+                for suffix, value in zip(["", ".lowest", ".highest"], figures[who, what]):
+                    yield f"peers.{who}.{what}{suffix}", rounded(value), unit
     for who in ["floor", *peers]:
         for what, (unit, _) in FIGURES.items():
             # The other schedulers don't limit their tasks here.
-            other = figures.get((who, what.removeprefix("unlimited_").removeprefix("two_calls_")))
+            other = figures.get((who, what.removeprefix("unlimited_").removeprefix("swift_")))
             if other and ("reeve", what) in figures:
-                reeve = figures["reeve", what]
+                reeve, other = figures["reeve", what].value, other.value
                 better = reeve / other if unit == "tasks/s" else other / reeve
                 yield f"peers.reeve_to_{who}.{what.removesuffix('_per_second')}", rounded(better), "ratio"
 
@@ -120,14 +149,15 @@ def table(figures, versions, peers):
     yield ["---"] * (len(columns) + 1)
     for what, (_, row) in FIGURES.items():
         cells = [figures.get((who, what)) for who in columns]
-        yield [row, *("" if cell is None else f"{rounded(cell):,}" for cell in cells)]
+        yield [row, *("" if cell is None else "{:,} ({:,}–{:,})".format(*map(rounded, cell)) for cell in cells)]
 
 
 def main(form, *peers):
     peers = list(peers)
     for number in signal.SIGINT, signal.SIGTERM:
         signal.signal(number, lambda number, _: sys.exit(128 + number))
-    figures, versions = measure(peers)
+    samples, versions = measure(peers)
+    figures = summarised(samples)
     if form == "markdown":
         for cells in table(figures, versions, peers):
             print(f"| {' | '.join(cells)} |".replace("  ", " "))
@@ -139,4 +169,5 @@ def main(form, *peers):
             print(name, value, unit)
 
 
-main(*sys.argv[1:])
+if __name__ == "__main__":
+    main(*sys.argv[1:])

@@ -6,6 +6,9 @@ Nothing here ends what was started: a driver runs among processes of its own, wh
 import os
 import time
 
+# The single tasks of one round. `compare.py` takes its percentiles from those of all rounds.
+SAMPLES = 200
+
 
 def true(*_after):
     """Runs `/bin/true` for peers whose tasks are functions. It is faster than `subprocess`."""
@@ -19,6 +22,18 @@ def tell(peer, figure, value):
     print(peer, figure, value, flush=True)
 
 
+def seconds(work, *arguments):
+    start = time.perf_counter()
+    work(*arguments)
+    return time.perf_counter() - start
+
+
+def tell_latencies(peer, one):
+    """Prints the time of each of many calls of one(), after the last of them."""
+    for sample in [seconds(one) for _ in range(SAMPLES)]:
+        tell(peer, "latency", sample * 1e3)
+
+
 def measure(peer, version, run, tasks, one=None, chain=None, hops=0, accept=None, accepted=()):
     """Measures and prints each figure once.
 
@@ -27,17 +42,9 @@ def measure(peer, version, run, tasks, one=None, chain=None, hops=0, accept=None
     that each wait for the one before. accept(n) submits n different tasks that do not start, and returns the
     seconds until they are taken on.
     """
-
-    def seconds(work, *arguments):
-        start = time.perf_counter()
-        work(*arguments)
-        return time.perf_counter() - start
-
     tell(peer, "version", version)
     run(100)  # Warm up.
-    times = sorted(seconds(one) if one else seconds(run, 1) for _ in range(50))
-    tell(peer, "latency_p50", times[24] * 1e3)
-    tell(peer, "latency_p99", times[49] * 1e3)
+    tell_latencies(peer, one or (lambda: run(1)))
     if chain:
         tell(peer, "chain_hop", seconds(chain, hops) / hops * 1e3)
     tell(peer, "true_per_second", tasks / seconds(run, tasks))
