@@ -19,7 +19,7 @@ extension VirtualCluster {
     repeat {
       try Task.checkCancellation()
       run(for: .milliseconds(100))
-    } while !plannedEnds.isEmpty
+    } while loop.hasPlannedEnds
     try finish()
     return loop.masterTime / job.count
   }

@@ -21,7 +21,7 @@ package enum NodeLifetime {
   }
 
   /// Reads a value of the attribute or of the constraint. `nil`: it isn't a duration.
-  static func time(_ value: String) -> TimeSpan? { try? Quantity.duration(value, field: attribute) }
+  package static func time(_ value: String) -> TimeSpan? { try? Quantity.duration(value, field: attribute) }
 
   private static func quarter(of lifetime: TimeSpan, atMost seconds: Int64) -> TimeSpan {
     min(.seconds(seconds), .microseconds(lifetime.microseconds / 4))
