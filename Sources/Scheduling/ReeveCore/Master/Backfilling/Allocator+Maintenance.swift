@@ -57,8 +57,9 @@ struct MaintenanceHolds: Sendable {
     }
   }
 
-  func start(on node: NodeNumber) -> Instant? {
-    windows[node]?.first.map { now.instant(showing: $0.period.lowerBound) }
+  /// Whether no window of a node starts up to some time.
+  func isClear(_ node: NodeNumber, until end: Instant) -> Bool {
+    windows[node]?.first.map { end < now.instant(showing: $0.period.lowerBound) } ?? true
   }
 }
 
@@ -102,11 +103,13 @@ extension Allocator {
 
   /// Whether a task still ends before the window of a node after the slowest victim has stopped.
   func hasTimeToPreempt(on node: Int, for request: AllocationRequest, _ cluster: inout Cluster) -> Bool {
-    guard let window = holds.maintenance.start(on: cluster.nodes.rooms[node].number) else { return true }
+    let number = cluster.nodes.rooms[node].number
+    guard cluster.state.registry.windows[number] != nil else { return true }
     for occupant in cluster.occupants(of: node, at: round.now) {
       let template = cluster.state.templates[cluster.state.template(of: occupant.name.task).submitted.index]
       let stopTime = TimeNeed.stopTime(grace: template.grace, template.checkpoint)
-      if window <= round.now + stopTime + request.timeNeed.span { return false }
+      let end = round.now + stopTime + request.timeNeed.span
+      guard holds.maintenance.isClear(number, until: end) else { return false }
     }
     return true
   }

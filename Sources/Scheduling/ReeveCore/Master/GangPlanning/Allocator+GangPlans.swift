@@ -199,7 +199,7 @@ extension Allocator {
       let choice = NodeChoice(count, among: set, held: held)
       guard !maintenance.isEmpty, let start = choice?.start else { return choice }
       let end = start + request.timeNeed.span
-      let clear = set.filter { maintenance.start(on: rooms[$0.node].number).map { end < $0 } ?? true }
+      let clear = set.filter { maintenance.isClear(rooms[$0.node].number, until: end) }
       return clear.count == set.count ? choice : choose(among: clear)
     }
     func earliest(of sets: [[MemberForecast]]) -> NodeChoice? {

@@ -29,11 +29,8 @@ extension Allocator {
           continue
         }
         forecast.ready = forecast.ready.map { max($0, now) }
-        if let window = holds.maintenance.start(on: cluster.nodes.rooms[node].number),
-          window <= (forecast.ready ?? now) + request.timeNeed.span
-        {
-          continue
-        }
+        let end = (forecast.ready ?? now) + request.timeNeed.span
+        guard holds.maintenance.isClear(cluster.nodes.rooms[node].number, until: end) else { continue }
         forecasts.append(
           isPromised(node, before: request, &cluster) ? MemberForecast(node: node, shortage: 1) : forecast
         )

@@ -55,7 +55,6 @@ extension MasterCore {
     let rows = try cluster.state.registry.windows(of: nodes, after: change, by: user, at: now.machineWall)
     for (node, windows) in rows { serve(node, [.windowsSet(node, windows)], into: &effects) }
     guard case .plan = change else { return rows.count }
-    if !queue.ready.distinguishesTimeNeeds { rebuildQueue(at: now) }
     recallAll()
     return cluster.state.taskCount(on: Set(nodes))
   }
@@ -81,8 +80,8 @@ extension MasterCore {
     for (node, entries) in membership.windows.takeDueEntries(in: cluster.state.registry, at: now) {
       serve(node, entries, into: &effects)
     }
-    // Tasks of one shape could still pass each other in their separate lanes.
-    if queue.ready.distinguishesTimeNeeds, cluster.state.registry.windows.isEmpty { rebuildQueue(at: now) }
+    // Only windows need a lane for each time need. Without them, tasks of one shape must not pass each other.
+    if queue.ready.distinguishesTimeNeeds == cluster.state.registry.windows.isEmpty { rebuildQueue(at: now) }
     let nodes = membership.takeEvictions(cluster.state.registry.drains, at: now)
     if !nodes.isEmpty { evict { nodes.contains($0.node) } }
     for task in cluster.state.gangsToSave(at: now, after: leadership.decidedAt) {
