@@ -183,11 +183,11 @@ struct ReferenceLedger: Sendable {
     case .frameworkSubscribed(let framework):
       guard frameworkJobs.insert(framework.jobID).inserted else { return }
       add(framework.openJob(before: TaskNumber(UInt64(tasks.count)), TemplateNumber(0)))
-    case .windowsSet(let node, []): nodesWithWindows.remove(node)
+    case .windowsSet(let node, []), .nodeForgotten(let node): nodesWithWindows.remove(node)
     case .windowsSet(let node, _): nodesWithWindows.insert(node)
     case .nodeMarked, .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted,
       .filesRecorded, .sharesPinned, .jobsArchived, .jobUnarchived, .jobsForgotten, .nodeKept,
-      .nodeForgotten, .frameworkRemoved, .endsAcknowledged, .roleSet, .roleForgotten, .accessChanged,
+      .frameworkRemoved, .endsAcknowledged, .roleSet, .roleForgotten, .accessChanged,
       .commanded, .receiptIssued, .poolChanged, .messagesChanged, .scheduleChanged, .writesSettled,
       .suspensionsSet, .repeatsCounted:
       break
