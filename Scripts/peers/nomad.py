@@ -11,7 +11,7 @@ from pathlib import Path
 
 from peers.measure import measure
 
-# The node has room for more tasks than the other peers, because Nomad takes about a second to reuse it.
+# The node has room for more tasks than the other peers, because each takes about a second.
 SLOTS, TASK_MHZ = 64, 100
 SETTINGS = {
     "disable_update_check": True,
@@ -20,6 +20,8 @@ SETTINGS = {
         "cpu_total_compute": SLOTS * TASK_MHZ,
         # Otherwise each start waits for the removal of an old task.
         "gc_max_allocs": 10_000,
+        # The agent has no network in which it could detect a cloud.
+        "options": {"fingerprint.denylist": ",".join(f"env_{name}" for name in ("aws", "azure", "digitalocean", "gce"))},
     },
 }
 TASK = {
