@@ -106,7 +106,9 @@ class Client:
         """
         name, task = submission.single_task(command, after)
         settings["name"] = settings.get("name") or name
-        _, request = submission.create_job(self._connection, [task], spec.given(settings))
+        # Looking for the files that a resume compares would cost as much as the call.
+        may_resume = bool(settings.get("id") or settings.get("resume"))
+        _, request = submission.create_job(self._connection, [task], spec.given(settings), records_files=may_resume)
         # The call carries many jobs, so its header can't identify this one.
         cast(jobs_pb.CreateJobRequest, request).request_id = uuid.uuid4().hex
         (job,) = self._connection.stream(RUN_JOBS, lambda: request, job_pb2.Job, is_long=True)

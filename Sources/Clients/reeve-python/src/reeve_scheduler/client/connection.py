@@ -2,6 +2,7 @@
 
 import logging
 import math
+import os
 import queue
 import random
 import threading
@@ -10,7 +11,7 @@ import uuid
 from collections.abc import Callable, Iterator, Sequence
 from contextvars import ContextVar
 from typing import Any, TypeVar
-from weakref import WeakKeyDictionary
+from weakref import WeakKeyDictionary, WeakSet
 
 import grpc
 from google.protobuf.message import Message
@@ -106,6 +107,7 @@ class Connection:
         self._address = ""
         self._ping_millis = _PING_MILLIS_FIRST
         self._is_closed = False
+        _connections.add(self)
 
     def close(self) -> None:
         """Closes the channel. Running and later calls raise `ReeveError`."""
@@ -246,3 +248,15 @@ class Connection:
                 if "ping timeout" in error.message or "keepalive" in error.message:
                     self._ping_millis = min(2 * self._ping_millis, _PING_MILLIS_MAX)
         failed.close()
+
+
+def _end_idle_calls() -> None:
+    """gRPC can't prepare for a fork while it polls an open call."""
+    for call in [call for connection in list(_connections) for call in connection._idle_calls]:
+        ended = threading.Event()
+        if call.add_callback(ended.set) and call.cancel():
+            ended.wait(_PAUSE_SECONDS_MAX)
+
+
+_connections: WeakSet[Connection] = WeakSet()
+os.register_at_fork(before=_end_idle_calls)

@@ -294,15 +294,16 @@ def user_environment() -> Mapping[str, str]:
 
 def inherited_environment() -> dict[str, str]:
     """Returns the variables that tasks inherit from this process."""
-    return {name: value for name, value in user_environment().items() if name in _INHERITED or name.startswith("LC_")}
+    variables = user_environment()
+    return {name: variables[name] for name in variables if name in _INHERITED or name.startswith("LC_")}
 
 
 def inherited_umask() -> int | None:
     """Returns the umask of this process, if /proc has it. `os.umask` would change it for other threads."""
     try:
-        with open("/proc/self/status", "rb") as status:
-            return next((int(line.split()[1], 8) for line in status if line.startswith(b"Umask:")), None)
-    except OSError:
+        with open("/proc/self/status", "rb", buffering=0) as status:
+            return int(status.read(256).partition(b"\nUmask:\t")[2][:4], 8)
+    except (OSError, ValueError):
         return None
 
 

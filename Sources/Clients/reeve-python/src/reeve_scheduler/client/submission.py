@@ -66,7 +66,7 @@ def encode_resume(resume: spec.Target | spec.Resume | None) -> job_pb2.ResumeOpt
 
 
 def create_job(
-    connection: Connection, tasks: Iterable[TaskSpec], settings: dict[str, Any]
+    connection: Connection, tasks: Iterable[TaskSpec], settings: dict[str, Any], *, records_files: bool = True
 ) -> tuple[str, Message | Sequence[Message]]:
     """Returns the method to call, and its request or requests."""
     job_id = settings.pop("id", "")
@@ -75,7 +75,7 @@ def create_job(
     own["notify"] = encode_notify(*(settings.pop(key, None) for key in ("notify", "notify_channel", "notify_to")))
     defaults, messages = prepare_tasks(connection, tasks, settings)
     job = job_pb2.JobSpec(defaults=defaults, tasks=messages[:_TASKS_PER_MESSAGE], **own)
-    if not job.open:
+    if records_files and not job.open:
         job.local_files.CopyFrom(local_files.of_tasks(defaults, messages))
     if len(messages) <= _TASKS_PER_MESSAGE:
         request = pb.CreateJobRequest(spec=job, job_id=job_id, resume=resume)
