@@ -219,6 +219,13 @@ struct World {
   }
 
   mutating func observe(_ event: SimulationEvent) {
+    if case .crashed = event { scheduling.passing.service.removeAll(at: now) }
+    if case .durable = event {
+      let total = agents.indices.reduce(ResourceSet.zero) {
+        $0 + ResourceSet(agents[$1].total, agents[$1].units)
+      }
+      scheduling.passing.service.addService(until: now, in: invariants.ledger, of: total)
+    }
     let countBefore = invariants.findings.count
     invariants.observe(event, at: now)
     for finding in invariants.findings.dropFirst(countBefore) {

@@ -23,8 +23,7 @@ struct PassingCheck: Sendable {
   }
 
   private var watched: PassedTask?
-  /// The sum of each user's dominant shares at all inspections.
-  private var service: [String: Double] = [:]
+  var service = ServiceLeads()
 
   mutating func noteCommand() { watched = nil }
 
@@ -37,7 +36,7 @@ struct PassingCheck: Sendable {
     guard ledger.tasks[index].role == ledger.tasks[task.index].role else { return }
     // Among equal ranks, a user who has had less may catch up first.
     if ledger.ordersUsers, let rank = ledger.rank(at: index), rank == ledger.rank(at: task.index),
-      service[ledger.tasks[index].user, default: 0] < service[ledger.tasks[task.index].user, default: 0]
+      service.lead(of: ledger.tasks[task.index].user, over: ledger.tasks[index].user) > 0
     {
       return watched = nil
     }
@@ -45,7 +44,6 @@ struct PassingCheck: Sendable {
   }
 
   mutating func inspect(_ cluster: SettledCluster) -> String? {
-    addService(in: cluster)
     guard cluster.ledger.policy.backfills else {
       watched = nil
       return nil
@@ -78,17 +76,6 @@ struct PassingCheck: Sendable {
     guard task.turnovers > Self.turnoversMax else { return nil }
     return
       "task \(task.index + 1) has been passed since \(task.since.seconds) s, in \(task.turnovers) turnovers"
-  }
-
-  private mutating func addService(in cluster: SettledCluster) {
-    var (total, uses) = (ResourceSet.zero, [String: ResourceSet]())
-    for node in cluster.nodes {
-      total += ResourceSet(node.total, node.units)
-      for process in node.processes {
-        uses[process.spawn.shared.user, default: .zero] += ResourceSet(process.resources, process.spawn.units)
-      }
-    }
-    for (user, use) in uses { service[user, default: 0] += use.dominantShare(of: total) }
   }
 
   /// Whether a task is within its limits, and has its nodes once all processes but the endless ones have ended.

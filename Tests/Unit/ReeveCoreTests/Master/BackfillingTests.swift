@@ -46,6 +46,19 @@ import Testing
     #expect(late < 10)
   }
 
+  @Test func `under a role's limit, a user overtakes only until both have had the same`() {
+    var cluster = LivingCluster(racks: 2, nodes: 2, .cores(4))
+    let limit = Resources(cpuMillis: 5_000, memory: .max, disk: .max)
+    cluster.order(.role(RoleChange(name: Role.batchName, limit: .amounts(limit))))
+    var (large, small) = (sand("large", 2, cores: 4), sand("small", 200, cores: 2))
+    (large.user, small.user) = ("ann", "bob")
+    cluster.submit(large, for: [.seconds(20)])
+    cluster.submit(small, for: [.milliseconds(900), .milliseconds(1_100)])
+    cluster.run(for: .seconds(600)) { $0.ended("large") == 2 }
+    // The first large task has had as much as 40 small ones.
+    #expect((40...43).contains(cluster.ended("small")))
+  }
+
   /// Resources of ended tasks must go to the large task first. Without a reservation, later tasks would take
   /// them.
   @Test func `few later tasks overtake a large task in a rack's backlog`() {

@@ -1,0 +1,40 @@
+import ReeveModel
+
+/// The service by which each user leads each rival, as dominant share times seconds.
+///
+/// A lead is the largest difference in any period that ends now, because a master forgets use that delayed no task.
+/// It grows from an assignment on, and falls from the rival's start on, because tasks in a backlog may not count.
+struct ServiceLeads: Sendable {
+  /// All service of each user. That is the lead over a rival who hasn't had an attempt yet.
+  private var sums: [String: Double] = [:]
+  private var leads: [String: [String: Double]] = [:]
+  private var countedUntil = Instant(microseconds: 0)
+
+  func lead(of user: String, over rival: String) -> Double {
+    user == rival ? 0 : leads[user]?[rival] ?? sums[user] ?? 0
+  }
+
+  /// A new master knows no earlier service.
+  mutating func removeAll(at now: Instant) { (sums, leads, countedUntil) = ([:], [:], now) }
+
+  /// Adds the time since the last call. Call it before the ledger changes.
+  mutating func addService(until now: Instant, in ledger: ReferenceLedger, of total: ResourceSet) {
+    let seconds = (now - countedUntil).seconds
+    guard seconds > 0 else { return }
+    countedUntil = now
+    var (assigned, started) = (sums.mapValues { _ in ResourceSet.zero }, [String: ResourceSet]())
+    for i in ledger.tasks.indices where ledger.tasks[i].state.hasAttempt {
+      let (user, amounts) = (ledger.tasks[i].user, ledger.tasks[i].assignedAmounts)
+      assigned[user, default: .zero] += amounts
+      if ledger.tasks[i].state == .running { started[user, default: .zero] += amounts }
+    }
+    for (user, use) in assigned {
+      let gain = seconds * use.dominantShare(of: total)
+      for rival in assigned.keys where gain > 0 || started[rival] != nil {
+        let loss = seconds * (started[rival]?.dominantShare(of: total) ?? 0)
+        leads[user, default: [:]][rival] = max(0, lead(of: user, over: rival) + gain - loss)
+      }
+      sums[user, default: 0] += gain
+    }
+  }
+}
