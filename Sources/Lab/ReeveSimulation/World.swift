@@ -219,7 +219,6 @@ struct World {
   }
 
   mutating func observe(_ event: SimulationEvent) {
-    if case .crashed = event { scheduling.passing.service.removeAll(at: now) }
     if case .durable = event {
       let total = agents.indices.reduce(ResourceSet.zero) {
         $0 + ResourceSet(agents[$1].total, agents[$1].units)

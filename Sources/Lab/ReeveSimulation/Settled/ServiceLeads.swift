@@ -8,20 +8,17 @@ struct ServiceLeads: Sendable {
   /// All service of each user. That is the lead over a rival who hasn't had an attempt yet.
   private var sums: [String: Double] = [:]
   private var leads: [String: [String: Double]] = [:]
-  private var countedUntil = Instant(microseconds: 0)
+  private var countedUntil: Instant?
 
   func lead(of user: String, over rival: String) -> Double {
     user == rival ? 0 : leads[user]?[rival] ?? sums[user] ?? 0
   }
 
-  /// A new master knows no earlier service.
-  mutating func removeAll(at now: Instant) { (sums, leads, countedUntil) = ([:], [:], now) }
-
   /// Adds the time since the last call. Call it before the ledger changes.
   mutating func addService(until now: Instant, in ledger: ReferenceLedger, of total: ResourceSet) {
-    let seconds = (now - countedUntil).seconds
-    guard seconds > 0 else { return }
+    let seconds = (now - (countedUntil ?? now)).seconds
     countedUntil = now
+    guard seconds > 0 else { return }
     var (assigned, started) = (sums.mapValues { _ in ResourceSet.zero }, [String: ResourceSet]())
     for i in ledger.tasks.indices where ledger.tasks[i].state.hasAttempt {
       let (user, amounts) = (ledger.tasks[i].user, ledger.tasks[i].assignedAmounts)
