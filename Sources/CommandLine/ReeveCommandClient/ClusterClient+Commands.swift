@@ -142,7 +142,7 @@ extension ClusterClient {
     let successor = try await change {
       try await $0.cluster.promoteMaster(.with { $0.address = wanted }, options: $0.options).address
     }
-    let deadline = ContinuousClock.now + 3 * OutagePolicy.usualLimit
+    let deadline = ContinuousClock.now + OutagePolicy.usualLimit * 3
     while ContinuousClock.now < deadline {
       if (try? await masters())?.first?.address == successor { return successor }
       try await Task.sleep(for: .milliseconds(20))
