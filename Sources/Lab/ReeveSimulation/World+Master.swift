@@ -85,6 +85,7 @@ extension World {
     }
     addTrace(.master, 11, "decides \(effects.count) effects, journal at \(master.disk.end)")
     observe(.decided(master.core, at: time))
+    if eventCount.isMultiple(of: 307), options.bug == nil { tryForecast(at: time) }
     for effect in earlyEffects {
       if diesBeforeEffect(.master) { return }
       perform(effect)
@@ -96,6 +97,14 @@ extension World {
     release(upTo: master.disk.durable.count)
     guard master.lifecycle.isUp else { return }
     wake(.master, at: master.core.nextDeadline)
+  }
+
+  /// Runs the first steps of a forecast, because a trap in it would kill the leader.
+  private func tryForecast(at time: Now) {
+    let snapshot = ForecastSnapshot(master.core, at: time)
+    let forecaster = Forecaster(snapshot, basis: eventCount.isMultiple(of: 2) ? .limits : .likely)
+    for _ in 0..<100 { _ = forecaster.step() }
+    _ = forecaster.result()
   }
 
   private mutating func beginSync() {
