@@ -70,9 +70,10 @@ def test_all_commands_show_the_same_start(cluster):
         """From the end of the running task. A slow master leaves the forecast out."""
         return row.get("forecast") and round((datetime.fromisoformat(row["forecast"][event]["likely"]).timestamp() - start) / 3600, 1)
 
-    def slurm(*words):
-        return cluster.run("env", "SLURM_TIME_FORMAT=%s", "reeve", "slurm", *words).stdout
+    def slurm(name, *words):
+        return cluster.run("env", "SLURM_TIME_FORMAT=%s", cluster.directory / "slurm" / name, *words).stdout
 
+    cluster.reeve("slurm", "install", cluster.directory / "slurm")
     wait_for("the starts", lambda: [hours(row, "start") for row in cluster.json("ps", "--queue")] == [0, 2])
     wait_for("the job's end", lambda: hours(cluster.json("show", job), "end") == 4)
     wait_for("the task's end", lambda: hours(cluster.json("explain", job), "end") == 2)
