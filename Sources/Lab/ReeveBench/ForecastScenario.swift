@@ -1,9 +1,7 @@
 import ReeveAPI
 import ReeveClient
-import ReeveCloud
 import ReeveCommandClient
 import ReeveModel
-import ReeveRuntime
 
 /// Measures a forecast of a full cluster, and the cost of constant forecasts for the load of `mixed`.
 struct ForecastScenario: Scenario {
@@ -30,7 +28,7 @@ struct ForecastScenario: Scenario {
       return job
     }
     for job in jobs { _ = try await cluster.client.submit(job) }
-    let (slowTurns, start) = (try await countSlowTurns(cluster), ContinuousClock.now)
+    let (turns, start) = (try await TurnCounts(of: cluster), ContinuousClock.now)
     async let answer = cluster.client.forecast(of: jobs[jobs.count - 1].id.text)
     // The first commit during a forecast copies the shared parts of the state.
     try await Task.sleep(for: .milliseconds(50))
@@ -38,24 +36,7 @@ struct ForecastScenario: Scenario {
     let isComplete = try await answer.start.hasLateTime
     report(Figure("forecast.answer", (ContinuousClock.now - start).seconds, "s"))
     report(Figure("forecast.complete_answers", isComplete ? 1 : 0, "answers"))
-    report(Figure("forecast.turns_above_50ms", try await countSlowTurns(cluster) - slowTurns, "turns"))
-  }
-
-  private func countSlowTurns(_ cluster: BenchCluster) async throws -> Double {
-    let address = try await cluster.client.masters().first?.httpAddress ?? ""
-    let token = try Token.read(cluster.variables["REEVE_TOKEN_FILE"] ?? "")
-    let request = CloudRequest(
-      "GET",
-      "http://\(address)/metrics",
-      headers: ["authorization": "Bearer \(token.text)"]
-    )
-    let lines = try await CloudHTTP(environment: [:]).send(request).text.split(separator: "\n")
-    let counts = ["+Inf", "0.05"].compactMap { bound -> Double? in
-      let name = "reeve_decision_seconds_bucket{core=\"master core\",le=\"\(bound)\"} "
-      return lines.first { $0.hasPrefix(name) }.flatMap { Double($0.dropFirst(name.count)) }
-    }
-    guard counts.count == 2 else { throw Refusal(.unavailable, "the master reports no times of turns") }
-    return counts[0] - counts[1]
+    for figure in try await TurnCounts(of: cluster, since: turns).figures(name) { report(figure) }
   }
 
   private func runMixed(_ setting: BenchSetting, askers: Int) async throws -> (time: Duration, memory: Int) {

@@ -124,15 +124,11 @@ struct FragileCluster: Sendable {
   }
 
   /// The current leader, according to its own answer.
-  func leadingMaster(_ client: ClusterClient) async throws
-    -> (process: ClusterProcess, address: String, metrics: String)
-  {
+  func leadingMaster(_ client: ClusterClient) async throws -> (process: ClusterProcess, address: String) {
     guard let address = try await client.masters().first(where: \.leader)?.address,
       let index = wiring.masters.firstIndex(where: { "\($0)" == address })
     else { throw Refusal(.unavailable, "the cluster has no leader") }
-    return (
-      ClusterProcess(name: "leader", role: "master", pid: masters[index].pid), address, wiring.metrics[index]
-    )
+    return (ClusterProcess(name: "leader", role: "master", pid: masters[index].pid), address)
   }
 
   /// The masters that could lead at once, because they have read the whole journal.
@@ -158,15 +154,12 @@ private struct Wiring {
   let ports: [Int]
   /// The ports at which other roles reach them, which may be those of proxies.
   var relays: [Int]
-  /// The addresses of the masters' metrics.
-  let metrics: [String]
   private let etcdAddresses: (clients: String, peers: String)
 
   init(_ setting: BenchSetting, data: String, schedulers: Int) {
-    let free = Loopback.freePorts(2 * setting.masters + schedulers + 2)
-    let others = free.suffix(setting.masters + 2).map { "127.0.0.1:\($0)" }
-    (self.setting, self.data, ports) = (setting, data, free.dropLast(others.count))
-    (relays, metrics, etcdAddresses) = (ports, Array(others[2...]), (others[0], others[1]))
+    let free = Loopback.freePorts(2 + setting.masters + schedulers)
+    (self.setting, self.data, ports) = (setting, data, Array(free[2...]))
+    (relays, etcdAddresses) = (ports, ("127.0.0.1:\(free[0])", "127.0.0.1:\(free[1])"))
   }
 
   private func role(_ name: String) -> [String] { [setting.executable, name, "--exit-with-parent"] }
@@ -186,7 +179,7 @@ private struct Wiring {
   }
 
   func master(_ index: Int, usesEtcd: Bool) -> [String] {
-    role("master") + ["--data", data, "--address", "\(masters[index])", "--metrics", metrics[index]]
+    role("master") + ["--data", data, "--address", "\(masters[index])"]
       + (usesEtcd ? ["--store", "etcd://\(etcdAddresses.clients)"] : [])
   }
 

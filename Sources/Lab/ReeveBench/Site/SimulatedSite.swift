@@ -45,7 +45,7 @@ struct SimulatedSiteScenario: Scenario {
       audit.checkEntry(entry)
       record.add(entry)
     }
-    cluster.clock = BootClock.threadTime
+    cluster.startTiming(by: BootClock.threadTime)
     for (arrival, job) in site.jobs(nodeNames: names, period: .seconds(10)) {
       cluster.submit(job, at: arrival)
     }

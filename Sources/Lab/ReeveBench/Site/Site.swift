@@ -1,6 +1,5 @@
 import ReeveAPI
 import ReeveClient
-import ReeveCloud
 import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
@@ -55,7 +54,7 @@ struct SiteScenario: Scenario {
     _ report: @Sendable (Figure) -> Void
   ) async throws {
     let (leader, costs) = (try await roles.leadingMaster(cluster.client), ProcessCosts(cluster))
-    let earlierTurns = try await turnCounts(at: leader.metrics)
+    let earlierTurns = try await TurnCounts(of: cluster)
     let figures = try await costs.during {
       try await load.run(name, for: isBusy ? .seconds(Self.busyPeriod.upperBound.seconds) : nil)
     }
@@ -63,13 +62,7 @@ struct SiteScenario: Scenario {
       throw Refusal(.unavailable, "the leader has changed during the run")
     }
     for figure in figures { report(figure) }
-    let turns = try await turnCounts(at: leader.metrics).merging(earlierTurns, uniquingKeysWith: -)
-    guard let count = turns[.infinity], let shortCount = turns[0.05],
-      let bound = turns.filter({ $0.value == count }).keys.min(), bound.isFinite
-    else { throw Refusal(.unavailable, "the leader's metrics have no bound for its longest turn") }
-    report(Figure("\(name).turns", count, "turns"))
-    report(Figure("\(name).turns_over_50ms", count - shortCount, "turns"))
-    report(Figure("\(name).longest_turn_at_most", bound * 1_000, "ms"))
+    for figure in try await TurnCounts(of: cluster, since: earlierTurns).figures(name) { report(figure) }
     report(Figure("\(name).memory.leader", Double(leader.process.memoryPeak) / 1_024, "MiB"))
     let completed = Int(try await cluster.client.overview().taskCounts.completed)
     costs.reportFigures(name, tasks: isBusy ? completed : load.site.tasks, report)
@@ -78,16 +71,5 @@ struct SiteScenario: Scenario {
       try await Task.sleep(for: .milliseconds(200))
     }
     cluster.observations.recordAnswer(try await cluster.client.jobs())
-  }
-
-  /// The number of a master's turns that took at most each number of seconds.
-  private func turnCounts(at address: String) async throws -> [Double: Double] {
-    let page = try await CloudHTTP(environment: [:]).send(CloudRequest("GET", "http://\(address)/metrics"))
-    var counts: [Double: Double] = [:]
-    for line in page.text.split(separator: "\n") where line.hasPrefix("reeve_decision_seconds_bucket") {
-      let numbers = line.split { $0 == "\"" || $0 == " " }.compactMap { Double($0) }
-      if numbers.count == 2 { counts[numbers[0]] = numbers[1] }
-    }
-    return counts
   }
 }

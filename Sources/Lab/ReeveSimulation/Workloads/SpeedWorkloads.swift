@@ -11,17 +11,24 @@ extension VirtualCluster {
     return cluster
   }
 
+  package func startTiming(by clock: @escaping () -> Duration) {
+    (loop.clock, loop.masterTime) = (clock, .zero)
+  }
+
+  /// The time of the master's turns since `startTiming`.
+  package var masterTime: Duration { loop.masterTime }
+
   /// Runs a job, and measures the time of the master's core per task.
   /// - Throws: `CancellationError` if the caller's task is cancelled, or the refusal of `finish`.
   package func masterTimePerTask(of job: JobSpec, clock: @escaping () -> Duration) throws -> Duration {
-    (loop.clock, loop.masterTime) = (clock, .zero)
+    startTiming(by: clock)
     submit(job)
     repeat {
       try Task.checkCancellation()
       run(for: .milliseconds(100))
     } while loop.hasPlannedEnds
     try finish()
-    return loop.masterTime / job.count
+    return masterTime / job.count
   }
 }
 
