@@ -1,6 +1,7 @@
 import ReeveCore
 import ReeveModel
 import ReeveSimulation
+import ReeveTestSupport
 import Testing
 
 @Suite("Forecasts in the cores") struct ForecasterTests {
