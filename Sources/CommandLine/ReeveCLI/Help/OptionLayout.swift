@@ -72,7 +72,7 @@ struct OptionLayout {
       ("Job logs", "cores memory max-jobs users starts"),
       ("Workflows", "unknown-times"),
       ("Pod lists", "inventory whole-gpus gpu-models"),
-      ("Blocks and shares", "blocks replicas prefer run-time shares"),
+      ("Blocks and shares", "blocks replicas prefer run-time shares forecast"),
     ]
   )
 
