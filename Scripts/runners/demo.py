@@ -93,23 +93,18 @@ class Demo:
         )
 
     def forecast_end(self):
-        """The master learns the run time from the first results."""
-        reeve("submit", "--id", "sweep", "--array", "1-32", "--", "sleep", "1")
-        self.wait_for("the first results", lambda: rows("ps", "sweep", state="completed"))
+        """The master learns the run time from a first task."""
 
-        def show_end(text, job, end):
-            seconds = (datetime.fromisoformat(end) - datetime.fromisoformat(job["submitted"])).total_seconds()
-            self.show(f"{text} {seconds:.1f} s after its submission.")
+        def seconds(start, end):
+            return f"{(datetime.fromisoformat(end) - datetime.fromisoformat(start)).total_seconds():.1f} s"
 
-        def show_forecast():
-            job = json.loads(reeve("show", "sweep", "--json"))
-            if end := (job.get("forecast", {}).get("end") or {}).get("likely"):
-                show_end("A job of 32 tasks is running. Forecast: it ends", job, end)
-            return end or job["ended"]
-
-        self.wait_for("a forecast", show_forecast)
-        job = json.loads(reeve("wait", "sweep", "--json"))
-        show_end("The job really ended", job, job["ended"])
+        task = ["--", "sleep", "1"]
+        reeve("submit", "--wait", *task)
+        forecast = json.loads(reeve("submit", "--forecast", "--json", "--array", "1-24", *task))
+        self.show(f"Forecast: a job of 24 tasks will end after {seconds(forecast['start']['likely'], forecast['end']['likely'])}.")
+        reeve("submit", "--id", "sweep", "--wait", "--array", "1-24", *task)
+        job = json.loads(reeve("show", "sweep", "--json"))
+        self.show(f"Submitted the job. It ended after {seconds(job['submitted'], job['ended'])}.")
 
     def submit_picture(self):
         (self.directory / "picture").mkdir()
