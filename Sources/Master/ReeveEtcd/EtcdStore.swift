@@ -70,7 +70,7 @@ package struct EtcdStore: Sendable {
     return try await client.transact(request, within: time ?? timeout + transferTime)
   }
 
-  private static let version = 12
+  private static let version = 13
 
   func putCluster(_ id: UInt128, token: String) -> Etcdserverpb_RequestOp {
     .put(key("cluster"), Data("\(String(id, radix: 16)) \(Self.version) \(token)".utf8))

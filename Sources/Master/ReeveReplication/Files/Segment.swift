@@ -13,7 +13,7 @@
 /// format. An older Reeve can therefore distinguish a newer header from a damaged one.
 struct SegmentHeader: Equatable {
   /// The version of the format and of the entries in it. Other versions are rejected.
-  static let version: UInt32 = 15
+  static let version: UInt32 = 16
   /// The size of the header's block in bytes. Frames begin after it, so that writing the first one doesn't
   /// rewrite the header.
   static let blockBytes = 4096

@@ -3,7 +3,7 @@ import SwiftProtobuf
 
 /// The format version of snapshot parts. The manifest contains it, so that other versions of Reeve reject the
 /// snapshot.
-package let snapshotContentVersion: UInt32 = 19
+package let snapshotContentVersion: UInt32 = 20
 
 /// Encodes a part of a snapshot for its file.
 package func encodeSnapshotPart(_ part: SnapshotPart) throws -> [UInt8] {

@@ -137,11 +137,11 @@ import Testing
     try files.append([payload(1)])
     let path = try files.segments()[0]
     try files.change(path) { bytes in
-      bytes[8] = 16
+      bytes[8] = 17
       let checksum = castagnoli(bytes[..<60])
       for index in 0..<4 { bytes[60 + index] = UInt8(truncatingIfNeeded: checksum >> UInt32(8 * index)) }
     }
-    try expectRefusal(.newerFormat, [path, "format 16", "reads format 15"])
+    try expectRefusal(.newerFormat, [path, "format 17", "reads format 16"])
   }
 
   @Test func `an outdated format is refused with advice`() throws {
