@@ -11,7 +11,7 @@ from reflected import Client
 from support import wait_for
 
 pytestmark = pytest.mark.api
-UP_OPTIONS = ["--nodes", "2", "--racks", "2", "--masters", "2", "--resource", "gpu=[0,1,2,3]"]
+UP_OPTIONS = ["--nodes", "2", "--racks", "2", "--masters", "2", "--resource", "gpu=[0,1]"]
 PINNED = "--constraint node=node-0"
 WIDE = f"{PINNED} --cpus 2 --time 2h"
 
