@@ -100,8 +100,9 @@ def test_running_tasks_and_other_users_get_no_advice(cluster):
 
 def test_the_forecast_of_a_new_job_changes_nothing(cluster):
     before = Client().ListJobs()
-    (cluster.directory / "file").write_text("text")
-    assert forecast(cluster, "--upload file --time 1h").startswith("Starts now")
+    (cluster.directory / "code").mkdir()
+    (cluster.directory / "code/file").write_text("text")
+    assert forecast(cluster, "--upload code --time 1h").startswith("Starts now")
     assert "has no time limit" in forecast(cluster, "")
     assert "waiting isn't enough" in forecast(cluster, "--cpus 9 --allow-pending")
     assert cluster.try_reeve("submit", "--forecast", "--cpus", "9", "--", "true").returncode != 0
