@@ -5,6 +5,7 @@ import shlex
 import signal
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timezone
+from pathlib import Path
 
 import pytest
 from reflected import Client
@@ -116,9 +117,13 @@ def test_the_forecast_of_a_new_job_changes_nothing(cluster):
 @pytest.mark.long
 def test_a_million_tasks_and_a_fail_over_get_a_bounded_answer(cluster):
     submit(cluster, "--array 1-1000000 --time 1h --id many")
+    leader = int(Client().ListMasters()["masters"][0]["pid"])
+
+    def cpu_ticks():
+        return int(Path(f"/proc/{leader}/stat").read_text().split()[13])
+
     with ThreadPoolExecutor() as pool:
-        answer = pool.submit(forecast, cluster, "--after many")
-        leader = int(Client().ListMasters()["masters"][0]["pid"])
-        wait_for("the forecast", lambda: "forecast" in cluster.run("sh", "-c", f"cat /proc/{leader}/task/*/comm").stdout)
+        before, answer = cpu_ticks(), pool.submit(forecast, cluster, "--after many")
+        wait_for("the forecast", lambda: cpu_ticks() > before + 20)
         os.kill(leader, signal.SIGKILL)
         assert answer.result().startswith("Starts not before")
