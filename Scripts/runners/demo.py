@@ -101,7 +101,8 @@ class Demo:
         task = ["--", "sleep", "1"]
         reeve("submit", "--wait", *task)
         forecast = json.loads(reeve("submit", "--forecast", "--json", "--array", "1-24", *task))
-        self.show(f"Forecast: a job of 24 tasks will end after {seconds(forecast['start']['likely'], forecast['end']['likely'])}.")
+        length = seconds(forecast["start"]["likely"], forecast["end"]["likely"])
+        self.show(f"Forecast: a job of 24 tasks will end after {length}.")
         reeve("submit", "--id", "sweep", "--wait", "--array", "1-24", *task)
         job = json.loads(reeve("show", "sweep", "--json"))
         self.show(f"Submitted the job. It ended after {seconds(job['submitted'], job['ended'])}.")
