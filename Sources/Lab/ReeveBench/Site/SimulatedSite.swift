@@ -78,7 +78,13 @@ struct SimulatedSiteScenario: Scenario {
     policy.preempts = true
     let cluster = VirtualCluster(nodes, policy: policy, linkDelay: .milliseconds(1))
     // On 1,000 nodes, about 8,000 tasks end per second. The ends of a millisecond share a turn.
-    cluster.drawRunTimes(from: .recorded((1_000...6_000).map { .milliseconds($0) }))
+    // In a tiny cluster, those of a second do, because each end would otherwise have its own turn.
+    let tick: Int64 = nodes.count < 100 ? 1_000_000 : 1_000
+    var chance = SeededRandom(2)
+    cluster.runTime = { [unowned cluster] _ in
+      let span = RunTimes.uniform(.seconds(1) ... .seconds(6)).draw(&chance).microseconds
+      return .microseconds(span - (cluster.now.microseconds + span) % tick)
+    }
     for (name, weight, cpus) in site.roles {
       let limit = try RoleChange.Quota(parsing: "cpus=\(cpus)", field: "limit")
       cluster.execute(.role(RoleChange(name: name, weight: Double(weight), limit: limit)))
