@@ -73,7 +73,7 @@ package struct ResourceChange: Hashable, Sendable {
     if let name = droppedConstraint,
       !template.constraints.contains(where: { $0.attribute == name && !$0.isAboutTimeLeft })
     {
-      let problem = "there is no constraint on \(name.quoted) that can be dropped"
+      let problem = "the task has no constraint on \(name.quoted) that can be dropped"
       throw Refusal(.conflict, field: "constraint", problem, hint: "name only the attribute, such as zone")
     }
     let changed = template.resized(by: self)
