@@ -5,8 +5,9 @@ package import ReeveModel
 extension Reeve_Api_V1_Forecast {
   /// The start and the end for people. Without a time for the start, the end would only repeat the reason.
   package func sentences(at now: WallTime) -> [String] {
-    guard hasStart else { return hasEnd ? [end.sentence("End", at: now)] : [] }
-    let first = start.sentence("Start", condition: " if nothing more urgent arrives", at: now)
+    let condition = " if nothing more urgent arrives"
+    guard hasStart else { return hasEnd ? [end.sentence("End", condition: condition, at: now)] : [] }
+    let first = start.sentence("Start", condition: condition, at: now)
     return start.hasLikelyTime && hasEnd ? [first, end.sentence("End", at: now)] : [first]
   }
 
@@ -16,7 +17,8 @@ extension Reeve_Api_V1_Forecast {
       return text + "There was no time to try \(Amounts.count(Int(untriedChangeCount), "change")).\n"
     }
     guard text.isEmpty else { return text }
-    return hasStart ? "No smaller request starts it much earlier.\n" : "Advice is only for waiting tasks.\n"
+    return hasStart
+      ? "Found no smaller request that starts it much earlier.\n" : "Advice is only for waiting tasks.\n"
   }
 
   package var adviceFields: [Field] {
@@ -60,7 +62,8 @@ extension Reeve_Api_V1_ForecastTime {
     guard times.isEmpty else { return "\(event)s \(times)." }
     let reason =
       switch obstacle {
-      case .unknownRunTime: "\(blockingTask.isEmpty ? "a task" : blockingTask) has no time limit"
+      case .unknownRunTime:
+        "\(blockingTask.isEmpty ? "a task" : blockingTask) has no time limit, or is suspended"
       case .needsChange: "waiting isn't enough"
       default: "the forecast doesn't reach that far"
       }

@@ -11,15 +11,19 @@ export function followForecast(page, request, isWanted, receive) {
 }
 
 export function forecastText({ start, end }, isPending) {
-  const first = isPending && start && sentenceOf('Start', start, ' if nothing more urgent arrives');
-  return [first, end && (!first || start.likelyTime) && sentenceOf('End', end)].filter(Boolean).join(' ');
+  const condition = ' if nothing more urgent arrives';
+  const first = isPending && start && sentenceOf('Start', start, condition);
+  return [first, end && (!first || start.likelyTime) && sentenceOf('End', end, first ? '' : condition)].filter(Boolean).join(' ');
 }
 
-function sentenceOf(event, { likelyTime, lateTime, notBeforeTime, obstacle, blockingTask }, condition = '') {
+function sentenceOf(event, { likelyTime, lateTime, notBeforeTime, obstacle, blockingTask }, condition) {
   const future = (word, time, rest = '') => Date.parse(time) > Date.now() + 1000 && `${word} ${clock(time)}${rest}`;
   const likely = likelyTime ? future('at about', likelyTime) || 'now' : future('not before', notBeforeTime);
   const times = [likely, future('by', lateTime, condition)].filter(Boolean).join(', ');
   if (times) return `${event}s ${times}.`;
-  const reasons = { 'unknown-run-time': `${blockingTask || 'a task'} has no time limit`, 'needs-change': "waiting isn't enough" };
+  const reasons = {
+    'unknown-run-time': `${blockingTask || 'a task'} has no time limit, or is suspended`,
+    'needs-change': "waiting isn't enough",
+  };
   return `${event} unknown: ${reasons[obstacle] ?? "the forecast doesn't reach that far"}.`;
 }

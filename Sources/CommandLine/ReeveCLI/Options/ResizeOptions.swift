@@ -46,14 +46,28 @@ struct RequestOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp("New GPUs, such as 1 or 0.5", valueName: "n"),
-    transform: { try CustomResourceAmount.gpus($0, field: "")?.millis ?? 0 }
+    transform: { try CustomResourceAmount.gpus(total($0), field: "")?.millis ?? 0 }
   )
   var gpus: Int64?
 
-  @Option(help: ArgumentHelp("New number of nodes", valueName: "n")) var nodes: Int?
+  @Option(help: ArgumentHelp("New number of nodes", valueName: "n"), transform: { try nodeCount($0) })
+  var nodes: Int?
 
   @Option(help: ArgumentHelp("Remove the constraints on this attribute", valueName: "name"))
   var dropConstraint: String?
+
+  /// Rejects a sign, which means a change in the other options.
+  private static func total(_ text: String) throws(Refusal) -> String {
+    guard text.hasPrefix("+") else { return text }
+    throw Refusal(.invalid, "\(text.quoted) is a change", hint: "give the new total, without a sign")
+  }
+
+  private static func nodeCount(_ text: String) throws(Refusal) -> Int {
+    guard let count = Int(try total(text)) else {
+      throw Refusal(.invalid, "\(text.quoted) isn't a whole number", hint: "give a count, such as 2")
+    }
+    return try Refusal.check(count, in: 1...Limits.gangNodes, field: "")
+  }
 
   private static func microseconds(_ text: String) throws(Refusal) -> Int64 {
     try Quantity.duration(text, field: "").microseconds

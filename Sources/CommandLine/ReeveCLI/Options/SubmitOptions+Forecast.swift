@@ -17,7 +17,8 @@ extension SubmitOptions {
     let lines = forecast.sentences(at: BootClock().now().wall)
     output.report(
       forecast.fields,
-      line: lines.isEmpty ? "The job has ended already." : lines.joined(separator: "\n")
+      line: lines.isEmpty
+        ? "The job has ended already. For a new run, use another --id." : lines.joined(separator: "\n")
     )
     return ExitStatus.done
   }

@@ -113,6 +113,9 @@ struct JobField: Sendable {
     },
     Self("END_TIME e EndTime", "End", 19) { job, style in
       let (task, limit) = (job.task, job.record.timeLimitMicros)
+      if job.forecast.startMicros > 0, limit > 0 {
+        return style.time(max(job.forecast.startMicros, style.now) + limit)
+      }
       guard job.state == .running, style.command != .sacct else { return style.time(task.endMicros) }
       guard limit > 0 else { return style.command == .squeue ? "NONE" : "Unknown" }
       return style.time(task.startMicros + task.suspendedMicros + limit)

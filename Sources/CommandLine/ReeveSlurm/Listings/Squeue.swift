@@ -26,7 +26,9 @@ enum Squeue: SlurmCommand {
       throw SlurmError("invalid --iterate=\(arguments[.iterate] ?? ""): use seconds")
     }
     selection.needsDetails = table.columns.contains(where: \.field.needsDetails)
-    if table.columns.contains(where: { ["START_TIME", "SCHEDNODES"].contains($0.field.queueNames[0]) }) {
+    if table.columns.contains(where: {
+      ["START_TIME", "END_TIME", "SCHEDNODES"].contains($0.field.queueNames[0])
+    }) {
       selection.forecastWait = ClusterClient.briefWait
     }
     // Here the user asks for the forecast itself.

@@ -41,7 +41,7 @@ struct ClusterForecast: Sendable {
     }
     if let (start, nodes) = likely.nextStart(of: tasks) {
       message.start = time(start, late: late?.nextStart(of: tasks)?.start)
-      message.nodes = nodes.map { state.registry[$0].name }
+      message.nodes = nodes.map { state.registry[$0].name }.sorted { ($0.count, $0) < ($1.count, $1) }
     }
     if let span = likely[tasks] { message.end = time(span.end, late: late?[tasks]?.end) }
     return message

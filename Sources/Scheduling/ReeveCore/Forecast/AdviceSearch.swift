@@ -3,12 +3,19 @@ package import ReeveModel
 /// Finds the smallest changes of a request that at least halve the wait of a pending task.
 ///
 /// For each setting, it tries the largest change first. If that helps, a bisection finds the smallest one that is as good.
+/// If no single setting helps, it combines each one with a shorter time limit, which allows backfilling.
 package struct AdviceSearch {
   package struct Advice: Sendable {
     package let change: ResourceChange
-    /// The option of `reeve resize`, with its value.
+    /// The options of `reeve resize`, with their values.
     package let option: String
     package var start = WallTime.none
+
+    fileprivate func adding(_ limit: Advice) -> Advice {
+      var both = change
+      both.time = limit.change.time
+      return Advice(change: both, option: "\(option) \(limit.option)")
+    }
   }
 
   package let task: TaskNumber
@@ -37,7 +44,7 @@ package struct AdviceSearch {
     let (job, template) = (state.jobs[state.jobs.job(of: first)], state.template(of: first))
     let groups: [String?] = [nil, job.spec.taskNames[job.layout.entry(at: job.taskIndex(first))]]
     let widest = groups.firstIndex { name in
-      tasks(name, .running).isEmpty
+      tasks(name, .running).isEmpty && tasks(name, .queued).first?.first == first
         && state.pieces(of: tasks(name, .queued)).allSatisfy { $0.template == template }
     }
     scope = if let widest { groups[widest] } else { job.name(at: job.taskIndex(first)) }
@@ -63,8 +70,10 @@ package struct AdviceSearch {
       }
     if waitMax <= 0, case .at = start { return ([], 0) }
     guard waitMax > 0 else { return ([], candidates.count) }
-    let starts = candidates.map { forecast($0[0].change, .microseconds(waitMax)) }
-    let advice = zip(candidates, starts).compactMap { changes, start -> Advice? in
+    var untriedCount = 0
+    func smallest(of changes: [Advice]) -> (index: Int, advice: Advice)? {
+      let start = forecast(changes[0].change, .microseconds(waitMax))
+      if start == nil { untriedCount += 1 }
       guard case .at(var time) = start else { return nil }
       let horizon = TimeSpan.microseconds(min(waitMax, wait(until: time) * 11 / 10 + 1_000_000))
       var (helpful, useless) = (0, changes.count)
@@ -76,9 +85,19 @@ package struct AdviceSearch {
           useless = middle
         }
       }
-      return Advice(change: changes[helpful].change, option: changes[helpful].option, start: time)
+      return (helpful, Advice(change: changes[helpful].change, option: changes[helpful].option, start: time))
     }
-    return (advice.sorted { $0.start < $1.start }, starts.count { $0 == nil })
+    var advice: [Advice] = []
+    for changes in candidates { if let found = smallest(of: changes) { advice.append(found.advice) } }
+    if advice.isEmpty, untriedCount == 0, let limits = candidates.first, limits[0].change.time != nil {
+      for changes in candidates.dropFirst() {
+        guard let index = smallest(of: changes.map { $0.adding(limits[0]) })?.index,
+          let found = smallest(of: limits.map { changes[index].adding($0) })
+        else { continue }
+        advice.append(found.advice)
+      }
+    }
+    return (advice.sorted { $0.start < $1.start }, untriedCount)
   }
 
   private static func candidates(for template: TaskTemplate) -> [[Advice]] {

@@ -124,7 +124,9 @@ package final class Forecaster {
         now.boot - attempt.suspension.total(at: now.wall) - start.estimatedInstant(at: now)
       )
       // An overdue attempt succeeds, too.
-      attempts[i].timeLimit = attempt.timeLimit.map { max($0, age + Self.tick) }
+      if attempt.timeLimit != nil {
+        attempts[i].timeLimit = longestRunTime(of: start.task, age: age).map { max($0, age + Self.tick) }
+      }
       recordStart(of: start.task, at: start.started)
       let ends = (attempt.memberRank ?? 0) == 0 && !attempt.suspension.isSuspended
       let span = ends ? planEnd(of: start.task, age: age) : nil
@@ -143,7 +145,7 @@ package final class Forecaster {
 
   /// - Returns: the rest of the run time. `nil`: unknown.
   private func planEnd(of task: TaskNumber, age: TimeSpan) -> TimeSpan? {
-    let limit = state.templates[state.template(of: task).index].timeLimit
+    let limit = longestRunTime(of: task, age: age)
     let total = [limit, basis == .likely ? likelyRunTime(of: task, age: age) : nil].compactMap { $0 }.min()
     let rest = total.map {
       max(Self.tick, .microseconds(min($0, Limits.timeLimit).microseconds - age.microseconds))
@@ -151,6 +153,12 @@ package final class Forecaster {
     let end = rest.map { WallTime(microseconds: loop.time.wall.microseconds + $0.microseconds) }
     started[task]?.span.end = end.map { .at($0) } ?? .unknown(task)
     return rest
+  }
+
+  /// An attempt that has outlived its limit ignores SIGTERM, so it takes its grace period too.
+  private func longestRunTime(of task: TaskNumber, age: TimeSpan) -> TimeSpan? {
+    let template = state.templates[state.template(of: task).index]
+    return template.timeLimit.map { age > $0 ? $0 + template.grace : $0 }
   }
 
   private func likelyRunTime(of task: TaskNumber, age: TimeSpan) -> TimeSpan? {

@@ -75,7 +75,7 @@ extension ClusterState {
       .conflict,
       field: "task",
       "task \(fullName(of: task)) may be running, so it keeps its GPUs, nodes and constraints",
-      hint: "select only waiting tasks, or cancel it and use `reeve retry --cancelled` with the same options"
+      hint: "name a waiting task, or cancel it and use `reeve retry --cancelled` with the same options"
     )
   }
 
