@@ -43,7 +43,8 @@ extension ClusterTests.ParallelTests {
     }
 
     private func checkCalls(of user: GateUser) async throws {
-      let (calls, methods) = (GateCall.all, Reeve_V1_Scheduler.Method.descriptors)
+      let calls = GateCall.all
+      let methods = Reeve_V1_Scheduler.Method.descriptors + Reeve_V1_Foreground.Method.descriptors
       #expect(Set(calls.map(\.method)).isSuperset(of: methods.map(\.method)), "add each method to GateCall")
       try await user.connect { channel in
         for call in calls {

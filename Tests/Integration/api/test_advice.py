@@ -15,6 +15,7 @@ pytestmark = pytest.mark.api
 UP_OPTIONS = ["--nodes", "2", "--racks", "2", "--masters", "2", "--resource", "gpu=[0,1]"]
 PINNED = "--constraint node=node-0"
 WIDE = f"{PINNED} --cpus 2 --time 2h"
+OTHER_NODE = "--constraint node=node-1 --cpus 2"
 
 
 def submit(cluster, options):
@@ -49,6 +50,7 @@ def cluster(api_cluster):
         (["--nodes 2 --cpus 2"], "--nodes 1"),
         (["--cpus 9 --allow-pending"], "--cpus 2"),
         ([WIDE, f"{PINNED} --time 5h"], "--time 45m"),
+        ([f"{OTHER_NODE} --time 9h", WIDE, "--cpus 2 --time 5h"], "--cpus 1 --time 45m"),
     ],
 )
 def test_a_task_starts_after_the_advised_command(cluster, requests, change):
@@ -61,6 +63,24 @@ def test_a_task_starts_after_the_advised_command(cluster, requests, change):
         await_start(cluster, jobs[-1])
     finally:
         cancel(cluster, *jobs)
+
+
+@pytest.mark.parametrize("option", ["--gpus", "--nodes"])
+def test_resize_rejects_a_sign_before_a_total(cluster, option):
+    result = cluster.try_reeve("resize", "busy", option, "+1")
+    assert result.returncode == 2 and "give the new total" in result.stderr
+
+
+def test_a_task_in_its_grace_period_delays_the_start(cluster):
+    overdue, done = cluster.directory / "overdue", cluster.directory / "done"
+    script = f"trap 'touch {overdue}' TERM; until test -e {done}; do sleep 0.1; done"
+    job = cluster.reeve("submit", "-q", *OTHER_NODE.split(), "--time", "2s", "--grace", "10m", "--", "sh", "-c", script).strip()
+    try:
+        wait_for("the grace period", overdue.exists)
+        wait_for("a later start", lambda: forecast(cluster, OTHER_NODE).startswith("Starts at about"))
+    finally:
+        done.touch()
+        cluster.try_reeve("wait", job)
 
 
 def test_all_commands_show_the_same_start(cluster):

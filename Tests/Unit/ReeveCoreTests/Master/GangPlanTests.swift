@@ -70,7 +70,7 @@ import Testing
     growing.templates[0].mayGrow(from: 1 << 30, to: 8 << 30)
     cluster.start([growing], for: [.seconds(99)])
     #expect(cluster.promisedMemory.values.joined().map(\.ending.count) == [1])
-    #expect(starts("g", within: 11))
+    #expect(starts("g", within: 11) == true)
     #expect(Array(cluster.promisedMemory.values) == [[]])
   }
 
