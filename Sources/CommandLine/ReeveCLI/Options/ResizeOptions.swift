@@ -63,10 +63,10 @@ struct RequestOptions: ParsableArguments {
   }
 
   private static func nodeCount(_ text: String) throws(Refusal) -> Int {
-    guard let count = Int(try total(text)) else {
-      throw Refusal(.invalid, "\(text.quoted) isn't a whole number", hint: "give a count, such as 2")
+    guard let count = Int(try total(text)), (1...Limits.gangNodes).contains(count) else {
+      throw Refusal(.invalid, "\(text.quoted) isn't a count of nodes", hint: "use 1 to \(Limits.gangNodes)")
     }
-    return try Refusal.check(count, in: 1...Limits.gangNodes, field: "")
+    return count
   }
 
   private static func microseconds(_ text: String) throws(Refusal) -> Int64 {
