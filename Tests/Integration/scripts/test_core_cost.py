@@ -40,7 +40,7 @@ def count_instructions(path):
 
 
 def test_the_core_needs_its_recorded_number_of_instructions(tmp_path):
-    version = re.search(r"Swift version (\d+\.\d+)", support.output_of("swift", "--version"))[1]
+    version = re.search(rb"Swift version (\d+\.\d+)", (support.PROGRAMS / "reeve-lab").read_bytes())[1].decode()
     build, counts = (f"Swift {version} on {platform.machine()}", json.loads(RECORD.read_text()))
     profile = tmp_path / "callgrind.out"
     if os.environ.get("REEVE_RECORD") == "1":

@@ -195,7 +195,7 @@ import Testing
   @Test mutating func `an explanation tells jobs with the same ID apart`() {
     submit("g", user: "ann")
     submit("g", nodes: 4, user: "bob")
-    #expect(sentence("bob@g").contains("when ann@g/t0 on node"))
+    #expect(sentence("bob@g").contains("for ann@g/t0 on node"))
   }
 
   @Test mutating func `an endless task doesn't let a gang block the cluster`() {
