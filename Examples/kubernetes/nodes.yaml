@@ -10,7 +10,7 @@
 #        invitation=$(reeve nodes invite --count 3 | sed -n 's/^reeve agent --join //p')
 #        kubectl --namespace reeve-nodes create secret generic invitation --from-literal "text=$invitation"
 #
-# The manual has the details, under "Run nodes as Kubernetes pods".
+# The manual has the details, under "Use Kubernetes".
 apiVersion: v1
 kind: Namespace
 metadata:

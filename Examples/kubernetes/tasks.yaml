@@ -2,7 +2,7 @@
 #
 #     kubectl apply --filename tasks.yaml
 #
-# The manual has the next steps, under "Run tasks as Kubernetes pods".
+# The manual has the next steps, under "Use Kubernetes".
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -7,7 +7,7 @@ extension ClusterTests.ParallelTests {
     private static let root = URL(filePath: #filePath + "/../../../..").standardized.path
 
     @Test(arguments: [
-      ("with_grpc.py", "grpc-python.md", 30), ("with_openapi.py", "http.md", 30), ("main.go", "go.md", 60),
+      ("with_grpc.py", "grpc.md", 30), ("with_openapi.py", "http.md", 30), ("main.go", "grpc.md", 60),
     ])
     func `an example is short, and the manual shows it unchanged`(file: String, page: String, linesMax: Int)
       throws

@@ -1,4 +1,4 @@
-"""Whole programs with `ReeveExecutor` and joblib. The manual's page on joblib tests scikit-learn."""
+"""Whole programs with `ReeveExecutor` and joblib. An example in the manual tests scikit-learn."""
 
 import textwrap
 

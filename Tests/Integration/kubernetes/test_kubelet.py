@@ -47,7 +47,7 @@ def setUpModule():
 
 def write_config_as_in_manual(path):
     wait_for("the secret has a token", lambda: "data" in plane.call("GET", PODS.replace("pods", "secrets/reeve-driver")))
-    page = (EXAMPLES / "../../Sources/Manual/operators/kubernetes-tasks.md").read_text()
+    page = (EXAMPLES / "../../Sources/Manual/operators/kubernetes.md").read_text()
     script = re.search(r"field\(\).*?(?=```)", page, re.DOTALL)[0]
     script = script.replace("/etc/reeve/kubeconfig", path).replace("https://10.0.0.9:6443", SERVER)
     output_of("bash", "-ec", script, env={**os.environ, "KUBECONFIG": plane.admin_config, "HOME": os.getcwd()})

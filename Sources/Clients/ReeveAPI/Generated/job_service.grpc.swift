@@ -641,7 +641,7 @@ extension Reeve_Api_V1_JobService {
     /// >  4. Call TaskService.StreamLogs for each task, and print the `data` of each response.
     /// > 
     /// > Connect with TLS, and send the metadata "authorization: Bearer TOKEN" with each call. The manual page
-    /// > programs/grpc-python.md shows where you find the address, the certificate and your token.
+    /// > programs/grpc.md shows where you find the address, the certificate and your token.
     /// > 
     /// > Every user can see all jobs. Only the owner and operators can change a job. A rejected call changes nothing.
     /// > All methods return NOT_FOUND for an unknown job, INVALID_ARGUMENT with the name of a wrong field, and
@@ -1657,7 +1657,7 @@ extension Reeve_Api_V1_JobService {
     /// >  4. Call TaskService.StreamLogs for each task, and print the `data` of each response.
     /// > 
     /// > Connect with TLS, and send the metadata "authorization: Bearer TOKEN" with each call. The manual page
-    /// > programs/grpc-python.md shows where you find the address, the certificate and your token.
+    /// > programs/grpc.md shows where you find the address, the certificate and your token.
     /// > 
     /// > Every user can see all jobs. Only the owner and operators can change a job. A rejected call changes nothing.
     /// > All methods return NOT_FOUND for an unknown job, INVALID_ARGUMENT with the name of a wrong field, and
