@@ -1,4 +1,5 @@
 package import ArgumentParser
+import ReeveModel
 import ReeveRuntime
 
 /// The list of commands.
@@ -13,7 +14,7 @@ package struct Reeve: ParsableCommand {
         reeve submit -- ./job.sh     Run a command in the background
         reeve logs last              Print the output of your newest job
       """,
-    version: releaseVersion,
+    version: ReleaseVersion.current.description,
     groupedSubcommands: [
       CommandGroup(
         name: "Run jobs",

@@ -1,6 +1,8 @@
 /// A record in the journal: an event or a decision, never a command. Replay applies it and decides nothing.
 package enum JournalEntry: Hashable, Sendable {
   case termBegan(Term)
+  /// Later entries may use the formats and features of this version.
+  case versionSet(ReleaseVersion)
   case jobSubmitted(SubmittedJob)
   /// The tasks get consecutive attempts from `first` on. The rack owns them until it returns them.
   case assigned(RackNumber, first: AttemptID, tasks: [TaskNumber])
@@ -87,9 +89,6 @@ package enum JournalEntry: Hashable, Sendable {
   indirect case receiptIssued(CommandReceipt, changes: Int)
   indirect case poolChanged(PoolChange)
   indirect case messagesChanged(MessageChange)
-}
-
-extension JournalEntry {
 }
 
 /// A job with its assigned numbers.

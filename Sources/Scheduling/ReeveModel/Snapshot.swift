@@ -90,6 +90,7 @@ package struct SnapshotHead: Hashable, Sendable {
   /// Tasks that ended without success.
   package var unsuccessful: [FailureReason: Int] = [:]
   package var ledger = UsageLedger()
+  package var version = ReleaseVersion.baseline
 
   package init(
     term: Term,

@@ -109,7 +109,7 @@ struct Accounts {
       .sharesPinned,
       .jobsArchived,
       .jobUnarchived,
-      .jobsForgotten, .nodeKept, .nodeForgotten,
+      .jobsForgotten, .nodeKept, .versionSet, .nodeForgotten,
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged,
       .roleSet, .roleForgotten, .limitChanged, .accessChanged, .commanded, .receiptIssued, .poolChanged,

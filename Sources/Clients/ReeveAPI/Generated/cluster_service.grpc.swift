@@ -371,6 +371,19 @@ public enum Reeve_Api_V1_ClusterService: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "ConfirmUpgrade" metadata.
+        public enum ConfirmUpgrade: Sendable {
+            /// Request type for "ConfirmUpgrade".
+            public typealias Input = Reeve_Api_V1_ConfirmUpgradeRequest
+            /// Response type for "ConfirmUpgrade".
+            public typealias Output = Reeve_Api_V1_ConfirmUpgradeResponse
+            /// Descriptor for "ConfirmUpgrade".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.ClusterService"),
+                method: "ConfirmUpgrade",
+                type: .unary
+            )
+        }
         /// Namespace for "CreateToken" metadata.
         public enum CreateToken: Sendable {
             /// Request type for "CreateToken".
@@ -452,6 +465,7 @@ public enum Reeve_Api_V1_ClusterService: Sendable {
             UpdatePoolLimit.descriptor,
             ListMasters.descriptor,
             PromoteMaster.descriptor,
+            ConfirmUpgrade.descriptor,
             CreateToken.descriptor,
             CreateInvitation.descriptor,
             ListTokens.descriptor,
@@ -1126,6 +1140,32 @@ extension Reeve_Api_V1_ClusterService {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_PromoteMasterResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_PromoteMasterResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ConfirmUpgrade" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Confirms an upgrade. The masters then use the new formats and features, and older ones can't start any more.
+        /// > 
+        /// > The leader first saves a backup that the previous version can restore. Fails with FAILED_PRECONDITION while a
+        /// > master, a rack scheduler or a connected agent runs an older version. You can repeat the call.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ConfirmUpgradeRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ConfirmUpgradeRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ConfirmUpgradeResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func confirmUpgrade<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ConfirmUpgradeRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ConfirmUpgradeRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ConfirmUpgradeResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ConfirmUpgradeResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "CreateToken" method.
@@ -2189,6 +2229,43 @@ extension Reeve_Api_V1_ClusterService {
             )
         }
 
+        /// Call the "ConfirmUpgrade" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Confirms an upgrade. The masters then use the new formats and features, and older ones can't start any more.
+        /// > 
+        /// > The leader first saves a backup that the previous version can restore. Fails with FAILED_PRECONDITION while a
+        /// > master, a rack scheduler or a connected agent runs an older version. You can repeat the call.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ConfirmUpgradeRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ConfirmUpgradeRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ConfirmUpgradeResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func confirmUpgrade<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ConfirmUpgradeRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ConfirmUpgradeRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ConfirmUpgradeResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ConfirmUpgradeResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_ClusterService.Method.ConfirmUpgrade.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "CreateToken" method.
         ///
         /// > Source IDL Documentation:
@@ -3135,6 +3212,38 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_PromoteMasterRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_PromoteMasterResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ConfirmUpgrade" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Confirms an upgrade. The masters then use the new formats and features, and older ones can't start any more.
+    /// > 
+    /// > The leader first saves a backup that the previous version can restore. Fails with FAILED_PRECONDITION while a
+    /// > master, a rack scheduler or a connected agent runs an older version. You can repeat the call.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_ConfirmUpgradeRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func confirmUpgrade<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_ConfirmUpgradeRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ConfirmUpgradeResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.confirmUpgrade(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ConfirmUpgradeRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ConfirmUpgradeResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -4172,6 +4281,42 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
             metadata: metadata
         )
         return try await self.promoteMaster(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ConfirmUpgrade" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Confirms an upgrade. The masters then use the new formats and features, and older ones can't start any more.
+    /// > 
+    /// > The leader first saves a backup that the previous version can restore. Fails with FAILED_PRECONDITION while a
+    /// > master, a rack scheduler or a connected agent runs an older version. You can repeat the call.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func confirmUpgrade<Result>(
+        _ message: Reeve_Api_V1_ConfirmUpgradeRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ConfirmUpgradeResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_ConfirmUpgradeRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.confirmUpgrade(
             request: request,
             options: options,
             onResponse: handleResponse

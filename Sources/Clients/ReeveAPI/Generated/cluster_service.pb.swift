@@ -492,6 +492,9 @@ public nonisolated struct Reeve_Api_V1_ListMastersResponse: Sendable {
   /// The leader, followed by the standbys.
   public var masters: [Reeve_Api_V1_Master] = []
 
+  /// The version whose formats and features the cluster uses, such as "0.1". `ConfirmUpgrade` raises it.
+  public var clusterVersion: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -520,6 +523,37 @@ public nonisolated struct Reeve_Api_V1_PromoteMasterResponse: Sendable {
 
   /// The address of the next leader, as "host:port".
   public var address: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The request of `ConfirmUpgrade`.
+public nonisolated struct Reeve_Api_V1_ConfirmUpgradeRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. The version that all masters run, such as "0.2". A third number has no effect.
+  public var version: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The result of `ConfirmUpgrade`.
+public nonisolated struct Reeve_Api_V1_ConfirmUpgradeResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The version of the cluster, such as "0.2".
+  public var clusterVersion: String = String()
+
+  /// The path of the backup from before the upgrade, on the leader's machine. Empty: this leader has none.
+  public var backupPath: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1541,7 +1575,7 @@ nonisolated extension Reeve_Api_V1_ListMastersRequest: SwiftProtobuf.Message, Sw
 
 nonisolated extension Reeve_Api_V1_ListMastersResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ListMastersResponse"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}masters\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}masters\0\u{3}cluster_version\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1550,6 +1584,7 @@ nonisolated extension Reeve_Api_V1_ListMastersResponse: SwiftProtobuf.Message, S
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.masters) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.clusterVersion) }()
       default: break
       }
     }
@@ -1559,11 +1594,15 @@ nonisolated extension Reeve_Api_V1_ListMastersResponse: SwiftProtobuf.Message, S
     if !self.masters.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.masters, fieldNumber: 1)
     }
+    if !self.clusterVersion.isEmpty {
+      try visitor.visitSingularStringField(value: self.clusterVersion, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_ListMastersResponse, rhs: Reeve_Api_V1_ListMastersResponse) -> Bool {
     if lhs.masters != rhs.masters {return false}
+    if lhs.clusterVersion != rhs.clusterVersion {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1624,6 +1663,71 @@ nonisolated extension Reeve_Api_V1_PromoteMasterResponse: SwiftProtobuf.Message,
 
   public static func ==(lhs: Reeve_Api_V1_PromoteMasterResponse, rhs: Reeve_Api_V1_PromoteMasterResponse) -> Bool {
     if lhs.address != rhs.address {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ConfirmUpgradeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ConfirmUpgradeRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.version) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.version.isEmpty {
+      try visitor.visitSingularStringField(value: self.version, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ConfirmUpgradeRequest, rhs: Reeve_Api_V1_ConfirmUpgradeRequest) -> Bool {
+    if lhs.version != rhs.version {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ConfirmUpgradeResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ConfirmUpgradeResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_version\0\u{3}backup_path\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.clusterVersion) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.backupPath) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.clusterVersion.isEmpty {
+      try visitor.visitSingularStringField(value: self.clusterVersion, fieldNumber: 1)
+    }
+    if !self.backupPath.isEmpty {
+      try visitor.visitSingularStringField(value: self.backupPath, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ConfirmUpgradeResponse, rhs: Reeve_Api_V1_ConfirmUpgradeResponse) -> Bool {
+    if lhs.clusterVersion != rhs.clusterVersion {return false}
+    if lhs.backupPath != rhs.backupPath {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -46,7 +46,7 @@ struct Attempts: Checker {
       .sharesPinned,
       .jobsArchived,
       .jobUnarchived,
-      .jobsForgotten, .nodeKept, .nodeForgotten,
+      .jobsForgotten, .nodeKept, .versionSet, .nodeForgotten,
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged,
       .roleSet, .roleForgotten, .limitChanged, .accessChanged, .commanded, .receiptIssued, .poolChanged,

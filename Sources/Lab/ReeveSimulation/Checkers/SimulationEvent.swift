@@ -169,7 +169,7 @@ extension InvariantChecks {
     case .termBegan, .started, .nodePlaced, .nodeMarked, .nodeResumed, .windowsSet, .filesDeleted,
       .filesRecorded,
       .sharesPinned,
-      .nodeKept,
+      .nodeKept, .versionSet,
       .nodeForgotten,
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged, .roleForgotten, .limitChanged, .accessChanged, .commanded,

@@ -48,6 +48,8 @@ package enum OperatorCommand: Hashable, Sendable {
   case removeNode(String)
   case pools(PoolCommand)
   indirect case channel(ChannelCommand)
+  /// Raises the version of the cluster. The caller has checked that all processes run it.
+  case confirmUpgrade(ReleaseVersion)
 
   /// Whether the command can run ended tasks again.
   package var startsRound: Bool { if case .retry = self { true } else { self == .requeue(alsoEnded: true) } }
@@ -58,7 +60,7 @@ package enum OperatorCommand: Hashable, Sendable {
     case .policy, .policyChange, .role, .forgetRole, .user, .removeFramework, .drain, .windows, .resume,
       .moveRack,
       .moveNodes, .schedule,
-      .removeNode, .pools, .channel:
+      .removeNode, .pools, .channel, .confirmUpgrade:
       true
     case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget,
       .requeue, .control:

@@ -6,6 +6,7 @@ extension Reeve_V1_Fact {
     self.init()
     switch model {
     case .termBegan(let term): termBegan.term = term.rawValue
+    case .versionSet(let version): versionSet = version.number
     case .jobSubmitted(let job): jobSubmitted = Reeve_V1_JobSubmitted(job)
     case .assigned(let rack, let first, let tasks): assigned = .init(tasks, first: first, rack: rack)
     case .gangAssigned(let task, let first, let nodes): gangAssigned = .init(task, first: first, nodes: nodes)
@@ -76,6 +77,7 @@ extension JournalEntry {
   package init(wire: Reeve_V1_Fact) throws(WireError) {
     switch wire.fact {
     case .termBegan(let began): self = .termBegan(try Term("term_began.term", wire: began.term))
+    case .versionSet(let number): self = .versionSet(ReleaseVersion(number: number))
     case .jobSubmitted(let job):
       self = .jobSubmitted(try part("job_submitted", job, SubmittedJob.init(wire:)))
     case .assigned(let row): self = try part("assigned", row, JournalEntry.init(assigned:))

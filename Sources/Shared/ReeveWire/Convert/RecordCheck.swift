@@ -19,7 +19,7 @@ extension JournalEntry {
       .jobClosed, .accessChanged, .poolChanged, .messagesChanged, .scheduleChanged, .writesSettled, .resized,
       .repeatsCounted,
       .rackGranted, .nodePlaced, .nodeMarked, .nodeDrained, .nodeResumed, .windowsSet, .filesDeleted,
-      .nodeKept,
+      .nodeKept, .versionSet,
       .nodeForgotten:
       _ = try JournalEntry(wire: Reeve_V1_Fact(self))
     }

@@ -110,6 +110,7 @@ extension Reeve_V1_SnapshotHead {
     wallMicros = head.wall.microseconds
     credentials = head.credentials.map { Reeve_V1_CredentialRecord($0) }
     blockedNames = head.blockedNames
+    version = head.version.number
     ledger = head.ledger.series.map { Reeve_V1_UsageSeries($0) }
     limits = head.limits.map { Reeve_V1_LimitChange($0) }
     resizedTemplates = head.resizedTemplates.map { Reeve_V1_ResizedTemplate($0) }
@@ -146,6 +147,7 @@ extension SnapshotHead {
     )
     credentials = try parts("credentials", wire.credentials, CredentialRecord.init(wire:))
     blockedNames = wire.blockedNames
+    version = ReleaseVersion(number: wire.version)
     ledger = UsageLedger(try parts("ledger", wire.ledger, UsageLedger.Series.init(wire:)))
     limits = try parts("limits", wire.limits, LimitChange.init(wire:))
     resizedTemplates = try parts("resized_templates", wire.resizedTemplates, ResizedTemplate.init(wire:))

@@ -465,6 +465,15 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     set {fact = .jobsForgotten(newValue)}
   }
 
+  /// ReleaseVersion.number; a master that lacks this version stops here
+  package var versionSet: UInt32 {
+    get {
+      if case .versionSet(let v)? = fact {return v}
+      return 0
+    }
+    set {fact = .versionSet(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Fact: Equatable, Sendable {
@@ -522,6 +531,8 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     /// an ArchivedJob of snapshot.proto, which imports this file
     case jobUnarchived(Data)
     case jobsForgotten(Reeve_V1_JobList)
+    /// ReleaseVersion.number; a master that lacks this version stops here
+    case versionSet(UInt32)
 
   }
 
@@ -1856,7 +1867,7 @@ nonisolated extension Reeve_V1_JournalGroup: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Fact"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}round_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0\u{3}gang_assigned\0\u{3}members_started\0\u{3}members_ended\0\u{2}\u{c}resized\0\u{3}repeats_counted\0\u{3}files_recorded\0\u{4}\u{5}shares_pinned\0\u{4}\u{d}files_deleted\0\u{3}limit_changed\0\u{4}\u{8}suspensions_set\0\u{4})jobs_archived\0\u{3}job_unarchived\0\u{3}jobs_forgotten\0\u{3}receipt_issued\0\u{4}\u{1b}schedule_changed\0\u{4}\u{a}messages_changed\0\u{4}\u{a}windows_set\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}round_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0\u{3}gang_assigned\0\u{3}members_started\0\u{3}members_ended\0\u{2}\u{c}resized\0\u{3}repeats_counted\0\u{3}files_recorded\0\u{4}\u{5}shares_pinned\0\u{4}\u{d}files_deleted\0\u{3}limit_changed\0\u{4}\u{8}suspensions_set\0\u{4})jobs_archived\0\u{3}job_unarchived\0\u{3}jobs_forgotten\0\u{3}receipt_issued\0\u{4}\u{1b}schedule_changed\0\u{4}\u{a}messages_changed\0\u{4}\u{a}windows_set\0\u{4}(version_set\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2530,6 +2541,14 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
           self.fact = .windowsSet(v)
         }
       }()
+      case 210: try {
+        var v: UInt32?
+        try decoder.decodeSingularUInt32Field(value: &v)
+        if let v = v {
+          if self.fact != nil {try decoder.handleConflictingOneOf()}
+          self.fact = .versionSet(v)
+        }
+      }()
       default: break
       }
     }
@@ -2748,6 +2767,10 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
     case .windowsSet?: try {
       guard case .windowsSet(let v)? = self.fact else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 170)
+    }()
+    case .versionSet?: try {
+      guard case .versionSet(let v)? = self.fact else { preconditionFailure() }
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 210)
     }()
     case nil: break
     }

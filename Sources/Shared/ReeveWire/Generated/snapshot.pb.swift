@@ -25,8 +25,7 @@ fileprivate nonisolated struct _GeneratedWithProtocGenSwiftVersion: SwiftProtobu
   typealias Version = _2
 }
 
-/// The master's state at one position of the journal, in parts of a few MiB. A change that
-/// an older version would misread raises `snapshotContentVersion`.
+/// The master's state at one position of the journal, in parts of a few MiB.
 package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -272,6 +271,12 @@ package nonisolated struct Reeve_V1_SnapshotHead: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
+
+  /// of the cluster, as ReleaseVersion.number
+  package var version: UInt32 {
+    get {_storage._version}
+    set {_uniqueStorage()._version = newValue}
+  }
 
   package var term: UInt32 {
     get {_storage._term}
@@ -1595,9 +1600,10 @@ nonisolated extension Reeve_V1_SnapshotReceipts: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotHead"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{3}next_attempt\0\u{3}last_generation\0\u{1}racks\0\u{1}nodes\0\u{1}jobs\0\u{1}tasks\0\u{3}wall_micros\0\u{1}active\0\u{2}\u{b}frameworks\0\u{1}roles\0\u{2}\u{9}policy\0\u{3}run_times\0\u{2}\u{9}ledger\0\u{2}\u{1f}limits\0\u{4}\u{13}last_job_id\0\u{2}\u{a}credentials\0\u{3}blocked_names\0\u{4}\u{13}next_job\0\u{3}next_task\0\u{3}next_template\0\u{3}next_framework\0\u{1}removed\0\u{3}forgotten_sets\0\u{4}\u{19}resized_templates\0\u{1}repeats\0\u{1}unsuccessful\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{3}next_attempt\0\u{3}last_generation\0\u{1}racks\0\u{1}nodes\0\u{1}jobs\0\u{1}tasks\0\u{3}wall_micros\0\u{1}active\0\u{2}\u{b}frameworks\0\u{1}roles\0\u{2}\u{9}policy\0\u{3}run_times\0\u{2}\u{9}ledger\0\u{2}\u{1f}limits\0\u{4}\u{13}last_job_id\0\u{2}\u{a}credentials\0\u{3}blocked_names\0\u{4}\u{13}next_job\0\u{3}next_task\0\u{3}next_template\0\u{3}next_framework\0\u{1}removed\0\u{3}forgotten_sets\0\u{4}\u{19}resized_templates\0\u{1}repeats\0\u{1}unsuccessful\0\u{2}:version\0")
 
   fileprivate class _StorageClass {
+    var _version: UInt32 = 0
     var _term: UInt32 = 0
     var _nextAttempt: UInt64 = 0
     var _lastGeneration: Reeve_V1_Generation? = nil
@@ -1635,6 +1641,7 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
     private init() {}
 
     init(copying source: _StorageClass) {
+      _version = source._version
       _term = source._term
       _nextAttempt = source._nextAttempt
       _lastGeneration = source._lastGeneration
@@ -1707,6 +1714,7 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
         case 150: try { try decoder.decodeRepeatedMessageField(value: &_storage._resizedTemplates) }()
         case 151: try { try decoder.decodeSingularMessageField(value: &_storage._repeats) }()
         case 152: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._unsuccessful) }()
+        case 210: try { try decoder.decodeSingularUInt32Field(value: &_storage._version) }()
         default: break
         }
       }
@@ -1800,6 +1808,9 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._unsuccessful.isEmpty {
         try visitor.visitPackedUInt64Field(value: _storage._unsuccessful, fieldNumber: 152)
       }
+      if _storage._version != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._version, fieldNumber: 210)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1809,6 +1820,7 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
         let rhs_storage = _args.1
+        if _storage._version != rhs_storage._version {return false}
         if _storage._term != rhs_storage._term {return false}
         if _storage._nextAttempt != rhs_storage._nextAttempt {return false}
         if _storage._lastGeneration != rhs_storage._lastGeneration {return false}

@@ -14,7 +14,8 @@ enum ClusterMethods {
   private static let status: [PublicMethod] = [
     .unary(Method.GetVersion.descriptor, .view) { (_: Reeve_Api_V1_GetVersionRequest, _) in
       Reeve_Api_V1_Version.with {
-        ($0.version, $0.apiPackages) = (releaseVersion, [Method.GetVersion.descriptor.service.package])
+        $0.version = ReleaseVersion.current.description
+        $0.apiPackages = [Method.GetVersion.descriptor.service.package]
       }
     },
     .unary(Method.GetOverview.descriptor, .view) { try await getOverview($0, $1) },

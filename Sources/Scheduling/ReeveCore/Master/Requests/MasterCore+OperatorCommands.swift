@@ -57,6 +57,9 @@ extension MasterCore {
     case .removeNode(let node): return try removeNode(node, at: now, into: &effects)
     case .pools(let command): return try apply(command, at: now, into: &effects)
     case .channel(let command): return try apply(command, at: now, into: &effects)
+    case .confirmUpgrade(let version):
+      commit(.versionSet(version), into: &effects)
+      return 0
     case .close:
       var heads: Set<JobNumber> = []
       for selector in selectors { heads.insert(try openJob(selector)) }

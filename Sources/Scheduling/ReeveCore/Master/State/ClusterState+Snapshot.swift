@@ -26,7 +26,7 @@ extension ClusterState {
     head.blockedNames = credentials.blockedNames.sorted()
     (head.nextJob, head.nextTask, head.removed) = (jobs.next, jobs.nextTask, jobs.removed)
     (head.nextTemplate, head.nextFramework) = (nextTemplate, frameworks.next)
-    head.ledger = ledger
+    (head.ledger, head.version) = (ledger, version)
     head.unsuccessful = jobs.unsuccessful
     head.resizedTemplates = resizedTemplates.rows
     head.repeats = repeats.map { NumberedTask(task: $0.key, value: $0.value) }.sorted {

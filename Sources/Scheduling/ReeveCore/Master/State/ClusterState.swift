@@ -6,6 +6,8 @@ package import ReeveModel
 /// codes and usage of attempts are in the history, not here.
 package struct ClusterState: Equatable, Sendable {
   package private(set) var term = Term(0)
+  /// The version that all masters know. Check it before you use a later feature or format.
+  package private(set) var version = ReleaseVersion.baseline
   package internal(set) var lastGeneration = Generation.none
   /// Number of the next attempt in this term.
   package internal(set) var nextAttempt: UInt64 = 1
@@ -65,6 +67,7 @@ package struct ClusterState: Equatable, Sendable {
     frameworks: FrameworkTable
   ) {
     term = head.term
+    version = head.version
     lastGeneration = head.lastGeneration
     nextAttempt = head.nextAttempt
     policy = head.policy
@@ -98,6 +101,7 @@ package struct ClusterState: Equatable, Sendable {
   package mutating func apply(_ entry: JournalEntry, queued: inout [TaskRange]) {
     switch entry {
     case .termBegan(let term): begin(term)
+    case .versionSet(let confirmed): version = confirmed
     case .jobSubmitted(let job): add(job, queued: &queued)
     case .assigned(let rack, let first, let tasks): assign(tasks, to: rack, from: first)
     case .gangAssigned(let task, let first, let nodes): assignGang(task, to: nodes, from: first)
