@@ -81,6 +81,13 @@ let web: [Target.Dependency] = [
 ]
 let arguments: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 
+// Applications that use the libraries may choose newer minor versions of the dependencies.
+// Reeve's scripts keep the tested ones, so that a new one can't break the build. Package.resolved is not committed.
+func versions(from tested: Version) -> Range<Version> {
+  let isPinned = Context.environment["REEVE_PIN_DEPENDENCIES"] != nil
+  return isPinned ? .upToNextMinor(from: tested) : .upToNextMajor(from: tested)
+}
+
 let package = Package(
   name: "reeve",
   products: [
@@ -96,31 +103,26 @@ let package = Package(
     .library(name: "ReeveFramework", targets: ["ReeveFramework", "ReeveClient", "ReeveAPI"]),
     .executable(name: "reeve-words", targets: ["ReeveWords"]),
   ],
-  // Package.resolved is not committed. Minor versions are pinned, so that a new one can't break the build.
   dependencies: [
-    .package(url: "https://github.com/apple/swift-collections", .upToNextMinor(from: "1.6.0")),
-    .package(url: "https://github.com/apple/swift-argument-parser", .upToNextMinor(from: "1.8.0")),
-    .package(url: "https://github.com/apple/swift-log", .upToNextMinor(from: "1.16.0")),
-    .package(url: "https://github.com/apple/swift-metrics", .upToNextMinor(from: "2.13.0")),
-    .package(url: "https://github.com/apple/swift-protobuf", .upToNextMinor(from: "1.39.0")),
-    .package(url: "https://github.com/apple/swift-crypto", .upToNextMinor(from: "4.5.0")),
-    .package(url: "https://github.com/apple/swift-asn1", .upToNextMinor(from: "1.7.0")),
-    .package(url: "https://github.com/apple/swift-certificates", .upToNextMinor(from: "1.21.0")),
-    .package(url: "https://github.com/apple/swift-nio", .upToNextMinor(from: "2.101.0")),
-    .package(url: "https://github.com/apple/swift-nio-http2", .upToNextMinor(from: "1.46.0")),
-    .package(url: "https://github.com/apple/swift-nio-ssl", .upToNextMinor(from: "2.37.0")),
-    .package(url: "https://github.com/grpc/grpc-swift-2", .upToNextMinor(from: "2.4.0")),
-    .package(url: "https://github.com/grpc/grpc-swift-nio-transport", .upToNextMinor(from: "2.9.0")),
-    .package(url: "https://github.com/grpc/grpc-swift-protobuf", .upToNextMinor(from: "2.4.0")),
-    .package(url: "https://github.com/apple/swift-http-types", .upToNextMinor(from: "1.8.0")),
-    .package(url: "https://github.com/apple/swift-async-algorithms", .upToNextMinor(from: "1.1.0")),
-    .package(url: "https://github.com/swift-server/async-http-client", .upToNextMinor(from: "1.37.0")),
+    .package(url: "https://github.com/apple/swift-collections", versions(from: "1.6.0")),
+    .package(url: "https://github.com/apple/swift-argument-parser", versions(from: "1.8.0")),
+    .package(url: "https://github.com/apple/swift-log", versions(from: "1.16.0")),
+    .package(url: "https://github.com/apple/swift-metrics", versions(from: "2.13.0")),
+    .package(url: "https://github.com/apple/swift-protobuf", versions(from: "1.39.0")),
+    .package(url: "https://github.com/apple/swift-crypto", versions(from: "4.5.0")),
+    .package(url: "https://github.com/apple/swift-asn1", versions(from: "1.7.0")),
+    .package(url: "https://github.com/apple/swift-certificates", versions(from: "1.21.0")),
+    .package(url: "https://github.com/apple/swift-nio", versions(from: "2.101.0")),
+    .package(url: "https://github.com/apple/swift-nio-http2", versions(from: "1.46.0")),
+    .package(url: "https://github.com/apple/swift-nio-ssl", versions(from: "2.37.0")),
+    .package(url: "https://github.com/grpc/grpc-swift-2", versions(from: "2.4.0")),
+    .package(url: "https://github.com/grpc/grpc-swift-nio-transport", versions(from: "2.9.0")),
+    .package(url: "https://github.com/grpc/grpc-swift-protobuf", versions(from: "2.4.0")),
+    .package(url: "https://github.com/apple/swift-http-types", versions(from: "1.8.0")),
+    .package(url: "https://github.com/apple/swift-async-algorithms", versions(from: "1.1.0")),
+    .package(url: "https://github.com/swift-server/async-http-client", versions(from: "1.37.0")),
     // The empty list of traits leaves out Hummingbird's configuration reader.
-    .package(
-      url: "https://github.com/hummingbird-project/hummingbird",
-      .upToNextMinor(from: "2.28.0"),
-      traits: []
-    ),
+    .package(url: "https://github.com/hummingbird-project/hummingbird", versions(from: "2.28.0"), traits: []),
   ],
   targets: [
     // The data model and the cores. They use no I/O, clock or concurrency.

@@ -126,7 +126,7 @@ build() {
     [ "$product" != reevePackageTests ] || checks=(--explicit-target-dependency-import-check error)
     # With random hashing, SwiftPM passes the traits of swift-protobuf in any order, and then compiles it again.
     # Huge pages save the compiler about a tenth of its time.
-    SWIFT_DETERMINISTIC_HASHING=1 GLIBC_TUNABLES=${GLIBC_TUNABLES-glibc.malloc.hugetlb=1} \
+    REEVE_PIN_DEPENDENCIES=1 SWIFT_DETERMINISTIC_HASHING=1 GLIBC_TUNABLES=${GLIBC_TUNABLES-glibc.malloc.hugetlb=1} \
       swift build -c release "${checks[@]}" "${build_options[@]}" --product "$product" || return
   done
 }
