@@ -90,12 +90,13 @@ extension ClusterTests.ParallelTests {
           "resources", "resourcesFree", "cpusUsed", "memoryUsed", "diskAvailable", "load", "cpuPressure",
           "memoryPressure", "ioPressure", "bytesReceived", "bytesSent",
           "dataFiles", "dataBytes", "dataCached", "dataLocal", "dataFetched", "dataServed", "plannedFor",
-          "drainReason", "drainAuthor", "drainTime", "windows",
+          "drainReason", "drainAuthor", "drainTime", "windows", "version", "outdated",
         ])
         let nodes = try await cluster.reeve("nodes", "--json")
         #expect(try nodes.fieldNames() == [node, node, node])
         let rack = room.union([
           "name", "state", "nodes", "assigned", "generation", "address", "resources", "resourcesFree",
+          "version", "outdated",
         ])
         #expect(try await cluster.reeve("racks", "--json").fieldNames() == [rack, rack])
         #expect(try await cluster.reeve("nodes", "-o", "name").stdout == "node-0\nnode-1\nnode-2\n")

@@ -125,7 +125,6 @@ extension ClusterTests.ParallelTests {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let pids = try pids(cluster)
         var hello = Reeve_V1_RackUp()
-        hello.hello.`protocol` = protocolVersion
         hello.hello.rack = "stranger"
         hello.hello.address = "127.0.0.1:1"
         hello.hello.incarnation = .max
@@ -197,7 +196,6 @@ extension ClusterTests.ParallelTests {
         let port = try await cluster.ports()[1]
         func answer(toRack rack: UInt32) async -> RPCError? {
           var up = Reeve_V1_NodeUp()
-          up.statement.`protocol` = protocolVersion
           up.statement.cluster = Data(own.bytes)
           up.statement.node = 9
           up.statement.name = "stranger"

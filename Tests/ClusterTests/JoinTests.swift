@@ -148,9 +148,7 @@ extension ClusterTests.ParallelTests {
           for (name, number) in [("x", UInt32(1)), ("x", 97), ("x", 98), ("invented", own.node)] {
             var up = Reeve_V1_NodeUp()
             up.statement = .with {
-              ($0.protocol, $0.cluster, $0.rack, $0.ticket) = (
-                protocolVersion, api.cluster, own.rack, own.ticket
-              )
+              ($0.cluster, $0.rack, $0.ticket) = (api.cluster, own.rack, own.ticket)
               ($0.node, $0.name, $0.address) = (number, name, "127.0.0.1:1")
               ($0.total.cpuMillis, $0.total.memory) = (1_000, 1 << 50)
             }

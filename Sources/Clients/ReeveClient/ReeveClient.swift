@@ -195,8 +195,8 @@ package final class ReeveClient: Sendable {
     else { return nil }
     return Refusal(
       .conflict,
-      "\(address) isn't a master of this version of Reeve: \(error.message)",
-      hint: "correct REEVE_ADDRESS"
+      "\(address) isn't a master of this version of Reeve (\(ReleaseVersion.current)): \(error.message)",
+      hint: "correct REEVE_ADDRESS, or upgrade the cluster if `reeve masters` shows an older version"
     )
   }
 

@@ -12,8 +12,8 @@
 include ../../../Tests/Sanitizers/flags.mk
 BUILD ?= ../../../.build/libreeve
 PREFIX ?= /usr/local
-VERSION = 1.1.0
-MAJOR = 1
+VERSION = 0.1.0
+MAJOR = 0
 
 WARNINGS = -Wall -Wextra $(WERROR) -Wconversion -Wshadow -Wstrict-prototypes
 CFLAGS ?= -O2 -g

@@ -127,8 +127,8 @@ extension ClusterClient {
   }
 
   /// - Returns: The new policy.
-  @concurrent package func setPolicy(_ policy: Reeve_Api_V1_Policy) async throws -> Reeve_Api_V1_Policy {
-    try await change { try await $0.cluster.setPolicy(.with { $0.policy = policy }, options: $0.options) }
+  @concurrent package func updatePolicy(_ policy: Reeve_Api_V1_Policy) async throws -> Reeve_Api_V1_Policy {
+    try await change { try await $0.cluster.updatePolicy(.with { $0.policy = policy }, options: $0.options) }
   }
 
   /// Makes a standby master the leader. `nil`: the healthiest one that is least behind.

@@ -137,7 +137,7 @@ struct QueueScenario: Scenario {
     _ = try await cluster.client.submit(.distinct(Self.million))
     for queueOrder in [Reeve_Api_V1_QueueOrder.priority, .sjf, .fair, .fcfs] {
       let start = ContinuousClock.now
-      _ = try await cluster.client.setPolicy(.with { $0.order = queueOrder })
+      _ = try await cluster.client.updatePolicy(.with { $0.order = queueOrder })
       report(Figure("queue.million_to_\(queueOrder.shown)", (ContinuousClock.now - start).milliseconds, "ms"))
     }
     try await cluster.cancelAll()

@@ -51,6 +51,8 @@ final class MasterRuntime: Sendable {
   let listeningGroup = LatestValue<(own: Address, group: MasterGroup)>()
   /// The addresses of the current masters, comma-separated, for clients, racks and nodes.
   let masterList = LatestValue<String>()
+  /// The last calls of agents that are too old or too new, by node.
+  let incompatibleNodes = LockedDictionary<String, PeerCheck.Rejection>()
   private let offers = Metric.offers.counter
   private let refusalCounter = Metric.refused.counter
   let room: JournalCapacity

@@ -156,13 +156,17 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
           answered.value = true
           stream.value = DirectStream(response.metadata)
           onAnswer()
+          let version = response.metadata.version
           try await converse(
             outbox: outbox,
             heartbeat: .heartbeat,
             heartbeatTimeout: Self.heartbeatTimeout + connection.allowance,
             inbound: response.messages,
             on: stream.value,
-            handle: { try handle($0, after: parts, on: session, orphaned) }
+            handle: {
+              if case .heartbeat = $0.message {} else { try version?.checkFields(of: $0) }
+              try handle($0, after: parts, on: session, orphaned)
+            }
           )
         }
       )
@@ -197,8 +201,8 @@ extension NodeUpMessage {
     switch self {
     case .statement(let registration):
       upMessage.statement = Reeve_V1_NodeStatement(registration)
-      upMessage.statement.`protocol` = protocolVersion
       if let address = node.address.value { upMessage.statement.address = address.description }
+      upMessage.statement.version = ReleaseVersion.current.description
       upMessage.statement.cluster = location.cluster
       upMessage.statement.rack = location.rack
       upMessage.statement.ticket = location.ticket

@@ -32,7 +32,9 @@ static void check_peer(int rank) {
 // MARK: The first member
 
 static void admit_member(struct link *link, struct frame frame) {
-  if (frame.type != FRAME_JOIN || frame.number != PROTOCOL_VERSION) fail("the nodes have different versions of Reeve; upgrade them");
+  if (frame.type != FRAME_JOIN || frame.number != PROTOCOL_VERSION) {
+    fail("the nodes use the protocols %d and %d; upgrade those that `reeve nodes` shows as outdated", PROTOCOL_VERSION, (int)frame.number);
+  }
   int rank = gang_unpack(frame.bytes, frame.length);
   if (rank == 0 || peers[rank] != NULL) fail("node %d of the task has started twice; retry the task", rank);
   network_detect_silence(link->socket);

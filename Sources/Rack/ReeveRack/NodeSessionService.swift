@@ -80,12 +80,6 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
     guard case .statement(let wire)? = message.message else {
       throw RPCError(code: .invalidArgument, message: "a node's stream must start with its registration")
     }
-    guard wire.`protocol` == protocolVersion else {
-      throw RPCError(
-        code: .failedPrecondition,
-        message: "the agent uses protocol \(wire.`protocol`), but this rack scheduler uses \(protocolVersion)"
-      )
-    }
     guard let ownCluster = process.cluster.value else {
       throw RPCError(code: .unavailable, message: "the rack scheduler isn't connected to a master yet")
     }
@@ -132,6 +126,7 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
       parts.add(try NodeReport(wire: wire))
       runtime.post(.nodeBeat(session, node))
     case .heartbeat: runtime.post(.nodeBeat(session, node))
+    case nil where message.hasUnknownFields: break
     case .statement, nil:
       throw RPCError(
         code: .invalidArgument,

@@ -84,13 +84,17 @@ struct RackSessionClient: Sendable {
         onResponse: { response in
           answered.value = true
           stream.value = DirectStream(response.metadata)
+          let version = response.metadata.version
           try await converse(
             outbox: outbox,
             heartbeat: .heartbeat,
             heartbeatTimeout: Self.heartbeatTimeout + options.masters.allowance,
             inbound: response.messages,
             on: stream.value,
-            handle: { try handle($0, after: parts, on: session) }
+            handle: {
+              if case .heartbeat = $0.message {} else { try version?.checkFields(of: $0) }
+              try handle($0, after: parts, on: session)
+            }
           )
         }
       )
@@ -108,7 +112,7 @@ struct RackSessionClient: Sendable {
       RackHello(rack: name, claim: claim, address: address.description, incarnation: incarnation)
     )
     upMessage.hello.allowanceMicros = UInt32(clamping: options.masters.allowance.microseconds)
-    upMessage.hello.`protocol` = protocolVersion
+    upMessage.hello.version = ReleaseVersion.current.description
     upMessage.hello.cluster = .init(process.cluster.value?.bytes ?? [])
     return upMessage
   }

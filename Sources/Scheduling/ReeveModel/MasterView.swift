@@ -9,13 +9,23 @@ package struct MasterView: Hashable, Sendable {
   /// Address of the HTTP API, as `host:port`. Empty: the master doesn't serve HTTP.
   package var http: String
   package var faults: MasterFaults
+  package var version: String
 
-  package init(address: String, isLeading: Bool, behind: Int, pid: Int, http: String, faults: MasterFaults) {
+  package init(
+    address: String,
+    isLeading: Bool,
+    behind: Int,
+    pid: Int,
+    http: String,
+    faults: MasterFaults,
+    version: String
+  ) {
     self.address = address
     self.isLeading = isLeading
     self.behind = behind
     self.pid = pid
     self.http = http
     self.faults = faults
+    self.version = version
   }
 }

@@ -78,7 +78,7 @@ struct AnswerTimeout: Sendable {
     } catch {
       guard !Task.isCancelled else { return }
       // A denial lasts until an operator acts, so it is logged once.
-      let denial = Refusal(error).flatMap { $0.code == .denied ? $0 : nil }
+      let denial = Refusal(error).flatMap { $0.code == .denied || $0.isAboutVersions ? $0 : nil }
       if started < waitDeadline, let refusal = Refusal(error), refusal.code == .unavailable,
         refusal.field == "rack"
       {
@@ -86,7 +86,10 @@ struct AnswerTimeout: Sendable {
       } else if denial == nil {
         log.notice("connection failed, retrying", metadata: ["peer": "\(peer)", "reason": "\(error)"])
       } else if let denial, denial != lastDenial {
-        log.error("access denied", metadata: ["reason": "\(denial.text)"])
+        log.error(
+          denial.isAboutVersions ? "incompatible version" : "access denied",
+          metadata: ["reason": "\(denial.text)"]
+        )
       }
       lastDenial = denial
       wasTooSlow = (error as? PeerTimeout)?.mayBeBusy ?? false

@@ -117,7 +117,7 @@ package func openChannel(
     to: address,
     security: .tls(tls),
     authority: kind.host,
-    interceptors: (credentials.bearer.map { [$0] } ?? []) + interceptors
+    interceptors: (credentials.bearer.map { [$0] } ?? []) + interceptors + [VersionHeader()]
   )
   opened.certifiedAt = certifiedAt
   return opened

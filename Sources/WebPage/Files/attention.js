@@ -44,12 +44,13 @@ async function latestJobs(page) {
 
 // Returns one list of findings for each kind.
 async function findProblems(page, cluster, jobs) {
-  const [{ masters }, racks, nodes, frameworks, { jobs: stuck }] = await Promise.all([
+  const [{ masters }, racks, nodes, frameworks, { jobs: stuck }, outdatedNodes] = await Promise.all([
     page.call('ListMasters'),
     page.list('ListRacks'),
     page.list('ListNodes', { states: ['lost', 'suspect', 'unhealthy', 'failing'] }),
     page.list('ListFrameworks'),
     page.call('ExplainJobs', { stuckOnly: true, limit: 20 }),
+    page.list('ListNodes', { outdatedOnly: true }),
   ]);
   const brokenRacks = racks.filter((rack) => rackProblem(rack, nodes));
   // The queue's fair share includes the tasks that can't run.
@@ -60,6 +61,7 @@ async function findProblems(page, cluster, jobs) {
     jobFindings(jobs),
     stuck.map(stuckFinding),
     masterFindings(cluster, masters),
+    versionFindings({ master: masters, rack: racks, node: outdatedNodes }),
     frameworks.filter(competes).filter(staysBelowShare).map(shareFinding),
   ];
 }
@@ -71,16 +73,25 @@ function rackFinding(rack, nodes) {
   return { key: title, title, href, cause: `${cause} No tasks start on its ${count(rack.nodeCount, 'node')}.` };
 }
 
+const several = (names) => names.slice(0, openMax).join(', ') + (names.length > openMax ? ` and ${names.length - openMax} more` : '');
+
+function versionFindings(processesByKind) {
+  return Object.entries(processesByKind).flatMap(([kind, processes]) => {
+    const names = processes.filter(({ outdated }) => outdated).map(({ name, address, version }) => `${name ?? address} (${version})`);
+    const title = count(names.length, `outdated ${kind}`);
+    return names.length ? { key: title, title, href: '/cluster', cause: named(`Upgrade ${several(names)}.`), isMinor: true } : [];
+  });
+}
+
 // Nodes with the same state and the same kind of problem, such as "disk full", are one finding.
 function nodeFindings(nodes) {
   const groups = Map.groupBy(nodes, ({ state, problem }) => `${state} ${problem.split(/[:\d]/)[0]}`);
   return [...groups.values()].map((group) => {
     const [{ name, state }] = group;
     const names = group.map((node) => node.name);
-    const several = names.slice(0, openMax).join(', ') + (names.length > openMax ? ` and ${names.length - openMax} more` : '');
     return {
       key: `${state} ${names}`,
-      title: group.length > 1 ? `Nodes ${several} are ${state}` : `Node ${name} is ${state}`,
+      title: group.length > 1 ? `Nodes ${several(names)} are ${state}` : `Node ${name} is ${state}`,
       href: group.length > 1 ? '/nodes' : path('nodes', name),
       cause: named(problemOf(group[0])),
     };

@@ -4,6 +4,7 @@ import { count, customTexts, percent, sum } from './amounts.js';
 import { path } from './api.js';
 import { draw, h, link, named, tabs, time } from './dom.js';
 import { Hierarchy } from './hierarchy.js';
+import { versionText } from './nodes.js';
 
 // The style sheet has this many colours. Smaller owners are grey.
 const colourCount = 8;
@@ -92,12 +93,12 @@ function ownerCard({ name, tasks, cpus, custom, framework }, kind, colour) {
   );
 }
 
-function masterCard({ address, leader, lag, faults }, { term, leaderStartTime }) {
+function masterCard({ address, leader, lag, faults, ...master }, { term, leaderStartTime }) {
   return h(
     `li.card${leader ? '.leader' : ''}`,
     h('div', h('b', leader ? 'Leader' : 'Standby'), ' ', h('small', named(address))),
     h('div', leader ? [`term ${term} · since `, time(leaderStartTime)] : `lag ${count(lag, 'write')}`),
-    h('div', faults?.length ? h('b', `impaired: ${faults.join(', ')}`) : 'healthy'),
+    h('div', faults?.length ? h('b', `impaired: ${faults.join(', ')}`) : 'healthy', ` · ${versionText(master)}`),
   );
 }
 

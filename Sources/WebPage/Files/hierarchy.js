@@ -3,7 +3,7 @@
 import { count, reservedText, resourceNoun, sum } from './amounts.js';
 import { path } from './api.js';
 import { draw, h, link, named, visible } from './dom.js';
-import { fullness, isAbsent, nodeState, rackProblem, signs } from './nodes.js';
+import { fullness, isAbsent, nodeState, rackProblem, signs, versionText } from './nodes.js';
 
 // In a larger cluster, nodes are small columns without a name.
 const namedNodesMax = 48;
@@ -73,6 +73,7 @@ function rackHeading(rack, nodes) {
   return h(
     'div.title',
     h('h3', link(rack.name, 'nodes', { rack: rack.name })),
+    rack.version && h('small', versionText(rack)),
     problem ? h('b.problem', problem) : h('small.last', rack.state === 'recovering' ? rack.state : load),
   );
 }

@@ -4,7 +4,7 @@ import { count, decimal, fullDate, percent, size } from './amounts.js';
 import { draw, fact, h, link, named, pairs } from './dom.js';
 import { taken } from './figure.js';
 import { List } from './list.js';
-import { isAbsent, nodeState, problemOf, windowText, windowVerbs } from './nodes.js';
+import { isAbsent, nodeState, problemOf, versionText, windowText, windowVerbs } from './nodes.js';
 import { orderButtons } from './orders.js';
 import { quoted } from './page.js';
 import { CursorRows } from './rows.js';
@@ -61,6 +61,7 @@ function drawNode(holder, node, renew) {
       enforces && fact('Enforces', named(enforces.replaceAll(',', ', '))),
       Object.keys(attributes).length > 0 && fact('Attributes', pairs(attributes)),
       fact('Address', named(node.address || '–')),
+      fact('Version', versionText(node)),
       data.fileCount > 0 && fact('Data', `${count(data.fileCount, 'file')}, ${size(data.storedBytes)}`),
     ),
   );

@@ -29,6 +29,7 @@ const silences = {
 // The resources of such a node are unknown, although the API reports none as free.
 export const isAbsent = ({ state }) => state === 'lost' || state === 'unknown';
 export const problemOf = ({ problem, state }) => problem || silences[state] || '';
+export const versionText = ({ version, outdated }) => (outdated ? `${version} (outdated)` : version || '–');
 export const windowText = ({ startTime, endTime, record: { reason } }) =>
   `${fullDate(startTime)} to ${fullDate(endTime)}${reason && `: ${reason}`}`;
 export const windowVerbs = (nodes) => ['planWindow', nodes.some(({ windows }) => windows.length) && 'cancelWindows'];

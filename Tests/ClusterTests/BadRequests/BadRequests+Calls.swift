@@ -77,7 +77,7 @@ extension BadRequest {
       _ = try await Reeve_V1_Scheduler.Client(wrapping: $0.stranger).submit(.with { $0.job = job })
     },
     call("an order without a token", .unauthenticated, .denied, "token", "REEVE_TOKEN_FILE") {
-      _ = try await Reeve_Api_V1_ClusterService.Client(wrapping: $0.stranger).setPolicy(
+      _ = try await Reeve_Api_V1_ClusterService.Client(wrapping: $0.stranger).updatePolicy(
         .with { $0.policy.order = .fcfs }
       )
     },
@@ -103,7 +103,6 @@ extension BadRequest {
       [.with { $0.heartbeat = .init() }]
     },
     rack("a rack that says nothing", .invalid, "", "must start with a hello") { [.init()] },
-    rack("a rack of another protocol", .conflict, "", "protocol 99") { [hello { $0.protocol = 99 }] },
     rack("a rack of another cluster", .conflict, "", "another cluster") {
       [hello { $0.cluster = Data([7]) }]
     },
@@ -141,7 +140,6 @@ extension BadRequest {
     rack("a node in a state that there is not", .invalid, "report.nodes[0].state", "\"ill\"") {
       [hello(), .with { $0.report.nodes = [.with { $0.state = "ill" }] }]
     },
-    node("a node of another protocol", .conflict, "", "protocol 99") { $0.protocol = 99 },
     node("a node of another cluster", .conflict, "", "another cluster") { $0.cluster = Data([1]) },
     node("a node of a rack that is elsewhere", .unavailable, "", "rack 7") { $0.rack = 7 },
     node("a node without a name", .invalid, "name", "\"\"") { $0.name = "" },
@@ -189,7 +187,6 @@ extension BadRequest {
   /// The hello of a standby rack scheduler, which leaves no trace.
   private static func hello(_ change: (inout Reeve_V1_RackHello) -> Void = { _ in }) -> Reeve_V1_RackUp {
     .with {
-      $0.hello.protocol = protocolVersion
       $0.hello.claim = UInt32(RackHello.Claim.standby.rawValue)
       $0.hello.address = "127.0.0.1:1"
       change(&$0.hello)
@@ -230,7 +227,6 @@ extension BadRequest {
     BadRequest(description: description, status: status(of: code), code: code, field: field, says: says) {
       api in
       var up = Reeve_V1_NodeUp()
-      up.statement.protocol = protocolVersion
       up.statement.cluster = api.cluster
       up.statement.node = 99
       up.statement.name = "stranger"

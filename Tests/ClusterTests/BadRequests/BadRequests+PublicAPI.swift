@@ -94,7 +94,7 @@ extension BadRequest {
       ]
     ) { api, fields in _ = try await api.taskService.resizeTasks(JobAPI.request(fields)) },
     cases(
-      of: "SetPolicy",
+      of: "UpdatePolicy",
       [
         ("'policy': {'placement': 9}", .invalid, "policy.placement", "9"),
         ("'policy': {'order': 9}", .invalid, "policy.order", "9"),
@@ -114,7 +114,7 @@ extension BadRequest {
           "'policy': {'order': 4, 'userShares': {'ada': 0}}", .invalid, "policy.user_shares.ada", "can't be 0"
         ),
       ]
-    ) { api, fields in _ = try await api.clusterService.setPolicy(JobAPI.request(fields)) },
+    ) { api, fields in _ = try await api.clusterService.updatePolicy(JobAPI.request(fields)) },
     cases(
       of: "BatchCloseJobs",
       [

@@ -1,4 +1,4 @@
-"""Compares the public API with the list of its last release.
+"""Compares the public API and the internal protocol with the list of its last release.
 
 The list has one line for each fact that a client can depend on. A later API may add lines. It must not change or
 remove any, so a number can never get a second meaning.
@@ -13,12 +13,12 @@ from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 from grpc_tools import protoc
 
 Field = descriptor_pb2.FieldDescriptorProto
-HEADER = "# The public API of the last release. Don't edit this file: `Scripts/check-api --release` writes it.\n"
+HEADER = "# The public API and the internal protocol of the last release. Don't edit this file: `Scripts/check-api --release` writes it.\n"
 
 
-def compile_protos(root: Path) -> descriptor_pb2.FileDescriptorSet:
+def compile_protos(root: Path, folder: str = "api") -> descriptor_pb2.FileDescriptorSet:
     with tempfile.NamedTemporaryFile() as output:
-        sources = sorted(str(path) for path in root.glob("reeve/api/*/*.proto"))
+        sources = sorted(str(path) for path in root.glob(f"reeve/{folder}/*/*.proto"))
         includes = [f"-I{root}", f"-I{files('grpc_tools') / '_proto'}"]
         if protoc.main(["protoc", *includes, "--include_imports", f"-o{output.name}", *sources]) != 0:
             raise SystemExit(f"the files in {root} don't compile")
@@ -27,7 +27,7 @@ def compile_protos(root: Path) -> descriptor_pb2.FileDescriptorSet:
 
 def describe(root: Path) -> dict[str, str]:
     """Returns the facts of the API under `root`. Keys name an element, and values describe it."""
-    descriptors, pool, facts = compile_protos(root), descriptor_pool.DescriptorPool(), {}
+    descriptors, pool, facts = compile_protos(root, "*"), descriptor_pool.DescriptorPool(), {}
     for file in descriptors.file:
         pool.Add(file)
     for file in descriptors.file:
@@ -38,11 +38,12 @@ def describe(root: Path) -> dict[str, str]:
             facts[f"option {file.name} {option.name}"] = str(value)
         for field in file.extension:
             facts[f"extension {field.extendee[1:]} {field.number}"] = describe_field(field, None)
-        add_types(facts, file.message_type, file.enum_type, "", Path(file.name).name)
+        scope = "internal." if file.package.startswith("reeve.internal") else ""
+        add_types(facts, file.message_type, file.enum_type, scope, Path(file.name).name)
         for service in file.service:
-            facts[f"service {service.name}"] = f"in {Path(file.name).name}"
+            facts[f"service {scope}{service.name}"] = f"in {Path(file.name).name}"
             for method in service.method:
-                add_method(facts, f"{service.name}.{method.name}", method, pool)
+                add_method(facts, f"{scope}{service.name}.{method.name}", method, pool)
     return facts
 
 
@@ -90,7 +91,7 @@ def add_method(facts, name, method, pool):
 
 
 def short(type_name: str) -> str:
-    return type_name.removeprefix(".reeve.api.v1").removeprefix(".")
+    return type_name.removeprefix(".reeve.api.v1").removeprefix(".reeve.internal.v1").removeprefix(".")
 
 
 def breaking_changes(released: dict[str, str], current: dict[str, str]) -> list[str]:
@@ -114,7 +115,7 @@ def main() -> int:
     current = describe(arguments.protos)
     changes = breaking_changes(read(arguments.released), current)
     if changes:
-        print("These changes break clients of the last release:", *changes, sep="\n  ", file=sys.stderr)
+        print("These changes break clients, processes or files of the last release:", *changes, sep="\n  ", file=sys.stderr)
         print("hint: keep the old element, mark it as deprecated, and add a new one", file=sys.stderr)
         return 1
     if arguments.release:

@@ -57,7 +57,7 @@ def request_http(rule, fields: dict, token: str | None, headers=()) -> tuple[int
     template = getattr(rule, verb)
     rest = {name: value for name, value in fields.items() if f"{{{name}}}" not in template}
     path = template.format(**fields) + (f"?{urlencode(rest, doseq=True)}" if rest and not rule.body else "")
-    body = json.dumps(rest if rule.body == "*" else rest[rule.body]) if rule.body else None
+    body = json.dumps(rest) if rule.body else None
     connection = HTTPConnection(os.environ["API_URL"].removeprefix("http://"), timeout=PATIENCE_SECONDS)
     try:
         login = {"Authorization": f"Bearer {token}"} if token else {}

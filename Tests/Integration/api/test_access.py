@@ -104,7 +104,6 @@ CALLS = {
     "GetQueue": (VIEWER, {}, ""),
     "GetPolicy": (VIEWER, {}, ""),
     "UpdatePolicy": (OPERATOR, {"policy": {"placement": "PLACEMENT_RULE_PACK"}}, ""),
-    "SetPolicy": (OPERATOR, {"policy": {"placement": "PLACEMENT_RULE_PACK"}}, ""),
     "ListRoles": (VIEWER, {}, ""),
     "UpdateRole": (OPERATOR, {"role": "tested", "weight": 2}, ""),
     "ResetRole": (OPERATOR, {"role": "none"}, "not-found"),

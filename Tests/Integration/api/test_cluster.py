@@ -57,19 +57,16 @@ WRONG = [
     ("UpdatePoolLimit", {}, INVALID, "max_machines"),
     ("UpdatePoolLimit", {"max_machine_duration": "-1s"}, INVALID, "max_machine_duration"),
     ("GetQueue", {"limit": 10_001}, INVALID, "limit"),
-    ("SetPolicy", {}, INVALID, "policy"),
-    ("SetPolicy", {"policy": {"backfill": True, "placement": 2}}, INVALID, "policy.order"),
-    ("SetPolicy", {"policy": {"order": 99}}, INVALID, "policy.order"),
-    ("SetPolicy", {"policy": {**FCFS, "preempt": True}}, INVALID, "policy.preempt"),
-    ("SetPolicy", {"policy": {**FCFS, "terms": [AGE]}}, INVALID, "policy.terms"),
-    ("SetPolicy", {"policy": {**RANKED, "terms": [AGE, {}]}}, INVALID, "policy.terms[1].factor"),
-    ("SetPolicy", {"policy": {**RANKED, "terms": [{**AGE, "unit": 0}]}}, INVALID, "policy.terms[0].unit"),
-    ("SetPolicy", {"policy": {**RANKED, "terms": [{**AGE, "weight": "NaN"}]}}, INVALID, "policy.terms[0].weight"),
-    ("SetPolicy", {"policy": {**RANKED, "terms": [{**AGE, "label": "a"}]}}, INVALID, "policy.terms[0].label"),
-    ("SetPolicy", {"policy": {**RANKED, "terms": [{"factor": 6}]}}, INVALID, "policy.terms[0].label"),
-    ("SetPolicy", {"policy": {**RANKED, "user_shares": {"per": -1}}}, INVALID, "policy.user_shares.per"),
-    ("SetPolicy", {"policy": {**RANKED, "user_shares": {"": 1}}}, INVALID, "policy.user_shares"),
-    ("SetPolicy", {"policy": {**RANKED, "terms": [{"factor": 6, "label": "a\0"}]}}, INVALID, "policy.terms[0].label"),
+    ("UpdatePolicy", {"policy": {**FCFS, "preempt": True}}, INVALID, "policy.preempt"),
+    ("UpdatePolicy", {"policy": {**FCFS, "terms": [AGE]}}, INVALID, "policy.terms"),
+    ("UpdatePolicy", {"policy": {**RANKED, "terms": [AGE, {}]}}, INVALID, "policy.terms[1].factor"),
+    ("UpdatePolicy", {"policy": {**RANKED, "terms": [{**AGE, "unit": 0}]}}, INVALID, "policy.terms[0].unit"),
+    ("UpdatePolicy", {"policy": {**RANKED, "terms": [{**AGE, "weight": "NaN"}]}}, INVALID, "policy.terms[0].weight"),
+    ("UpdatePolicy", {"policy": {**RANKED, "terms": [{**AGE, "label": "a"}]}}, INVALID, "policy.terms[0].label"),
+    ("UpdatePolicy", {"policy": {**RANKED, "terms": [{"factor": 6}]}}, INVALID, "policy.terms[0].label"),
+    ("UpdatePolicy", {"policy": {**RANKED, "user_shares": {"per": -1}}}, INVALID, "policy.user_shares.per"),
+    ("UpdatePolicy", {"policy": {**RANKED, "user_shares": {"": 1}}}, INVALID, "policy.user_shares"),
+    ("UpdatePolicy", {"policy": {**RANKED, "terms": [{"factor": 6, "label": "a\0"}]}}, INVALID, "policy.terms[0].label"),
     ("UpdatePolicy", {}, INVALID, "policy"),
     ("UpdatePolicy", {"policy": {"order": 99, "backfill": True}}, INVALID, "policy.order"),
     ("UpdatePolicy", {"policy": {"backfill": True}, "reset_fields": ["backfill"]}, INVALID, "reset_fields"),
@@ -201,16 +198,18 @@ class ClusterTests(unittest.TestCase):
 
     def test_a_policy_is_returned_as_it_was_set(self):
         initial = api.GetPolicy()
-        self.addCleanup(api.SetPolicy, policy=initial)
+        self.addCleanup(api.UpdatePolicy, policy=initial, reset_fields=["preempt", "user_shares"])
         plain = [{"factor": "PRIORITY_FACTOR_PRIORITY", "weight": 1, "unit": 1}]
         self.assertEqual(initial, {**RANKED, "backfill": True, "placement": "PLACEMENT_RULE_PACK", "terms": plain})
         label = {"factor": "PRIORITY_FACTOR_LABEL", "label": "team", "label_values": {"b": 2, "a": 1}, "label_default": -1}
         policy = {**RANKED, "preempt": True, "terms": [AGE, {**label, "weight": 0}], "user_shares": {"b": 3, "a": 2}}
         terms = [{**AGE, "weight": 1, "unit": 3600}, {**label, "weight": 0, "unit": 1}]
-        self.assertEqual(api.SetPolicy(policy=policy), {**policy, "terms": terms, "placement": "PLACEMENT_RULE_PACK"})
+        changed = api.UpdatePolicy(policy=policy, reset_fields=["backfill"])
+        self.assertEqual(changed, {**policy, "terms": terms, "placement": "PLACEMENT_RULE_PACK"})
         spread = {"placement": "PLACEMENT_RULE_SPREAD"}
-        self.assertEqual(api.SetPolicy(policy=spread), {**policy, "terms": terms, **spread})
-        self.assertEqual(api.SetPolicy(policy=FCFS), {**FCFS, "terms": plain, **spread})
+        self.assertEqual(api.UpdatePolicy(policy=spread), {**policy, "terms": terms, **spread})
+        changed = api.UpdatePolicy(policy=FCFS, reset_fields=["preempt", "terms", "user_shares"])
+        self.assertEqual(changed, {**FCFS, "terms": plain, **spread})
 
     def test_a_pool_and_the_limits_are_returned_as_they_were_set(self):
         spec = {

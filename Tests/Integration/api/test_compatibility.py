@@ -99,6 +99,14 @@ class CompatibilityTests(unittest.TestCase):
             with self.subTest(name):
                 self.assertEqual(compatibility.breaking_changes(self.released, self.describe(old, new)), [])
 
+    def test_the_internal_protocol_is_recorded_apart(self):
+        path = self.root / "reeve/internal/v1/shop.proto"
+        path.parent.mkdir(parents=True)
+        path.write_text('syntax = "proto3"; package reeve.internal.v1; message Order { bool paid = 2; }')
+        facts = compatibility.describe(self.root)
+        self.assertEqual(compatibility.breaking_changes(self.released, facts), [])
+        self.assertEqual(facts["field internal.Order 2"], "bool paid, JSON paid")
+
     def test_a_breaking_change_fails_and_cannot_be_released(self):
         record = self.root / "released.txt"
         record.touch()

@@ -82,7 +82,8 @@ class HTTPTests(unittest.TestCase):
             output += message("StreamLogsResponse").FromString(item.result).data
         self.assertEqual(list(map(int, output.split())), list(range(1, 10_000)))
         policy = self.decoded("Policy", 200, "GET", "/v1/policy")
-        self.assertEqual(self.decoded("Policy", 200, "POST", "/v1/policy:set", policy.SerializeToString()), policy)
+        change = message("UpdatePolicyRequest")(policy=policy)
+        self.assertEqual(self.decoded("Policy", 200, "PATCH", "/v1/policy", change.SerializeToString()), policy)
 
     def test_errors_are_protobuf_too(self):
         for status, code, *request in [
@@ -115,7 +116,7 @@ class HTTPTests(unittest.TestCase):
         self.assertEqual(task["details"]["timeLimit"], "90s")
         self.assertEqual(self.ask("POST", "/v1/jobs/body:cancel")["state"], "JOB_STATE_CANCELLED")
         policy = self.ask("GET", "/v1/policy")
-        self.assertEqual(self.ask("POST", "/v1/policy:set", policy), policy)
+        self.assertEqual(self.ask("PATCH", "/v1/policy", {"policy": policy}), policy)
 
     def test_a_wrong_parameter_is_named(self):
         for query, code, field in [

@@ -77,7 +77,6 @@ def commands(api):
         "CreateInvitation": {},
         "RevokeToken": {"token_id": api.CreateToken(user="bob")["token"]["token_id"]},
         "UpdatePolicy": {"reset_fields": ["preempt"]},
-        "SetPolicy": {"policy": api.GetPolicy()},
         "UpdateRole": {"role": "lab", "weight": 2},
         "ResetRole": {"role": "lab"},
         "UpdateUser": {"user": "bob", "disabled": True},

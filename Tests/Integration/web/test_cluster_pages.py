@@ -74,7 +74,7 @@ def test_shares_say_why_a_framework_gets_no_more(browser, cluster):
 def test_the_policy_form_keeps_criteria_and_weights(browser):
     api = Client()
     policy = {"order": "QUEUE_ORDER_PRIORITY", "terms": [{"factor": "PRIORITY_FACTOR_AGE"}], "user_shares": {"ada": 2}, "half_life": "86400s"}
-    before = api.SetPolicy(policy=policy)
+    before = api.UpdatePolicy(policy=policy)
     browser.open("/shares")
     browser.click("[name=preempt]")
     browser.confirm("Apply policy")

@@ -89,12 +89,14 @@ extension Form {
       "RackHello",
       {
         let claim = $0.isFull ? .adopted : $0.one(of: RackHello.Claim.allCases)
-        return RackHello(
+        var hello = RackHello(
           rack: claim == .standby ? "" : "rack-\($0.bits(8))",
           claim: claim,
           address: $0.word(),
           incarnation: $0.bits(64)
         )
+        hello.version = "0.2.1"
+        return hello
       },
       Reeve_V1_RackHello.init(_:),
       RackHello.init(wire:)

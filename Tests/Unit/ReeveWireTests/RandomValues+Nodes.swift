@@ -22,6 +22,7 @@ extension RandomValues {
   mutating func nodeStatement() -> NodeRegistration {
     var statement = statementWithoutWrites()
     statement.knowsWindows = bool()
+    statement.version = "0.2.1"
     statement.writes = some { $0.nodeWrites() }
     return statement
   }

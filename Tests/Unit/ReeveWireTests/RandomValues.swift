@@ -300,6 +300,7 @@ extension RandomValues {
       units: list { $0.units() },
       unitsFree: list { $0.units() }
     )
+    status.version = "0.2.1"
     status.silentSince = WallTime(microseconds: Int64(u32()))
     status.gpuRemainders = list { Int64($0.u32()) }
     status.data = some { $0.dataFigures() } ?? DataFigures()

@@ -437,6 +437,12 @@ public nonisolated struct Reeve_Api_V1_Master: Sendable {
   /// The impaired parts of the master: "archive", "disk" or "journal". Empty: it is healthy.
   public var faults: [String] = []
 
+  /// Its release of Reeve, such as "0.1.0".
+  public var version: String = String()
+
+  /// Whether another master has a newer version.
+  public var outdated: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -634,7 +640,7 @@ public nonisolated struct Reeve_Api_V1_Policy: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Required. The order in which pending tasks get resources.
+  /// The order in which pending tasks get resources.
   public var order: Reeve_Api_V1_QueueOrder = .unspecified
 
   /// If true, tasks overtake a blocked task only if they don't delay it on its reserved node.
@@ -1649,7 +1655,7 @@ nonisolated extension Reeve_Api_V1_Token: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_Api_V1_Master: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Master"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}address\0\u{3}http_address\0\u{1}leader\0\u{1}lag\0\u{1}pid\0\u{1}faults\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}address\0\u{3}http_address\0\u{1}leader\0\u{1}lag\0\u{1}pid\0\u{1}faults\0\u{1}version\0\u{1}outdated\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1663,6 +1669,8 @@ nonisolated extension Reeve_Api_V1_Master: SwiftProtobuf.Message, SwiftProtobuf.
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.lag) }()
       case 5: try { try decoder.decodeSingularInt32Field(value: &self.pid) }()
       case 6: try { try decoder.decodeRepeatedStringField(value: &self.faults) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.version) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.outdated) }()
       default: break
       }
     }
@@ -1687,6 +1695,12 @@ nonisolated extension Reeve_Api_V1_Master: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.faults.isEmpty {
       try visitor.visitRepeatedStringField(value: self.faults, fieldNumber: 6)
     }
+    if !self.version.isEmpty {
+      try visitor.visitSingularStringField(value: self.version, fieldNumber: 7)
+    }
+    if self.outdated != false {
+      try visitor.visitSingularBoolField(value: self.outdated, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1697,6 +1711,8 @@ nonisolated extension Reeve_Api_V1_Master: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.lag != rhs.lag {return false}
     if lhs.pid != rhs.pid {return false}
     if lhs.faults != rhs.faults {return false}
+    if lhs.version != rhs.version {return false}
+    if lhs.outdated != rhs.outdated {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -137,19 +137,6 @@ public enum Reeve_Api_V1_ClusterService: Sendable {
                 type: .unary
             )
         }
-        /// Namespace for "SetPolicy" metadata.
-        public enum SetPolicy: Sendable {
-            /// Request type for "SetPolicy".
-            public typealias Input = Reeve_Api_V1_SetPolicyRequest
-            /// Response type for "SetPolicy".
-            public typealias Output = Reeve_Api_V1_Policy
-            /// Descriptor for "SetPolicy".
-            public static let descriptor = GRPCCore.MethodDescriptor(
-                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.ClusterService"),
-                method: "SetPolicy",
-                type: .unary
-            )
-        }
         /// Namespace for "UpdatePolicy" metadata.
         public enum UpdatePolicy: Sendable {
             /// Request type for "UpdatePolicy".
@@ -447,7 +434,6 @@ public enum Reeve_Api_V1_ClusterService: Sendable {
             WatchTopics.descriptor,
             GetQueue.descriptor,
             GetPolicy.descriptor,
-            SetPolicy.descriptor,
             UpdatePolicy.descriptor,
             ListRoles.descriptor,
             UpdateRole.descriptor,
@@ -709,37 +695,13 @@ extension Reeve_Api_V1_ClusterService {
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Policy>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
-        /// Call the "SetPolicy" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Replaces the scheduling policy, and returns the new one. You can safely repeat the call.
-        /// > 
-        /// > The policy applies at once, also to pending tasks. To change single fields, use `UpdatePolicy`.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_Api_V1_SetPolicyRequest` message.
-        ///   - serializer: A serializer for `Reeve_Api_V1_SetPolicyRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_Api_V1_Policy` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        func setPolicy<Result>(
-            request: GRPCCore.ClientRequest<Reeve_Api_V1_SetPolicyRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_SetPolicyRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Policy>,
-            options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Policy>) async throws -> Result
-        ) async throws -> Result where Result: Sendable
-
         /// Call the "UpdatePolicy" method.
         ///
         /// > Source IDL Documentation:
         /// >
         /// > Changes the named fields of the policy, and returns all of it. You can safely repeat the call.
         /// > 
+        /// > The policy applies at once, also to pending tasks.
         /// > Fails with INVALID_ARGUMENT if another field would lose its effect, such as `preempt` under a new order.
         ///
         /// - Parameters:
@@ -1598,48 +1560,13 @@ extension Reeve_Api_V1_ClusterService {
             )
         }
 
-        /// Call the "SetPolicy" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Replaces the scheduling policy, and returns the new one. You can safely repeat the call.
-        /// > 
-        /// > The policy applies at once, also to pending tasks. To change single fields, use `UpdatePolicy`.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_Api_V1_SetPolicyRequest` message.
-        ///   - serializer: A serializer for `Reeve_Api_V1_SetPolicyRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_Api_V1_Policy` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        public func setPolicy<Result>(
-            request: GRPCCore.ClientRequest<Reeve_Api_V1_SetPolicyRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_SetPolicyRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Policy>,
-            options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Policy>) async throws -> Result = { response in
-                try response.message
-            }
-        ) async throws -> Result where Result: Sendable {
-            try await self.client.unary(
-                request: request,
-                descriptor: Reeve_Api_V1_ClusterService.Method.SetPolicy.descriptor,
-                serializer: serializer,
-                deserializer: deserializer,
-                options: options,
-                onResponse: handleResponse
-            )
-        }
-
         /// Call the "UpdatePolicy" method.
         ///
         /// > Source IDL Documentation:
         /// >
         /// > Changes the named fields of the policy, and returns all of it. You can safely repeat the call.
         /// > 
+        /// > The policy applies at once, also to pending tasks.
         /// > Fails with INVALID_ARGUMENT if another field would lose its effect, such as `preempt` under a new order.
         ///
         /// - Parameters:
@@ -2676,43 +2603,13 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
         )
     }
 
-    /// Call the "SetPolicy" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Replaces the scheduling policy, and returns the new one. You can safely repeat the call.
-    /// > 
-    /// > The policy applies at once, also to pending tasks. To change single fields, use `UpdatePolicy`.
-    ///
-    /// - Parameters:
-    ///   - request: A request containing a single `Reeve_Api_V1_SetPolicyRequest` message.
-    ///   - options: Options to apply to this RPC.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    public func setPolicy<Result>(
-        request: GRPCCore.ClientRequest<Reeve_Api_V1_SetPolicyRequest>,
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Policy>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        try await self.setPolicy(
-            request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_SetPolicyRequest>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_Policy>(),
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
     /// Call the "UpdatePolicy" method.
     ///
     /// > Source IDL Documentation:
     /// >
     /// > Changes the named fields of the policy, and returns all of it. You can safely repeat the call.
     /// > 
+    /// > The policy applies at once, also to pending tasks.
     /// > Fails with INVALID_ARGUMENT if another field would lose its effect, such as `preempt` under a new order.
     ///
     /// - Parameters:
@@ -3674,47 +3571,13 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
         )
     }
 
-    /// Call the "SetPolicy" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Replaces the scheduling policy, and returns the new one. You can safely repeat the call.
-    /// > 
-    /// > The policy applies at once, also to pending tasks. To change single fields, use `UpdatePolicy`.
-    ///
-    /// - Parameters:
-    ///   - message: request message to send.
-    ///   - metadata: Additional metadata to send, defaults to empty.
-    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    public func setPolicy<Result>(
-        _ message: Reeve_Api_V1_SetPolicyRequest,
-        metadata: GRPCCore.Metadata = [:],
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Policy>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Reeve_Api_V1_SetPolicyRequest>(
-            message: message,
-            metadata: metadata
-        )
-        return try await self.setPolicy(
-            request: request,
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
     /// Call the "UpdatePolicy" method.
     ///
     /// > Source IDL Documentation:
     /// >
     /// > Changes the named fields of the policy, and returns all of it. You can safely repeat the call.
     /// > 
+    /// > The policy applies at once, also to pending tasks.
     /// > Fails with INVALID_ARGUMENT if another field would lose its effect, such as `preempt` under a new order.
     ///
     /// - Parameters:

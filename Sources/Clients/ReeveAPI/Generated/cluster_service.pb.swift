@@ -126,29 +126,6 @@ public nonisolated struct Reeve_Api_V1_GetPolicyRequest: Sendable {
   public init() {}
 }
 
-/// The request of `SetPolicy`.
-public nonisolated struct Reeve_Api_V1_SetPolicyRequest: Sendable {
-  // SwiftProtobuf.Message conformance is added in an extension below. See the
-  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-  // methods supported on all messages.
-
-  /// Required. The new policy. If it has only `placement`, the rest of the policy stays.
-  public var policy: Reeve_Api_V1_Policy {
-    get {_policy ?? Reeve_Api_V1_Policy()}
-    set {_policy = newValue}
-  }
-  /// Returns true if `policy` has been explicitly set.
-  public var hasPolicy: Bool {self._policy != nil}
-  /// Clears the value of `policy`. Subsequent reads from it will return its default value.
-  public mutating func clearPolicy() {self._policy = nil}
-
-  public var unknownFields = SwiftProtobuf.UnknownStorage()
-
-  public init() {}
-
-  fileprivate var _policy: Reeve_Api_V1_Policy? = nil
-}
-
 /// The request of `UpdatePolicy`. Set at least one field.
 public nonisolated struct Reeve_Api_V1_UpdatePolicyRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -917,40 +894,6 @@ nonisolated extension Reeve_Api_V1_GetPolicyRequest: SwiftProtobuf.Message, Swif
   }
 
   public static func ==(lhs: Reeve_Api_V1_GetPolicyRequest, rhs: Reeve_Api_V1_GetPolicyRequest) -> Bool {
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension Reeve_Api_V1_SetPolicyRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  public static let protoMessageName: String = _protobuf_package + ".SetPolicyRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}policy\0")
-
-  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._policy) }()
-      default: break
-      }
-    }
-  }
-
-  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._policy {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  public static func ==(lhs: Reeve_Api_V1_SetPolicyRequest, rhs: Reeve_Api_V1_SetPolicyRequest) -> Bool {
-    if lhs._policy != rhs._policy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

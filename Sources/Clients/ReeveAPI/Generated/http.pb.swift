@@ -78,7 +78,7 @@ public nonisolated struct Reeve_Api_V1_HttpRule: Sendable {
     set {pattern = .delete(newValue)}
   }
 
-  /// The field that the body sets. `*`: the body is the whole request. Empty: the request has no body.
+  /// `*`: the body is the whole request. Empty: the request has no body.
   public var body: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()

@@ -383,6 +383,18 @@ public nonisolated struct Reeve_Api_V1_Node: @unchecked Sendable {
     set {_uniqueStorage()._inMaintenance = newValue}
   }
 
+  /// The release of its agent, such as "0.1.0". Empty: unknown.
+  public var version: String {
+    get {_storage._version}
+    set {_uniqueStorage()._version = newValue}
+  }
+
+  /// Whether the leader has a newer version.
+  public var outdated: Bool {
+    get {_storage._outdated}
+    set {_uniqueStorage()._outdated = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -565,66 +577,94 @@ public nonisolated struct Reeve_Api_V1_NodeDataStats: Sendable {
 }
 
 /// A group of nodes with one rack scheduler.
-public nonisolated struct Reeve_Api_V1_Rack: Sendable {
+public nonisolated struct Reeve_Api_V1_Rack: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// The unique name, such as "rack-0".
-  public var name: String = String()
+  public var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
   /// Whether the rack scheduler is connected to the master.
-  public var state: Reeve_Api_V1_RackState = .unspecified
+  public var state: Reeve_Api_V1_RackState {
+    get {_storage._state}
+    set {_uniqueStorage()._state = newValue}
+  }
 
   /// The number of nodes in the rack.
-  public var nodeCount: Int32 = 0
+  public var nodeCount: Int32 {
+    get {_storage._nodeCount}
+    set {_uniqueStorage()._nodeCount = newValue}
+  }
 
   /// The number of tasks that wait or run on the rack.
-  public var assignedTaskCount: Int64 = 0
+  public var assignedTaskCount: Int64 {
+    get {_storage._assignedTaskCount}
+    set {_uniqueStorage()._assignedTaskCount = newValue}
+  }
 
   /// The CPUs, memory and disk of the nodes that accept tasks.
   public var total: Reeve_Api_V1_Resources {
-    get {_total ?? Reeve_Api_V1_Resources()}
-    set {_total = newValue}
+    get {_storage._total ?? Reeve_Api_V1_Resources()}
+    set {_uniqueStorage()._total = newValue}
   }
   /// Returns true if `total` has been explicitly set.
-  public var hasTotal: Bool {self._total != nil}
+  public var hasTotal: Bool {_storage._total != nil}
   /// Clears the value of `total`. Subsequent reads from it will return its default value.
-  public mutating func clearTotal() {self._total = nil}
+  public mutating func clearTotal() {_uniqueStorage()._total = nil}
 
   /// The part of `total` that no task uses.
   public var free: Reeve_Api_V1_Resources {
-    get {_free ?? Reeve_Api_V1_Resources()}
-    set {_free = newValue}
+    get {_storage._free ?? Reeve_Api_V1_Resources()}
+    set {_uniqueStorage()._free = newValue}
   }
   /// Returns true if `free` has been explicitly set.
-  public var hasFree: Bool {self._free != nil}
+  public var hasFree: Bool {_storage._free != nil}
   /// Clears the value of `free`. Subsequent reads from it will return its default value.
-  public mutating func clearFree() {self._free = nil}
+  public mutating func clearFree() {_uniqueStorage()._free = nil}
 
   /// The address of the rack scheduler, as "host:port".
-  public var address: String = String()
+  public var address: String {
+    get {_storage._address}
+    set {_uniqueStorage()._address = newValue}
+  }
 
   /// A text that changes when the rack gets another rack scheduler.
-  public var generation: String = String()
+  public var generation: String {
+    get {_storage._generation}
+    set {_uniqueStorage()._generation = newValue}
+  }
 
   /// All resources of the nodes that accept tasks, including GPUs.
   public var occupancy: Reeve_Api_V1_Occupancy {
-    get {_occupancy ?? Reeve_Api_V1_Occupancy()}
-    set {_occupancy = newValue}
+    get {_storage._occupancy ?? Reeve_Api_V1_Occupancy()}
+    set {_uniqueStorage()._occupancy = newValue}
   }
   /// Returns true if `occupancy` has been explicitly set.
-  public var hasOccupancy: Bool {self._occupancy != nil}
+  public var hasOccupancy: Bool {_storage._occupancy != nil}
   /// Clears the value of `occupancy`. Subsequent reads from it will return its default value.
-  public mutating func clearOccupancy() {self._occupancy = nil}
+  public mutating func clearOccupancy() {_uniqueStorage()._occupancy = nil}
+
+  /// The release of its rack scheduler, such as "0.1.0". Empty: unknown.
+  public var version: String {
+    get {_storage._version}
+    set {_uniqueStorage()._version = newValue}
+  }
+
+  /// Whether the leader has a newer version.
+  public var outdated: Bool {
+    get {_storage._outdated}
+    set {_uniqueStorage()._outdated = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _total: Reeve_Api_V1_Resources? = nil
-  fileprivate var _free: Reeve_Api_V1_Resources? = nil
-  fileprivate var _occupancy: Reeve_Api_V1_Occupancy? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// The request of `GetNode`.
@@ -665,6 +705,9 @@ public nonisolated struct Reeve_Api_V1_ListNodesRequest: Sendable {
 
   /// If true, each node has `loads` instead of `attributes`, `address`, `usage` and `data`.
   public var loads: Bool = false
+
+  /// If true, only nodes with `outdated`.
+  public var outdatedOnly: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1192,7 +1235,7 @@ nonisolated extension Reeve_Api_V1_DataState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Node"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}rack\0\u{1}state\0\u{1}problem\0\u{1}drained\0\u{3}drain_deadline_time\0\u{3}running_task_count\0\u{1}total\0\u{1}free\0\u{1}attributes\0\u{1}address\0\u{1}usage\0\u{1}data\0\u{3}custom_resources\0\u{3}free_custom_resources\0\u{3}free_gpus\0\u{1}loads\0\u{3}planned_for\0\u{2}p\u{1}occupancy\0\u{4}(drain_record\0\u{1}windows\0\u{3}in_maintenance\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}rack\0\u{1}state\0\u{1}problem\0\u{1}drained\0\u{3}drain_deadline_time\0\u{3}running_task_count\0\u{1}total\0\u{1}free\0\u{1}attributes\0\u{1}address\0\u{1}usage\0\u{1}data\0\u{3}custom_resources\0\u{3}free_custom_resources\0\u{3}free_gpus\0\u{1}loads\0\u{3}planned_for\0\u{1}version\0\u{1}outdated\0\u{2}n\u{1}occupancy\0\u{4}(drain_record\0\u{1}windows\0\u{3}in_maintenance\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -1217,6 +1260,8 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
     var _drainRecord: Reeve_Api_V1_DrainRecord? = nil
     var _windows: [Reeve_Api_V1_MaintenanceWindow] = []
     var _inMaintenance: Bool = false
+    var _version: String = String()
+    var _outdated: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1249,6 +1294,8 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
       _drainRecord = source._drainRecord
       _windows = source._windows
       _inMaintenance = source._inMaintenance
+      _version = source._version
+      _outdated = source._outdated
     }
   }
 
@@ -1285,6 +1332,8 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
         case 16: try { try decoder.decodeSingularDoubleField(value: &_storage._freeGpus) }()
         case 17: try { try decoder.decodeRepeatedMessageField(value: &_storage._loads) }()
         case 18: try { try decoder.decodeSingularStringField(value: &_storage._plannedFor) }()
+        case 19: try { try decoder.decodeSingularStringField(value: &_storage._version) }()
+        case 20: try { try decoder.decodeSingularBoolField(value: &_storage._outdated) }()
         case 130: try { try decoder.decodeSingularMessageField(value: &_storage._occupancy) }()
         case 170: try { try decoder.decodeSingularMessageField(value: &_storage._drainRecord) }()
         case 171: try { try decoder.decodeRepeatedMessageField(value: &_storage._windows) }()
@@ -1355,6 +1404,12 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._plannedFor.isEmpty {
         try visitor.visitSingularStringField(value: _storage._plannedFor, fieldNumber: 18)
       }
+      if !_storage._version.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._version, fieldNumber: 19)
+      }
+      if _storage._outdated != false {
+        try visitor.visitSingularBoolField(value: _storage._outdated, fieldNumber: 20)
+      }
       try { if let v = _storage._occupancy {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 130)
       } }()
@@ -1398,6 +1453,8 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._drainRecord != rhs_storage._drainRecord {return false}
         if _storage._windows != rhs_storage._windows {return false}
         if _storage._inMaintenance != rhs_storage._inMaintenance {return false}
+        if _storage._version != rhs_storage._version {return false}
+        if _storage._outdated != rhs_storage._outdated {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1682,73 +1739,139 @@ nonisolated extension Reeve_Api_V1_NodeDataStats: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Reeve_Api_V1_Rack: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Rack"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}state\0\u{3}node_count\0\u{3}assigned_task_count\0\u{1}total\0\u{1}free\0\u{1}address\0\u{1}generation\0\u{2}z\u{1}occupancy\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}state\0\u{3}node_count\0\u{3}assigned_task_count\0\u{1}total\0\u{1}free\0\u{1}address\0\u{1}generation\0\u{1}version\0\u{1}outdated\0\u{2}x\u{1}occupancy\0")
+
+  fileprivate class _StorageClass {
+    var _name: String = String()
+    var _state: Reeve_Api_V1_RackState = .unspecified
+    var _nodeCount: Int32 = 0
+    var _assignedTaskCount: Int64 = 0
+    var _total: Reeve_Api_V1_Resources? = nil
+    var _free: Reeve_Api_V1_Resources? = nil
+    var _address: String = String()
+    var _generation: String = String()
+    var _occupancy: Reeve_Api_V1_Occupancy? = nil
+    var _version: String = String()
+    var _outdated: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _name = source._name
+      _state = source._state
+      _nodeCount = source._nodeCount
+      _assignedTaskCount = source._assignedTaskCount
+      _total = source._total
+      _free = source._free
+      _address = source._address
+      _generation = source._generation
+      _occupancy = source._occupancy
+      _version = source._version
+      _outdated = source._outdated
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 2: try { try decoder.decodeSingularEnumField(value: &self.state) }()
-      case 3: try { try decoder.decodeSingularInt32Field(value: &self.nodeCount) }()
-      case 4: try { try decoder.decodeSingularInt64Field(value: &self.assignedTaskCount) }()
-      case 5: try { try decoder.decodeSingularMessageField(value: &self._total) }()
-      case 6: try { try decoder.decodeSingularMessageField(value: &self._free) }()
-      case 7: try { try decoder.decodeSingularStringField(value: &self.address) }()
-      case 8: try { try decoder.decodeSingularStringField(value: &self.generation) }()
-      case 130: try { try decoder.decodeSingularMessageField(value: &self._occupancy) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeSingularEnumField(value: &_storage._state) }()
+        case 3: try { try decoder.decodeSingularInt32Field(value: &_storage._nodeCount) }()
+        case 4: try { try decoder.decodeSingularInt64Field(value: &_storage._assignedTaskCount) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._total) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._free) }()
+        case 7: try { try decoder.decodeSingularStringField(value: &_storage._address) }()
+        case 8: try { try decoder.decodeSingularStringField(value: &_storage._generation) }()
+        case 9: try { try decoder.decodeSingularStringField(value: &_storage._version) }()
+        case 10: try { try decoder.decodeSingularBoolField(value: &_storage._outdated) }()
+        case 130: try { try decoder.decodeSingularMessageField(value: &_storage._occupancy) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
+      }
+      if _storage._state != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._state, fieldNumber: 2)
+      }
+      if _storage._nodeCount != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._nodeCount, fieldNumber: 3)
+      }
+      if _storage._assignedTaskCount != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._assignedTaskCount, fieldNumber: 4)
+      }
+      try { if let v = _storage._total {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      try { if let v = _storage._free {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+      if !_storage._address.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._address, fieldNumber: 7)
+      }
+      if !_storage._generation.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._generation, fieldNumber: 8)
+      }
+      if !_storage._version.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._version, fieldNumber: 9)
+      }
+      if _storage._outdated != false {
+        try visitor.visitSingularBoolField(value: _storage._outdated, fieldNumber: 10)
+      }
+      try { if let v = _storage._occupancy {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 130)
+      } }()
     }
-    if self.state != .unspecified {
-      try visitor.visitSingularEnumField(value: self.state, fieldNumber: 2)
-    }
-    if self.nodeCount != 0 {
-      try visitor.visitSingularInt32Field(value: self.nodeCount, fieldNumber: 3)
-    }
-    if self.assignedTaskCount != 0 {
-      try visitor.visitSingularInt64Field(value: self.assignedTaskCount, fieldNumber: 4)
-    }
-    try { if let v = self._total {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    } }()
-    try { if let v = self._free {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-    } }()
-    if !self.address.isEmpty {
-      try visitor.visitSingularStringField(value: self.address, fieldNumber: 7)
-    }
-    if !self.generation.isEmpty {
-      try visitor.visitSingularStringField(value: self.generation, fieldNumber: 8)
-    }
-    try { if let v = self._occupancy {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 130)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_Rack, rhs: Reeve_Api_V1_Rack) -> Bool {
-    if lhs.name != rhs.name {return false}
-    if lhs.state != rhs.state {return false}
-    if lhs.nodeCount != rhs.nodeCount {return false}
-    if lhs.assignedTaskCount != rhs.assignedTaskCount {return false}
-    if lhs._total != rhs._total {return false}
-    if lhs._free != rhs._free {return false}
-    if lhs.address != rhs.address {return false}
-    if lhs.generation != rhs.generation {return false}
-    if lhs._occupancy != rhs._occupancy {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._state != rhs_storage._state {return false}
+        if _storage._nodeCount != rhs_storage._nodeCount {return false}
+        if _storage._assignedTaskCount != rhs_storage._assignedTaskCount {return false}
+        if _storage._total != rhs_storage._total {return false}
+        if _storage._free != rhs_storage._free {return false}
+        if _storage._address != rhs_storage._address {return false}
+        if _storage._generation != rhs_storage._generation {return false}
+        if _storage._occupancy != rhs_storage._occupancy {return false}
+        if _storage._version != rhs_storage._version {return false}
+        if _storage._outdated != rhs_storage._outdated {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1786,7 +1909,7 @@ nonisolated extension Reeve_Api_V1_GetNodeRequest: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Reeve_Api_V1_ListNodesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ListNodesRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}page_size\0\u{3}page_token\0\u{3}order_by\0\u{1}states\0\u{1}rack\0\u{1}loads\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}page_size\0\u{3}page_token\0\u{3}order_by\0\u{1}states\0\u{1}rack\0\u{1}loads\0\u{3}outdated_only\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1800,6 +1923,7 @@ nonisolated extension Reeve_Api_V1_ListNodesRequest: SwiftProtobuf.Message, Swif
       case 4: try { try decoder.decodeRepeatedEnumField(value: &self.states) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.rack) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.loads) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.outdatedOnly) }()
       default: break
       }
     }
@@ -1824,6 +1948,9 @@ nonisolated extension Reeve_Api_V1_ListNodesRequest: SwiftProtobuf.Message, Swif
     if self.loads != false {
       try visitor.visitSingularBoolField(value: self.loads, fieldNumber: 6)
     }
+    if self.outdatedOnly != false {
+      try visitor.visitSingularBoolField(value: self.outdatedOnly, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1834,6 +1961,7 @@ nonisolated extension Reeve_Api_V1_ListNodesRequest: SwiftProtobuf.Message, Swif
     if lhs.states != rhs.states {return false}
     if lhs.rack != rhs.rack {return false}
     if lhs.loads != rhs.loads {return false}
+    if lhs.outdatedOnly != rhs.outdatedOnly {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -2543,7 +2543,7 @@ nonisolated extension Reeve_Api_V1_Attempt: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_Api_V1_Explanation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Explanation"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}code\0\u{1}message\0\u{3}queue_position\0\u{3}unmet_dependencies\0\u{3}unmet_dependency_count\0\u{1}racks\0\u{3}rank_terms\0\u{3}priority_source\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}code\0\u{1}message\0\u{3}queue_position\0\u{3}unmet_dependencies\0\u{3}unmet_dependency_count\0\u{1}racks\0\u{3}rank_terms\0\u{3}priority_source\0\u{c}\u{a}\u{1}")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {

@@ -62,7 +62,8 @@ extension APISchema {
           .unknownKey,
           field: "\(wireField.number)",
           "unknown field number \(wireField.number) in \(type.shortName)",
-          hint: "if your client is newer than the master, leave the field unset or upgrade the master"
+          hint:
+            "if your client is newer than \(ReleaseVersion.current), leave the field unset or upgrade the master"
         )
       }
       let field = type.fields[index]

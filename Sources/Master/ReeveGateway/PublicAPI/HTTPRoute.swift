@@ -6,7 +6,7 @@ struct HTTPRoute: Sendable {
   let method: HTTPRequest.Method
   /// The template, such as `/v1/jobs/{job_id}:cancel`.
   let path: String
-  /// The field that the body sets. `*`: all fields. Empty: the request has no body.
+  /// `*`: the body is the whole request. Empty: the request has no body.
   let body: String
   /// The parts between the slashes, without the verb.
   private let pathSegments: [Substring]

@@ -37,7 +37,7 @@ struct OpenAPIDescription {
           let operation = operation(method, of: service, binding)
           paths[route.path, default: []].append(Field(route.method.rawValue.lowercased(), operation))
           roots += [method.response] + binding.queryFields.map(\.field.typeName)
-          if !route.body.isEmpty { roots.append(bodyType(of: method, route)) }
+          if !route.body.isEmpty { roots.append(method.request) }
           if method.isServerStream { events.insert(method.response) }
         }
         guard roots.count > count else { continue }
@@ -80,7 +80,7 @@ struct OpenAPIDescription {
       Field("parameters", .list(inPath + inQuery)),
     ]
     if !binding.route.body.isEmpty {
-      let body = Self.reference(to: bodyType(of: method, binding.route))
+      let body = Self.reference(to: method.request)
       fields.append(Field("requestBody", .members(["required": .flag(true), "content": Self.json(body)])))
     }
     let error = Self.json(Self.reference(to: Reeve_Api_V1_ApiError.protoMessageName))
@@ -88,10 +88,6 @@ struct OpenAPIDescription {
       Field("\($0.status.code)", .members(["description": .text($0.meaning), "content": error]))
     }
     return .object(fields + [Field("responses", .object([Field("200", success(of: method))] + failures))])
-  }
-
-  private func bodyType(of method: MethodSchema, _ route: HTTPRoute) -> String {
-    schema.message(method.request).field(named: route.body)?.typeName ?? method.request
   }
 
   private func success(of method: MethodSchema) -> Value {

@@ -26,7 +26,7 @@ struct RequestBinding: Sendable {
       type.fields.flatMap { field -> [QueryField] in
         let path = parents + [field]
         let name = path.map(\.name).joined(separator: ".")
-        guard name != route.body, !route.variables.contains(name) else { return [] }
+        guard !route.variables.contains(name) else { return [] }
         guard schema.element(of: field).hasFields else { return [QueryField(path: path, field: field)] }
         guard !field.isRepeated, !parents.contains(where: { $0.typeName == field.typeName }) else {
           return []
@@ -95,16 +95,13 @@ struct RequestBinding: Sendable {
 
   private func encode(_ body: [UInt8], from format: BodyFormat) throws(Refusal) -> [UInt8] {
     guard format == .json else {
-      let field = schema.message(type.protoMessageName).field(named: route.body)
-      let request = field.map { WireField.header($0.number, length: body.count) + body } ?? body
       // A truncated field would swallow the parts that follow it.
-      if !route.variables.isEmpty { try type.validate(request, by: schema) }
-      return request
+      if !route.variables.isEmpty { try type.validate(body, by: schema) }
+      return body
     }
     guard !body.isEmpty else { return [] }
     try checkSyntax(of: body)
-    let json = route.body == "*" ? body : Array("{\"\(route.body)\":".utf8) + body + Array("}".utf8)
-    return try schema.transcode(json, as: type)
+    return try schema.transcode(body, as: type)
   }
 
   private func bind(_ query: [(name: String, value: String)]) throws(Refusal) -> [UInt8] {

@@ -67,7 +67,11 @@ struct LeaderEntrances: Sendable {
       budgets: runtime.budgets,
       masters: runtime.masterList,
       log: runtime.log,
-      onRejection: { [gate] in gate.record($0) },
+      onRejection: { [gate, runtime] in
+        gate.record($0)
+        guard $0.refusal.isAboutVersions, let node = $0.peer.process?.name, node.kind == .node else { return }
+        runtime.incompatibleNodes.insert($0, for: node.name)
+      },
       allowed: { Self.allowedClientsByMethod[$0.fullyQualifiedMethod] ?? [.user] }
     )
     let users = LeaderGate(leader, feed: feed, gate: gate)

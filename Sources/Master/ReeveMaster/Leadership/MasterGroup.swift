@@ -60,7 +60,8 @@ package struct MasterGroup: Sendable {
           behind: i == 0 ? 0 : Int(position - min(record.count, position)),
           pid: Int(record.process.pid),
           http: record.http,
-          faults: record.faults
+          faults: record.faults,
+          version: record.version
         )
       }
     }

@@ -1,6 +1,7 @@
 import GRPCCore
 import GRPCNIOTransportHTTP2
 import GRPCProtobuf
+import ReeveModel
 import ReeveRuntime
 import ReeveWire
 import SwiftProtobuf
@@ -39,8 +40,10 @@ struct PeerRelay: RegistrableRPCService {
     let node = request.metadata[stringValues: NodeConnection.relayHeader].first { _ in true } ?? ""
     // The caller may know another node with the same file.
     try await tunnels.withChannel(to: node, awaitsRestart: false) { channel in
+      var metadata = Metadata()
+      if let version = request.metadata.version { metadata.addVersion(version) }
       try await channel.serverStreaming(
-        request: ClientRequest(message: request.message),
+        request: ClientRequest(message: request.message, metadata: metadata),
         descriptor: method,
         serializer: ProtobufSerializer<Payload>(),
         deserializer: ProtobufDeserializer<Payload>(),

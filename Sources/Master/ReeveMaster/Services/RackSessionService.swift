@@ -62,13 +62,6 @@ struct RackSessionService: Reeve_V1_RackSession.SimpleServiceProtocol {
     guard case .hello(let wire)? = message.message else {
       throw RPCError(code: .invalidArgument, message: "a rack scheduler's stream must start with a hello")
     }
-    guard wire.`protocol` == protocolVersion else {
-      throw RPCError(
-        code: .failedPrecondition,
-        message:
-          "the rack scheduler uses protocol \(wire.`protocol`), but this master uses \(protocolVersion)"
-      )
-    }
     guard wire.cluster.isEmpty || ClusterID(bytes: wire.cluster) == runtime.cluster else {
       throw RPCError(code: .failedPrecondition, message: "the rack scheduler belongs to another cluster")
     }
@@ -97,6 +90,7 @@ struct RackSessionService: Reeve_V1_RackSession.SimpleServiceProtocol {
       runtime.post(.rackReported(session, try parts.join(RackReport("report", wire: report))))
     case .part(let part): parts.add(try RackReport("part", wire: part))
     case .heartbeat: break
+    case nil where message.hasUnknownFields: break
     case .hello, nil:
       throw RPCError(code: .invalidArgument, message: "a hello is only allowed at the start of a stream")
     }
@@ -131,6 +125,7 @@ struct DirectoryService: Reeve_V1_Directory.SimpleServiceProtocol {
     try context.peer.check(isNode: request.node)
     if !request.rack.isEmpty { try TaskName.validate(request.rack, of: "rack", field: "rack") }
     if !request.cluster.isEmpty { try check(request.cluster, of: request.node) }
+    runtime.incompatibleNodes.remove(request.node)
     let rack = request.rack.isEmpty ? nil : request.rack
     let credential = context.peer.process?.id ?? 0
     if !request.reached.isEmpty {

@@ -3,6 +3,7 @@ import GRPCCore
 import ReeveAPI
 import ReeveGateway
 import ReeveModel
+import ReeveRuntime
 import ReeveWire
 import SwiftProtobuf
 
@@ -43,6 +44,7 @@ extension SchedulerService {
     guard let request = try? Reeve_V1_RunRequest(serializedBytes: bytes), let context = call.context else {
       throw Refusal(.syntax, "can't read the request of Run", hint: "use the cluster's version of `reeve`")
     }
+    try context.peer.version?.checkFields(of: request)
     return (try await submit(request: request.submission, context: context), request.outputTask)
   }
 }

@@ -110,7 +110,7 @@ extension UserCall {
     do {
       let (submission, report) = try await submit(
         spec,
-        resuming: Reeve_Api_V1_ResumeOptions(serializedBytes: options)
+        resuming: APISchema.shared.decode([UInt8](options)) as Reeve_Api_V1_ResumeOptions
       )
       var reply = submission.map { Reeve_V1_SubmitReply(.success($0)) } ?? Reeve_V1_SubmitReply()
       reply.resumeReport = try report.serializedBytes()

@@ -4,9 +4,9 @@ package import ReeveModel
 /// The state of a master in a file that other masters read. It is one line of fixed length, written with one
 /// call:
 ///
-///     PID STARTED COUNT ADDRESS SUCCESSOR HTTP MACHINE HOST FAULTS
+///     PID STARTED COUNT ADDRESS SUCCESSOR HTTP VERSION MACHINE HOST FAULTS
 ///
-/// Unknown fields are `-`.
+/// Unknown fields are `-`. Later versions may append fields.
 package struct MasterRecord: Equatable, Sendable {
   package var process = ProcessIdentity.current
   /// For the leader, a counter that grows while it decides. For a standby, the last position of the journal
@@ -24,6 +24,7 @@ package struct MasterRecord: Equatable, Sendable {
   package var host = ""
   /// Set only in etcd, because masters with common files have the same faults.
   package var faults: MasterFaults = []
+  package var version = ReleaseVersion.current.description
 
   /// Creates a record for this process.
   package init(address: String = "", http: String = "") {
@@ -45,14 +46,15 @@ package struct MasterRecord: Equatable, Sendable {
     self.count = count
     // The end of a long line may be cut off.
     func text(_ index: Int) -> String { index < fields.count && fields[index] != "-" ? fields[index] : "" }
-    (address, successor, http, machine, host) = (text(3), text(4), text(5), text(6), text(7))
-    faults = MasterFaults(rawValue: UInt8(text(8)) ?? 0)
+    (address, successor, http, version) = (text(3), text(4), text(5), text(6))
+    (machine, host) = (text(7), text(8))
+    faults = MasterFaults(rawValue: UInt8(text(9)) ?? 0)
   }
 
   package var encoded: [UInt8] {
     let fields = [
       "\(process.pid)", "\(process.started)", "\(count)", address.isEmpty ? "-" : address,
-      successor.isEmpty ? "-" : successor, http.isEmpty ? "-" : http,
+      successor.isEmpty ? "-" : successor, http.isEmpty ? "-" : http, version.isEmpty ? "-" : version,
       machine.isEmpty ? "-" : machine, host.isEmpty ? "-" : host, "\(faults.rawValue)",
     ]
     let line = Array(fields.joined(separator: " ").utf8.prefix(Self.bytes - 1))

@@ -51,6 +51,11 @@ final class TaskRequestHandler: Sendable {
     do throws(Refusal) {
       let (attempt, tag) = try await callers.verify(caller, names: request.attempt)
       if let rank = tag.memberRank, rank > 0 { try Self.check(request, fromNodeRank: rank) }
+      if request.request != nil, request.hasUnknownFields {
+        let message =
+          "the request has a field that this node's version \(ReleaseVersion.current) doesn't know"
+        throw Refusal(.unknownKey, field: "request", message, hint: "leave it out, or upgrade the agent")
+      }
       switch request.request {
       case .progress(let progressMessage):
         let progress = try TaskProgress(fraction: progressMessage.fraction, message: progressMessage.message)

@@ -23,6 +23,8 @@ package struct NodeRegistration: Hashable, Sendable {
   package var writes: NodeWrites?
   /// Whether the agent has maintenance windows, which may have been cancelled meanwhile.
   package var knowsWindows = false
+  /// The release of the agent. Empty: unknown.
+  package var version = ""
 
   /// A running attempt with its resources.
   package struct HeldAttempt: Hashable, Sendable {

@@ -16,6 +16,8 @@ package struct RackHello: Hashable, Sendable {
   package var address: String
   /// Random ID of this rack scheduler. A process has one for each rack that it serves or could serve.
   package var incarnation: UInt64
+  /// The release of the process. Empty: unknown.
+  package var version = ""
 
   package init(rack: String, claim: Claim = .own, address: String, incarnation: UInt64) {
     self.rack = rack
@@ -177,6 +179,8 @@ package struct NodeStatus: Hashable, Sendable {
   package var unitsFree: [CustomResourceAmount]
   /// The free thousandths of each GPU that fractions use. `unitsFree` doesn't count these GPUs.
   package var gpuRemainders: [Int64] = []
+  /// The release of the agent. Empty: unknown.
+  package var version = ""
 
   package init(
     number: NodeNumber,

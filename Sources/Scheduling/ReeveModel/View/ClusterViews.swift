@@ -17,6 +17,8 @@ package struct RackView: Hashable, Sendable {
   /// Number of attempts that wait or run on the rack.
   package var assigned: Int
   package var generation: Generation
+  /// The release of the rack scheduler. Empty: unknown.
+  package var version: String
 
   package init(
     number: RackNumber,
@@ -26,7 +28,8 @@ package struct RackView: Hashable, Sendable {
     nodes: Int = 0,
     occupancy: Occupancy = Occupancy(),
     assigned: Int = 0,
-    generation: Generation = .none
+    generation: Generation = .none,
+    version: String = ""
   ) {
     self.number = number
     self.name = name
@@ -36,6 +39,7 @@ package struct RackView: Hashable, Sendable {
     self.occupancy = occupancy
     self.assigned = assigned
     self.generation = generation
+    self.version = version
   }
 }
 

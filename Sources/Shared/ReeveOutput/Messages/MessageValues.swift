@@ -35,7 +35,10 @@ extension SwiftProtobuf.Enum {
   ///
   /// It costs a microsecond, so the values in rows of tasks have their own implementation.
   package var shown: String {
-    rawValue == 0 ? "" : "\(self)".map { $0.isUppercase ? "-" + $0.lowercased() : String($0) }.joined()
+    let name = rawValue == 0 ? "" : "\(self)"
+    // A newer master can send values that this version doesn't know.
+    guard !name.hasPrefix("UNRECOGNIZED") else { return "unknown-\(rawValue)" }
+    return name.map { $0.isUppercase ? "-" + $0.lowercased() : String($0) }.joined()
   }
 }
 
@@ -47,7 +50,8 @@ extension Reeve_Api_V1_TaskState {
     case .completed: "completed"
     case .failed: "failed"
     case .cancelled: "cancelled"
-    case .unspecified, .UNRECOGNIZED: ""
+    case .unspecified: ""
+    case .UNRECOGNIZED: "unknown-\(rawValue)"
     }
   }
 

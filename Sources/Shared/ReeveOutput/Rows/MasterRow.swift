@@ -22,13 +22,13 @@ package struct MasterRow: Row {
       Field("pid", .integer(master.pid)),
       Field("http", .word(master.httpAddress)),
       Field("health", .text(health)),
-    ]
+    ] + master.versionFields
   }
 
   package static var columns: [Table.Column] {
     [
       Table.Column("MASTER"), Table.Column("STATE"), Table.Column("BEHIND", isNumber: true),
-      Table.Column("HEALTH"),
+      Table.Column("HEALTH"), Table.Column("VERSION"),
     ]
   }
 
@@ -36,6 +36,8 @@ package struct MasterRow: Row {
     [Table.Column("PID", isNumber: true), Table.Column("HTTP")]
   }
 
-  package func cells(at now: WallTime) -> [String] { [master.address, state, "\(master.lag)", health] }
+  package func cells(at now: WallTime) -> [String] {
+    [master.address, state, "\(master.lag)", health, master.versionCell]
+  }
   package func wideCells(at now: WallTime) -> [String] { ["\(master.pid)", Cell.word(master.httpAddress)] }
 }

@@ -40,7 +40,7 @@ package struct NodeRow: Row {
       Field("drainReason", .word(node.drainRecord.reason)),
       Field("drainAuthor", .word(node.drainRecord.author)),
       Field("drainTime", .time(node.drainRecord.createTime.wall)), Field("windows", .list(windows)),
-    ]
+    ] + node.versionFields
   }
 
   /// The current or next window. Empty: none.
@@ -85,7 +85,7 @@ package struct NodeRow: Row {
     [
       Table.Column("NODE"), Table.Column("RACK"), Table.Column("STATE"),
       Table.Column("RUNNING", isNumber: true),
-    ] + CapacityFields.columns
+    ] + CapacityFields.columns + [Table.Column("VERSION")]
   }
 
   package static var wideColumns: [Table.Column] {
@@ -97,7 +97,7 @@ package struct NodeRow: Row {
 
   package func cells(at now: WallTime) -> [String] {
     [node.name, Cell.word(node.rack), state, "\(node.runningTaskCount)"]
-      + CapacityFields.cells(total: node.total, free: node.free)
+      + CapacityFields.cells(total: node.total, free: node.free) + [node.versionCell]
   }
 
   package func wideCells(at now: WallTime) -> [String] {
@@ -157,21 +157,21 @@ package struct RackRow: Row {
         "resourcesFree",
         .object(rack.occupancy.custom.map { Field($0.name, .thousandths($0.freeMillis)) })
       ),
-    ]
+    ] + rack.versionFields
   }
 
   package static var columns: [Table.Column] {
     [
       Table.Column("RACK"), Table.Column("STATE"), Table.Column("NODES", isNumber: true),
       Table.Column("ASSIGNED", isNumber: true),
-    ] + CapacityFields.columns
+    ] + CapacityFields.columns + [Table.Column("VERSION")]
   }
 
   package static var wideColumns: [Table.Column] { [Table.Column("GENERATION"), Table.Column("ADDRESS")] }
 
   package func cells(at now: WallTime) -> [String] {
     [rack.name, state, "\(rack.nodeCount)", "\(rack.assignedTaskCount)"]
-      + CapacityFields.cells(total: rack.total, free: rack.free)
+      + CapacityFields.cells(total: rack.total, free: rack.free) + [rack.versionCell]
   }
 
   package func wideCells(at now: WallTime) -> [String] {

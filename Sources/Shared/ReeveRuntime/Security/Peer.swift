@@ -20,6 +20,8 @@ package struct Peer: Sendable {
   package var identity: Identity
   /// The client's address. Behind a standby master, it is that of the standby.
   package var address: String
+  /// `nil`: the client hasn't named its release, or calls the public API.
+  package var version: ReleaseVersion?
 
   package init(_ identity: Identity, address: String) {
     self.identity = identity

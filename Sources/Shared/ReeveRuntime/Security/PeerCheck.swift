@@ -4,7 +4,7 @@ import NIOCore
 package import ReeveModel
 import Synchronization
 
-/// Authenticates each call by the connection's certificate or the call's token, and checks the kind of client.
+/// Authenticates each call by the connection's certificate or the call's token, and checks its kind and version.
 package final class PeerCheck: ServerInterceptor {
   /// A call that was rejected before it reached its service.
   package struct Rejection: Sendable {
@@ -73,6 +73,8 @@ package final class PeerCheck: ServerInterceptor {
       call = try connections.begin(on: connection, by: peer)
       // A revocation during `identify` hasn't found this connection yet.
       try checkIsActive(peer)
+      if context.descriptor.isInternal { peer.version = request.metadata.version }
+      try peer.version?.checkDistance(of: peer.process?.name)
       socket = try connections.channel(of: connection)
       if let caller = peer.caller { budget = budgets?.budget(of: caller, on: socket) }
       if request.metadata.contains(where: { $0.key == SilenceDetector.header }) {
@@ -86,6 +88,7 @@ package final class PeerCheck: ServerInterceptor {
         error: isUnknown ? RPCError(error, as: .unauthenticated) : RPCError(error)
       )
     }
+    let request = peer.version?.checkingFields(of: request, to: context.descriptor) ?? request
     var context = context
     context.transportSpecific = ServerContext.Admission(
       peer: peer,
@@ -98,6 +101,7 @@ package final class PeerCheck: ServerInterceptor {
       }
     response.accepted = response.accepted.map { contents in
       var contents = contents
+      if peer.version != nil { contents.metadata.addVersion() }
       if peer.identity != .anonymous, let list = masters?.value {
         contents.metadata.addString(list, forKey: MasterEndpoints.header)
       }
@@ -194,7 +198,7 @@ package final class PeerCheck: ServerInterceptor {
       "call rejected",
       metadata: [
         "method": "\(rejection.method)", "peer": "\(rejection.peer.address)",
-        "reason": "\(rejection.refusal.message)", "total": "\(count)",
+        "reason": "\(rejection.refusal.text)", "total": "\(count)",
       ]
     )
   }

@@ -28,7 +28,7 @@ package final class NodeConnection: Sendable {
       }
     }
     let transport = try await NodeTransport.wrapping(config: config) { try await $0(socket).get() }
-    let channel = GRPCClient(transport: transport, interceptors: [RelayHeader(node: node)])
+    let channel = GRPCClient(transport: transport, interceptors: [RelayHeader(node: node), VersionHeader()])
     // The task ends with the socket. Its errors also appear in the calls.
     Task { @concurrent in try? await channel.runConnections() }
     return NodeConnection(channel, socket)

@@ -2,7 +2,7 @@ package import ReeveModel
 import SwiftProtobuf
 
 extension Reeve_V1_NodeStatement {
-  /// Encodes a registration. The caller must set the protocol version and the cluster.
+  /// Encodes a registration. The caller must set the cluster.
   package init(_ registration: NodeRegistration) {
     self.init()
     node = registration.node.rawValue
@@ -24,7 +24,7 @@ extension Reeve_V1_NodeStatement {
     if !registration.ends.isEmpty { ends = Reeve_V1_EndColumns(registration.ends) }
     obeyed = Reeve_V1_Generation(registration.obeyed)
     (problem, interruption, stopMicros, requestsDrain) = registration.health.wire
-    knowsWindows = registration.knowsWindows
+    (knowsWindows, version) = (registration.knowsWindows, registration.version)
     if let nodeWrites = registration.writes { writes = Reeve_V1_NodeWrites(nodeWrites) }
   }
 }
@@ -49,6 +49,7 @@ extension NodeRegistration {
       health: try NodeHealth(wire: (wire.problem, wire.interruption, wire.stopMicros, wire.requestsDrain))
     )
     knowsWindows = wire.knowsWindows
+    version = ReleaseVersion(wire.version)?.description ?? ""
     if wire.hasWrites { writes = try NodeWrites("writes", wire: wire.writes) }
   }
 

@@ -1,12 +1,12 @@
 package import ReeveModel
 
 extension Reeve_V1_RackHello {
-  /// Encodes the first message of a rack scheduler. The caller must set the protocol version and the cluster.
+  /// Encodes the first message of a rack scheduler. The caller must set the cluster.
   package init(_ hello: RackHello) {
     self.init()
     rack = hello.rack
     claim = UInt32(hello.claim.rawValue)
-    address = hello.address
+    (address, version) = (hello.address, hello.version)
     incarnation = hello.incarnation
   }
 }
@@ -20,6 +20,7 @@ extension RackHello {
       throw WireError("rack", "invalid rack name \(wire.rack.quoted) for the claim \"\(claim)\"")
     }
     self.init(rack: wire.rack, claim: claim, address: wire.address, incarnation: wire.incarnation)
+    version = ReleaseVersion(wire.version)?.description ?? ""
   }
 }
 

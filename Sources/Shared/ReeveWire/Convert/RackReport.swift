@@ -53,7 +53,7 @@ extension Reeve_V1_NodeState {
     total = Reeve_V1_Resources(status.total)
     free = Reeve_V1_Resources(status.free)
     running = UInt32(clamping: status.running)
-    address = status.address
+    (address, version) = (status.address, status.version)
     attributes = status.attributes.map { Reeve_V1_Variable($0) }
     if status.data != DataFigures() { data = Reeve_V1_DataFigures(status.data) }
     if let newImages = status.images { images = Reeve_V1_NodeImages(newImages) }
@@ -86,6 +86,7 @@ extension NodeStatus {
       units: try parts("units", wire.units, CustomResourceAmount.init(wire:)),
       unitsFree: try parts("units_free", wire.unitsFree, CustomResourceAmount.init(wire:))
     )
+    version = wire.version
     silentSince = WallTime(microseconds: wire.silentSinceMicros)
     gpuRemainders = wire.gpuRemainders.map { Int64($0) }
     awaitingHook = wire.awaitingHook.map { AttemptID($0) }

@@ -149,9 +149,10 @@ package nonisolated struct Reeve_V1_NodeStatement: @unchecked Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var `protocol`: UInt32 {
-    get {_storage._protocol}
-    set {_uniqueStorage()._protocol = newValue}
+  /// such as 0.1.0
+  package var version: String {
+    get {_storage._version}
+    set {_uniqueStorage()._version = newValue}
   }
 
   package var cluster: Data {
@@ -1767,10 +1768,10 @@ nonisolated extension Reeve_V1_NodeDown: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatement"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}protocol\0\u{1}cluster\0\u{1}node\0\u{1}name\0\u{1}incarnation\0\u{1}address\0\u{1}total\0\u{1}running\0\u{1}held\0\u{1}ends\0\u{1}obeyed\0\u{1}rack\0\u{1}serial\0\u{1}attributes\0\u{1}units\0\u{1}claims\0\u{2}\u{18}problem\0\u{2}\u{4}interruption\0\u{1}writes\0\u{3}stop_micros\0\u{2}\u{4}ticket\0\u{4}x\u{1}knows_windows\0\u{4}\u{a}requests_drain\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}cluster\0\u{1}node\0\u{1}name\0\u{1}incarnation\0\u{1}address\0\u{1}total\0\u{1}running\0\u{1}held\0\u{1}ends\0\u{1}obeyed\0\u{1}rack\0\u{1}serial\0\u{1}attributes\0\u{1}units\0\u{1}claims\0\u{2}\u{18}problem\0\u{2}\u{4}interruption\0\u{1}writes\0\u{3}stop_micros\0\u{2}\u{4}ticket\0\u{4}x\u{1}knows_windows\0\u{4}\u{a}requests_drain\0")
 
   fileprivate class _StorageClass {
-    var _protocol: UInt32 = 0
+    var _version: String = String()
     var _cluster: Data = Data()
     var _node: UInt32 = 0
     var _name: String = String()
@@ -1803,7 +1804,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
     private init() {}
 
     init(copying source: _StorageClass) {
-      _protocol = source._protocol
+      _version = source._version
       _cluster = source._cluster
       _node = source._node
       _name = source._name
@@ -1844,7 +1845,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
         // allocates stack space for every case branch when no optimizations are
         // enabled. https://github.com/apple/swift-protobuf/issues/1034
         switch fieldNumber {
-        case 1: try { try decoder.decodeSingularUInt32Field(value: &_storage._protocol) }()
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._version) }()
         case 2: try { try decoder.decodeSingularBytesField(value: &_storage._cluster) }()
         case 3: try { try decoder.decodeSingularUInt32Field(value: &_storage._node) }()
         case 4: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
@@ -1879,8 +1880,8 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
       // allocates stack space for every if/case branch local when no optimizations
       // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
       // https://github.com/apple/swift-protobuf/issues/1182
-      if _storage._protocol != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._protocol, fieldNumber: 1)
+      if !_storage._version.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._version, fieldNumber: 1)
       }
       if !_storage._cluster.isEmpty {
         try visitor.visitSingularBytesField(value: _storage._cluster, fieldNumber: 2)
@@ -1957,7 +1958,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
         let rhs_storage = _args.1
-        if _storage._protocol != rhs_storage._protocol {return false}
+        if _storage._version != rhs_storage._version {return false}
         if _storage._cluster != rhs_storage._cluster {return false}
         if _storage._node != rhs_storage._node {return false}
         if _storage._name != rhs_storage._name {return false}

@@ -186,7 +186,8 @@ package nonisolated struct Reeve_V1_RackHello: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var `protocol`: UInt32 = 0
+  /// such as 0.1.0
+  package var version: String = String()
 
   /// empty: not yet known
   package var cluster: Data = Data()
@@ -704,6 +705,12 @@ package nonisolated struct Reeve_V1_NodeState: @unchecked Sendable {
   package var hasWrites: Bool {_storage._writes != nil}
   /// Clears the value of `writes`. Subsequent reads from it will return its default value.
   package mutating func clearWrites() {_uniqueStorage()._writes = nil}
+
+  /// of the agent; empty: unknown
+  package var version: String {
+    get {_storage._version}
+    set {_uniqueStorage()._version = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1459,7 +1466,7 @@ nonisolated extension Reeve_V1_Heartbeat: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_RackHello: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RackHello"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}protocol\0\u{1}cluster\0\u{1}rack\0\u{1}address\0\u{1}incarnation\0\u{1}claim\0\u{3}allowance_micros\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}cluster\0\u{1}rack\0\u{1}address\0\u{1}incarnation\0\u{1}claim\0\u{3}allowance_micros\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1467,7 +1474,7 @@ nonisolated extension Reeve_V1_RackHello: SwiftProtobuf.Message, SwiftProtobuf._
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.`protocol`) }()
+      case 1: try { try decoder.decodeSingularStringField(value: &self.version) }()
       case 2: try { try decoder.decodeSingularBytesField(value: &self.cluster) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.rack) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.address) }()
@@ -1480,8 +1487,8 @@ nonisolated extension Reeve_V1_RackHello: SwiftProtobuf.Message, SwiftProtobuf._
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if self.`protocol` != 0 {
-      try visitor.visitSingularUInt32Field(value: self.`protocol`, fieldNumber: 1)
+    if !self.version.isEmpty {
+      try visitor.visitSingularStringField(value: self.version, fieldNumber: 1)
     }
     if !self.cluster.isEmpty {
       try visitor.visitSingularBytesField(value: self.cluster, fieldNumber: 2)
@@ -1505,7 +1512,7 @@ nonisolated extension Reeve_V1_RackHello: SwiftProtobuf.Message, SwiftProtobuf._
   }
 
   package static func ==(lhs: Reeve_V1_RackHello, rhs: Reeve_V1_RackHello) -> Bool {
-    if lhs.`protocol` != rhs.`protocol` {return false}
+    if lhs.version != rhs.version {return false}
     if lhs.cluster != rhs.cluster {return false}
     if lhs.rack != rhs.rack {return false}
     if lhs.address != rhs.address {return false}
@@ -2103,7 +2110,7 @@ nonisolated extension Reeve_V1_NodeProfile: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeState"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{3}gpu_remainders\0\u{2}\u{9}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{3}awaiting_driver\0\u{1}interruption\0\u{1}writes\0\u{3}stop_micros\0\u{4}T\u{1}silent_since_micros\0\u{4}2requests_drain\0\u{3}awaiting_hook\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{3}gpu_remainders\0\u{1}version\0\u{2}\u{8}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{3}awaiting_driver\0\u{1}interruption\0\u{1}writes\0\u{3}stop_micros\0\u{4}T\u{1}silent_since_micros\0\u{4}2requests_drain\0\u{3}awaiting_hook\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -2129,6 +2136,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
     var _images: Reeve_V1_NodeImages? = nil
     var _awaitingDriver: [UInt64] = []
     var _writes: Reeve_V1_NodeWrites? = nil
+    var _version: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2162,6 +2170,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       _images = source._images
       _awaitingDriver = source._awaitingDriver
       _writes = source._writes
+      _version = source._version
     }
   }
 
@@ -2191,6 +2200,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         case 9: try { try decoder.decodeRepeatedMessageField(value: &_storage._units) }()
         case 10: try { try decoder.decodeRepeatedMessageField(value: &_storage._unitsFree) }()
         case 11: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._gpuRemainders) }()
+        case 12: try { try decoder.decodeSingularStringField(value: &_storage._version) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._data) }()
         case 31: try { try decoder.decodeSingularMessageField(value: &_storage._images) }()
         case 40: try { try decoder.decodeSingularStringField(value: &_storage._problem) }()
@@ -2247,6 +2257,9 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       }
       if !_storage._gpuRemainders.isEmpty {
         try visitor.visitPackedUInt32Field(value: _storage._gpuRemainders, fieldNumber: 11)
+      }
+      if !_storage._version.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._version, fieldNumber: 12)
       }
       try { if let v = _storage._data {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
@@ -2316,6 +2329,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._images != rhs_storage._images {return false}
         if _storage._awaitingDriver != rhs_storage._awaitingDriver {return false}
         if _storage._writes != rhs_storage._writes {return false}
+        if _storage._version != rhs_storage._version {return false}
         return true
       }
       if !storagesAreEqual {return false}

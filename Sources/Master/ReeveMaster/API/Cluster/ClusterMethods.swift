@@ -23,7 +23,6 @@ enum ClusterMethods {
     .unary(Method.GetPolicy.descriptor, .view) { (_: Reeve_Api_V1_GetPolicyRequest, call) in
       try await policy(call)
     },
-    .unary(Method.SetPolicy.descriptor, .manageCluster) { try await setPolicy($0, $1) },
     .unary(Method.UpdatePolicy.descriptor, .manageCluster) { try await updatePolicy($0, $1) },
     .unary(Method.ListMasters.descriptor, .view) { await listMasters($0, $1) },
     .unary(Method.PromoteMaster.descriptor, .manageCluster) { try await promoteMaster($0, $1) },
@@ -57,16 +56,6 @@ enum ClusterMethods {
     }
   }
 
-  private static func setPolicy(_ request: Reeve_Api_V1_SetPolicyRequest, _ call: UserCall) async throws
-    -> Reeve_Api_V1_Policy
-  {
-    guard request.hasPolicy else { throw Refusal.missing("policy") }
-    do throws(Refusal) { try await call.perform(try OperatorCommand(request.policy)) } catch {
-      throw belowPolicy(error)
-    }
-    return try await policy(call)
-  }
-
   private static func updatePolicy(_ request: Reeve_Api_V1_UpdatePolicyRequest, _ call: UserCall) async throws
     -> Reeve_Api_V1_Policy
   {
@@ -91,7 +80,8 @@ enum ClusterMethods {
     -> Reeve_Api_V1_ListMastersResponse
   {
     let masters = await call.masters.masters
-    return .with { $0.masters = masters.map { Reeve_Api_V1_Master($0) } }
+    let newest = masters.compactMap { ReleaseVersion($0.version) }.max() ?? .current
+    return .with { $0.masters = masters.map { Reeve_Api_V1_Master($0, newest: newest) } }
   }
 
   private static func promoteMaster(_ request: Reeve_Api_V1_PromoteMasterRequest, _ call: UserCall)

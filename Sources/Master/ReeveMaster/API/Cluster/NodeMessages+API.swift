@@ -11,6 +11,7 @@ extension Reeve_Api_V1_Node {
     address = (try? NodeAddress(parsing: status.address))?.direct.description ?? ""
     state = Reeve_Api_V1_NodeState(node)
     problem = status.health.isHealthy || status.state == .lost ? status.trialReason : status.health.problem
+    (version, outdated) = (status.version, ReleaseVersion.current.isNewer(than: status.version))
     drained = node.drain != nil
     if let end = node.drain?.endsAt { drainDeadlineTime = Google_Protobuf_Timestamp(end) }
     if status.silentSince > .none {
@@ -91,6 +92,7 @@ extension Reeve_Api_V1_Rack {
     case .recovering: state = .recovering
     case .away: state = .away
     }
+    (version, outdated) = (rack.version, ReleaseVersion.current.isNewer(than: rack.version))
     nodeCount = Int32(clamping: rack.nodes)
     assignedTaskCount = Int64(rack.assigned)
     total = Reeve_Api_V1_Resources(rack.occupancy.total.standard)

@@ -1,6 +1,7 @@
 import GRPCCore
 import ReeveAPI
 import ReeveModel
+import ReeveRuntime
 import SwiftProtobuf
 
 /// The handlers of the public `NodeService`.
@@ -23,7 +24,15 @@ enum NodeMethods {
   ]
 
   private static func nodes(_ call: UserCall, _ query: Query = .nodes) async throws -> [NodeView] {
-    try await call.fetch(query) { if case .nodes(let nodes) = $0 { nodes } else { nil } }
+    var views: [NodeView] = try await call.fetch(query) {
+      if case .nodes(let nodes) = $0 { nodes } else { nil }
+    }
+    for i in views.indices where views[i].status.state != .up {
+      guard let rejection = call.runtime.incompatibleNodes[views[i].status.name] else { continue }
+      views[i].status.trialReason = rejection.refusal.text
+      views[i].status.version = rejection.peer.version?.description ?? ""
+    }
+    return views
   }
 
   private static func getNode(_ request: Reeve_Api_V1_GetNodeRequest, _ call: UserCall) async throws
@@ -82,10 +91,12 @@ enum NodeMethods {
     }
     if !request.rack.isEmpty { try TaskName.validate(request.rack, of: "rack", field: "rack") }
     let (isDescending, states) = (request.orderBy == "name desc", Set(request.states))
-    let list = "nodes \(isDescending) \(states.map(\.rawValue).sorted()) \(request.rack)"
+    let list =
+      "nodes \(isDescending) \(states.map(\.rawValue).sorted()) \(request.rack) \(request.outdatedOnly)"
     let pager = try NamePager(list, size: request.pageSize, token: request.pageToken, for: call)
     let matching = try await nodes(call, request.loads ? .nodeLoads : .nodes).filter {
       (request.rack.isEmpty || $0.rack == request.rack)
+        && (!request.outdatedOnly || ReleaseVersion.current.isNewer(than: $0.status.version))
         && (states.isEmpty || states.contains(Reeve_Api_V1_NodeState($0)))
     }
     let page = pager.page(of: matching, isDescending: isDescending, name: \.status.name)

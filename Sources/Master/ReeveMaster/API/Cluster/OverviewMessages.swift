@@ -1,5 +1,6 @@
 import ReeveAPI
 import ReeveModel
+import ReeveRuntime
 import SwiftProtobuf
 
 extension Reeve_Api_V1_Overview {
@@ -38,10 +39,11 @@ extension ReasonCounts {
 }
 
 extension Reeve_Api_V1_Master {
-  init(_ master: MasterView) {
+  init(_ master: MasterView, newest: ReleaseVersion) {
     self.init()
     (address, httpAddress, leader) = (master.address, master.http, master.isLeading)
     (lag, pid) = (Int64(master.behind), Int32(clamping: master.pid))
     faults = master.faults.names
+    (version, outdated) = (master.version, newest.isNewer(than: master.version))
   }
 }

@@ -15,20 +15,6 @@ extension Reeve_Api_V1_Policy {
   }
 }
 
-extension OperatorCommand {
-  /// The command that sets a policy. Errors name fields within the message.
-  init(_ policy: Reeve_Api_V1_Policy) throws(Refusal) {
-    let change = try PolicyChange(policy)
-    if change.order != nil {
-      self = .policy(try change.applied(to: PolicySetting()))
-    } else if let rule = change.placement, change == PolicyChange(placement: rule) {
-      self = .policyChange(change)
-    } else {
-      throw .missing("order", hint: "use a value such as QUEUE_ORDER_PRIORITY, or call UpdatePolicy")
-    }
-  }
-}
-
 extension PolicyChange {
   /// Takes the fields that a message sets.
   init(_ policy: Reeve_Api_V1_Policy) throws(Refusal) {

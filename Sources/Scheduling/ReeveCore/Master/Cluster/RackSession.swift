@@ -10,6 +10,7 @@ struct RackSession: Sendable {
   /// Whether the rack's registration has arrived. Only then can it receive commands.
   var isSynchronized = false
   var address = ""
+  var version = ""
   var nodes: [NodeNumber: NodeStatus] = [:]
   /// When each node last reported that it can't reach this rack scheduler, but another one.
   var unreachableFrom: [NodeNumber: Instant] = [:]

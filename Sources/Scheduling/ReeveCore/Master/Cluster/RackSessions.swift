@@ -84,7 +84,7 @@ struct RackSessions: Sendable {
     self[rack] = RackSession()
     self[rack].session = session
     self[rack].isOwn = hello.claim == .own
-    self[rack].address = hello.address
+    (self[rack].address, self[rack].version) = (hello.address, hello.version)
     self[rack].nodes = nodes
     racksBySession[session] = rack
     return olderSession

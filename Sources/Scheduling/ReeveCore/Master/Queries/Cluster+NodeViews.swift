@@ -41,7 +41,8 @@ extension Cluster {
         nodes: entry.nodeCount,
         occupancy: sums[entry.name] ?? Occupancy(),
         assigned: entry.waitingCount + entry.runningCount + otherGangs,
-        generation: entry.generation
+        generation: entry.generation,
+        version: row.version
       )
     }
   }

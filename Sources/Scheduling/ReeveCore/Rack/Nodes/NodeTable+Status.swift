@@ -71,7 +71,7 @@ extension NodeTable {
       status.gpuRemainders = rooms[node].claimed.sharedGPUs.map { max(0, 1_000 - $0.usedMillis) }
     }
     status.total.disk = row.diskBytes
-    status.data = row.data
+    (status.data, status.version) = (row.data, row.version)
     status.writes = row.writes
     status.awaitingDriver = row.state == .lost ? [] : row.awaitingDriver
     status.awaitingHook = row.state == .lost ? [] : row.awaitingHook

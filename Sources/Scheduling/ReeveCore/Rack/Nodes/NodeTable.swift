@@ -35,6 +35,7 @@ package struct NodeTable: Sendable {
     package let number: NodeNumber
     package var name: String
     package var address = ""
+    var version = ""
     package var state = NodeStatus.Liveness.unknown
     /// Incarnation of the agent in its last registration. 0: not registered yet.
     package var incarnation: UInt64 = 0
@@ -181,9 +182,8 @@ package struct NodeTable: Sendable {
     rows[node].pausedUntil = nil
     rows[node].aheadShape = .zero
     rows[node].incarnation = registration.incarnation
-    rows[node].serial = registration.serial
-    rows[node].name = registration.name
-    rows[node].address = registration.address
+    (rows[node].serial, rows[node].version) = (registration.serial, registration.version)
+    (rows[node].name, rows[node].address) = (registration.name, registration.address)
     (rows[node].awaitingDriver, rows[node].awaitingHook) = ([], [])
     rows[node].writes = registration.writes
     record(registration.health, of: node)

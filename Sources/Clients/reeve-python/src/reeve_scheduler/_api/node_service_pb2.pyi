@@ -169,20 +169,22 @@ class ListImagesResponse(_message.Message):
     def __init__(self, images: _Optional[_Iterable[_Union[Image, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class ListNodesRequest(_message.Message):
-    __slots__ = ["loads", "order_by", "page_size", "page_token", "rack", "states"]
+    __slots__ = ["loads", "order_by", "outdated_only", "page_size", "page_token", "rack", "states"]
     LOADS_FIELD_NUMBER: _ClassVar[int]
     ORDER_BY_FIELD_NUMBER: _ClassVar[int]
+    OUTDATED_ONLY_FIELD_NUMBER: _ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     RACK_FIELD_NUMBER: _ClassVar[int]
     STATES_FIELD_NUMBER: _ClassVar[int]
     loads: bool
     order_by: str
+    outdated_only: bool
     page_size: int
     page_token: str
     rack: str
     states: _containers.RepeatedScalarFieldContainer[NodeState]
-    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., order_by: _Optional[str] = ..., states: _Optional[_Iterable[_Union[NodeState, str]]] = ..., rack: _Optional[str] = ..., loads: bool = ...) -> None: ...
+    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., order_by: _Optional[str] = ..., states: _Optional[_Iterable[_Union[NodeState, str]]] = ..., rack: _Optional[str] = ..., loads: bool = ..., outdated_only: bool = ...) -> None: ...
 
 class ListNodesResponse(_message.Message):
     __slots__ = ["next_page_token", "nodes"]
@@ -263,7 +265,7 @@ class MoveRackResponse(_message.Message):
     def __init__(self, moved: bool = ...) -> None: ...
 
 class Node(_message.Message):
-    __slots__ = ["address", "attributes", "custom_resources", "data", "drain_deadline_time", "drain_record", "drained", "free", "free_custom_resources", "free_gpus", "in_maintenance", "loads", "name", "occupancy", "planned_for", "problem", "rack", "running_task_count", "state", "total", "usage", "windows"]
+    __slots__ = ["address", "attributes", "custom_resources", "data", "drain_deadline_time", "drain_record", "drained", "free", "free_custom_resources", "free_gpus", "in_maintenance", "loads", "name", "occupancy", "outdated", "planned_for", "problem", "rack", "running_task_count", "state", "total", "usage", "version", "windows"]
     class AttributesEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -299,6 +301,7 @@ class Node(_message.Message):
     LOADS_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     OCCUPANCY_FIELD_NUMBER: _ClassVar[int]
+    OUTDATED_FIELD_NUMBER: _ClassVar[int]
     PLANNED_FOR_FIELD_NUMBER: _ClassVar[int]
     PROBLEM_FIELD_NUMBER: _ClassVar[int]
     RACK_FIELD_NUMBER: _ClassVar[int]
@@ -306,6 +309,7 @@ class Node(_message.Message):
     STATE_FIELD_NUMBER: _ClassVar[int]
     TOTAL_FIELD_NUMBER: _ClassVar[int]
     USAGE_FIELD_NUMBER: _ClassVar[int]
+    VERSION_FIELD_NUMBER: _ClassVar[int]
     WINDOWS_FIELD_NUMBER: _ClassVar[int]
     address: str
     attributes: _containers.ScalarMap[str, str]
@@ -321,6 +325,7 @@ class Node(_message.Message):
     loads: _containers.RepeatedCompositeFieldContainer[NodeLoad]
     name: str
     occupancy: _common_pb2.Occupancy
+    outdated: bool
     planned_for: str
     problem: str
     rack: str
@@ -328,8 +333,9 @@ class Node(_message.Message):
     state: NodeState
     total: _common_pb2.Resources
     usage: NodeUsage
+    version: str
     windows: _containers.RepeatedCompositeFieldContainer[MaintenanceWindow]
-    def __init__(self, name: _Optional[str] = ..., rack: _Optional[str] = ..., state: _Optional[_Union[NodeState, str]] = ..., problem: _Optional[str] = ..., drained: bool = ..., drain_deadline_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., running_task_count: _Optional[int] = ..., total: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., attributes: _Optional[_Mapping[str, str]] = ..., address: _Optional[str] = ..., usage: _Optional[_Union[NodeUsage, _Mapping]] = ..., data: _Optional[_Union[NodeDataStats, _Mapping]] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., free_custom_resources: _Optional[_Mapping[str, int]] = ..., free_gpus: _Optional[float] = ..., loads: _Optional[_Iterable[_Union[NodeLoad, _Mapping]]] = ..., planned_for: _Optional[str] = ..., occupancy: _Optional[_Union[_common_pb2.Occupancy, _Mapping]] = ..., drain_record: _Optional[_Union[DrainRecord, _Mapping]] = ..., windows: _Optional[_Iterable[_Union[MaintenanceWindow, _Mapping]]] = ..., in_maintenance: bool = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., rack: _Optional[str] = ..., state: _Optional[_Union[NodeState, str]] = ..., problem: _Optional[str] = ..., drained: bool = ..., drain_deadline_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., running_task_count: _Optional[int] = ..., total: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., attributes: _Optional[_Mapping[str, str]] = ..., address: _Optional[str] = ..., usage: _Optional[_Union[NodeUsage, _Mapping]] = ..., data: _Optional[_Union[NodeDataStats, _Mapping]] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., free_custom_resources: _Optional[_Mapping[str, int]] = ..., free_gpus: _Optional[float] = ..., loads: _Optional[_Iterable[_Union[NodeLoad, _Mapping]]] = ..., planned_for: _Optional[str] = ..., occupancy: _Optional[_Union[_common_pb2.Occupancy, _Mapping]] = ..., drain_record: _Optional[_Union[DrainRecord, _Mapping]] = ..., windows: _Optional[_Iterable[_Union[MaintenanceWindow, _Mapping]]] = ..., in_maintenance: bool = ..., version: _Optional[str] = ..., outdated: bool = ...) -> None: ...
 
 class NodeDataStats(_message.Message):
     __slots__ = ["cached_bytes", "fetched_bytes", "file_count", "local_bytes", "served_bytes", "stored_bytes"]
@@ -395,7 +401,7 @@ class NodeUsage(_message.Message):
     def __init__(self, cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., disk_available_bytes: _Optional[int] = ..., load: _Optional[float] = ..., cpu_pressure: _Optional[float] = ..., memory_pressure: _Optional[float] = ..., io_pressure: _Optional[float] = ..., receive_byte_rate: _Optional[int] = ..., send_byte_rate: _Optional[int] = ...) -> None: ...
 
 class Rack(_message.Message):
-    __slots__ = ["address", "assigned_task_count", "free", "generation", "name", "node_count", "occupancy", "state", "total"]
+    __slots__ = ["address", "assigned_task_count", "free", "generation", "name", "node_count", "occupancy", "outdated", "state", "total", "version"]
     ADDRESS_FIELD_NUMBER: _ClassVar[int]
     ASSIGNED_TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
     FREE_FIELD_NUMBER: _ClassVar[int]
@@ -403,8 +409,10 @@ class Rack(_message.Message):
     NAME_FIELD_NUMBER: _ClassVar[int]
     NODE_COUNT_FIELD_NUMBER: _ClassVar[int]
     OCCUPANCY_FIELD_NUMBER: _ClassVar[int]
+    OUTDATED_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     TOTAL_FIELD_NUMBER: _ClassVar[int]
+    VERSION_FIELD_NUMBER: _ClassVar[int]
     address: str
     assigned_task_count: int
     free: _common_pb2.Resources
@@ -412,9 +420,11 @@ class Rack(_message.Message):
     name: str
     node_count: int
     occupancy: _common_pb2.Occupancy
+    outdated: bool
     state: RackState
     total: _common_pb2.Resources
-    def __init__(self, name: _Optional[str] = ..., state: _Optional[_Union[RackState, str]] = ..., node_count: _Optional[int] = ..., assigned_task_count: _Optional[int] = ..., total: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., address: _Optional[str] = ..., generation: _Optional[str] = ..., occupancy: _Optional[_Union[_common_pb2.Occupancy, _Mapping]] = ...) -> None: ...
+    version: str
+    def __init__(self, name: _Optional[str] = ..., state: _Optional[_Union[RackState, str]] = ..., node_count: _Optional[int] = ..., assigned_task_count: _Optional[int] = ..., total: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., address: _Optional[str] = ..., generation: _Optional[str] = ..., occupancy: _Optional[_Union[_common_pb2.Occupancy, _Mapping]] = ..., version: _Optional[str] = ..., outdated: bool = ...) -> None: ...
 
 class RemoveNodeRequest(_message.Message):
     __slots__ = ["node"]

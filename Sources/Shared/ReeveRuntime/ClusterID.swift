@@ -1,7 +1,3 @@
-/// The version of the protocol. Both ends of a stream must have the same one, otherwise the stream is
-/// refused.
-package let protocolVersion: UInt32 = 11
-
 /// The ID of a cluster, as 16 bytes in the first message of a stream. No bytes: not known yet.
 package struct ClusterID: Hashable, Sendable, CustomStringConvertible {
   package let value: UInt128
