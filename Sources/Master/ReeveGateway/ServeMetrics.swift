@@ -9,7 +9,7 @@ package import ReeveRuntime
 
 /// Serves `/metrics` until the process ends, and returns when it listens.
 ///
-/// Requests need no token, because metrics contain no data of users. A token would also travel unencrypted.
+/// Requests need no token, because it would travel unencrypted.
 /// - Parameters:
 ///   - address: The address to listen on. Port 0: any free port.
 ///   - collect: Returns the metrics that aren't in the registry of the process.

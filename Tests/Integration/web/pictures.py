@@ -42,7 +42,7 @@ def take_all(cluster, folder):
     cluster.try_reeve("submit", "--wait", "-f", "-", input=WORKFLOW)
     cluster.reeve("policy", "set", "--placement", "spread")
     # The largest tasks come first, so that all fit.
-    for name, count, cpus in ("spark", 6, 4), ("ray", 7, 3), ("dask", 11, 2):
+    for name, count, cpus in ("solver", 6, 4), ("render", 7, 3), ("crawler", 11, 2):
         framework = Sleeper(name, name, count, cpus)
         support.wait_for(f"the tasks of {name}", lambda: not framework.count)
     cluster.reeve("submit", "--id", "thumbnails", "--array", "1-20", "--memory", "1GiB", "--", "sleep", "3000")
