@@ -65,7 +65,7 @@ extension EtcdLog {
   // MARK: Operations that a leader uses too
 
   func putManifest(_ snapshot: SnapshotManifest) -> Etcdserverpb_RequestOp {
-    .put(store.key("snapshot"), Data("\(snapshot.position) \(snapshot.parts.count) \(snapshot.content)".utf8))
+    .put(store.key("snapshot"), Data("\(snapshot.position) \(snapshot.parts.count) \(snapshot.version)".utf8))
   }
 
   func putPart(_ part: [UInt8], number: Int, at position: UInt64) throws -> [Etcdserverpb_RequestOp] {

@@ -1,5 +1,5 @@
 import Foundation
-import ReeveModel
+package import ReeveModel
 import ReeveReplication
 import ReeveRuntime
 import ReeveWire
@@ -249,24 +249,17 @@ package final class EtcdLog: Sendable {
   }
 
   /// Reads the parts of the newest snapshot, if this version supports them.
-  /// - Returns: The position of the snapshot. `nil`: there is none.
+  /// - Returns: The position and the version of the snapshot. `nil`: there is none.
   /// - Throws: `JournalError`, or the error of `body`.
-  package func readSnapshot(
-    content contentVersion: UInt32,
-    _ body: ([UInt8]) throws -> Void
-  ) async throws -> UInt64? {
+  package func readSnapshot(_ body: ([UInt8]) throws -> Void) async throws -> (
+    position: UInt64, version: ReleaseVersion
+  )? {
     let answer = try await store.transact([.range(store.key("snapshot"))])
     let words = answer.responses.first?.responseRange.kvs.first?.text.split(separator: " ") ?? []
     guard words.count == 3, let position = UInt64(words[0]), let count = Int(words[1]),
-      let content = UInt32(words[2])
+      let version = UInt32(words[2]).map({ ReleaseVersion(number: $0) })
     else { return nil }
-    guard content == contentVersion else {
-      throw JournalError(
-        content > contentVersion ? .newerFormat : .olderFormat,
-        "the snapshot in etcd has version \(content), but this version of Reeve reads \(contentVersion)",
-        hint: "start the version that wrote it"
-      )
-    }
+    try version.checkReadable("the snapshot in etcd")
     for number in 1...max(1, count) where count > 0 {
       let folder = "snapshots/\(Self.sortableKey(position))/\(Self.sortableKey(number))"
       let answer = try await store.transact(
@@ -283,7 +276,7 @@ package final class EtcdLog: Sendable {
       }
       try body(part)
     }
-    return position
+    return (position, version)
   }
 
   // MARK: Names and pieces

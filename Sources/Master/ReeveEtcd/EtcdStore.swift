@@ -11,7 +11,7 @@ import ReeveWire
 /// | `cluster` | the cluster's ID in hexadecimal, the version of the keys, and a hash of the cluster's token |
 /// | `head` | the last position of the journal |
 /// | `journal/POSITION/PIECE` | a frame, in pieces that etcd accepts |
-/// | `snapshot` | the position, the number of parts and the content version of the snapshot |
+/// | `snapshot` | the position, the number of parts and the version of the snapshot |
 /// | `snapshots/POSITION/PART/PIECE` | the parts of the snapshot, as frames |
 /// | `leader` | the leader, deleted with its lease |
 /// | `masters/ADDRESS` | a standby, deleted with its lease |
@@ -70,7 +70,8 @@ package struct EtcdStore: Sendable {
     return try await client.transact(request, within: time ?? timeout + transferTime)
   }
 
-  private static let version = 13
+  /// The release that last changed the layout of the keys.
+  private static let version = ReleaseVersion.baseline
 
   func putCluster(_ id: UInt128, token: String) -> Etcdserverpb_RequestOp {
     .put(key("cluster"), Data("\(String(id, radix: 16)) \(Self.version) \(token)".utf8))
@@ -145,17 +146,11 @@ package struct EtcdStore: Sendable {
 
   private func read(_ text: String) throws -> (cluster: UInt128, token: String) {
     let words = text.split(separator: " ").map(String.init)
-    guard words.count >= 3, let cluster = UInt128(words[0], radix: 16), let version = Int(words[1]) else {
+    guard words.count >= 3, let cluster = UInt128(words[0], radix: 16), let version = ReleaseVersion(words[1])
+    else {
       throw JournalError(.damaged, "the etcd key \(prefix)cluster has the invalid cluster ID \"\(text)\"")
     }
-    guard version == Self.version else {
-      throw JournalError(
-        version > Self.version ? .newerFormat : .olderFormat,
-        "the etcd keys \(prefix)… have version \(version), but this version of Reeve reads "
-          + "\(Self.version)",
-        hint: "start the version that wrote them"
-      )
-    }
+    try version.checkReadable("the store \(prefix) in etcd")
     return (cluster, words[2])
   }
 

@@ -41,6 +41,7 @@ final class MasterRuntime: Sendable {
   let storage: ClusterStorage?
   let history: FileHistory
   let archive: JobArchive
+  let upgrade: ClusterUpgrade
   let keepFinished: TimeSpan
   let lookUps = DispatchQueue(label: "archive look-ups")
   let forecasts = ForecastQueue()
@@ -136,6 +137,7 @@ final class MasterRuntime: Sendable {
     (self.token, keepFinished, clock) = (token, options.keepFinished, BootClock())
     storage = try options.storage.map { try ClusterStorage($0, of: files.cluster) }
     self.logins = logins
+    upgrade = ClusterUpgrade(in: StoreLayout(options.data))
     certificate = ProcessCertificate(.master, issuedBy: logins.authority)
     loop = CoreLoop(clock: clock)
   }
@@ -158,6 +160,7 @@ final class MasterRuntime: Sendable {
       clock.advance(after: wall)
       compactor.appended(bytes: bytes, at: position)
     }
+    upgrade.adopt(try core.state.checkVersion())
     changeArchive { try archive.reconcile(with: core.state) }
     files.finishArchiveRepair()
     if let warning = clockWarning(clock) {
@@ -290,6 +293,9 @@ final class MasterRuntime: Sendable {
     case .record(.accessChanged(.recorded(let record))): activeCredentials.insert(record.id)
     case .record(.accessChanged(.dropped(let ids))): activeCredentials.remove(ids)
     case .record(.limitChanged(.user(let record))): budgets.apply(record)
+    case .record(.versionSet(let version)):
+      archive.file.raiseVersion(to: version)
+      upgrade.adopt(version)
     case .record(let entry):
       commitTimes.recordEntry(entry)
       applyToArchive(entry)

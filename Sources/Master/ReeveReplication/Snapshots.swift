@@ -1,3 +1,5 @@
+package import ReeveModel
+
 /// The store for snapshots of the master's state. Each consists of parts in order, and belongs to a position
 /// of the journal.
 ///
@@ -19,6 +21,7 @@ package protocol Snapshots {
   /// - Throws: `JournalError`, or the error of `parts`.
   func write(
     position: UInt64,
+    version: ReleaseVersion,
     parts: (_ add: (_ part: [UInt8]) throws -> Void) throws -> Void
   ) throws -> SnapshotManifest
 
@@ -46,10 +49,8 @@ package struct SnapshotManifest: Hashable, Codable, Sendable {
     package let checksum: UInt32
   }
 
-  /// The version of the manifest and the files.
-  package let format: UInt32
-  /// The version of the parts' content, as defined by their writer.
-  package let content: UInt32
+  /// The number of the cluster's version at this position.
+  package let version: UInt32
   /// The cluster's ID in hexadecimal.
   package let cluster: String
   /// The last position of the journal that is included.

@@ -7,6 +7,7 @@ import Synchronization
 ///
 /// Both are written to disk before they take effect. The first line of the file contains the format and its
 /// version, the second the cluster's ID in hexadecimal, and the third the generation as `term.number`.
+/// Later releases may add lines.
 final class FencingRecord: Sendable {
   private struct State {
     var cluster: ClusterID?
@@ -27,7 +28,7 @@ final class FencingRecord: Sendable {
       return
     }
     let lines = try String(contentsOfFile: path, encoding: .utf8).split(separator: "\n")
-    guard lines.count == 3, lines[0] == Self.format, let cluster = UInt128(lines[1], radix: 16),
+    guard lines.count >= 3, lines[0] == Self.format, let cluster = UInt128(lines[1], radix: 16),
       let obeyed = Self.generation(lines[2])
     else {
       throw Refusal(

@@ -1,3 +1,4 @@
+import ReeveRuntime
 import ReeveModel
 import ReeveNode
 

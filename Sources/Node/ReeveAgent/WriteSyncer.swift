@@ -122,7 +122,7 @@ final class WriteSyncer: Sendable {
   private static func readRecord(_ path: String) throws -> WriteRecord? {
     guard FileManager.default.fileExists(atPath: path) else { return nil }
     let lines = try String(contentsOfFile: path, encoding: .utf8).components(separatedBy: "\n")
-    guard lines.count == 8, lines[0] == format, let unsynced = epochs(in: lines[2]) else {
+    guard lines.count >= 8, lines[0] == format, let unsynced = epochs(in: lines[2]) else {
       throw Refusal(
         .invalid,
         field: "data",

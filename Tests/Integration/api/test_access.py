@@ -120,6 +120,7 @@ CALLS = {
     "GetPoolLimit": (VIEWER, {}, ""),
     "UpdatePoolLimit": (OPERATOR, {"max_machines": 3}, ""),
     "ListMasters": (VIEWER, {}, ""),
+    "ConfirmUpgrade": (OPERATOR, {"version": "99.0"}, "conflict"),
     "PromoteMaster": (OPERATOR, {"address": "127.0.0.1:1"}, "not-found"),
     "CreateToken": (OPERATOR, {"user": "nobody"}, ""),
     "CreateInvitation": (OPERATOR, {}, ""),

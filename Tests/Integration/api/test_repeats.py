@@ -90,6 +90,7 @@ def commands(api):
         "MoveRack": {"rack": "extra", "address": address},
         "RemoveNode": {"node": idle},
         "ForgetNode": {"node": idle},
+        "ConfirmUpgrade": {"version": api.GetVersion()["version"]},
         "PromoteMaster": {},
     }
 

@@ -89,7 +89,7 @@ def test_each_fault_of_the_file_is_named_and_a_backup_repairs_it():
 
     cluster.sql("PRAGMA user_version = 99999")
     cluster.sql("PRAGMA application_id = 99999")
-    assert "has version 99999" in cluster.rejection("master", "--address", free_address())
+    assert "has version 0.99" in cluster.rejection("master", "--address", free_address())
     cluster.archive.write_bytes(os.urandom(10_000))
     assert "is damaged" in cluster.rejection("store", "check")
     cluster.start_master()

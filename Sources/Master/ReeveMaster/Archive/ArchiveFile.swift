@@ -19,18 +19,18 @@ final class ArchiveFile: Sendable {
   /// Keeps a new reader from combining the files of two folders.
   private let renaming = Mutex(())
   private let faults = Mutex<(isDamaged: Bool, failedAt: ContinuousClock.Instant?)>((false, nil))
+  /// The version that the file gets before the next write.
+  private let targetVersion = Mutex(ReleaseVersion.baseline)
   private let log = Logger(label: "reeve.master")
 
   /// The object that has opened each folder last. A standby opens its files again to lead, and a salvage by the earlier
   /// object must not move them then.
   private static let owners = Mutex<[String: ObjectIdentifier]>([:])
 
-  /// Raise the first number if the tables change.
-  private static let version = 5_000 + Int64(snapshotContentVersion)
   /// Each connection has a cache of 2 MB.
   private static let idleReadersMax = 2
 
-  /// Times are in microseconds. `is_current` is 0 while a job is back in the core.
+  /// The tables of the first release. Times are in microseconds. `is_current` is 0 while a job is back in the core.
   ///
   /// Each value has a checksum or a copy in an index, so that a flipped bit shows. If the archive is incomplete, jobs up to
   /// the number `outdated` may have changed or been forgotten while this master was away.
@@ -114,10 +114,19 @@ final class ArchiveFile: Sendable {
     } catch { throw handle(error, in: generation) }
   }
 
+  /// Lets the next write migrate the file. An earlier version has no effect.
+  func raiseVersion(to version: ReleaseVersion) { targetVersion.withLock { $0 = max($0, version) } }
+
   /// Changes are durable on return.
   func write(_ body: (SQLiteDatabase) throws -> Void) throws(Refusal) {
     let generation = readers.withLock { $0.generation }
-    do { try writer.withLock { try body(open(&$0)) } } catch {
+    do {
+      try writer.withLock { writer in
+        let database = try open(&writer)
+        try migrate(database, to: targetVersion.withLock { $0 })
+        try body(database)
+      }
+    } catch {
       if (error as? SQLiteDatabase.Failure)?.isOfDisk == true { faults.withLock { $0.failedAt = .now } }
       throw handle(error, in: generation)
     }
@@ -152,12 +161,8 @@ final class ArchiveFile: Sendable {
         """
     )
     if version == 0 {
-      try database.transaction {
-        try database.run(
-          script: Self.schema
-            + "PRAGMA user_version = \(Self.version); PRAGMA application_id = \(Self.version)"
-        )
-      }
+      let script = Self.schema + Self.script(from: .baseline, to: targetVersion.withLock { $0 })
+      try database.transaction { try database.run(script: script) }
     }
     replace(&writer, by: database)
     return database
@@ -166,19 +171,6 @@ final class ArchiveFile: Sendable {
   private func replace(_ writer: inout SQLiteDatabase?, by database: SQLiteDatabase?) {
     readers.withLock { $0 = ([], $0.generation + 1, database != nil) }
     writer = database
-  }
-
-  func checkVersion(of database: SQLiteDatabase) throws {
-    let version = try database.integer("PRAGMA user_version")
-    guard version != Self.version else { return }
-    guard try database.integer("PRAGMA application_id") != Self.version else {
-      throw SQLiteDatabase.Failure.damage("the two copies of its version differ")
-    }
-    throw JournalError(
-      version > Self.version ? .newerFormat : .olderFormat,
-      "the archive \(path) has version \(version), but this version of Reeve reads \(Self.version)",
-      hint: "start the version that wrote it"
-    )
   }
 
   /// Builds a new file from the damaged one, and keeps that in another folder. Writers wait meanwhile.
@@ -191,7 +183,9 @@ final class ArchiveFile: Sendable {
       let (next, kept) = (folder + ".next", "\(folder).damaged-\(WallTime.machine.microseconds)")
       try? FileManager.default.removeItem(atPath: next)
       defer { try? FileManager.default.removeItem(atPath: next) }
-      try ArchiveFile(folder: next).write { new in
+      let rebuilt = ArchiveFile(folder: next)
+      rebuilt.raiseVersion(to: (try? checkVersion(of: SQLiteDatabase(path))) ?? targetVersion.withLock { $0 })
+      try rebuilt.write { new in
         try new.transaction { try fill(SQLiteDatabase(path), new) }
       }
       try renaming.withLock { _ in

@@ -37,7 +37,7 @@ struct HistoryCopy: Sendable {
   /// `mayLackJobs` keeps the backup from completing the archive.
   func read(backup path: String, mayLackJobs: Bool = false) throws {
     for kind in [BackupFile.Kind.results, .archive] {
-      try BackupFile.read(kind, in: path, content: snapshotContentVersion) { try add(kind, $0) }
+      try BackupFile.read(kind, in: path) { try add(kind, $0) }
     }
     if mayLackJobs, try incoming.handle.offset() > 0 {
       try SQLiteDatabase(incoming.path).run("UPDATE status SET is_complete = 0")
@@ -210,7 +210,7 @@ extension MasterFiles {
     let path = layout.backupToImport
     guard FileManager.default.fileExists(atPath: path) else { return }
     do {
-      let summary = try BackupFile.read(.summary, in: path, content: snapshotContentVersion) { _ in }
+      let summary = try BackupFile.read(.summary, in: path) { _ in }
       let backup = try JSONDecoder().decode(Backup.self, from: Data(summary))
       guard backup.cluster == cluster else {
         throw JournalError(.otherCluster, "the backup is from another cluster")

@@ -30,9 +30,8 @@ extension JobArchive {
   static func verify(_ database: SQLiteDatabase) throws {
     // The cache would hide the pages on the disk.
     try database.run(script: "PRAGMA shrink_memory")
-    let definitions = try database.rows("SELECT sql FROM sqlite_schema") { $0.text(0) }
     let missingRecords = "SELECT count(*) FROM jobs WHERE number NOT IN (SELECT job FROM records)"
-    guard definitions.allSatisfy({ ArchiveFile.schema.contains($0 + ";") }),
+    guard try ArchiveFile.hasKnownTables(database),
       try database.rows("PRAGMA integrity_check(1)", [], { $0.text(0) }) == ["ok"],
       try database.integer(missingRecords) == 0
     else { throw SQLiteDatabase.Failure.damage("its tables and indices disagree") }

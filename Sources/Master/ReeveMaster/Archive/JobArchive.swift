@@ -276,12 +276,13 @@ final class JobArchive: Sendable {
     }
   }
 
-  /// Keeps a durable entry for the next write, if it forgets a job or brings one back.
+  /// Keeps a durable entry for the next write, if it forgets a job, brings one back or sets the version.
   func enqueue(_ entry: JournalEntry) {
     switch entry {
     case .jobsForgotten(let numbers):
       unwritten.withLock { $0 += numbers.map { (job: $0, isForgotten: true) } }
     case .jobUnarchived(let job): unwritten.withLock { $0.append((job: job.number, isForgotten: false)) }
+    case .versionSet(let version): file.raiseVersion(to: version)
     default: break
     }
   }
@@ -291,7 +292,7 @@ final class JobArchive: Sendable {
     switch entry {
     case .jobsArchived(let numbers): try store(numbers.map { state.archiveRow(of: $0) }, history: history)
     case .termBegan: try reconcile(with: state)
-    case .jobsForgotten:
+    case .jobsForgotten, .versionSet:
       enqueue(entry)
       try flush()
     default: break
@@ -336,9 +337,11 @@ final class JobArchive: Sendable {
   /// - Parameters:
   ///   - path: The other archive.
   ///   - isLatest: Whether it is the leader's. If that is complete, it replaces all jobs.
-  /// - Throws: If the other archive has another version, or this one can't be written.
+  /// - Throws: If the other archive has an unknown version, or this one can't be written.
   func merge(_ path: String, isLatest: Bool) throws {
-    try file.checkVersion(of: SQLiteDatabase(path))
+    // Both get the later version. Only a confirmed upgrade can have caused it.
+    file.raiseVersion(to: try file.checkVersion(of: SQLiteDatabase(path)))
+    try file.write { try file.migrate(SQLiteDatabase(path), to: file.checkVersion(of: $0)) }
     try file.write { try $0.run("ATTACH ? AS other", [.text(path)]) }
     defer { try? file.write { try $0.run("DETACH other") } }
     try write { database in

@@ -38,7 +38,7 @@ package struct Backup: Codable, Sendable {
     let missing = missingJournal(in: layout)
     guard let cluster = layout.cluster(usesEtcd: usesEtcd) else { throw missing }
     let token = try Token.read(layout.token)
-    let file = try BackupFile(creating: path, content: snapshotContentVersion)
+    let file = try BackupFile(creating: path)
     // The history may lack the latest results.
     func addEntries(_ entries: [JournalEntry]) throws {
       for case .ended(let ends) in entries { try file.add(.results, encodeResults(ends)) }
@@ -91,7 +91,7 @@ package struct Backup: Codable, Sendable {
       tasks: check.tasks,
       hasArchive: check.hasArchive
     )
-    try file.finish(summary: [UInt8](JSONEncoder().encode(backup)))
+    try file.finish(summary: [UInt8](JSONEncoder().encode(backup)), version: check.restored.state.version)
     do { try writeWhole("", to: layout.lastBackup) } catch {
       warn("the metrics won't show this backup: \(error.message)")
     }

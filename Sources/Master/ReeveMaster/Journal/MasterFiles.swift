@@ -62,6 +62,7 @@ package struct MasterFiles {
     history = try FileHistory(directory: directory)
     let archive = try JobArchive(in: directory)
     self.archive = archive
+    archive.file.raiseVersion(to: restored.state.version)
     if journal.nextPosition == 1 { try? archive.markComplete() }
     history.setFallback { try archive.results(around: $0, withFiles: $1) }
     history.remember(restored.state.registry)
@@ -238,7 +239,9 @@ struct UnreadableEntry: Error, CustomStringConvertible {
 
   /// Runs `decode`, and adds the position to its error.
   static func name<Model>(_ position: UInt64, _ decode: () throws -> Model) throws -> Model {
-    do { return try decode() } catch { throw UnreadableEntry(position: position, reason: "\(error)") }
+    do { return try decode() } catch let error as UnknownVersion {
+      throw error.version.mismatch(of: "the journal")
+    } catch { throw UnreadableEntry(position: position, reason: "\(error)") }
   }
 }
 

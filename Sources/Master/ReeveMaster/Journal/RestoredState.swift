@@ -127,7 +127,7 @@ package struct RestoredState: Sendable {
   }
 
   @discardableResult func write(to snapshots: FileSnapshots) throws -> SnapshotManifest {
-    try snapshots.write(position: position) { add in
+    try snapshots.write(position: position, version: state.version) { add in
       try state.forEachPart(at: wall) { try add(encodeSnapshotPart($0)) }
     }
   }
@@ -156,10 +156,20 @@ package struct RestoredState: Sendable {
   }
 }
 
+extension ClusterState {
+  /// Checks that this program can continue the cluster.
+  /// - Returns: The version of the cluster, or the one that a new cluster gets.
+  @discardableResult func checkVersion() throws -> ReleaseVersion {
+    guard term != Term(0) else { return ReleaseVersion.current.series }
+    try version.checkWritable("the cluster")
+    return version
+  }
+}
+
 extension FileSnapshots {
   /// Opens the snapshots of a master's state.
   /// - Throws: `JournalError`.
   init(of cluster: ClusterID, in directory: String) throws {
-    try self.init(directory: directory, cluster: cluster.value, content: snapshotContentVersion)
+    try self.init(directory: directory, cluster: cluster.value)
   }
 }

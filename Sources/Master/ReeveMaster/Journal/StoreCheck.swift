@@ -96,12 +96,9 @@ package struct StoreCheck: Sendable {
     self.cluster = cluster
     var parts: [[UInt8]] = []
     var state = RestoredState()
-    if let snapshotPosition = try await journal.readSnapshot(
-      content: snapshotContentVersion,
-      { parts.append($0) }
-    ) {
-      state = try RestoredState(from: parts, at: snapshotPosition)
-      snapshots = [snapshotPosition]
+    if let snapshot = try await journal.readSnapshot({ parts.append($0) }) {
+      state = try RestoredState(from: parts, at: snapshot.position)
+      snapshots = [snapshot.position]
     }
     let first = try await journal.firstPosition()
     guard first <= state.position + 1 else {
@@ -119,6 +116,7 @@ package struct StoreCheck: Sendable {
         position = next
       }
     ) {}
+    try state.state.checkVersion()
     restored = state
   }
 
@@ -161,6 +159,7 @@ package struct StoreCheck: Sendable {
     let expected = JournalExpectation(cluster: cluster.value, after: newest.position, termRecord: termRecord)
     position = try journal.check(expecting: expected, warn: warn)
     try newest.advance(through: position, of: journal) { try note($1) }
+    try newest.state.checkVersion()
     restored = newest
     self.warnings = warnings
   }

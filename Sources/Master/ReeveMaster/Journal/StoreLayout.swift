@@ -1,5 +1,6 @@
 import Foundation
 package import ReeveModel
+import ReeveReplication
 import ReeveRuntime
 
 /// The places in a data directory where masters keep the journal.
@@ -20,6 +21,28 @@ package struct StoreLayout: Sendable {
   /// A backup from which the next master takes old jobs and results.
   var backupToImport: String { "\(data)/\(Self.importName)" }
   static let importName = "import.backup"
+
+  /// The backup that the leader saves before it confirms a version.
+  func backup(before version: ReleaseVersion) -> String { "\(data)/before-\(version.seriesName).backup" }
+
+  private static let markPrefix = "version-"
+
+  /// Puts the version into the name of an empty file, so that a wrong program stops before it opens anything.
+  ///
+  /// A failure is harmless, because the journal has the version too. With etcd, the directory doesn't exist.
+  func mark(_ version: ReleaseVersion) {
+    _ = mknod("\(shared)/\(Self.markPrefix)\(version.seriesName)", S_IFREG | 0o600, 0)
+  }
+
+  private func checkMarks() throws(Refusal) {
+    let names = (try? FileManager.default.contentsOfDirectory(atPath: shared)) ?? []
+    let marks = names.filter { $0.hasPrefix(Self.markPrefix) }.compactMap {
+      ReleaseVersion(String($0.dropFirst(Self.markPrefix.count)))
+    }
+    do throws(JournalError) { try marks.max()?.checkWritable("the cluster in \(data.quoted)") } catch {
+      throw Refusal(.conflict, field: "data", error.message, hint: error.hint)
+    }
+  }
 
   /// A new path for files that an operation replaces.
   func replaced(_ cluster: ClusterID, by operation: String) -> String {
@@ -79,7 +102,9 @@ package struct StoreLayout: Sendable {
   }
 
   /// Rejects a store other than the one that the directory's cluster uses, because it would lack the jobs.
+  /// It also rejects a cluster whose version this program can't continue.
   package func check(usesEtcd: Bool) throws(Refusal) {
+    try checkMarks()
     let isInFiles = cluster(usesEtcd: false) != nil
     guard usesEtcd ? isInFiles : !isInFiles && cluster(usesEtcd: true) != nil else { return }
     let (save, restore) = ("reeve store save FILE --data \(data)", "reeve store restore FILE --data \(data)")

@@ -60,6 +60,7 @@ package struct StoreRepair: Sendable {
       JournalFiles(directory: lease.directory), try? TermFile(under: lease, of: cluster).record
     )
     try read(journal, reaching: record?.position ?? 0)
+    try remaining.state.checkVersion()
     guard remaining.unreadable <= position else {
       throw Refusal(
         .unavailable,
@@ -79,7 +80,10 @@ package struct StoreRepair: Sendable {
       guard next > last else { return }
       loss.unreadableEntries += Int(clamping: next - last - 1)
       last = next
-      guard let group = try? decodeGroup(payload) else { return loss.unreadableEntries += 1 }
+      let group: (entries: [JournalEntry], at: WallTime)
+      do { group = try UnreadableEntry.name(next) { try decodeGroup(payload) } } catch is UnreadableEntry {
+        return loss.unreadableEntries += 1
+      }
       if next == position + 1 {
         remaining.apply(group.entries, at: next, group.at, bytes: payload.count) { _, _ in }
       } else {

@@ -31,7 +31,7 @@ package struct StoreRestore: Sendable {
   /// - Throws: `Refusal` if a master is running or the destination has another cluster, or `JournalError`.
   package init(of path: String, into layout: StoreLayout, _ store: EtcdStore?) async throws {
     var parts: [[UInt8]] = []
-    let summary = try BackupFile.read(.snapshotPart, in: path, content: snapshotContentVersion) {
+    let summary = try BackupFile.read(.snapshotPart, in: path) {
       parts.append($0)
     }
     (self.path, self.layout, self.store) = (path, layout, store)
@@ -91,8 +91,8 @@ package struct StoreRestore: Sendable {
     let term = highestTerm + restored.skippedTerms
     let snapshots = try FileSnapshots(of: backup.cluster, in: staging)
     let position = store == nil ? backup.position : max(backup.position, UInt64(term) * Self.positionsPerTerm)
-    let snapshot = try snapshots.write(position: position) { add in
-      try BackupFile.read(.snapshotPart, in: path, content: snapshotContentVersion, add)
+    let snapshot = try snapshots.write(position: position, version: restored.state.version) { add in
+      try BackupFile.read(.snapshotPart, in: path, add)
     }
     try backup.cluster.adopt(in: staging)
     if store == nil {

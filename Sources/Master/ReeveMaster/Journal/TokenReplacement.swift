@@ -108,6 +108,7 @@ package struct TokenReplacement: Sendable {
 
   /// Makes the new token durable, and returns it with the entries for the journal.
   private func prepare(after state: ClusterState) throws -> (TokenChange, Token) {
+    try state.checkVersion()
     let committed = committedToken(in: state)
     if committed == nil { try old?.checkIsNotRetired(in: state) }
     let new = committed ?? Token.random(replacing: old)

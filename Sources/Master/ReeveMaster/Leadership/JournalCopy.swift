@@ -48,8 +48,8 @@ struct JournalCopy {
   /// Replaces the copy by the newest snapshot in etcd.
   static func replace(_ lease: FileLease, with journal: EtcdLog, of cluster: ClusterID) async throws {
     var parts: [[UInt8]] = []
-    let position = try await journal.readSnapshot(content: snapshotContentVersion) { parts.append($0) }
-    if let position {
+    let snapshot = try await journal.readSnapshot { parts.append($0) }
+    if let position = snapshot?.position {
       let archive = try JobArchive(in: lease.directory)
       try orReopen { try archive.markSkipped(through: position) }
     }
@@ -60,9 +60,10 @@ struct JournalCopy {
       try? FileManager.default.moveItem(atPath: path, toPath: removedPath)
       try? FileManager.default.removeItem(atPath: removedPath)
     }
-    guard let position else { return }
+    guard let (position, version) = snapshot else { return }
     let snapshots = try FileSnapshots(of: cluster, in: lease.directory)
-    _ = try snapshots.write(position: position) { add in for part in parts { try add(part) } }
+    _ = try snapshots.write(position: position, version: version) { add in for part in parts { try add(part) }
+    }
     // Without a first segment, the next start would warn of lost entries.
     let expected = JournalExpectation(cluster: cluster.value, after: position)
     _ = try FileJournal(under: lease, warn: { _ in }, expecting: expected)
@@ -141,6 +142,9 @@ struct JournalCopy {
       try files.noteTerms(in: entries)
     }
     Metric.term.meter.set(restored.state.term.rawValue)
+    // A master that was away for long passes through versions that it can only read.
+    if hasMore, !restored.state.version.isWritable { return true }
+    try restored.state.checkVersion()
     if restored.journalBytes > Compactor.limit(options.snapshotBytes, snapshotBytes: restored.bytes) {
       try Self.orReopen {
         try files.archive.reconcile(with: restored.state)

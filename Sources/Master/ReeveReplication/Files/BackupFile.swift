@@ -1,6 +1,7 @@
 import Glibc
+package import ReeveModel
 
-/// The file of `reeve store save`: a line with the version, and then frames, each after its length.
+/// The file of `reeve store save`: a line with the cluster's version, and then frames, each after its length.
 ///
 /// The last byte of a payload is its `Kind`. The summary comes last, and shows that the file is complete.
 /// Only one task may add to it at a time.
@@ -17,14 +18,19 @@ package final class BackupFile: @unchecked Sendable {
   private let path: String
   private let file: Descriptor
   private let codec = FrameCodec(cluster: 0)
-  private var offset: Int
+  private var offset = BackupFile.firstLineBytes
   private var count: UInt64 = 0
 
   private static let name = "reeve-backup "
-  private static func firstLine(_ content: UInt32) -> [UInt8] { Array("\(name)1.\(content)\n".utf8) }
+  private static let firstLineBytes = 24
+
+  private static func firstLine(_ version: ReleaseVersion) -> [UInt8] {
+    let text = name + version.seriesName
+    return Array((text + String(repeating: " ", count: firstLineBytes - 1 - text.count) + "\n").utf8)
+  }
 
   /// Starts a backup that only its owner can read. An older file at `path` remains until `finish`.
-  package init(creating path: String, content: UInt32) throws {
+  package init(creating path: String) throws {
     var status = stat()
     guard lstat(path, &status) != 0 || status.st_mode & S_IFMT == S_IFREG else {
       throw JournalError(
@@ -33,12 +39,9 @@ package final class BackupFile: @unchecked Sendable {
         hint: "name a file, such as reeve.backup"
       )
     }
-    let line = Self.firstLine(content)
     let file = try Descriptor(opening: "\(path).\(getpid()).new", flags: O_WRONLY | O_CREAT | O_EXCL)
     self.path = path
     self.file = file
-    offset = line.count
-    try self.file.write(line[...], at: 0)
   }
 
   deinit { unlink(file.path) }
@@ -52,7 +55,8 @@ package final class BackupFile: @unchecked Sendable {
   }
 
   /// Completes the backup. It is durable on return.
-  package func finish(summary: [UInt8]) throws {
+  package func finish(summary: [UInt8], version: ReleaseVersion) throws {
+    try file.write(Self.firstLine(version)[...], at: 0)
     try add(.summary, summary)
     try file.sync()
     try moveDurably(file.path, to: path)
@@ -60,24 +64,20 @@ package final class BackupFile: @unchecked Sendable {
 
   /// Passes the payloads of one kind to `body`, and verifies all others.
   /// - Returns: The summary.
-  /// - Throws: `JournalError` if the file is damaged or has another version, or the error of `body`.
+  /// - Throws: `JournalError` if the file is damaged or has an unusable version, or the error of `body`.
   @discardableResult
-  package static func read(_ kind: Kind, in path: String, content: UInt32, _ body: ([UInt8]) throws -> Void)
+  package static func read(_ kind: Kind, in path: String, _ body: ([UInt8]) throws -> Void)
     throws -> [UInt8]
   {
     let file = try Descriptor(opening: path, flags: O_RDONLY)
-    var (offset, count) = (firstLine(content).count, UInt64(1))
+    var (offset, count) = (firstLineBytes, UInt64(1))
     let (line, size, codec) = (try file.read(offset, at: 0), try file.size(), FrameCodec(cluster: 0))
-    guard line.starts(with: name.utf8) else {
+    let word = line.dropFirst(name.count).prefix { $0 != UInt8(ascii: " ") }
+    guard let version = ReleaseVersion(String(decoding: word, as: UTF8.self)), line == firstLine(version)
+    else {
       throw JournalError(.damaged, "\(path) isn't a backup", hint: "name a file from `reeve store save`")
     }
-    guard line == firstLine(content) else {
-      throw JournalError(
-        .olderFormat,
-        "\(path) is from another version of Reeve",
-        hint: "restore it with that version"
-      )
-    }
+    try version.checkWritable("the backup \(path)")
     while true {
       let length = try file.read(4, at: offset).reduce(0) { $0 << 8 | Int($1) }
       let frame = try file.read(min(length, size), at: offset + 4)

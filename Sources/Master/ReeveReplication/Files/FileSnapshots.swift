@@ -1,5 +1,6 @@
 import CZstd
 import Glibc
+package import ReeveModel
 
 /// Snapshots as directories in `DIR/snapshots`, named by position. Each contains compressed parts and a
 /// manifest.
@@ -10,7 +11,6 @@ import Glibc
 package struct FileSnapshots: Snapshots, Sendable {
   private let directory: String
   private let cluster: String
-  private let content: UInt32
   private static let damagedSuffix = ".damaged"
   /// The maximum number of damaged snapshots to keep for inspection. More of them could fill the disk.
   private static let damagedMax = 2
@@ -18,12 +18,10 @@ package struct FileSnapshots: Snapshots, Sendable {
   /// - Parameters:
   ///   - directory: The same directory as for `FileJournal`.
   ///   - cluster: The ID of the cluster. Snapshots of others are refused.
-  ///   - content: The version of the parts' content. Later versions are refused.
   /// - Throws: `JournalError`.
-  package init(directory: String, cluster: UInt128, content: UInt32) throws {
+  package init(directory: String, cluster: UInt128) throws {
     self.directory = directory + "/snapshots"
     self.cluster = JournalError.hexadecimal(cluster)
-    self.content = content
     try Directory.make(self.directory)
   }
 
@@ -40,7 +38,7 @@ package struct FileSnapshots: Snapshots, Sendable {
         warn("the snapshot at position \(position) is skipped and left unchanged: \(error)")
         continue
       }
-      guard let manifest = try ManifestFile.decode(bytes, path, content: content),
+      guard let manifest = try ManifestFile.decode(bytes, path),
         manifest.position == position
       else {
         warn(
@@ -80,6 +78,7 @@ package struct FileSnapshots: Snapshots, Sendable {
 
   package func write(
     position: UInt64,
+    version: ReleaseVersion,
     parts: (_ add: (_ part: [UInt8]) throws -> Void) throws -> Void
   ) throws -> SnapshotManifest {
     try removeUnfinished()
@@ -97,8 +96,7 @@ package struct FileSnapshots: Snapshots, Sendable {
       throw error
     }
     let manifest = SnapshotManifest(
-      format: ManifestFile.format,
-      content: content,
+      version: version.number,
       cluster: cluster,
       position: position,
       parts: written

@@ -53,25 +53,14 @@ extension JournalError {
         "\(path) is damaged at byte 0: the segment header is missing; nothing was changed",
         hint: restoreOrRepair(path)
       )
-    case .newer(let version):
-      newer(path, noun: "format \(version)")
-    case .older(let version):
-      older(path, noun: "format \(version)")
+    case .unknown(let version): version.mismatch(of: path)
     }
   }
 
-  static func older(_ path: String, noun: String) -> JournalError {
-    JournalError(
-      .olderFormat,
-      "\(path) has \(noun), which this version of Reeve no longer reads; nothing was changed",
-      hint: "finish its jobs with the version that wrote it, then use a new data directory"
-    )
-  }
-
-  static func newer(_ path: String, noun: String) -> JournalError {
+  static func unknownFrame(_ path: String) -> JournalError {
     JournalError(
       .newerFormat,
-      "\(path) has \(noun), but this version of Reeve reads format \(SegmentHeader.version)",
+      "\(path) has a frame that Reeve \(ReleaseVersion.current) can't read",
       hint: "start the version that wrote it, or a later one"
     )
   }

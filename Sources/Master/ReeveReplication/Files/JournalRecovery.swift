@@ -199,7 +199,7 @@ struct JournalRecovery {
         walk.holes.append((walk.end..<offset, walk.position..<frame.position))
         (walk.end, walk.position) = (offset, frame.position)
       }
-      guard frame.flags.isSubset(of: .supported) else { throw JournalError.newer(path, noun: "frame") }
+      guard frame.flags.isSubset(of: .supported) else { throw JournalError.unknownFrame(path) }
       if frame.flags.contains(.continued) {
         walk.isContinued = true
         break

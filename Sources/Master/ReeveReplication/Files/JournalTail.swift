@@ -90,7 +90,7 @@ package final class JournalTail {
         Frame(in: $0, at: offset, positions: segment.next...segment.next, seed: segment.seed)
       }) {
         guard frame.flags.isSubset(of: .supported) else {
-          throw JournalError.newer(segment.file.path, noun: "frame")
+          throw JournalError.unknownFrame(segment.file.path)
         }
         if frame.flags.contains(.continued) { return true }
         if segment.next > position {

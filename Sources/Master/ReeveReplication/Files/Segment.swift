@@ -1,9 +1,11 @@
+import ReeveModel
+
 /// The header in the first block of a segment.
 ///
 /// | offset | bytes | |
 /// |---|---|---|
 /// | 0 | 8 | `REEVEJNL` |
-/// | 8 | 4 | format version |
+/// | 8 | 4 | version of the layout |
 /// | 16 | 16 | cluster ID |
 /// | 32 | 8 | position of the first frame |
 /// | 40 | 8 | capacity: the file's length in bytes |
@@ -12,8 +14,8 @@
 /// All numbers are little-endian, and unused bytes are zero. The offsets are the same in all versions of the
 /// format. An older Reeve can therefore distinguish a newer header from a damaged one.
 struct SegmentHeader: Equatable {
-  /// The version of the format and of the entries in it. Other versions are rejected.
-  static let version: UInt32 = 16
+  /// The release that last changed the layout of segments. The entries follow the version of the cluster.
+  private static let version = ReleaseVersion.baseline
   /// The size of the header's block in bytes. Frames begin after it, so that writing the first one doesn't
   /// rewrite the header.
   static let blockBytes = 4096
@@ -29,7 +31,7 @@ struct SegmentHeader: Equatable {
     var block = [UInt8](repeating: 0, count: Self.blockBytes)
     let seed = block.withUnsafeMutableBytes { block in
       block.copyBytes(from: Self.magic)
-      block.storeBytes(of: Self.version.littleEndian, toByteOffset: 8, as: UInt32.self)
+      block.storeBytes(of: Self.version.number.littleEndian, toByteOffset: 8, as: UInt32.self)
       block.storeBytes(of: cluster.littleEndian, toByteOffset: 16, as: UInt128.self)
       block.storeBytes(of: firstPosition.littleEndian, toByteOffset: 32, as: UInt64.self)
       block.storeBytes(of: UInt64(capacity).littleEndian, toByteOffset: 40, as: UInt64.self)
@@ -50,8 +52,7 @@ struct SegmentHeader: Equatable {
   /// The reason why this version can't use a header.
   enum Flaw: Error, Equatable {
     case damaged
-    case newer(UInt32)
-    case older(UInt32)
+    case unknown(ReleaseVersion)
   }
 
   /// Reads the header at the beginning of `segment`.
@@ -66,8 +67,8 @@ struct SegmentHeader: Equatable {
     }
     let seed = CRC32C.checksum(UnsafeRawBufferPointer(rebasing: segment[..<60]))
     guard field(60, UInt32.self) == seed else { throw .damaged }
-    guard field(8, UInt32.self) <= version else { throw .newer(field(8, UInt32.self)) }
-    guard field(8, UInt32.self) == version else { throw .older(field(8, UInt32.self)) }
+    let version = ReleaseVersion(number: field(8, UInt32.self))
+    guard version.isReadable else { throw .unknown(version) }
     guard let capacity = Int(exactly: field(40, UInt64.self)) else { throw .damaged }
     let header = SegmentHeader(
       cluster: field(16, UInt128.self),

@@ -80,7 +80,6 @@ package final class TermFile: Sendable {
     let bytes = try Descriptor(opening: path, flags: O_RDONLY).contents()
     guard !bytes.isEmpty else { return nil }
     let fields = String(decoding: bytes, as: UTF8.self).split { $0 == " " || $0 == "\n" }.map(String.init)
-    if fields.starts(with: ["reeve-term", "1"]) { throw JournalError.older(path, noun: "format 1") }
     guard fields.count == 7, fields.prefix(2).joined(separator: " ") == format,
       fields[6] == checksum(of: fields.prefix(6).joined(separator: " ")),
       let owner = UInt128(fields[2], radix: 16), let highest = UInt32(fields[3]),

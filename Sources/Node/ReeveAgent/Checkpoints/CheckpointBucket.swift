@@ -1,3 +1,4 @@
+import ReeveRuntime
 import Foundation
 import Logging
 import ReeveCloud

@@ -1,3 +1,4 @@
+import ReeveRuntime
 import GRPCCore
 import ReeveNode
 import ReeveModel

@@ -1,3 +1,4 @@
+import ReeveRuntime
 import Dispatch
 import Foundation
 import Logging

@@ -1,3 +1,4 @@
+import ReeveRuntime
 import Glibc
 import Logging
 import ReeveCloud

@@ -1,3 +1,4 @@
+import ReeveRuntime
 import ReeveCore
 import ReeveModel
 import ReeveNode

@@ -1,7 +1,7 @@
 package import ReeveModel
 import SwiftProtobuf
 
-/// Encodes a job for the archive or the journal. Its format has the version `snapshotContentVersion`.
+/// Encodes a job for the archive or the journal.
 package func encodeArchivedJob(_ job: ArchivedJob) throws -> [UInt8] {
   var wire = Reeve_V1_ArchivedJob()
   wire.parts = Reeve_V1_SnapshotJobs(job.parts)

@@ -9,8 +9,17 @@ package func encodeGroup(_ entries: [JournalEntry], at time: WallTime) throws ->
   return try group.serializedBytes()
 }
 
+/// The journal continues in a version that this program doesn't know.
+package struct UnknownVersion: Error {
+  package let version: ReleaseVersion
+}
+
 package func decodeGroup(_ bytes: [UInt8]) throws -> (entries: [JournalEntry], at: WallTime) {
   let group = try Reeve_V1_JournalGroup(serializedBytes: bytes)
+  for i in group.facts.indices {
+    let version = ReleaseVersion(number: group.facts[i].versionSet)
+    if version > .current { throw UnknownVersion(version: version) }
+  }
   return try OwnRecords.read {
     (
       entries: try parts("facts", group.facts, JournalEntry.init(wire:)),

@@ -1,10 +1,6 @@
 package import ReeveModel
 import SwiftProtobuf
 
-/// The format version of snapshot parts. The manifest contains it, so that other versions of Reeve reject the
-/// snapshot.
-package let snapshotContentVersion: UInt32 = 20
-
 /// Encodes a part of a snapshot for its file.
 package func encodeSnapshotPart(_ part: SnapshotPart) throws -> [UInt8] {
   try Reeve_V1_SnapshotPart(part).serializedBytes()

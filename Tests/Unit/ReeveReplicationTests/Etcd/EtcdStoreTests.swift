@@ -1,4 +1,5 @@
 import ReeveEtcd
+import ReeveModel
 import ReeveReplication
 import ReeveRuntime
 import Testing
@@ -89,8 +90,8 @@ import Testing
     #expect(try await lease.lead())
     let log = log(store)
     for position in 1...3 as ClosedRange<UInt64> { try await log.append([1], at: position, under: lease) }
-    let snapshots = try FileSnapshots(directory: etcd.directory, cluster: 7, content: 3)
-    let made = try snapshots.write(position: 2) { try $0([9]) }
+    let snapshots = try FileSnapshots(directory: etcd.directory, cluster: 7)
+    let made = try snapshots.write(position: 2, version: .baseline) { try $0([9]) }
     let journal = EtcdJournal(log, under: lease, position: 3)
     #expect(await onThread { journal.shortage }?.code == .diskFull)
     let kept = await onThread {
@@ -154,10 +155,12 @@ import Testing
     for position in 1...6 as ClosedRange<UInt64> {
       try await log.append([UInt8(position)], at: position, under: lease)
     }
-    #expect(try await log.readSnapshot(content: 3) { _ in } == nil)
+    #expect(try await log.readSnapshot { _ in }?.position == nil)
     let parts = [payload(2 << 20, seed: 1), payload(10, seed: 2)]
-    let snapshots = try FileSnapshots(directory: etcd.directory, cluster: 7, content: 3)
-    let made = try snapshots.write(position: 5) { add in for part in parts { try add(part) } }
+    let snapshots = try FileSnapshots(directory: etcd.directory, cluster: 7)
+    let made = try snapshots.write(position: 5, version: .baseline) { add in
+      for part in parts { try add(part) }
+    }
     let journal = EtcdJournal(log, under: lease, position: 6)
     let kept = await onThread {
       Result { try journal.storeSnapshot(made, of: snapshots, needless: 4) }
@@ -166,13 +169,15 @@ import Testing
     #expect(await onThread { journal.shortage } == nil)
     #expect(try await log.firstPosition() == 5)
     var found: [[UInt8]] = []
-    #expect(try await log.readSnapshot(content: 3) { found.append($0) } == 5)
+    #expect(try await log.readSnapshot { found.append($0) }?.position == 5)
     #expect(found == parts)
     #expect(try await Self.all(log, after: 4) == [[5], [6]])
     let trimmed = await #expect(throws: JournalError.self) { _ = try await Self.all(log) }
     #expect(trimmed?.code == .segmentMissing)
+    let later = try snapshots.write(position: 6, version: ReleaseVersion(9, 2)) { try $0([9]) }
+    try await onThread { Result { try journal.storeSnapshot(later, of: snapshots, needless: 4) } }.get()
     let newer = await #expect(throws: JournalError.self) {
-      _ = try await log.readSnapshot(content: 2) { _ in }
+      _ = try await log.readSnapshot { _ in }
     }
     #expect(newer?.code == .newerFormat)
   }

@@ -137,22 +137,22 @@ import Testing
     try files.append([payload(1)])
     let path = try files.segments()[0]
     try files.change(path) { bytes in
-      bytes[8] = 17
+      (bytes[8], bytes[9]) = (0x60, 0xEA)
       let checksum = castagnoli(bytes[..<60])
       for index in 0..<4 { bytes[60 + index] = UInt8(truncatingIfNeeded: checksum >> UInt32(8 * index)) }
     }
-    try expectRefusal(.newerFormat, [path, "format 17", "reads format 16"])
+    try expectRefusal(.newerFormat, [path, "has version 0.60, but this is Reeve "])
   }
 
   @Test func `an outdated format is refused with advice`() throws {
     try files.append([payload(1)])
     let path = try files.segments()[0]
     try files.change(path) { bytes in
-      bytes[8] = 4
+      (bytes[8], bytes[9]) = (4, 0)
       let checksum = castagnoli(bytes[..<60])
       for index in 0..<4 { bytes[60 + index] = UInt8(truncatingIfNeeded: checksum >> UInt32(8 * index)) }
     }
-    try expectRefusal(.olderFormat, [path, "format 4", "new data directory"])
+    try expectRefusal(.olderFormat, [path, "has version 0.0", "new data directory"])
   }
 
   @Test func `a payload that is damaged while the journal is open is not replayed`() throws {

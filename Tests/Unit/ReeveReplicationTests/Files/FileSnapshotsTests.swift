@@ -12,15 +12,15 @@ final class TemporarySnapshots {
 
   var directory: String { files.directory + "/snapshots" }
 
-  func open(cluster: UInt128 = 7, content: UInt32 = 1) throws -> FileSnapshots {
-    try FileSnapshots(directory: files.directory, cluster: cluster, content: content)
+  func open(cluster: UInt128 = 7) throws -> FileSnapshots {
+    try FileSnapshots(directory: files.directory, cluster: cluster)
   }
 
   @discardableResult
   func write(_ position: UInt64, _ parts: [[UInt8]] = [payload(1), payload(2, count: 50_000)]) throws
     -> SnapshotManifest
   {
-    try open().write(position: position) { add in for part in parts { try add(part) } }
+    try open().write(position: position, version: .baseline) { add in for part in parts { try add(part) } }
   }
 
   func list() throws -> [UInt64] { try open().list { warnings.append($0) }.complete.map(\.position) }
@@ -89,7 +89,7 @@ final class TemporarySnapshots {
     struct Failed: Error {}
     try snapshots.write(3)
     #expect(throws: Failed.self) {
-      _ = try snapshots.open().write(position: 9) { add in
+      _ = try snapshots.open().write(position: 9, version: .baseline) { add in
         try add(payload(1))
         throw Failed()
       }
@@ -187,17 +187,17 @@ final class TemporarySnapshots {
 
   @Test func `a newer format or content is refused, even if an older snapshot exists`() throws {
     try snapshots.write(3)
-    _ = try snapshots.open(content: 2).write(position: 5) { try $0(payload(1)) }
+    _ = try snapshots.open().write(position: 5, version: ReleaseVersion(9, 2)) { try $0(payload(1)) }
     let content = #expect(throws: JournalError.self) { try snapshots.list() }
     #expect(content?.code == .newerFormat)
-    #expect(content?.description.contains("has format 1.2, but this version of Reeve reads") == true)
+    #expect(content?.description.contains("has version 9.2, but this is Reeve ") == true)
     let path = snapshots.path(5, "manifest")
     // The other fields of a later format are unknown.
-    let line = Array(#"{"content":1,"format":2,"shards":[]}"#.utf8)
+    let line = Array(#"{"version":9003000,"shards":[]}"#.utf8)
     let digits = String(castagnoli(line), radix: 16)
     let padded = String(repeating: "0", count: 8 - digits.count) + digits
     try snapshots.files.write(line + Array("\n\(padded)\n".utf8), to: path)
     let format = #expect(throws: JournalError.self) { try snapshots.list() }
-    #expect(format?.code == .newerFormat && format?.description.contains(path + " has format 2.1") == true)
+    #expect(format?.code == .newerFormat && format?.description.contains(path + " has version 9.3") == true)
   }
 }

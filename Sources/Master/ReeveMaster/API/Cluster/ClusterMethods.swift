@@ -26,6 +26,7 @@ enum ClusterMethods {
     .unary(Method.UpdatePolicy.descriptor, .manageCluster) { try await updatePolicy($0, $1) },
     .unary(Method.ListMasters.descriptor, .view) { await listMasters($0, $1) },
     .unary(Method.PromoteMaster.descriptor, .manageCluster) { try await promoteMaster($0, $1) },
+    .unary(Method.ConfirmUpgrade.descriptor, .manageCluster) { try await confirmUpgrade($0, $1) },
   ]
 
   private static let defaultQueueLimit = 100
@@ -81,7 +82,26 @@ enum ClusterMethods {
   {
     let masters = await call.masters.masters
     let newest = masters.compactMap { ReleaseVersion($0.version) }.max() ?? .current
-    return .with { $0.masters = masters.map { Reeve_Api_V1_Master($0, newest: newest) } }
+    return .with {
+      $0.masters = masters.map { Reeve_Api_V1_Master($0, newest: newest) }
+      $0.clusterVersion = call.runtime.upgrade.version.seriesName
+    }
+  }
+
+  private static func confirmUpgrade(_ request: Reeve_Api_V1_ConfirmUpgradeRequest, _ call: UserCall)
+    async throws
+    -> Reeve_Api_V1_ConfirmUpgradeResponse
+  {
+    guard let version = ReleaseVersion(request.version)?.series else {
+      throw Refusal(
+        .invalid,
+        field: "version",
+        "\(request.version.quoted) isn't a version",
+        hint: "name one such as \(ReleaseVersion.current.seriesName)"
+      )
+    }
+    let backup = try await call.runtime.upgrade.confirm(version, for: call)
+    return .with { ($0.clusterVersion, $0.backupPath) = (version.seriesName, backup) }
   }
 
   private static func promoteMaster(_ request: Reeve_Api_V1_PromoteMasterRequest, _ call: UserCall)

@@ -1,21 +1,22 @@
-import Dispatch
-import ReeveRuntime
+package import Dispatch
 
 /// Runs tasks that read and write whole files on separate threads. Otherwise they would block the few threads
 /// that serve streams.
-final class FileThreads: TaskExecutor {
-  static let shared = FileThreads()
+package final class FileThreads: TaskExecutor {
+  package static let shared = FileThreads()
 
   /// A new serial queue gets a thread of its own. A concurrent one would share the threads of async functions.
-  static func newQueue() -> DispatchQueue { DispatchQueue(label: "reeve.files") }
+  package static func newQueue() -> DispatchQueue { DispatchQueue(label: "reeve.files") }
 
-  func enqueue(_ job: consuming ExecutorJob) {
+  package func enqueue(_ job: consuming ExecutorJob) {
     let job = UnownedJob(job)
     Self.newQueue().async { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
   }
 
   /// Runs `body` on these threads, and blocks the calling thread until it has ended.
-  static func wait<Value: Sendable>(for body: @escaping @concurrent @Sendable () async throws -> Value) throws
+  package static func wait<Value: Sendable>(
+    for body: @escaping @concurrent @Sendable () async throws -> Value
+  ) throws
     -> Value
   {
     let (result, completion) = (LatestValue<Result<Value, any Error>>(), MonotonicSemaphore())

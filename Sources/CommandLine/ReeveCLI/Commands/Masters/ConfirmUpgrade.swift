@@ -1,0 +1,36 @@
+import ArgumentParser
+import ReeveAPI
+import ReeveClient
+import ReeveCommandClient
+import ReeveModel
+import ReeveOutput
+
+struct ConfirmUpgrade: Command {
+  static let configuration = CommandConfiguration(
+    commandName: "confirm",
+    abstract: "Finish an upgrade, and turn on its features",
+    discussion: """
+      Example:
+        reeve masters confirm 0.2
+
+      Until you confirm, you can return to the previous version and lose nothing. The leader saves a \
+      backup first. Afterwards, older masters can't start.
+      """
+  )
+
+  @Argument(help: "Version that all masters, rack schedulers and agents run")
+  var version: String
+
+  @OptionGroup var output: JSONOption
+  @OptionGroup var connection: ConnectionOptions
+
+  @concurrent func perform() async throws -> Int32 {
+    let result = try await connection.with { try await $0.confirmUpgrade(to: version) }
+    output.report(
+      [Field("clusterVersion", .text(result.clusterVersion)), Field("backup", .text(result.backupPath))],
+      line: "The cluster has version \(result.clusterVersion)"
+        + (result.backupPath.isEmpty ? "" : "; the leader keeps the earlier state in \(result.backupPath)")
+    )
+    return ExitStatus.done
+  }
+}
