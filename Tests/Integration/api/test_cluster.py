@@ -85,6 +85,7 @@ WRONG = [
     ("UpdateUser", {"user": "a", "limits": {"default_time_limit": "9s", "max_time_limit": "5s"}}, INVALID, "limits.default_time_limit"),
     ("RemoveFramework", {}, INVALID, "framework_id"),
     ("RemoveFramework", {"framework_id": "none"}, NOT_FOUND, "framework_id"),
+    ("ConfirmUpgrade", {"version": "next"}, INVALID, "version"),
     ("PromoteMaster", {}, NOT_FOUND, "address"),
     ("CreateToken", {}, INVALID, "user"),
     ("CreateToken", {"user": "a", "access_level": 9}, INVALID, "access_level"),

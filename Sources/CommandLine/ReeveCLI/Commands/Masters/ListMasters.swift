@@ -1,4 +1,5 @@
 import ArgumentParser
+import ReeveAPI
 import ReeveClient
 import ReeveCommandClient
 import ReeveModel
@@ -14,10 +15,21 @@ struct ListMasters: Command {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let masters = try await connection.with { try await $0.masters() }
+    let response = try await connection.with { client in
+      try await client.call { try await $0.cluster.listMasters(.init(), options: $0.options) }
+    }
+    let masters = response.masters
     let output = ListOutput<MasterRow>(list.format)
     output.page(masters.map { MasterRow($0) })
     output.end()
+    if let oldest = masters.compactMap({ ReleaseVersion($0.version) }).min()?.seriesName,
+      oldest != response.clusterVersion
+    {
+      StandardError.notice(
+        "the masters run \(oldest), but the cluster still has version \(response.clusterVersion)",
+        hint: "when all racks and nodes are upgraded, run `reeve masters confirm \(oldest)`"
+      )
+    }
     return ExitStatus.done
   }
 }
