@@ -41,7 +41,7 @@ extension BenchCluster {
     let (cluster, companion) = try await start(directory.path)
     let record = JournalArchive(of: cluster.masterDirectory, in: "\(directory.path)/record")
     var flaws: [String] = []
-    do { try await cluster.withStallCheck { try await body(cluster, companion) } } catch {
+    do { try await cluster.withStallCheck(scenario) { try await body(cluster, companion) } } catch {
       flaws.append("\(error)")
     }
     cluster.end()
@@ -68,25 +68,38 @@ extension BenchCluster {
   private static let timeout = Duration.seconds(60)
 
   /// Runs `body`, and throws if unfinished tasks make no progress for a minute.
-  private func withStallCheck(_ body: @escaping @Sendable () async throws -> Void) async throws {
+  private func withStallCheck(_ scenario: String, _ body: @escaping @Sendable () async throws -> Void)
+    async throws
+  {
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await body() }
-      group.addTask {
-        try await waitForStillness()
-        throw Refusal(.unavailable, "the cluster made no progress for \(Self.timeout)")
-      }
+      group.addTask { try await followProgress(of: scenario) }
       defer { group.cancelAll() }
       try await group.next()
     }
   }
 
-  private func waitForStillness() async throws {
+  /// Shows the progress on standard error, and throws when there is none.
+  private func followProgress(of scenario: String) async throws {
     var (last, since) = (Reeve_Api_V1_TaskCounts(), ContinuousClock.now)
-    while ContinuousClock.now - since < Self.timeout {
-      try await Task.sleep(for: .seconds(1))
-      guard let counts = try? await client.overview().taskCounts else { continue }
-      if counts != last || counts.unfinished == 0 { (last, since) = (counts, .now) }
+    var state = ""
+    // Without tasks, a scenario may be preparing. But its clients can hang, too.
+    while ContinuousClock.now - since < Self.timeout * (last.unfinished > 0 ? 1 : 3) {
+      try await Task.sleep(for: .seconds(10))
+      do {
+        let counts = try await client.overview().taskCounts
+        if (counts.ended, counts.total) != (last.ended, last.total) { (last, since) = (counts, .now) }
+        state = "\(counts.ended) of \(counts.total) tasks have ended, and \(counts.running) are running"
+      } catch { state = "the master doesn't answer: \(error)" }
+      try Task.checkCancellation()
+      try? FileHandle.standardError.write(contentsOf: Data("\(scenario): \(state)\n".utf8))
     }
+    let path = "\(directory)/stall.txt"
+    for view in [["ps", "--state", "pending"], ["frameworks"], ["users"], ["racks"], ["nodes"]] {
+      try Program(["/usr/bin/env", "timeout", "10", executable] + view, variables: variables, log: path)
+        .wait()
+    }
+    throw Refusal(.unavailable, "no progress for \(Self.timeout): \(state) (see \(path))")
   }
 }
 

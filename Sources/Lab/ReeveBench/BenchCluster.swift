@@ -211,8 +211,9 @@ struct BenchCluster: Sendable {
 
   /// Waits until all tasks have ended.
   func waitUntilIdle() async throws {
-    while (try? await client.overview())?.taskCounts.unfinished != 0 {
-      try await Task.sleep(for: .milliseconds(20))
+    while case let count = (try? await client.overview())?.taskCounts.unfinished ?? 1, count > 0 {
+      // An overview visits all nodes, so it is requested often only near the end.
+      try await Task.sleep(for: .milliseconds(min(20 + count / 200, 500)))
     }
   }
 

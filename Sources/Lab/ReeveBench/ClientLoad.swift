@@ -34,7 +34,9 @@ struct ClientLoad: Sendable {
     let start = ContinuousClock.now
     return try await withThrowingTaskGroup(of: [Double].self) { group in
       // Real clients would be other programs, which don't wait for the threads of this one.
-      for _ in 0..<Self.askers { group.addTask(priority: .high) { try await Self.ask(cluster) } }
+      for _ in 0..<Self.askers {
+        group.addTask(priority: .high) { try await Self.ask(cluster, with: cluster.connect()) }
+      }
       try await submitAll()
       let accepting = ContinuousClock.now - start
       try await cluster.waitUntilIdle()
@@ -76,10 +78,9 @@ struct ClientLoad: Sendable {
     }
   }
 
-  /// Queries the counts of the last acknowledged jobs, until this is cancelled.
+  /// Queries the counts of the last acknowledged jobs, until this is cancelled. Then it closes `client`.
   /// - Returns: the time of the answer for each job, in milliseconds.
-  static func ask(_ cluster: BenchCluster) async throws -> [Double] {
-    let client = try cluster.connect()
+  static func ask(_ cluster: BenchCluster, with client: ClusterClient) async throws -> [Double] {
     defer { client.close() }
     var times: [Double] = []
     while !Task.isCancelled {

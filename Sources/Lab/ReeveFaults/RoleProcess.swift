@@ -32,7 +32,7 @@ package final class RoleProcess: Sendable {
     var backoff = Backoff()
     while try start() {
       let began = ContinuousClock.now
-      while !reap() { try await Task.sleep(for: .milliseconds(10)) }
+      while !reap() { try await waitForExit() }
       if state.withLock({ $0.isEnding }) { return }
       if ContinuousClock.now - began > .seconds(10) { backoff.reset() }
       try await Task.sleep(for: backoff.delay())
@@ -57,6 +57,18 @@ package final class RoleProcess: Sendable {
       if ContinuousClock.now > deadline { send(SIGKILL) }
       usleep(10_000)
     }
+  }
+
+  /// Waits on a thread, because polling dozens of processes would take CPU time from a benchmark.
+  private func waitForExit() async throws {
+    let exited = Outbox<Void>()
+    startThread("role") { [pid] in
+      var details = siginfo_t()
+      waitid(P_PID, id_t(pid), &details, WEXITED | WNOWAIT)
+      exited.close()
+    }
+    _ = await exited.next()
+    try Task.checkCancellation()
   }
 
   private func start() throws -> Bool {

@@ -178,10 +178,9 @@ private struct Wiring {
     ] + ["listen", "advertise"].map { "--\($0)-client-urls=http://\(etcdAddresses.clients)" }
   }
 
-  /// The lease is long, because etcd competes with all roles for the CPUs.
   func master(_ index: Int, usesEtcd: Bool) -> [String] {
     role("master") + ["--data", data, "--address", "\(masters[index])"]
-      + (usesEtcd ? ["--store", "etcd://\(etcdAddresses.clients)?lease=30s"] : [])
+      + (usesEtcd ? ["--store", "etcd://\(etcdAddresses.clients)"] : [])
   }
 
   func rack(_ index: Int, of count: Int) -> [String] {

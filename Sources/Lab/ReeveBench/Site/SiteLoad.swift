@@ -12,6 +12,7 @@ struct SiteLoad: Sendable {
   let site: SiteWorkload
   private let cluster: BenchCluster
   private var users: [(client: ClusterClient, jobs: [(arrival: TimeSpan, job: JobSpec)])] = []
+  private var askers: [ClusterClient] = []
 
   /// Sets the policy and the limits, and connects all users.
   init(_ site: SiteWorkload, jobs: [(arrival: TimeSpan, job: JobSpec)], on cluster: BenchCluster) async throws
@@ -24,9 +25,14 @@ struct SiteLoad: Sendable {
     }
     let jobsByUser = Dictionary(grouping: jobs) { $0.job.user }
     for (name, role, cpus) in site.users {
-      _ = try cluster.command(["users", "set", name, "--roles", role, "--limit", "cpus=\(cpus)"])
+      let request = Reeve_Api_V1_UpdateUserRequest.with {
+        ($0.user, $0.limits.roles) = (name, [role])
+        $0.limits.resources.cpus = Double(cpus)
+      }
+      _ = try await cluster.client.change { try await $0.cluster.updateUser(request, options: $0.options) }
       users.append((try await cluster.connect(as: name), jobsByUser[name] ?? []))
     }
+    for i in 0..<ClientLoad.askers { askers.append(try await cluster.connect(as: "asker-\(i)")) }
   }
 
   func close() { for user in users { user.client.close() } }
@@ -35,8 +41,8 @@ struct SiteLoad: Sendable {
   func run(_ scenario: String, for time: Duration?) async throws -> [Figure] {
     let start = ContinuousClock.now
     return try await withThrowingTaskGroup(of: (name: String, times: [Double]).self) { queries in
-      for _ in 0..<ClientLoad.askers {
-        queries.addTask(priority: .high) { ("status", try await ClientLoad.ask(cluster)) }
+      for client in askers {
+        queries.addTask(priority: .high) { ("status", try await ClientLoad.ask(cluster, with: client)) }
       }
       queries.addTask { ("list", try await list()) }
       try await withThrowingDiscardingTaskGroup { group in
