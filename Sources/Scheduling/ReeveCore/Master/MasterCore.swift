@@ -138,7 +138,7 @@ package struct MasterCore: Core {
       handle(access, by: user, for: request, at: now, into: &effects)
     case .asked(let request, let query):
       enqueueReadyTasks(at: now)
-      if leadership.isLeading { allocator.weighAccounts(&cluster, &queue, frameworks) }
+      if leadership.isLeading, query.needsShares { allocator.weighAccounts(&cluster, &queue, frameworks) }
       effects.append(.answered(request, answer(query, at: now)))
     case .shareRequested(let number, let request): resolve(request, for: number, at: now.boot, into: &effects)
     case .copiesWanted(let request, let selection): effects.append(.copied(request, copies(selection)))

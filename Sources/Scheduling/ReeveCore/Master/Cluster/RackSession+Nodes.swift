@@ -7,11 +7,15 @@ extension RackSession {
     if status.images == nil { status.images = nodes[status.number]?.images }
     remove(status.number)
     nodes[status.number] = status
+    if status.attributes.contains(where: { $0.name == NodeLifetime.attribute }) {
+      expiringNodes.insert(status.number)
+    }
     for attempt in status.awaitingDriver + status.awaitingHook { awaitingProgram[attempt] = status.number }
   }
 
   mutating func remove(_ node: NodeNumber) {
     guard let status = nodes.removeValue(forKey: node) else { return }
+    expiringNodes.remove(node)
     for attempt in status.awaitingDriver + status.awaitingHook where awaitingProgram[attempt] == node {
       awaitingProgram[attempt] = nil
     }

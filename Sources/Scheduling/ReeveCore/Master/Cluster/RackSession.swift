@@ -12,6 +12,8 @@ struct RackSession: Sendable {
   var address = ""
   var version = ""
   var nodes: [NodeNumber: NodeStatus] = [:]
+  /// An index of the `nodes` that end at a known time.
+  var expiringNodes: Set<NodeNumber> = []
   /// When each node last reported that it can't reach this rack scheduler, but another one.
   var unreachableFrom: [NodeNumber: Instant] = [:]
   /// An index of `NodeStatus.awaitingDriver` and `awaitingHook`.

@@ -80,12 +80,12 @@ struct RackSessions: Sendable {
     mayBeUneven = true
     let olderSession = self[rack].session
     if let olderSession { racksBySession[olderSession] = nil }
-    let nodes = self[rack].nodes
+    let (nodes, expiringNodes) = (self[rack].nodes, self[rack].expiringNodes)
     self[rack] = RackSession()
     self[rack].session = session
     self[rack].isOwn = hello.claim == .own
     (self[rack].address, self[rack].version) = (hello.address, hello.version)
-    self[rack].nodes = nodes
+    (self[rack].nodes, self[rack].expiringNodes) = (nodes, expiringNodes)
     racksBySession[session] = rack
     return olderSession
   }

@@ -6,9 +6,7 @@ extension MasterCore {
   func needsTimeLeft(_ spec: JobSpec) -> Bool {
     guard spec.templates.contains(where: { $0.timeLimit != nil }) else { return false }
     return cluster.state.pools.table.records.contains { $0.pool.lifetime != nil }
-      || cluster.racks.rows.contains { rack in
-        rack.nodes.values.contains { $0.attributes.contains { $0.name == NodeLifetime.attribute } }
-      }
+      || cluster.racks.rows.indices.contains { !cluster.racks.rows[$0].expiringNodes.isEmpty }
   }
 
   /// Checks a shape against the nodes and the pools. If there are no nodes, the pools alone decide.

@@ -290,3 +290,13 @@ extension MasterCore {
     }
   }
 }
+
+extension Query {
+  /// Whether the answer may depend on the current shares. Their computation visits all users.
+  var needsShares: Bool {
+    switch self {
+    case .jobs, .overview, .nodes, .racks, .policy, .fileNeeds: false
+    default: true
+    }
+  }
+}
