@@ -2,8 +2,12 @@ import Foundation
 package import ReeveModel
 
 /// Replaces a small file atomically and durably. Readers find either the old or the new content.
-package func writeWhole(_ text: String, to path: String, mode: UInt32 = 0o600) throws(Refusal) {
-  let temporary = path + ".new"
+///
+/// With `isShared`, other processes may write the file at the same time.
+package func writeWhole(_ text: String, to path: String, mode: UInt32 = 0o600, isShared: Bool = false)
+  throws(Refusal)
+{
+  let temporary = path + (isShared ? ".\(UInt32.random(in: 0 ... .max)).new" : ".new")
   let descriptor = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode)
   guard descriptor >= 0 else { throw unwritable(path) }
   defer { close(descriptor) }

@@ -283,7 +283,7 @@ extension ClusterID {
   /// - Throws: `Refusal` if they belong to another one.
   func adopt(in directory: String) throws {
     guard let storedID = try Self.read(in: directory) else {
-      return try writeWhole("\(self)\n", to: directory + "/cluster")
+      return try writeWhole("\(self)\n", to: directory + "/cluster", isShared: true)
     }
     guard storedID == self else {
       throw Refusal(
