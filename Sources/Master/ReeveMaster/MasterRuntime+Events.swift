@@ -16,11 +16,19 @@ extension MasterRuntime {
     }
   }
 
-  /// Sends a query to the core. Without a budget, it is answered before all waiting events.
+  /// Sends a query to the core. It is answered before the waiting events of others.
   func queryCore<Value: Sendable>(
     _ waiting: LockedDictionary<RequestNumber, Promise<Value>>,
     _ event: (RequestNumber) -> MasterEvent
-  ) -> Promise<Value> { ask(waiting, event) { ConnectionBudget.current == nil ? loop.ask($0) : post($0) } }
+  ) -> Promise<Value> { ask(waiting, event) { loop.ask([$0], by: ConnectionBudget.current?.worker) } }
+
+  /// Sends several queries together, so that they share a turn of the core.
+  func queryCore(_ queries: [Query]) -> [Promise<Answer>] {
+    var events: [MasterEvent] = []
+    let replies = queries.map { query in ask(answers, { .asked($0, query) }, post: { events.append($0) }) }
+    loop.ask(events, by: ConnectionBudget.current?.worker)
+    return replies
+  }
 
   /// Sends a request to the core under a new number.
   /// - Parameters:

@@ -14,17 +14,18 @@ public import Synchronization
 
   @usableFromInline package let mailbox = Mailbox<C.Event>()
   @usableFromInline let questions = Mutex<[C.Event]>([])
-  /// At most one step of each user.
-  @usableFromInline let steps = Mutex<[UserStep]>([])
+  /// At most one step of each user is in one of these two queues.
+  @usableFromInline let steps = Mutex<ArraySlice<UserStep>>([])
+  @usableFromInline let querySteps = Mutex<ArraySlice<UserStep>>([])
   @usableFromInline let readers = Mutex<[@Sendable (C, Now) -> Void]>([])
   @usableFromInline let stopping = Atomic<Bool>(false)
   @usableFromInline let turns = Atomic<Int>(0)
   @usableFromInline let clock: BootClock
 
-  /// The time after which a turn ends, so that one large request can't block the others.
-  @usableFromInline static var turnMax: TimeSpan { .milliseconds(2) }
-  /// The time after which a turn with queries ends. It is shorter, because more queries may be waiting.
-  @usableFromInline static var queryTurnMax: TimeSpan { .milliseconds(1) }
+  /// The least time of a turn for each source of events, and the most for one user.
+  @usableFromInline static var sliceMin: TimeSpan { .milliseconds(2) }
+  /// The most time of a turn for each source of events, because queries wait meanwhile.
+  @usableFromInline static var sliceMax: TimeSpan { .milliseconds(10) }
 
   package init(clock: BootClock) { self.clock = clock }
 
@@ -54,23 +55,28 @@ public import Synchronization
 
   /// Posts the events of a user, in their order and at the pace of the user's worker.
   package func post(_ events: [C.Event], by worker: UserWorker) {
-    if let step = step(with: events[...], of: worker) { worker.add(step) }
+    if let step = step(with: events[...], of: worker, isQuery: false) { worker.add(step) }
   }
 
-  private func step(with events: ArraySlice<C.Event>, of worker: UserWorker) -> UserWorker.Step? {
+  private func step(with events: ArraySlice<C.Event>, of worker: UserWorker, isQuery: Bool) -> UserWorker
+    .Step?
+  {
     guard !events.isEmpty else { return nil }
     return { [self] in
-      let next: UserStep = (events, { worker.finishStep(after: $1, rest: self.step(with: $0, of: worker)) })
-      steps.withLock { $0.append(next) }
+      let next: UserStep = (
+        events, { worker.finishStep(after: $1, rest: self.step(with: $0, of: worker, isQuery: isQuery)) }
+      )
+      if isQuery { querySteps.withLock { $0.append(next) } } else { steps.withLock { $0.append(next) } }
       mailbox.wake()
     }
   }
 
-  /// Posts a query, which changes nothing. The next turn answers it before all other events.
-  @inlinable package func ask(_ question: C.Event) {
+  /// Posts queries, which change nothing. They overtake all events, except those of the same `worker`.
+  package func ask(_ queries: [C.Event], by worker: UserWorker?) {
+    if let worker, let step = step(with: queries[...], of: worker, isQuery: true) { return worker.add(step) }
     let wasEmpty = questions.withLock { questions in
-      questions.append(question)
-      return questions.count == 1
+      questions += queries
+      return questions.count == queries.count
     }
     if wasEmpty { mailbox.wake() }
   }
@@ -98,25 +104,35 @@ public import Synchronization
     var batch: [C.Event] = []
     var effects: [C.Effect] = []
     var queries: ArraySlice<C.Event> = []
+    var slice = Self.sliceMin
     while !stopping.load(ordering: .relaxed) {
       mailbox.drain(into: &batch, until: queries.isEmpty ? core.nextDeadline : BootClock.boot())
       repeat {
-        let now = clock.now()
-        answer(&queries, core: &core, at: now, into: &effects)
-        let end = now.boot + (effects.isEmpty ? Self.turnMax : Self.queryTurnMax)
+        var now = clock.now()
+        if queries.isEmpty { queries = questions.withLock { exchange(&$0, with: []) }[...] }
+        handle(&queries, for: slice, core: &core, at: now, into: &effects)
+        handleSteps(querySteps, for: slice, core: &core, at: now, into: &effects)
+        let queryTime = BootClock.boot() - now.boot
+        if !effects.isEmpty {
+          // Answers don't wait for the decisions of this turn.
+          perform(exchange(&effects, with: []))
+          now = clock.now()
+        }
         while let event = batch.popLast() {
           core.handle(event, at: now, into: &effects)
-          // The time is checked after each event, because one page of a list can take a large part of a turn.
-          if BootClock.boot() > end { break }
+          if BootClock.boot() > now.boot + slice { break }
         }
-        handleSteps(core: &core, at: now, into: &effects)
+        handleSteps(steps, for: slice, core: &core, at: now, into: &effects)
+        let handledAt = BootClock.boot()
         core.decide(at: now, into: &effects)
         while let reader = readers.withLock({ $0.popLast() }) { reader(core, now) }
-        times.recordTurn(since: now.boot)
+        times.recordTurn(since: now.boot - queryTime)
         if !effects.isEmpty {
           perform(effects)
           effects.removeAll(keepingCapacity: true)
         }
+        // Events get as much time as the rest of a turn. Otherwise slow decisions or syncs would starve them.
+        slice = min(max(Self.sliceMin, queryTime + (BootClock.boot() - handledAt)), Self.sliceMax)
         turns.add(1, ordering: .relaxed)
       } while !batch.isEmpty
     }
@@ -124,35 +140,40 @@ public import Synchronization
 }
 
 extension CoreLoop {
-  /// Handles the events of each user for at most the time of a turn.
-  @inlinable func handleSteps(core: inout C, at now: Now, into effects: inout [C.Effect]) {
-    for step in steps.withLock({ exchange(&$0, with: []) }) {
-      var events = step.events
-      let start = BootClock.boot()
-      while let event = events.popFirst() {
-        core.handle(event, at: now, into: &effects)
-        if BootClock.boot() > start + Self.turnMax { break }
-      }
-      step.finish(events, BootClock.boot() - start)
-    }
-  }
-
-  /// Answers waiting queries for at most the time of a turn.
-  @inlinable func answer(
-    _ queries: inout ArraySlice<C.Event>,
+  /// Handles the steps of users in their order. Those that are left come first in the next turn.
+  @inlinable func handleSteps(
+    _ steps: borrowing Mutex<ArraySlice<UserStep>>,
+    for span: TimeSpan,
     core: inout C,
     at now: Now,
     into effects: inout [C.Effect]
   ) {
-    if queries.isEmpty {
-      queries = questions.withLock { questions in
-        defer { questions = [] }
-        return questions[...]
-      }
+    var waiting = steps.withLock { exchange(&$0, with: []) }
+    var spent = TimeSpan.zero
+    while spent < span, var step = waiting.popFirst() {
+      let start = BootClock.boot()
+      handle(&step.events, for: Self.sliceMin, core: &core, at: now, into: &effects)
+      let time = BootClock.boot() - start
+      step.finish(step.events, time)
+      spent = spent + time
     }
-    let end = now.boot + Self.turnMax
-    while let question = queries.popFirst() {
-      core.handle(question, at: now, into: &effects)
+    guard !waiting.isEmpty else { return }
+    steps.withLock { [waiting] in $0.insert(contentsOf: waiting, at: $0.startIndex) }
+    mailbox.wake()
+  }
+
+  /// Handles the first events. The time is checked after each, because one page of a list can take all of it.
+  @inlinable func handle(
+    _ events: inout ArraySlice<C.Event>,
+    for span: TimeSpan,
+    core: inout C,
+    at now: Now,
+    into effects: inout [C.Effect]
+  ) {
+    guard !events.isEmpty else { return }
+    let end = BootClock.boot() + span
+    while let event = events.popFirst() {
+      core.handle(event, at: now, into: &effects)
       if BootClock.boot() > end { break }
     }
   }

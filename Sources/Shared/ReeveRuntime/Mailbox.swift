@@ -8,6 +8,8 @@ public import Synchronization
 @usableFromInline package final class Mailbox<Event: Sendable>: Sendable {
   @usableFromInline let waiting = Mutex<[Event]>([])
   @usableFromInline let arrived = MonotonicSemaphore()
+  /// Limits `arrived` to one unit. Otherwise each post to a busy loop would cause an empty turn later.
+  @usableFromInline let isSignalled = Atomic(false)
 
   @inlinable package init() {}
 
@@ -16,7 +18,7 @@ public import Synchronization
       waiting.append(event)
       return waiting.count == 1
     }
-    if wasEmpty { arrived.signal() }
+    if wasEmpty { wake() }
   }
 
   /// Posts several events. They stay together.
@@ -30,7 +32,7 @@ public import Synchronization
       waiting = events
       return true
     }
-    if wasEmpty { arrived.signal() }
+    if wasEmpty { wake() }
   }
 
   /// Moves all events into `batch`, in reverse order. If there are none, it waits for one until the deadline.
@@ -48,14 +50,16 @@ public import Synchronization
     if let deadline {
       // A core with more work returns the earliest instant, from which nothing can be subtracted.
       let now = BootClock.boot()
-      guard deadline > now else { return }
-      _ = arrived.wait(for: deadline - now)
+      guard deadline > now, arrived.wait(for: deadline - now) else { return }
     } else {
       arrived.wait()
     }
+    isSignalled.store(false, ordering: .sequentiallyConsistent)
     waiting.withLock { swap(&$0, &batch) }
   }
 
   /// Wakes the loop without an event.
-  @inlinable package func wake() { arrived.signal() }
+  @inlinable package func wake() {
+    if !isSignalled.exchange(true, ordering: .sequentiallyConsistent) { arrived.signal() }
+  }
 }

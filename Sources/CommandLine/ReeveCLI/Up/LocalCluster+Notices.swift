@@ -33,7 +33,8 @@ extension LocalCluster {
         notice.announce(
           "\(nodes - seenNodes.count) of \(Amounts.count(nodes, "node"))\(reason(besides: seenNodes))"
         )
-        try await Task.sleep(for: .milliseconds(20))
+        // Long lists would take the master's time from the nodes that are joining.
+        try await Task.sleep(for: .milliseconds(20 + seenNodes.count / 2))
       }
     }
   }

@@ -28,6 +28,8 @@ struct PublicMethod: Sendable {
   let requestType: any Message.Type
   let handler: Body
 
+  var isList: Bool { descriptor.method.hasPrefix("List") }
+
   static func unary<Request: Message, Response: Message>(
     _ descriptor: MethodDescriptor,
     _ action: AccessAction,

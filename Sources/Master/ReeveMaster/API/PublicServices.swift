@@ -45,8 +45,10 @@ struct PublicServices: RegistrableRPCService {
       case .unary(let body):
         run = { request, id, cluster, send in
           let call = gate.call(with: cluster).identified(by: id)
-          let response = try await gate.runHandler { try await body(request, call) }
-          try await send([PublicResponse(response)])()
+          try await withListThread(if: method.isList) {
+            let response = try await gate.runHandler { try await body(request, call) }
+            try await send([PublicResponse(response)])()
+          }
         }
       case .serverStream(let body):
         run = { request, _, cluster, send in
@@ -75,8 +77,9 @@ struct PublicServices: RegistrableRPCService {
     switch method.handler {
     case .unary(let body):
       let bytes = try await ServerRequest(stream: request).message
-      let response = try await gate.runHandler { try await body(bytes, call.identified(by: id)) }
-      return try Self.single(response)
+      return try await withListThread(if: method.isList) {
+        try await Self.single(gate.runHandler { try await body(bytes, call.identified(by: id)) })
+      }
     case .clientStream(let body):
       let response = try await gate.runHandler { try await body(request.messages, call.identified(by: id)) }
       return try Self.single(response)

@@ -13,6 +13,8 @@ import Synchronization
 /// the writer's thread.
 final class JournalWriter: Sendable {
   private let pendingEffects = Mutex<[MasterEffect]>([])
+  /// One batch without entries, which waits only for the current write. `nil`: no write is under way.
+  private let followingEffects = Mutex<[MasterEffect]?>(nil)
   private let isFree = MonotonicSemaphore(1)
   private let isFull = MonotonicSemaphore()
   private let writes = Atomic<Bool>(false)
@@ -74,10 +76,18 @@ final class JournalWriter: Sendable {
   /// Whether a write is under way, however long it takes.
   var isWriting: Bool { writes.load(ordering: .relaxed) }
 
-  /// Passes on the effects of a turn. Waits until the previous turn is durable.
+  /// Passes on effects. Waits until the previous turn is durable, except for the first batch without entries.
   func submit(_ effects: [MasterEffect]) {
+    let hasEntries = effects.contains(where: \.isRecord)
+    let isQueued = followingEffects.withLock { following in
+      guard !hasEntries, following?.isEmpty == true else { return false }
+      following = effects
+      return true
+    }
+    if isQueued { return }
     isFree.wait()
-    if effects.contains(where: \.isRecord) {
+    if hasEntries {
+      followingEffects.withLock { $0 = [] }
       var effects = effects
       performIfLeading(effects.takeEarlyEffects())
       pendingEffects.withLock { $0 = effects }
@@ -137,6 +147,7 @@ final class JournalWriter: Sendable {
       fail(error)
     }
     performIfLeading(effects)
+    performIfLeading(followingEffects.withLock { $0.take() } ?? [])
     isFree.signal()
   }
 

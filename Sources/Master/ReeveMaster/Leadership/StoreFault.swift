@@ -12,7 +12,7 @@ extension EtcdStore {
   func unlessFaulty<R: Sendable>(_ body: @escaping @Sendable () async throws -> R) async throws -> R {
     if let fault { throw fault }
     let result = Promise<Result<R, any Error>>()
-    let call = Task(executorPreference: ConnectionBudget.current?.worker) {
+    let call = Task(executorPreference: ConnectionBudget.current?.worker ?? UserWorker.ofList) {
       do { result.fulfill(.success(try await body())) } catch { result.fulfill(.failure(error)) }
     }
     let watch = Task {

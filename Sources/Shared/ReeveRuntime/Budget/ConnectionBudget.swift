@@ -70,6 +70,20 @@ package func withBudget<Result: Sendable>(
   }
 }
 
+/// The thread for the lists of callers without a budget.
+private let listWorker = UserWorker()
+
+/// Keeps a list out of Swift's few threads, which small answers and the calls to etcd need.
+package func withListThread<Result: Sendable>(
+  if isList: Bool,
+  _ body: @Sendable () async throws -> Result
+) async throws -> Result {
+  guard isList, ConnectionBudget.current == nil else { return try await body() }
+  return try await UserWorker.$ofList.withValue(listWorker) {
+    try await withTaskExecutorPreference(listWorker) { try await body() }
+  }
+}
+
 /// Builds a page of a list in its user's turn. Its objects take many times the bytes that count later.
 ///
 /// `build` must not wait for the client.

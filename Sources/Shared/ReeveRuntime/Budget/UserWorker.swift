@@ -11,6 +11,9 @@ package final class UserWorker: TaskExecutor {
   /// Passes events to the core, which then calls `finishStep`.
   typealias Step = @Sendable () -> Void
 
+  /// The worker within `withListThread`.
+  @TaskLocal package static var ofList: UserWorker?
+
   private struct State {
     var steps: Deque<Step> = []
     var requests: Deque<Promise<Void>> = []

@@ -32,11 +32,12 @@ struct NamePager {
       // The natural order doesn't distinguish `n1` from `n01`.
       return byName(a, b) || !byName(b, a) && a < b
     }
-    let namedItems = items.map { (name: name($0), item: $0) }
-      .filter { namedItem in lastName.map { precedes($0, namedItem.name) } ?? true }
-      .sorted { precedes($0.name, $1.name) }
-    let page = namedItems.prefix(size).map(\.item)
-    guard namedItems.count > size else { return (page, "") }
-    return (page, tokens.token(after: namedItems[size - 1].name, at: BootClock().now().wall))
+    // Only indices are sorted, because items can be large.
+    let names = items.map(name)
+    let order = names.indices.filter { i in lastName.map { precedes($0, names[i]) } ?? true }
+      .sorted { precedes(names[$0], names[$1]) }
+    let page = order.prefix(size).map { items[$0] }
+    guard order.count > size else { return (page, "") }
+    return (page, tokens.token(after: names[order[size - 1]], at: BootClock().now().wall))
   }
 }

@@ -38,10 +38,8 @@ enum BatchJobMethods {
   private static func getJobs(resolved ids: [JobID], _ call: UserCall) async throws
     -> Reeve_Api_V1_BatchGetJobsResponse
   {
-    // All queries are posted first, so that they share a turn of the core. Jobs have no private data.
-    let answers = ids.map { id in
-      call.runtime.queryCore(call.runtime.answers) { .asked($0, .jobs(Query.JobFilter(job: id))) }
-    }
+    // Jobs have no private data.
+    let answers = call.runtime.queryCore(ids.map { Query.jobs(Query.JobFilter(job: $0)) })
     var found: [JobProgress] = []
     for answer in answers {
       switch await answer.value {
