@@ -3,9 +3,9 @@
 /// Runs are ascending and don't overlap. Adjacent runs have different values.
 @usableFromInline package struct RunLengthMap<Value: Hashable & Sendable>: Hashable, Sendable {
   @usableFromInline package struct ValueRun: Hashable, Sendable {
-    package var first: UInt32
-    package var count: UInt32
-    package var value: Value
+    @usableFromInline package var first: UInt32
+    @usableFromInline package var count: UInt32
+    @usableFromInline package var value: Value
 
     package init(first: UInt32, count: UInt32, _ value: Value) {
       self.first = first
@@ -13,7 +13,7 @@
       self.value = value
     }
 
-    package var indices: Range<Int> { Int(first)..<Int(first) + Int(count) }
+    @inlinable package var indices: Range<Int> { Int(first)..<Int(first) + Int(count) }
 
     fileprivate init(_ indices: Range<Int>, _ value: Value) {
       self.init(first: UInt32(indices.lowerBound), count: UInt32(indices.count), value)
@@ -34,16 +34,16 @@
     self.runs = runs
   }
 
-  /// Inlinable because it is called for each task, and mostly answers `true`.
+  /// Look-ups are inlinable, because they are made for each task.
   @inlinable package var isEmpty: Bool { runs.isEmpty }
 
-  package subscript(index: Int) -> Value? {
+  @inlinable package subscript(index: Int) -> Value? {
     let i = firstRun(endingBehind: index)
     return i < runs.count && runs[i].indices.contains(index) ? runs[i].value : nil
   }
 
   /// The value at the start of `range`, and the indices from there on that share it.
-  package func run(in range: Range<Int>) -> (value: Value?, indices: Range<Int>) {
+  @inlinable package func run(in range: Range<Int>) -> (value: Value?, indices: Range<Int>) {
     let i = firstRun(endingBehind: range.lowerBound)
     guard i < runs.count else { return (nil, range) }
     let indices = runs[i].indices
@@ -101,7 +101,7 @@
     return merged
   }
 
-  private func firstRun(endingBehind index: Int) -> Int {
+  @inlinable func firstRun(endingBehind index: Int) -> Int {
     runs.partitioningIndex { $0.indices.upperBound > index }
   }
 }
