@@ -84,7 +84,9 @@ extension World {
       for written in planted(entry) { master.disk.append(written) }
     }
     addTrace(.master, 11, "decides \(effects.count) effects, journal at \(master.disk.end)")
-    observe(.decided(master.core, at: time))
+    let findingCount = invariants.findings.count
+    invariants.inspect(master.core, clock: time, at: now)
+    traceFindings(after: findingCount)
     if eventCount.isMultiple(of: 307), options.bug == nil { tryForecast(at: time) }
     for effect in earlyEffects {
       if diesBeforeEffect(.master) { return }

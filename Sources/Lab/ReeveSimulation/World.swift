@@ -41,7 +41,7 @@ struct World {
     case tick(ProcessID, life: Int)
     case retry(ProcessID, life: Int)
     case dialled(ConnectionID)
-    case arrival(ConnectionID, toServer: Bool, Int, Message)
+    indirect case arrival(ConnectionID, toServer: Bool, Int, Message)
     case closed(ConnectionID, toServer: Bool)
     case synced(life: Int)
     case born(agent: Int, serial: Int)
@@ -227,7 +227,11 @@ struct World {
     }
     let countBefore = invariants.findings.count
     invariants.observe(event, at: now)
-    for finding in invariants.findings.dropFirst(countBefore) {
+    traceFindings(after: countBefore)
+  }
+
+  func traceFindings(after count: Int) {
+    for finding in invariants.findings.dropFirst(count) {
       addTrace(.master, 99, "FOUND against \"\(finding.invariant)\": \(finding.violation)")
     }
   }

@@ -21,12 +21,13 @@ struct InterruptionCheck: Checker {
     case .nodeDied(let agent, _): agentsByRunningAttempt = agentsByRunningAttempt.filter { $0.value != agent }
     case .declaredLost(let node, _, _, _): declaredLost.insert(ledger.nodeNames[node] ?? "")
     case .durable(let entry): return observe(entry, ledger)
-    case .decided where !requeuedTasks.isEmpty:
-      guard let state = event.decision?.core.state else { break }
-      return requeuedTasks.sorted().compactMap { costs(of: $0, in: state) }
     default: break
     }
     return []
+  }
+
+  func inspect(_ core: MasterCore, at now: Now) -> [String] {
+    requeuedTasks.isEmpty ? [] : requeuedTasks.sorted().compactMap { costs(of: $0, in: core.state) }
   }
 
   private mutating func observe(_ entry: JournalEntry, _ ledger: ReferenceLedger) -> [String] {

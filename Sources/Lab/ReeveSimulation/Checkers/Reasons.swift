@@ -20,18 +20,17 @@ struct Reasons: Checker {
   private var claims: [TaskNumber: ImminentStart] = [:]
 
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
-    switch event {
-    case .crashed: claims = [:]
-    case .decided:
-      turns += 1
-      guard turns % Self.interval == 0, var decision = event.decision else { return [] }
-      return checkExplanations(at: &decision.core, decision.now)
-    default: break
-    }
+    if case .crashed = event { claims = [:] }
     return []
   }
 
-  private mutating func checkExplanations(at core: inout MasterCore, _ now: Now) -> [String] {
+  mutating func inspect(_ core: MasterCore, at now: Now) -> [String] {
+    turns += 1
+    return turns % Self.interval == 0 ? checkExplanations(of: core, at: now) : []
+  }
+
+  @inline(never) private mutating func checkExplanations(of core: MasterCore, at now: Now) -> [String] {
+    var core = core
     var next: [TaskNumber: ImminentStart] = [:]
     var violations: [String] = []
     guard case .tasks(let waiting, _)? = core.ask(.queue(limit: Self.tasks), at: now) else { return [] }

@@ -21,12 +21,14 @@ struct Replay: Checker {
     case .crashed: leaderState = durableState
     case .replayed(let state):
       if state != durableState { return ["a new master has replayed something else"] }
-    case .decided:
-      turns += 1
-      guard turns % interval == 0, let (core, _) = event.decision else { return [] }
-      return core.violations() + (core.state == leaderState ? [] : ["the core is not what its records say"])
     default: break
     }
     return []
+  }
+
+  mutating func inspect(_ core: MasterCore, at now: Now) -> [String] {
+    turns += 1
+    guard turns % interval == 0 else { return [] }
+    return core.violations() + (core.state == leaderState ? [] : ["the core is not what its records say"])
   }
 }

@@ -1,3 +1,4 @@
+import ReeveCore
 import ReeveModel
 
 /// Counts the minutes of each schedule, whose name is its interval. It parses no cron lines.
@@ -29,15 +30,16 @@ struct ScheduleCheck: Checker {
     case .crashed:
       recorded = durable
       return durable.unrecordedJobs == 0 ? [] : ["a crash has separated a job from its record"]
-    default:
-      guard let time = event.decision?.now.machineWall else { return [] }
-      defer { latest = 0 }
-      guard latest <= Self.minute(time) else { return ["minute \(latest) is recorded too early"] }
-      return recorded.active.sorted().filter {
-        recorded.next[$0, default: 0] <= Self.minute(time)
-      }
-      .map { "schedule \($0) is overdue" }
+    default: return []
     }
+  }
+
+  mutating func inspect(_ core: MasterCore, at now: Now) -> [String] {
+    let minute = Self.minute(now.machineWall)
+    defer { latest = 0 }
+    guard latest <= minute else { return ["minute \(latest) is recorded too early"] }
+    let overdue = recorded.active.sorted().filter { recorded.next[$0, default: 0] <= minute }
+    return overdue.map { "schedule \($0) is overdue" }
   }
 
   private static func minute(_ time: WallTime) -> Int64 { time.microseconds / 60_000_000 }

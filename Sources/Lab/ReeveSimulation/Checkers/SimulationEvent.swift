@@ -3,14 +3,12 @@ import ReeveModel
 
 /// An event of the simulation that checkers see.
 ///
-/// The enum is indirect, because each checker would otherwise copy a whole `MasterCore`.
+/// The enum is indirect, because each checker would otherwise copy a whole `ClusterState`.
 indirect enum SimulationEvent: Sendable {
   /// The master has recorded an entry, which isn't durable yet.
   case recorded(JournalEntry)
   /// The next entry of the journal is durable. Checkers see it before the ledger applies it.
   case durable(JournalEntry)
-  /// The master ended a turn.
-  case decided(MasterCore, at: Now)
   /// The master has recorded an assignment in a turn without reserved nodes.
   case assignedWithoutReservations(first: AttemptID)
   /// A new master has replayed the journal.
@@ -66,6 +64,13 @@ protocol Checker: Sendable {
 
   /// Returns a sentence for each violation. `ledger` contains the durable entries before this event.
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String]
+
+  /// Returns the violations at the end of a master's turn. This is no event, because that would copy the core.
+  mutating func inspect(_ core: MasterCore, at now: Now) -> [String]
+}
+
+extension Checker {
+  func inspect(_ core: MasterCore, at now: Now) -> [String] { [] }
 }
 
 /// All checkers, with the ledger that they use.
@@ -111,16 +116,28 @@ struct InvariantChecks: Sendable {
   mutating func observe(_ event: SimulationEvent, at time: Instant) {
     ledger.now = time
     for i in checkers.indices {
-      for violation in checkers[i].observe(event, ledger) {
-        findings.append(Finding(invariant: type(of: checkers[i]).invariant, violation: violation, time: time))
-      }
-      // Later checkers may rely on the invariant that was just violated.
-      guard findings.isEmpty else { return }
+      guard record(checkers[i].observe(event, ledger), of: i) else { return }
     }
     guard hasLedger, case .durable(let entry) = event else { return }
     count(entry)
     tally.countGangs(in: entry, ledger)
     ledger.apply(entry)
+  }
+
+  mutating func inspect(_ core: MasterCore, clock: Now, at time: Instant) {
+    ledger.now = time
+    for i in checkers.indices {
+      guard record(checkers[i].inspect(core, at: clock), of: i) else { return }
+    }
+  }
+
+  /// - Returns: whether all invariants still hold. Later checkers may rely on the earlier ones.
+  private mutating func record(_ violations: [String], of checker: Int) -> Bool {
+    for violation in violations {
+      let invariant = type(of: checkers[checker]).invariant
+      findings.append(Finding(invariant: invariant, violation: violation, time: ledger.now))
+    }
+    return findings.isEmpty
   }
 }
 
@@ -212,12 +229,5 @@ extension InvariantChecks {
     case .running: tally[.cancelledRunning] += 1
     default: break
     }
-  }
-}
-
-extension SimulationEvent {
-  /// The values of `decided`. They are a copy of the whole core, so take them only for the turns that you check.
-  var decision: (core: MasterCore, now: Now)? {
-    @inline(never) get { if case .decided(let core, let now) = self { (core, now) } else { nil } }
   }
 }

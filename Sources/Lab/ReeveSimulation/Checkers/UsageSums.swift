@@ -22,13 +22,15 @@ struct UsageSums: Checker {
     case .replayed(let state):
       unsyncedEntries = 0
       return violations(in: state.ledger)
-    case .decided:
-      guard hasChanged, unsyncedEntries == 0, let (core, _) = event.decision else { break }
-      hasChanged = false
-      return violations(in: core.state.ledger)
     default: break
     }
     return []
+  }
+
+  mutating func inspect(_ core: MasterCore, at now: Now) -> [String] {
+    guard hasChanged, unsyncedEntries == 0 else { return [] }
+    hasChanged = false
+    return violations(in: core.state.ledger)
   }
 
   private mutating func apply(_ entry: JournalEntry, _ ledger: ReferenceLedger) {
