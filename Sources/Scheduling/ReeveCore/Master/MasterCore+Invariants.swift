@@ -68,7 +68,7 @@ extension MasterCore {
       problems.append("task \(task) has not ended well, and what it has set is kept")
     }
     return problems + allocation.sharingViolations() + priorityViolations()
-      + allocation.reservationViolations()
+      + allocation.reservationViolations() + cluster.nodes.searchViolations(cluster.shapes)
       + inverseOfferViolations() + memberViolations() + shapeViolations() + storedBytesViolations()
   }
 

@@ -3,22 +3,22 @@ package import ReeveModel
 /// An index that finds the nodes on which a task fits.
 ///
 /// Nodes are in blocks, in the order in which they were added. The search skips blocks whose largest free
-/// amounts are too small, and blocks that haven't gained room since the same search failed.
+/// amounts are too small, and an update of its result skips those that haven't changed.
 package struct CapacityIndex: RandomAccessCollection, Sendable {
   private var rooms: [NodeCapacity] = []
   private var blocks: [RoomBlock] = []
-  /// Grows whenever a node may have gained room.
-  package private(set) var growth: UInt64 = 1
+  /// Grows with each change of a node.
+  private(set) var version: UInt64 = 1
 
-  private static let blockSize = 16
+  private static var blockSize: Int { UInt16.bitWidth }
 
   /// Bounds for the open nodes of a block.
   private struct RoomBlock: Sendable {
     /// Largest free amount of each resource. Negative: no node is open.
     var mostFree = Resources(cpuMillis: .min, memory: .min, disk: .min)
     var mostGPUMillis: Int64 = 0
-    /// The value of `growth` when a node of the block last gained room.
-    var growth: UInt64
+    /// The `version` of the index when a node of the block last changed.
+    var version: UInt64
     /// Whether a node has changed since the bounds were computed.
     var isStale = true
   }
@@ -31,47 +31,51 @@ package struct CapacityIndex: RandomAccessCollection, Sendable {
   package subscript(node: Int) -> NodeCapacity {
     @inline(__always) _read { yield rooms.span[node] }
     @inline(__always) _modify {
-      growth += 1
-      blocks[node / Self.blockSize] = RoomBlock(growth: growth)
+      noteChange(of: node)
       yield &rooms[node]
     }
   }
 
   package mutating func append(_ room: NodeCapacity) {
-    if rooms.count.isMultiple(of: Self.blockSize) { blocks.append(RoomBlock(growth: growth)) }
+    if rooms.count.isMultiple(of: Self.blockSize) { blocks.append(RoomBlock(version: version)) }
     rooms.append(room)
     self[rooms.count - 1] = room
   }
 
-  /// Adds tasks to a node. Unlike other changes, this doesn't count as growth.
   package mutating func add(_ needs: TaskNeeds, count: Int = 1, to node: Int) {
-    rooms[node].add(needs, count: count)
-    blocks[node / Self.blockSize].isStale = true
+    self[node].add(needs, count: count)
   }
 
-  /// Visits the open nodes on which a task fits.
-  /// - Parameters:
-  ///   - needs: the task.
-  ///   - failedAt: a value of `growth` at which the task fitted on no node.
-  ///   - body: gets the index and the resources of each node.
-  @inline(__always) mutating func forEachNode(
-    fitting needs: TaskNeeds,
-    failedAt: UInt64 = 0,
-    _ body: (Int, borrowing NodeCapacity) -> Void
-  ) {
-    guard failedAt < growth else { return }
-    for block in blocks.indices where blocks[block].growth > failedAt {
-      let range = block * Self.blockSize..<Swift.min(rooms.count, (block + 1) * Self.blockSize)
-      if blocks[block].isStale { computeBounds(of: block, range) }
-      guard needs.resources.fits(in: blocks[block].mostFree), needs.gpuMillis <= blocks[block].mostGPUMillis
-      else { continue }
-      let rooms = rooms.span
-      for node in range where rooms[node].isOpen && rooms[node].fits(needs) { body(node, rooms[node]) }
+  @inline(__always) private mutating func noteChange(of node: Int) {
+    version += 1
+    blocks[node / Self.blockSize] = RoomBlock(version: version)
+  }
+
+  /// Updates the set of open nodes on which a task fits. It was right at an earlier `version`.
+  mutating func update(_ nodes: inout NodeBitset, fitting needs: TaskNeeds, since earlierVersion: UInt64) {
+    for block in blocks.indices where blocks[block].version > earlierVersion {
+      var bits: UInt16 = 0
+      forEachNode(in: block, fitting: needs) { node, _ in bits |= 1 << UInt16(node % Self.blockSize) }
+      nodes.replaceBits(from: block * Self.blockSize, by: bits)
     }
   }
 
+  /// Visits the open nodes of a block on which a task fits.
+  @inline(__always) private mutating func forEachNode(
+    in block: Int,
+    fitting needs: TaskNeeds,
+    _ body: (Int, borrowing NodeCapacity) -> Void
+  ) {
+    let range = block * Self.blockSize..<Swift.min(rooms.count, (block + 1) * Self.blockSize)
+    if blocks[block].isStale { computeBounds(of: block, range) }
+    guard needs.resources.fits(in: blocks[block].mostFree), needs.gpuMillis <= blocks[block].mostGPUMillis
+    else { return }
+    let rooms = rooms.span
+    for node in range where rooms[node].isOpen && rooms[node].fits(needs) { body(node, rooms[node]) }
+  }
+
   private mutating func computeBounds(of block: Int, _ range: Range<Int>) {
-    var bounds = RoomBlock(growth: blocks[block].growth, isStale: false)
+    var bounds = RoomBlock(version: blocks[block].version, isStale: false)
     for node in range where rooms[node].isOpen {
       bounds.mostFree = bounds.mostFree.maximum(rooms[node].free)
       bounds.mostGPUMillis = Swift.max(bounds.mostGPUMillis, rooms[node].largestGPURequest)
@@ -86,10 +90,12 @@ package struct CapacityIndex: RandomAccessCollection, Sendable {
     where isAllowed: (Int) -> Bool = { _ in true }
   ) -> Int? {
     var best: ScoredNode?
-    forEachNode(fitting: needs) { node, room in
-      guard isAllowed(node) else { return }
-      let scored = ScoredNode(score: room.score(for: needs, by: rule), number: room.number, index: node)
-      best = Swift.min(best ?? scored, scored)
+    for block in blocks.indices {
+      forEachNode(in: block, fitting: needs) { node, room in
+        guard isAllowed(node) else { return }
+        let scored = ScoredNode(score: room.score(for: needs, by: rule), number: room.number, index: node)
+        best = Swift.min(best ?? scored, scored)
+      }
     }
     return best?.index
   }

@@ -102,7 +102,7 @@ extension Allocator {
     -> Int
   {
     var count = 0
-    for node in cluster.nodes.fittingNodes(for: shape, in: cluster.shapes, by: .pack).lazy.map(\.index) {
+    for node in cluster.nodes.fittingNodes(for: shape, in: cluster.shapes).members() {
       let other = cluster.nodes.rows[node].rack
       // Tasks that wait although they fit are waiting for a node with their data.
       if other == rack, !holds.isClosedToRack(node) { return 0 }

@@ -8,13 +8,15 @@ struct NodeSearch {
   let rule: PlacementRule
   /// `nil`: all nodes are equally welcome.
   let preference: NodePreference?
-  fileprivate var candidates: Heap<ScoredNode>
+  /// The nodes that may have had room at the start.
+  fileprivate(set) var nodes: NodeBitset
+  /// The index in `HoldRefusals`. `nil`: no room is held.
+  fileprivate var taskClass: Int?
+  fileprivate var candidates = Heap<ScoredNode>()
   /// Number of tasks that each reserved node still admits.
   fileprivate var backfillAllowance: [Int: Int] = [:]
 
-  /// The nodes that may still have room, in no particular order.
-  var nodes: [Int] { candidates.unordered.map { $0.index } }
-  /// The same nodes, the best first.
+  /// The nodes that may still have room, the best first.
   var rankedNodes: [Int] { candidates.unordered.sorted().map { $0.index } }
 }
 
@@ -31,63 +33,70 @@ extension Allocator {
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) throws(WaitReason) -> NodeSearch {
-    let rule = cluster.rule(for: request.shape)
-    var candidates = cluster.nodes.fittingNodes(for: request.shape, in: cluster.shapes, by: rule)
-    guard let fittingNode = candidates.first?.index else { throw .noRoom }
-    if request.scope.isRestricted || !request.scope.refusedNodes.isEmpty || !request.scope.barredNodes.isEmpty
-      || cluster.shapes[request.shape].placement.rackAntiAffinity != nil
-    {
-      candidates.removeAll { !cluster.isAllowed($0.index, for: request) }
-    }
-    guard let firstNode = candidates.first?.index else {
+    let fitting = cluster.nodes.fittingNodes(for: request.shape, in: cluster.shapes)
+    guard let fittingNode = fitting.first else { throw .noRoom }
+    let allowed = cluster.allowedNodes(among: fitting, for: request.shape, within: request.scope)
+    guard let firstNode = allowed.first else {
       throw request.scope.barredNodes[fittingNode] ? .maintenance(fittingNode, request.timeNeed) : .noRoom
     }
     refreshGangPlans(&cluster, queue, frameworks)
-    if !round.unreserved.isEmpty {
-      // A request that the present holds already stop passes no other.
-      let sufficientCount =
-        holds.gpuRooms.isEmpty || request.gpuDuty != nil ? cluster.shapes[request.shape].nodes : .max
-      var open: [Int] = []
-      for node in candidates.lazy.map({ $0.index }) where open.count < sufficientCount {
-        if countBesideGPURoom(of: request, on: node, &cluster) > 0,
-          !isBound(request, byReservationOn: node) || backfillCount(of: request, on: node, &cluster) > 0
-        {
-          open.append(node)
-        }
-      }
-      guard open.count >= cluster.shapes[request.shape].nodes else {
-        throw obstacle(
-          to: request,
-          on: candidates.first { !open.contains($0.index) }?.index ?? firstNode,
-          &cluster
-        )
-      }
-      reserveNodes(
-        before: request,
-        staysInGPURooms: open.allSatisfy { countInGPURoom(of: request, on: $0, &cluster) > 0 },
-        &cluster,
-        queue,
-        frameworks
-      )
-    }
-    if holds.count > 0 || preference != nil {
-      for index in candidates.indices {
-        candidates[index].score = biasedScore(of: candidates[index], for: request, preference, &cluster)
-      }
-    }
     var search = NodeSearch(
       request: request,
       needs: cluster.shapes.needs(of: request.shape),
-      rule: rule,
+      rule: cluster.rule(for: request.shape),
       preference: preference,
-      candidates: Heap(candidates)
+      nodes: allowed
     )
+    if !round.unreserved.isEmpty {
+      // A request that the present holds already stop passes no other.
+      var (rest, missingCount, staysInGPURooms) = (allowed, cluster.shapes[request.shape].nodes, true)
+      skipRefusingNodes(in: &search, &cluster)
+      for node in search.nodes.members() {
+        guard room(on: node, in: &search, &cluster) > 0 else { continue }
+        (rest[node], missingCount) = (false, missingCount - 1)
+        if staysInGPURooms { staysInGPURooms = countInGPURoom(of: request, on: node, &cluster) > 0 }
+        if missingCount <= 0, !staysInGPURooms { break }
+      }
+      guard missingCount <= 0 else { throw obstacle(to: request, on: rest.first ?? firstNode, &cluster) }
+      reserveNodes(before: request, staysInGPURooms: staysInGPURooms, &cluster, queue, frameworks)
+      (search.nodes, search.backfillAllowance) = (allowed, [:])
+    }
+    skipRefusingNodes(in: &search, &cluster)
+    var candidates = cluster.nodes.scores(of: search.nodes, for: request.shape, search.needs, by: search.rule)
+    let (held, hasPreference) = (holds.nodes, preference != nil)
+    for index in candidates.indices where hasPreference || held[candidates[index].index] {
+      candidates[index].score = biasedScore(of: candidates[index], in: &search, &cluster)
+    }
+    search.candidates = Heap(candidates)
     guard bestNode(in: &search, &cluster) != nil else { throw obstacle(to: request, on: firstNode, &cluster) }
     return search
   }
 
+  /// Removes the nodes from a search that have refused equal tasks, and haven't changed since.
+  private mutating func skipRefusingNodes(in search: inout NodeSearch, _ cluster: inout Cluster) {
+    guard holds.count > 0 || !holds.gpuRooms.isEmpty else { return }
+    let request = search.request
+    let index = holds.refusals.refresh(
+      HoldRefusals.TaskClass(
+        shape: request.shape,
+        limit: request.run?.limit,
+        gpuDutyPriority: request.gpuDuty?.priority,
+        exemptRole: cluster.state.policy.backfills || request.run == nil ? nil : request.role
+      )
+    )
+    var refusing = holds.refusals.classes[index]
+    for node in holds.nodes(of: request.key) { refusing.byGPURoom[node] = false }
+    for node in refusing.byHold.members(besides: round.binding) {
+      if !isBound(request, byReservationOn: node) { refusing.byHold[node] = false }
+    }
+    search.nodes.subtract(refusing.byGPURoom)
+    search.nodes.subtract(refusing.byHold)
+    search.taskClass = index
+  }
+
   /// The reason why a request can't use a node on which it fits.
-  func obstacle(to request: AllocationRequest, on node: Int, _ cluster: inout Cluster) -> WaitReason {
+  mutating func obstacle(to request: AllocationRequest, on node: Int, _ cluster: inout Cluster) -> WaitReason
+  {
     if request.scope.barredNodes[node] { return .maintenance(node, request.timeNeed) }
     if let room = holds.gpuRooms[node], countBesideGPURoom(of: request, on: node, &cluster) == 0 {
       return .gpuRoom(node, for: room.owner)
@@ -95,17 +104,16 @@ extension Allocator {
     return holds[node].map { .heldNode(node, for: $0.request) } ?? .noRoom
   }
 
-  private func biasedScore(
+  @inline(__always) private mutating func biasedScore(
     of scored: ScoredNode,
-    for request: AllocationRequest,
-    _ preference: NodePreference?,
+    in search: inout NodeSearch,
     _ cluster: inout Cluster
   ) -> Double {
     let node = scored.index
     guard holds.nodes[node] else {
-      return preference?.score(of: scored, in: cluster.nodes.rows[node].rack) ?? scored.score
+      return search.preference?.score(of: scored, in: cluster.nodes.rows[node].rack) ?? scored.score
     }
-    return scored.score + (holds[node]?.request == request.key ? -1 : 1) * Self.reservationPenalty
+    return scored.score + (holds[node]?.request == search.request.key ? -1 : 1) * Self.reservationPenalty
   }
 
   /// The best node, with the number of tasks that go there before the choice is repeated. `nil`: all are full.
@@ -125,14 +133,22 @@ extension Allocator {
   /// Number of tasks that can start on a node of the search.
   mutating func room(on node: Int, in search: inout NodeSearch, _ cluster: inout Cluster) -> Int {
     guard !search.request.scope.barredNodes[node] else { return 0 }
-    var count = cluster.nodes.limit(cluster.nodes.rooms[node].count(of: search.needs), on: node)
-    if search.request.gpuDuty != nil {
-      count = min(count, countBesideGPURoom(of: search.request, on: node, &cluster))
+    var countMax = Int.max
+    if holds.gpuRoomNodes[node] { countMax = countBesideGPURoom(of: search.request, on: node, &cluster) }
+    guard countMax > 0 else {
+      if let index = search.taskClass { holds.refusals.classes[index].byGPURoom[node] = true }
+      return 0
     }
+    let fittingCount = cluster.nodes.rooms[node].count(of: search.needs)
+    let count = min(countMax, cluster.nodes.limit(fittingCount, on: node))
     guard count > 0, isBound(search.request, byReservationOn: node) else { return count }
-    let backfillAllowance =
-      search.backfillAllowance[node] ?? backfillCount(of: search.request, on: node, &cluster)
-    if backfillAllowance > 0 { search.backfillAllowance[node] = backfillAllowance }
+    if let backfillAllowance = search.backfillAllowance[node] { return min(count, backfillAllowance) }
+    let backfillAllowance = backfillCount(of: search.request, on: node, &cluster)
+    if backfillAllowance > 0 {
+      search.backfillAllowance[node] = backfillAllowance
+    } else if let index = search.taskClass {
+      holds.refusals.classes[index].byHold[node] = true
+    }
     return min(count, backfillAllowance)
   }
 
@@ -167,9 +183,10 @@ extension Allocator {
       node: node
     )
     cluster.nodes.charge(charge, search.needs, to: rack)
+    holds.refusals.forget(node)
     if search.candidates.min?.index == node, cluster.nodes.rooms[node].fits(search.needs) {
       var scored = cluster.nodes.score(node, for: search.needs, by: search.rule)
-      scored.score = biasedScore(of: scored, for: search.request, search.preference, &cluster)
+      scored.score = biasedScore(of: scored, in: &search, &cluster)
       search.candidates.replaceMin(with: scored)
     }
     return placement

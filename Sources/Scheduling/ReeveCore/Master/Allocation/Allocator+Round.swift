@@ -31,7 +31,7 @@ extension Allocator {
     if !round.isCutShort { earlierReasons = round.reasons }
     let limitHolds = round.heldLimits
     round = AllocationRound(at: now.boot, wallTime: now.wall)
-    round.formerLimitHolds = limitHolds
+    (round.formerLimitHolds, holds.refusals) = (limitHolds, HoldRefusals())
     refreshNodes(at: now.boot, &cluster)
     if !holds.maintenance.isEmpty || !cluster.state.registry.windows.isEmpty {
       let opened = holds.maintenance.refresh(at: now, &cluster)

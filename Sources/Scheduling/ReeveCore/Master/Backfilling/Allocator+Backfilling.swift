@@ -88,20 +88,28 @@ extension Allocator {
       limit - round.bindingCount
     )
     guard missingCount > 0 else { return reservationCount < waiting }
-    let allowed = holdableNodes(for: blocked, &cluster).members(besides: round.binding).filter {
-      cluster.isAllowed($0, for: blocked)
+    let unbound = holdableNodes(for: blocked, &cluster).subtracting(round.binding)
+    let allowed = cluster.allowedNodes(among: unbound, for: blocked.shape, within: blocked.scope)
+    var candidates = allowed
+    for node in allowed.intersection(holds.nodes).members() {
+      if isBound(blocked, byReservationOn: node) { candidates[node] = false }
     }
-    let candidates = allowed.filter { !isBound(blocked, byReservationOn: $0) }
     // Another owner may use up its reservation in this round. Its next task must not renew it out of turn.
     if candidates.isEmpty { return !allowed.isEmpty && holds.nodes(of: blocked.key).isEmpty }
     let raisesShare =
       reservationCount < waiting && blocked.key.owner != overtaker.key.owner
       && (blocked.account == overtaker.account
         || queue.ready.shares.isBehind(blocked.account, by: cluster.shapes.amounts(of: blocked.shape)))
-    let best = rankForReservation(candidates, for: blocked.key, raisesShare: raisesShare, &cluster, queue)
-      .prefix(
-        missingCount
-      )
+    let best = rankForReservation(
+      candidates.members(),
+      for: blocked.key,
+      raisesShare: raisesShare,
+      &cluster,
+      queue
+    )
+    .prefix(
+      missingCount
+    )
     for forecast in best {
       if holds.count >= limit, !holds.nodes[forecast.node] {
         // An earlier task takes the reservation of a later one.
@@ -149,14 +157,13 @@ extension Allocator {
   }
 
   /// Whether a request must respect the reservation of a node. Otherwise it comes first and may take the node.
-  func isBound(_ request: AllocationRequest, byReservationOn node: Int) -> Bool {
+  @inline(__always) func isBound(_ request: AllocationRequest, byReservationOn node: Int) -> Bool {
     guard holds.nodes[node] else { return false }
     guard !round.binding[node] else { return true }
-    guard let rank = holds[node]?.protectedRank, let owner = holds[node]?.request,
-      owner.owner != request.key.owner,
-      let hold = holds.byOwner[owner]
-    else { return false }
-    return owner.lane == nil || hold.role != request.role || request.run?.cappedRank ?? rank >= rank
+    guard let row = holds[node], let rank = row.protectedRank, row.request.owner != request.key.owner else {
+      return false
+    }
+    return row.request.lane == nil || row.role != request.role || request.run?.cappedRank ?? rank >= rank
   }
 
   /// Number of tasks of a request that don't delay the task for which a node is reserved.
@@ -275,7 +282,7 @@ extension Allocator {
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
-    guard let row = holds[node], let hold = holds.byOwner[row.request],
+    guard let row = holds[node],
       var best = rankForReservation([node], for: row.request, raisesShare: row.raisesShare, &cluster, queue)
         .first
     else { return holds.release(node) }
@@ -284,9 +291,8 @@ extension Allocator {
     // Half of the round's work is left for new reservations.
     if best.shortage >= row.shortage, round.forecastsLeft > AllocationRound.forecastsMax / 2 {
       let (shape, scope) = (row.request.shape, scope(of: row.request, &cluster, frameworks))
-      let otherNodes = cluster.suitableNodes(for: shape).members(besides: holds.closedNodes).filter {
-        cluster.isAllowed($0, for: shape, within: scope)
-      }
+      let unheld = cluster.suitableNodes(for: shape).subtracting(holds.closedNodes)
+      let otherNodes = cluster.allowedNodes(among: unheld, for: shape, within: scope).members()
       if let other = rankForReservation(
         otherNodes,
         for: row.request,
@@ -306,9 +312,10 @@ extension Allocator {
     (renewedReservation.protectedRank, renewedReservation.leavesGPURoom) = (
       row.protectedRank, row.leavesGPURoom
     )
+    (renewedReservation.role, holds.promises[node]) = (row.role, nil)
     guard best.node != node else { return holds[node] = renewedReservation }
     holds.release(node)
-    holds.reserve(best.node, renewedReservation, role: hold.role)
+    holds.reserve(best.node, renewedReservation, role: row.role)
   }
 
   /// Releases the nodes that no blocked task needs, and protects the first reservation of each owner.

@@ -214,7 +214,7 @@ extension Allocator {
   }
 
   /// The room that a request must leave to a node's idle GPUs. `nil`: none.
-  func gpuRoom(on node: Int, keptFrom request: AllocationRequest) -> Resources? {
+  @inline(__always) func gpuRoom(on node: Int, keptFrom request: AllocationRequest) -> Resources? {
     guard let duty = request.gpuDuty, let room = holds.gpuRooms[node], duty.priority <= room.priority else {
       return nil
     }
@@ -222,7 +222,9 @@ extension Allocator {
   }
 
   /// Number of tasks of a request that leave the room of a node's idle GPUs.
-  func countBesideGPURoom(of request: AllocationRequest, on node: Int, _ cluster: inout Cluster) -> Int {
+  mutating func countBesideGPURoom(of request: AllocationRequest, on node: Int, _ cluster: inout Cluster)
+    -> Int
+  {
     guard let kept = gpuRoom(on: node, keptFrom: request) else { return .max }
     let needs = cluster.shapes.needs(of: request.shape)
     let count =
@@ -236,7 +238,7 @@ extension Allocator {
   }
 
   /// Whether a task fits on a node beside its busy GPUs and its room, if the tasks of a request use them.
-  func fits(
+  mutating func fits(
     _ shape: ShapeNumber,
     besideGPUsOf node: Int,
     usedBy request: AllocationRequest,
@@ -250,7 +252,7 @@ extension Allocator {
   }
 
   /// Number of tasks with GPUs that fit into the room of a node's idle GPUs.
-  func countInGPURoom(of request: AllocationRequest, on node: Int, _ cluster: inout Cluster) -> Int {
+  mutating func countInGPURoom(of request: AllocationRequest, on node: Int, _ cluster: inout Cluster) -> Int {
     guard let room = holds.gpuRooms[node] else { return 0 }
     let needs = cluster.shapes.needs(of: request.shape)
     return needs.gpuMillis == 0 || needs.isExclusive ? 0 : needs.resources.count(in: room.resources)

@@ -8,13 +8,15 @@ extension Allocator {
     var byRack: [RackNumber: [PromisedMemory]] = [:]
     for node in holds.nodes.members() {
       guard let row = holds[node] else { continue }
-      let (revision, planned) = (cluster.revision(of: node), holds.byOwner[row.request]?.plan?.start)
-      var memory = row.promise?.memory
-      if row.promise?.revision != revision || row.promise?.planned != planned {
-        memory = promisedMemory(on: node, for: row.request.shape, planned: planned, &cluster)
-        holds[node]?.promise = (memory, revision, planned)
+      let revision = cluster.revision(of: node)
+      let planned = cluster.shapes.isGang(row.request.shape) ? holds.plan(of: row.request)?.start : nil
+      if holds.promises[node]?.revision != revision || holds.promises[node]?.planned != planned {
+        let memory = promisedMemory(on: node, for: row.request.shape, planned: planned, &cluster)
+        holds.promises[node] = (memory, revision, planned)
       }
-      if let memory { byRack[cluster.nodes.rows[node].rack, default: []].append(memory) }
+      if let memory = holds.promises[node]?.memory {
+        byRack[cluster.nodes.rows[node].rack, default: []].append(memory)
+      }
     }
     for rack in cluster.state.registry.rackList { cluster.racks.promise(byRack[rack] ?? [], on: rack) }
   }

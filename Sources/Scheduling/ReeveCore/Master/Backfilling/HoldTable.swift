@@ -25,6 +25,8 @@ struct HeldNode: Sendable {
   ///
   /// It stays set, because a demand for GPUs that a limit holds back returns when one of its tasks ends.
   var leavesGPURoom = false
+  /// The role of the `NodeHold`, so that searches need no look-up.
+  var role = 0
   /// The share of the node that the task lacked at the last review.
   var shortage = 0.0
   /// The next time at which the reservation may move. The interval doubles, so that it stays in the end.
@@ -34,8 +36,6 @@ struct HeldNode: Sendable {
   var reviewInterval = TimeSpan.zero
   /// The time at which an attempt in the task's way counts as endless.
   var validUntil: Instant?
-  /// The promise to the task, with the revision of the node and the planned start for which it holds.
-  var promise: (memory: PromisedMemory?, revision: UInt64, planned: Instant?)?
 
   var due: Instant? { reviewAt.map { min($0, validUntil ?? $0) } }
 }
@@ -46,12 +46,16 @@ struct HoldTable: Sendable {
   private var rows: [HeldNode?] = []
   /// The limits for other tasks on each reserved node, and the revision of the node for which they hold.
   var windows: [(limits: BackfillWindow, revision: UInt64)?] = []
+  /// The promise to the task of each node, with the revision of the node and the planned start for which it holds.
+  var promises: [(memory: PromisedMemory?, revision: UInt64, planned: Instant?)?] = []
+  var refusals = HoldRefusals()
   private(set) var nodes = NodeBitset()
   private(set) var count = 0
   private(set) var byOwner: [RequestKey: NodeHold] = [:]
   private var lastNumber: UInt64 = 0
   /// The room that idle GPUs need now, by node.
   private(set) var gpuRooms: [Int: GPURoom] = [:]
+  private(set) var gpuRoomNodes = NodeBitset()
   var maintenance = MaintenanceHolds()
   /// The number of open offers for gangs on each node.
   private var offerCounts: [Int: Int] = [:]
@@ -62,8 +66,11 @@ struct HoldTable: Sendable {
   private var hopelessSince = (time: Instant(microseconds: 0), longRunCount: UInt64(0))
 
   subscript(node: Int) -> HeldNode? {
-    _read { if node < rows.count { yield rows[node] } else { yield nil } }
-    _modify { yield &rows[node] }
+    @inline(__always) get { node < rows.count ? rows[node] : nil }
+    set {
+      rows[node] = newValue
+      refusals.forget(node)
+    }
   }
 
   func nodes(of request: RequestKey) -> [Int] {
@@ -74,20 +81,22 @@ struct HoldTable: Sendable {
 
   /// Whether only the master may place tasks on a node.
   func isClosedToRack(_ node: Int) -> Bool {
-    nodes[node] || hasOffers && offerCounts[node] != nil || gpuRooms[node] != nil
+    nodes[node] || hasOffers && offerCounts[node] != nil || gpuRoomNodes[node]
       || maintenance.closedNodes[node]
   }
 
   /// The nodes that a backlog can't count on.
   var closedNodes: NodeBitset {
-    var closed = gpuRooms.keys.reduce(into: nodes) { $0[$1] = true }
+    var closed = nodes
+    closed.formUnion(gpuRoomNodes)
     closed.formUnion(maintenance.closedNodes)
     return closed
   }
 
   mutating func replaceGPURooms(by rooms: [Int: GPURoom]) {
-    changedNodes += Set(gpuRooms.keys).symmetricDifference(rooms.keys)
-    gpuRooms = rooms
+    let roomNodes = rooms.keys.reduce(into: NodeBitset()) { $0[$1] = true }
+    changedNodes += roomNodes.members(besides: gpuRoomNodes) + gpuRoomNodes.members(besides: roomNodes)
+    (gpuRooms, gpuRoomNodes) = (rooms, roomNodes)
   }
 
   /// Takes tasks with GPUs out of the room that a node keeps for them.
@@ -97,7 +106,7 @@ struct HoldTable: Sendable {
     (room.resources, room.gpuMillis) = (
       room.resources.scaled(by: (Double(restMillis) / Double(room.gpuMillis)).nextUp), restMillis
     )
-    gpuRooms[node] = restMillis > 0 ? room : nil
+    (gpuRooms[node], gpuRoomNodes[node]) = (restMillis > 0 ? room : nil, restMillis > 0)
     if restMillis <= 0 { changedNodes.append(node) }
   }
 
@@ -105,6 +114,7 @@ struct HoldTable: Sendable {
 
   mutating func setPlan(_ plan: GangPlan, of request: RequestKey) {
     if plan.start != byOwner[request]?.plan?.start { for node in nodes(of: request) { windows[node] = nil } }
+    for node in nodes(of: request) { refusals.forget(node) }
     byOwner[request]?.plan = plan
   }
 
@@ -123,17 +133,19 @@ struct HoldTable: Sendable {
     while rows.count <= node {
       rows.append(nil)
       windows.append(nil)
+      promises.append(nil)
     }
-    (rows[node], nodes[node]) = (row, true)
+    (self[node], nodes[node]) = (row, true)
     lastNumber += 1
     byOwner[row.request, default: NodeHold(number: lastNumber, role: role)].nodes.append(node)
+    rows[node]?.role = byOwner[row.request]?.role ?? role
     changedNodes.append(node)
     count += 1
   }
 
   mutating func release(_ node: Int) {
     guard let request = self[node]?.request else { return }
-    (rows[node], windows[node], nodes[node]) = (nil, nil, false)
+    (self[node], windows[node], promises[node], nodes[node]) = (nil, nil, nil, false)
     byOwner[request]?.nodes.removeAll { $0 == node }
     if byOwner[request]?.nodes.isEmpty == true { byOwner[request] = nil }
     changedNodes.append(node)

@@ -17,9 +17,6 @@ extension Allocator {
     let run: ReadyQueue.LaneRun
     var tasksMax: Int
     var window: InputWindow
-    /// The nodes of the search, as a set and in ascending order. Some may be full by now.
-    var isFree = NodeBitset()
-    var freeNodes: [Int] = []
     var placed: [(task: TaskNumber, placement: PredictedPlacement)] = []
     var hasProgress = false
   }
@@ -39,8 +36,6 @@ extension Allocator {
       tasksMax: countMax,
       window: data.windows.removeValue(forKey: run.laneIndex) ?? InputWindow(shape: run.shape)
     )
-    for node in search.nodes { matching.isFree[node] = true }
-    matching.freeNodes = matching.isFree.members()
     // A reserved node was freed for these tasks, so they don't wait for another.
     let delay = matchTasks(
       &matching,
@@ -96,7 +91,7 @@ extension Allocator {
         || affinity.isPreference && cluster.awaitsRack(within: settings.rackLostAfter, at: round.now)
       // Spreading leaves each node room for the tasks whose inputs only it has.
       let rule = matching.window.groups.count > 1 ? .spread : search.rule
-      if let node = bestNode(among: nearNodes, by: rule, matching, in: &search, &cluster) {
+      if let node = bestNode(among: nearNodes, by: rule, in: &search, &cluster) {
         place(frontRange, on: node, isNear: true, &matching, readiness, in: &search, &cluster, &queue)
       } else if !canWait || affinity.names.first?.isImage == true {
         // No task waits for a node with its image, because a pull serves all later tasks, too.
@@ -137,7 +132,7 @@ extension Allocator {
     _ queue: inout SchedulingQueue,
     _ data: DataLocality
   ) {
-    var nodes = matching.freeNodes
+    var nodes = search.nodes.intersection(matching.window.holderNodes).members()
     while !nodes.isEmpty {
       nodes = nodes.filter { node in
         guard matching.placed.count < matching.tasksMax, room(on: node, in: &search, &cluster) > 0,
@@ -184,13 +179,7 @@ extension Allocator {
       bytes[rack] = holder.bytes.saturatingAdd(bytes[rack] ?? 0)
     }
     for (rack, _) in bytes.sorted(by: { ($1.value, $0.key) < ($0.value, $1.key) }) {
-      if let node = bestNode(
-        among: cluster.nodes.nodes(of: rack),
-        by: search.rule,
-        matching,
-        in: &search,
-        &cluster
-      ) {
+      if let node = bestNode(among: cluster.nodes.nodes(of: rack), by: search.rule, in: &search, &cluster) {
         return (frontRange, node)
       }
     }
@@ -203,12 +192,11 @@ extension Allocator {
   private mutating func bestNode(
     among nodes: [Int],
     by rule: PlacementRule,
-    _ matching: borrowing LaneMatching,
     in search: inout NodeSearch,
     _ cluster: inout Cluster
   ) -> Int? {
     var best: ScoredNode?
-    for node in nodes where matching.isFree[node] {
+    for node in nodes where search.nodes[node] {
       guard room(on: node, in: &search, &cluster) > 0 else { continue }
       let scored = cluster.nodes.score(node, for: search.needs, by: rule)
       best = min(best ?? scored, scored)

@@ -48,6 +48,8 @@ struct InputWindow: Sendable {
   private var groupByAffinity: [Affinity: UInt64] = [:]
   /// The groups of which each node has inputs. Some may be gone.
   private var groupsByNode: [Int: Heap<HeldGroup>] = [:]
+  /// The keys of `groupsByNode`.
+  private(set) var holderNodes = NodeBitset()
   /// Number of tasks and names, as a measure of the memory.
   private(set) var size = 0
   /// The `profileVersion` for which preferred nodes were found. `nil`: no task has had preferences.
@@ -104,6 +106,7 @@ struct InputWindow: Sendable {
     }
     groups.values[index].holders.append((node, bytes))
     groups.values[index].mostBytes = max(groups.values[index].mostBytes, bytes)
+    holderNodes[node] = true
     groupsByNode[node, default: Heap()].insert(HeldGroup(position: first.position, id: id, bytes: bytes))
   }
 

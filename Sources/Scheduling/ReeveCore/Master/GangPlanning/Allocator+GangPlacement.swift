@@ -98,7 +98,7 @@ extension Allocator {
     _ frameworks: FrameworkSessions
   ) throws(WaitReason) -> (NodeSearch, [Int]) {
     let shape = cluster.shapes[request.shape]
-    let fitting = cluster.nodes.fittingNodes(for: request.shape, in: cluster.shapes, by: .pack).map(\.index)
+    let fitting = cluster.nodes.fittingNodes(for: request.shape, in: cluster.shapes).members()
     // A gang that doesn't fit passes no other request, so it must cause no reservations.
     guard !cluster.nodes.domains(of: fitting, for: shape).isEmpty else { throw .noRoom }
     guard !isBehindRackWait(request) else { throw .awaitingRack }

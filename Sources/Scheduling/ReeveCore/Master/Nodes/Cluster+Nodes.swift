@@ -62,6 +62,17 @@ extension Cluster {
     isAllowed(node, for: request.shape, within: request.scope)
   }
 
+  /// The nodes of a set that a request may use. It is `mutating` only because a plain call would copy the cluster.
+  mutating func allowedNodes(among candidates: NodeBitset, for shape: ShapeNumber, within scope: NodeScope)
+    -> NodeBitset
+  {
+    var allowed = candidates.subtracting(scope.barredNodes)
+    guard scope.isRestricted || !scope.refusedNodes.isEmpty || shapes[shape].placement.rackAntiAffinity != nil
+    else { return allowed }
+    for node in allowed.members() where !isAllowed(node, for: shape, within: scope) { allowed[node] = false }
+    return allowed
+  }
+
   /// The nodes of a rack on which a shape fits now, with the number of tasks for each.
   func room(for shape: Shape, on rack: RackNumber) -> [(node: Int, count: Int)] {
     guard shape.placement.rackAntiAffinity.flatMap({ state.registry[rack].antiAffinity[$0] }) == nil else {
@@ -75,7 +86,7 @@ extension Cluster {
   }
 
   /// Grows with each change of a node's resources or attempts.
-  func revision(of node: Int) -> UInt64 {
+  @inline(__always) func revision(of node: Int) -> UInt64 {
     nodes.rows[node].revision + occupancy.revision(of: nodes.rooms[node].number)
   }
 

@@ -120,11 +120,11 @@ extension OfferedNodes {
   }
 
   /// The rack that decides between equal scores. When tasks spread, all racks are alike.
-  func tieBreakingRack(of node: Int, by rule: PlacementRule) -> RackNumber {
+  @inline(__always) private func tieBreakingRack(of node: Int, by rule: PlacementRule) -> RackNumber {
     rule == .pack ? rows[node].rack : RackNumber(0)
   }
 
-  func score(_ node: Int, for needs: TaskNeeds, by rule: PlacementRule) -> ScoredNode {
+  @inline(__always) func score(_ node: Int, for needs: TaskNeeds, by rule: PlacementRule) -> ScoredNode {
     ScoredNode(
       score: rooms[node].score(for: needs, by: rule),
       rack: tieBreakingRack(of: node, by: rule),

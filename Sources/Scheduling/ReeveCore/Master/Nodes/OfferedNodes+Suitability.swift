@@ -13,8 +13,17 @@ struct SuitabilityCache: Sendable {
   fileprivate var wordVersions: [UInt64] = []
   fileprivate var byConstraints: [CachedNodes] = []
   fileprivate var byShape: [CachedNodes] = []
-  /// The growth of `CapacityIndex` at which each shape last fitted on no node.
-  fileprivate var failedAt: [UInt64] = []
+  /// The nodes with room for each shape, at a version of `CapacityIndex`.
+  fileprivate var withRoom: [CachedNodes] = []
+  /// A direct-mapped cache of scores, by shape and then by node.
+  fileprivate var scores = [[CachedScore?]](repeating: [], count: 16)
+
+  fileprivate struct CachedScore: Sendable {
+    let shape: ShapeNumber
+    let rule: PlacementRule
+    let revision: UInt64
+    let node: ScoredNode
+  }
 
   /// Notes that the attributes, size or service of a node have changed.
   mutating func invalidate(_ node: Int) {
@@ -23,7 +32,9 @@ struct SuitabilityCache: Sendable {
     wordVersions[node / NodeBitset.wordSize] = version
   }
 
-  mutating func forgetShapes() { (byConstraints, byShape, failedAt) = ([], [], []) }
+  mutating func forgetShapes() {
+    (byConstraints, byShape, withRoom, scores) = ([], [], [], scores.map { _ in [] })
+  }
 
   /// Tests the nodes again that may have changed since a set was computed.
   fileprivate func updated(_ cached: CachedNodes, nodeCount: Int, _ isMember: (Int) -> Bool) -> CachedNodes {
@@ -71,20 +82,62 @@ extension OfferedNodes {
 
   /// The nodes on which a task of a shape fits now, including reserved ones.
   ///
-  /// After a search has failed, only nodes that have gained room are examined for that shape.
-  mutating func fittingNodes(for shape: ShapeNumber, in shapes: ShapeTable, by rule: PlacementRule)
-    -> [ScoredNode]
-  {
-    while suitability.failedAt.count <= shape.index { suitability.failedAt.append(0) }
-    guard suitability.failedAt[shape.index] < rooms.growth else { return [] }
-    let (matching, needs) = (matchingNodes(for: shape, in: shapes), shapes.needs(of: shape))
-    var candidates: [ScoredNode] = []
-    rooms.forEachNode(fitting: needs, failedAt: suitability.failedAt[shape.index]) { node, room in
-      guard matching?[node] ?? true else { return }
-      candidates.append(ScoredNode(score: room.score(for: needs, by: rule), number: room.number, index: node))
+  /// Only nodes that have changed since the last call for that shape are examined.
+  mutating func fittingNodes(for shape: ShapeNumber, in shapes: ShapeTable) -> NodeBitset {
+    while suitability.withRoom.count <= shape.index { suitability.withRoom.append(.init()) }
+    let version = suitability.withRoom[shape.index].version
+    if version != rooms.version {
+      rooms.update(&suitability.withRoom[shape.index].nodes, fitting: shapes.needs(of: shape), since: version)
+      suitability.withRoom[shape.index].version = rooms.version
     }
-    for i in candidates.indices { candidates[i].rack = tieBreakingRack(of: candidates[i].index, by: rule) }
-    if candidates.isEmpty { suitability.failedAt[shape.index] = rooms.growth }
-    return candidates
+    let nodes = suitability.withRoom[shape.index].nodes
+    return nodes.isEmpty ? nodes : matchingNodes(for: shape, in: shapes)?.intersection(nodes) ?? nodes
+  }
+
+  /// Scores nodes on which a shape fits. As in Borg, a score lasts until its node changes.
+  mutating func scores(
+    of nodes: NodeBitset,
+    for shape: ShapeNumber,
+    _ needs: TaskNeeds,
+    by rule: PlacementRule
+  ) -> [ScoredNode] {
+    let (slot, members) = (shape.index % suitability.scores.count, nodes.members())
+    while suitability.scores[slot].count < rows.count { suitability.scores[slot].append(nil) }
+    var scores: [ScoredNode] = []
+    scores.reserveCapacity(members.count)
+    for node in members {
+      let revision = rows[node].revision
+      if let cached = suitability.scores[slot][node], cached.revision == revision, cached.shape == shape,
+        cached.rule == rule
+      {
+        scores.append(cached.node)
+      } else {
+        let scored = score(node, for: needs, by: rule)
+        suitability.scores[slot][node] = SuitabilityCache.CachedScore(
+          shape: shape,
+          rule: rule,
+          revision: revision,
+          node: scored
+        )
+        scores.append(scored)
+      }
+    }
+    return scores
+  }
+
+  /// Compares the cached results of searches with the nodes.
+  func searchViolations(_ shapes: ShapeTable) -> [String] {
+    var outdated: [ShapeNumber] = []
+    for (index, cached) in suitability.withRoom.enumerated() where cached.version == rooms.version {
+      let shape = ShapeNumber(UInt32(index))
+      let fitting = rows.indices.filter { rooms[$0].isOpen && rooms[$0].fits(shapes.needs(of: shape)) }
+      if fitting != cached.nodes.members() { outdated.append(shape) }
+    }
+    for case let cached? in suitability.scores.joined()
+    where cached.revision == rows[cached.node.index].revision {
+      let scored = score(cached.node.index, for: shapes.needs(of: cached.shape), by: cached.rule)
+      if scored != cached.node { outdated.append(cached.shape) }
+    }
+    return outdated.map { "the cached search for shape \($0) is outdated" }
   }
 }

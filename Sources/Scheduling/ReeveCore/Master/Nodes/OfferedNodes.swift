@@ -88,6 +88,7 @@ struct OfferedNodes: Sendable {
     if rows[node].isInService { total += amounts - rows[node].total }
     (rows[node].attributes, rows[node].total) = (attributes, amounts)
     rooms[node].resize(to: profile.total, units: profile.units)
+    rows[node].revision += 1
     suitability.invalidate(node)
   }
 
@@ -110,13 +111,13 @@ struct OfferedNodes: Sendable {
   }
 
   /// Whether tasks can wait for the node, or preempt others there.
-  func isDependable(_ node: Int) -> Bool {
+  @inline(__always) func isDependable(_ node: Int) -> Bool {
     rows[node].isInService
       && (rows[node].offer.availability == .open || rows[node].offer.availability == .preempting)
   }
 
   /// Limits a number of tasks for a node. A node on trial takes one.
-  func limit(_ count: Int, on node: Int) -> Int {
+  @inline(__always) func limit(_ count: Int, on node: Int) -> Int {
     !rooms[node].isOpen ? 0 : rows[node].offer.availability == .onTrial ? min(count, 1) : count
   }
 }

@@ -1,4 +1,4 @@
-/// A set of indices in `OfferedNodes`, with one bit per node.
+/// A set of indices in a `CapacityIndex`, with one bit per node.
 struct NodeBitset: Sendable {
   private var words: [UInt64] = []
 
@@ -15,9 +15,23 @@ struct NodeBitset: Sendable {
     }
   }
 
+  /// Replaces the bits of 16 nodes. `first` is a multiple of that number.
+  mutating func replaceBits(from first: Int, by bits: UInt16) {
+    while words.count <= first >> 6 { words.append(0) }
+    let shift = UInt64(first & 63)
+    let others: UInt64 = words[first >> 6] & ~(UInt64(UInt16.max) << shift)
+    words[first >> 6] = others | UInt64(bits) << shift
+  }
+
+  var first: Int? {
+    guard let index = words.firstIndex(where: { $0 != 0 }) else { return nil }
+    return index * Self.wordSize + words[index].trailingZeroBitCount
+  }
+
   /// The nodes that aren't in `other`, ascending.
   func members(besides other: NodeBitset = NodeBitset()) -> [Int] {
     var nodes: [Int] = []
+    nodes.reserveCapacity(words.reduce(0) { $0 + $1.nonzeroBitCount })
     for index in words.indices {
       var word = words[index] & ~(index < other.words.count ? other.words[index] : 0)
       while word != 0 {
@@ -35,6 +49,12 @@ struct NodeBitset: Sendable {
     for index in other.words.indices { words[index] |= other.words[index] }
   }
 
+  func intersection(_ other: NodeBitset) -> NodeBitset {
+    var common = self
+    for index in words.indices { common.words[index] &= index < other.words.count ? other.words[index] : 0 }
+    return common
+  }
+
   func subtracting(_ other: NodeBitset) -> NodeBitset {
     var rest = self
     rest.subtract(other)
@@ -42,6 +62,8 @@ struct NodeBitset: Sendable {
   }
 
   mutating func subtract(_ other: NodeBitset) {
-    for index in 0..<min(words.count, other.words.count) { words[index] &= ~other.words[index] }
+    for index in 0..<min(words.count, other.words.count) where words[index] & other.words[index] != 0 {
+      words[index] &= ~other.words[index]
+    }
   }
 }
