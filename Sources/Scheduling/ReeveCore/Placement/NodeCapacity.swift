@@ -84,7 +84,7 @@ package struct NodeCapacity: Sendable {
   }
 
   /// Whether the end of an occupant would free something that a task lacks.
-  func lacks(partOf occupant: TaskNeeds, for needs: TaskNeeds) -> Bool {
+  @inline(__always) func lacks(partOf occupant: TaskNeeds, for needs: TaskNeeds) -> Bool {
     let (shortfall, usedResources) = (needs.resources - free, occupant.resources)
     return shortfall.cpuMillis > 0 && usedResources.cpuMillis > 0
       || shortfall.memory > 0 && usedResources.memory > 0

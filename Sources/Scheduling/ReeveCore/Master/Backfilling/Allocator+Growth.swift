@@ -22,7 +22,7 @@ extension Allocator {
   }
 
   /// `nil`: the start is unknown, or no attempt that can grow runs beyond it.
-  private func promisedMemory(
+  private mutating func promisedMemory(
     on node: Int,
     for shape: ShapeNumber,
     planned: Instant?,
@@ -30,10 +30,10 @@ extension Allocator {
   )
     -> PromisedMemory?
   {
-    let occupants = cluster.occupants(of: node, at: round.now)
+    let timeline = round.timeline(of: node, in: &cluster)
+    let occupants = timeline.occupants
     guard occupants.contains(where: { $0.canGrow }) else { return nil }
     let (room, needs) = (cluster.nodes.rooms[node], cluster.shapes.needs(of: shape))
-    let timeline = ReleaseTimeline(of: room, with: occupants, at: round.now)
     guard let start = cluster.shapes.isGang(shape) ? planned : timeline.backfillWindow(for: needs).start
     else {
       return nil

@@ -2,8 +2,8 @@ import ReeveModel
 
 /// The attempts of a node in the order of their expected ends. It tells when a blocked task can start there.
 struct ReleaseTimeline: Sendable {
-  private let room: NodeCapacity
-  private let occupants: [NodeOccupant]
+  var room: NodeCapacity
+  private(set) var occupants: [NodeOccupant]
   private let now: Instant
 
   init(of room: NodeCapacity, with occupants: [NodeOccupant], at now: Instant) {
@@ -11,6 +11,11 @@ struct ReleaseTimeline: Sendable {
     self.occupants = occupants.indices.sorted { occupants[$0].expectedEnd < occupants[$1].expectedEnd }.map {
       occupants[$0]
     }
+  }
+
+  /// Lets an occupant end now at the latest, because it is being stopped.
+  mutating func endOccupant(_ index: Int) {
+    (occupants[index].latestEnd, occupants[index].endlessFrom) = (now, nil)
   }
 
   /// The expected wait of a task for this node, and the time at which an attempt in its way counts as endless.
@@ -45,13 +50,17 @@ struct ReleaseTimeline: Sendable {
     }
     guard !futureRoom.fits(needs) else { return forecast }
     forecast = MemberForecast(node: node, shortage: futureRoom.shortage(of: needs))
-    let unlimited = occupants.compactMap { occupant in
-      occupant.endlessFrom.map { (end: max($0, occupant.since + (occupant.since - waitingSince)), occupant) }
+    var unlimited: [(end: Instant, index: Int)] = []
+    for index in occupants.indices {
+      let since = occupants[index].since
+      if let endless = occupants[index].endlessFrom {
+        unlimited.append((max(endless, since + (since - waitingSince)), index))
+      }
     }
-    for (end, occupant) in unlimited.sorted(by: { $0.end > $1.end })
-    where futureRoom.lacks(partOf: occupant.needs, for: needs) {
-      futureRoom.remove(occupant.needs)
-      (forecast.endlessFrom, forecast.blocker) = (end, occupant.name.task)
+    for (end, index) in unlimited.sorted(by: { $0.end > $1.end })
+    where futureRoom.lacks(partOf: occupants[index].needs, for: needs) {
+      futureRoom.remove(occupants[index].needs)
+      (forecast.endlessFrom, forecast.blocker) = (end, occupants[index].name.task)
     }
     return forecast
   }

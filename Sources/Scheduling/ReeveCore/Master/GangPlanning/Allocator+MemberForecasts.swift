@@ -69,12 +69,14 @@ extension Allocator {
   mutating func memberTimeline(of node: Int, besides kept: Resources = .zero, _ cluster: inout Cluster)
     -> ReleaseTimeline
   {
-    var (room, occupants) = (cluster.nodes.rooms[node], cluster.occupants(of: node, at: round.now))
-    room.free -= kept
-    for index in occupants.indices where isStopping(occupants[index].name.task, &cluster) {
-      (occupants[index].latestEnd, occupants[index].endlessFrom) = (round.now, nil)
+    var timeline = round.timeline(of: node, in: &cluster)
+    timeline.room.free -= kept
+    for index in timeline.occupants.indices
+    where timeline.occupants[index].isKilled || timeline.occupants[index].nodes > 1 || !gangs.victims.isEmpty
+    {
+      if isStopping(timeline.occupants[index].name.task, &cluster) { timeline.endOccupant(index) }
     }
-    return ReleaseTimeline(of: room, with: occupants, at: round.now)
+    return timeline
   }
 
   /// Whether the attempt of a task has been told to stop, or is a gang whose members are ending.

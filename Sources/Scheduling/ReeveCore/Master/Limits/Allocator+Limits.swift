@@ -116,6 +116,9 @@ extension Allocator {
   {
     var (sums, gangs) = ([LimitOwner: ResourceSet](), Set<TaskNumber>())
     for node in cluster.nodes.rows.indices where cluster.nodes.rows[node].offer.availability != .absent {
+      guard cluster.occupancy.mayHaveEndless(on: cluster.nodes.rooms[node].number, at: round.now) else {
+        continue
+      }
       for occupant in cluster.occupants(of: node, at: round.now) {
         let (task, user) = (occupant.name.task, cluster.state.jobs.user(of: occupant.job))
         guard let endless = occupant.endlessFrom, endless <= round.now,

@@ -88,6 +88,12 @@ struct NodeOccupancy: Sendable {
     node.index < nodes.count && nodes[node.index].entries.contains { $0.name.attempt == attempt }
   }
 
+  /// Whether an attempt on a node may be old enough to count as endless.
+  func mayHaveEndless(on node: NodeNumber, at now: Instant) -> Bool {
+    node.index < nodes.count
+      && nodes[node.index].entries.contains { $0.since + Self.endlessThresholdMin <= now }
+  }
+
   mutating func noteChange(on node: NodeNumber) {
     if node.index < nodes.count { nodes[node.index].revision += 1 }
   }
@@ -121,11 +127,18 @@ struct NodeOccupancy: Sendable {
     let waitLimit = endlessThreshold(on: node, at: now)
     var nodeOccupants: [NodeOccupant] = []
     nodeOccupants.reserveCapacity(nodes[node.index].entries.count)
+    var (template, needs, expectedRunTime) = (TemplateNumber(0), TaskNeeds(.zero), TimeSpan.zero)
     for entry in nodes[node.index].entries {
       guard let active = state.active[entry.name.task] else { continue }
-      let template = active.template
-      let expectedRunTime =
-        state.runTimes[state.kind(of: template)].map { min($0, Limits.timeLimit) } ?? .zero
+      // Neighbours mostly have the same template.
+      if nodeOccupants.isEmpty || template != active.template {
+        template = active.template
+        needs = TaskNeeds(
+          state.templates[template.index].resources,
+          state.templates[template.index].placement
+        )
+        expectedRunTime = state.runTimes[state.kind(of: template)].map { min($0, Limits.timeLimit) } ?? .zero
+      }
       // A user can change the time limit of a running attempt.
       let current = state.jobs[active.job].resized.isEmpty ? template : state.template(of: entry.name.task)
       let suspension = state.suspension(of: entry.name.task) ?? Suspension()
@@ -139,17 +152,15 @@ struct NodeOccupancy: Sendable {
         NodeOccupant(
           name: entry.name,
           job: active.job,
-          needs: TaskNeeds(
-            state.templates[template.index].resources,
-            state.templates[template.index].placement
-          ),
+          needs: needs,
           since: entry.since,
           expectedEnd: min(guess, latestEnd ?? guess),
           latestEnd: latestEnd,
           endlessFrom: latestEnd == nil
             ? entry.since + max(waitLimit, expectedRunTime + expectedRunTime) : nil,
           nodes: state.templates[template.index].nodes,
-          canGrow: state.templates[template.index].memoryMax != nil
+          canGrow: state.templates[template.index].memoryMax != nil,
+          isKilled: active.killReason != .none
         )
       )
     }
@@ -171,4 +182,5 @@ struct NodeOccupant: Sendable {
   /// The number of nodes of the attempt's task.
   var nodes = 1
   var canGrow = false
+  var isKilled = false
 }
