@@ -33,6 +33,10 @@ struct AllocationRound: Sendable {
   var gpuUsers: Set<UserNumber> = []
   /// `nil`: not needed yet.
   var nodesBySpareRoom: [SpareRoom: NodeBitset]?
+  /// The nodes on which each shape doesn't fit beside the room for GPUs, for its last priority.
+  var gpuDuties: [ShapeNumber: GPUDuty] = [:]
+  /// Whether any rack has attempts that a preemption allows.
+  var hasVictims: [ReservationRequest.Preemption: Bool] = [:]
   /// The slices to offer, with the number of their charges.
   var slices: [Slices: (count: Int, charges: UInt64)] = [:]
   /// The placements of this round, each with its first attempt.

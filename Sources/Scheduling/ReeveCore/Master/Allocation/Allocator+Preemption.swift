@@ -128,7 +128,7 @@ extension Allocator {
     )
     var seenTasks: Set<TaskNumber> = []
     let tasks = queue.ready.tasks(at: run.laneIndex).firstTasks(countMax).filter {
-      readiness.isReady($0.first, $0) && priority(of: $0.first, &cluster, queue) >= priorityMin
+      readiness.isReady($0.first, $0) && priority(of: $0, &cluster, queue) >= priorityMin
         && seenTasks.insert($0.first).inserted
     }
     return tasks.prefix(countWithinLimit(of: run, cluster, queue, frameworks)).dropFirst(pending).prefix(
@@ -193,9 +193,12 @@ extension Allocator {
     guard cluster.state.policy.preempts else { return nil }
     let preemption = ReservationRequest.Preemption(
       role: cluster.roleNumber(of: run.front.job),
-      below: priority(of: run.front.first, &cluster, queue)
+      below: priority(of: run.front, &cluster, queue)
     )
-    return cluster.racks.rows.contains { $0.mayPreempt(preemption) } ? preemption : nil
+    if round.hasVictims[preemption] == nil {
+      round.hasVictims[preemption] = cluster.racks.rows.contains { $0.mayPreempt(preemption) }
+    }
+    return round.hasVictims[preemption] == true ? preemption : nil
   }
 
   /// Releases the queue's reservations whose tasks no longer wait.
@@ -249,7 +252,7 @@ extension Allocator {
       countWithinLimit(of: run, cluster, queue, frameworks) > 0
     else { return false }
     return row.preemption.map {
-      cluster.state.policy.preempts && priority(of: run.front.first, &cluster, queue) >= $0.below
+      cluster.state.policy.preempts && priority(of: run.front, &cluster, queue) >= $0.below
     }
       ?? true
   }

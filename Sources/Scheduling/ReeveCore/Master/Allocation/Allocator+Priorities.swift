@@ -10,9 +10,9 @@ extension Allocator {
     )
   }
 
-  func priority(of task: TaskNumber, _ cluster: inout Cluster, _ queue: SchedulingQueue) -> Int32 {
-    let job = cluster.state.jobs.job(of: task)
-    return urgency(at: cluster.state.jobs[job].taskIndex(task), of: job, cluster, queue)
+  /// The priority of the first task of a range.
+  func priority(of tasks: ReadyTaskRange, _ cluster: inout Cluster, _ queue: SchedulingQueue) -> Int32 {
+    urgency(at: cluster.state.jobs[tasks.job].taskIndex(tasks.first), of: tasks.job, cluster, queue)
   }
 
   /// The priority reported to racks for all tasks with the same template as this one. `nil`: it can differ.

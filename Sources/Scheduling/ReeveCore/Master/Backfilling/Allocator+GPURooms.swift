@@ -1,3 +1,4 @@
+import HeapModule
 import ReeveModel
 
 /// The CPUs, memory and disk that a node keeps for waiting tasks that could use its idle GPUs.
@@ -41,7 +42,7 @@ extension Allocator {
     for demand in round.gpuDemands where !idle.isEmpty {
       let (needs, suitable) = (cluster.shapes.needs(of: demand.key.shape), demand.nodes)
       let memberCount = cluster.shapes[demand.key.shape].nodes
-      var nodes: [(holder: Int, shortage: Double, index: Int)] = []
+      var nodes: [RoomCandidate] = []
       for index in idle.indices where suitable[idle[index].node] {
         let node = idle[index].node
         guard idle[index].room.fits(needs),
@@ -49,10 +50,11 @@ extension Allocator {
         else { continue }
         // Room beside a task's held node would idle a second one. Room on another's node would displace that hold.
         let holder = holds[node].map { $0.request.shape == demand.key.shape ? -1 : 1 } ?? 0
-        nodes.append((holder, cluster.nodes.rooms[node].shortage(of: needs), index))
+        nodes.append(RoomCandidate(key: (holder, cluster.nodes.rooms[node].shortage(of: needs), index)))
       }
       var restCount = demand.count * memberCount
-      for (_, _, index) in nodes.sorted(by: <) where restCount > 0 {
+      var heap = Heap(nodes)
+      while restCount > 0, let index = heap.popMin()?.key.index {
         let (node, count) = (
           idle[index].node, min(restCount, demand.count, idle[index].room.count(of: needs))
         )
@@ -132,7 +134,7 @@ extension Allocator {
     -> Int32
   {
     guard let run = request.run, cluster.state.policy.looksAtPriorities else { return 0 }
-    return priority(of: run.front.first, &cluster, queue)
+    return priority(of: run.front, &cluster, queue)
   }
 
   /// Whether some nodes are enough for one task of a request.
@@ -162,24 +164,34 @@ extension Allocator {
     {
       return
     }
-    let resources = cluster.shapes.needs(of: request.shape)
-    var (usable, excluded) = (holdableNodes(for: request, &cluster), NodeBitset())
-    for (spare, nodes) in nodesBySpareRoom(&cluster)
-    where priority <= spare.priority
-      && (resources.isExclusive || !resources.resources.fits(in: spare.resources))
-    {
-      excluded.formUnion(nodes)
-    }
-    usable.subtract(excluded)
-    let hasNodes = suffice(usable, for: request, &cluster)
+    let duty = gpuDuty(of: request.shape, priority: priority, &cluster)
+    let excluded = duty.excludedNodes
+    let hasNodes = suffice(
+      holdableNodes(for: request, &cluster).subtracting(excluded),
+      for: request,
+      &cluster
+    )
     if !hasNodes || holds.nodes(of: request.key).contains(where: { excluded[$0] }) {
       let user = cluster.state.jobs.user(of: request.job)
       let used = limitedUse(of: user, cluster, frameworks).dominantShare(of: cluster.total)
       let size = cluster.shapes.amounts(of: request.shape).dominantShare(of: cluster.total)
       if used < size || !hasNodes && round.gpuUsers.contains(user) { return }
     }
-    request.gpuDuty = GPUDuty(priority: priority, excludedNodes: excluded)
+    request.gpuDuty = duty
     for node in holds.nodes(of: request.key) where excluded[node] { holds.release(node) }
+  }
+
+  private mutating func gpuDuty(of shape: ShapeNumber, priority: Int32, _ cluster: inout Cluster) -> GPUDuty {
+    if let duty = round.gpuDuties[shape], duty.priority == priority { return duty }
+    let needs = cluster.shapes.needs(of: shape)
+    var excluded = NodeBitset()
+    for (spare, nodes) in nodesBySpareRoom(&cluster)
+    where priority <= spare.priority && (needs.isExclusive || !needs.resources.fits(in: spare.resources)) {
+      excluded.formUnion(nodes)
+    }
+    let duty = GPUDuty(priority: priority, excludedNodes: excluded)
+    round.gpuDuties[shape] = duty
+    return duty
   }
 
   /// Groups the nodes that waiting tasks would fill by the room that these would leave there.
@@ -257,6 +269,14 @@ extension Allocator {
     let needs = cluster.shapes.needs(of: request.shape)
     return needs.gpuMillis == 0 || needs.isExclusive ? 0 : needs.resources.count(in: room.resources)
   }
+}
+
+/// A node with idle GPUs. The smallest gets the room.
+private struct RoomCandidate: Comparable {
+  let key: (holder: Int, shortage: Double, index: Int)
+
+  static func < (a: Self, b: Self) -> Bool { a.key < b.key }
+  static func == (a: Self, b: Self) -> Bool { a.key == b.key }
 }
 
 /// The obligation of a request without GPUs to leave their room.

@@ -64,7 +64,7 @@ struct RackSession: Sendable {
   func takesTasks(at now: Instant) -> Bool { isSynchronized && hasOffered && pausedUntil <= now }
 
   /// Whether the rack has attempts that could be preempted.
-  func mayPreempt(_ preemption: ReservationRequest.Preemption) -> Bool {
+  @inline(__always) func mayPreempt(_ preemption: ReservationRequest.Preemption) -> Bool {
     guard isSynchronized else { return false }
     return offer.lowestPriorities.contains { preemption.allows(role: $0.role, priority: $0.priority) }
   }

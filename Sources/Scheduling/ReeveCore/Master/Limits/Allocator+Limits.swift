@@ -149,7 +149,7 @@ extension Allocator {
       return (queue.ready.shares.roles[role].role.limit, queue.ready.shares.roles[role].committed)
     case .user(let user):
       let name = cluster.state.jobs.users[user].name
-      guard !cluster.state.limits[name].isDisabled else { return nil }
+      guard !cluster.state.limits.disabledUsers.contains(name) else { return nil }
       return (cluster.state.limits.quota(of: name) ?? .unlimited, limitedUse(of: user, cluster, frameworks))
     }
   }
@@ -195,8 +195,10 @@ extension Allocator {
     _ frameworks: FrameworkSessions
   ) -> Int {
     guard cluster.state.limits.hasQuotas else { return .max }
+    let taskIndex = cluster.state.jobs[run.front.job].taskIndex(run.front.first)
+    let template = cluster.state.jobs.template(at: taskIndex, of: run.front.job)
     return countWithinLimit(
-      of: cluster.chargedAmounts(of: run.front.first),
+      of: cluster.chargedAmounts(of: template, in: run.front.job),
       in: run.front.job,
       besides: planned,
       cluster,

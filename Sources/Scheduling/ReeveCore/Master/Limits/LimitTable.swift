@@ -11,13 +11,16 @@ struct LimitTable: Equatable, Sendable {
   }
 
   private(set) var records: [String: UserRecord] = [:]
+  /// Parts of `records` that each request reads. Whole records are slow to copy.
+  private var quotas: [String: ResourceQuota] = [:]
+  private(set) var disabledUsers: Set<String> = []
   /// Distinct ranges of held tasks. Tasks that end stay in them, so that a retry holds them again.
   private(set) var operatorHolds: [TaskRange] = []
   private(set) var growth: [TaskNumber: Resources] = [:]
   /// By user and role. Frameworks have no role here, because they can change it.
   private(set) var surcharges: [String: [String?: Surcharge]] = [:]
   /// Whether any user is disabled or has a limit for resources. If not, the allocator skips its look-ups.
-  private(set) var hasQuotas = false
+  var hasQuotas: Bool { !quotas.isEmpty || !disabledUsers.isEmpty }
   /// Priorities up to this one count in full for all users.
   private(set) var commonPriorityMax = Int32.max
   /// No user has a lower limit for memory in the master.
@@ -42,7 +45,7 @@ struct LimitTable: Equatable, Sendable {
   /// The limit for a user's resources. `nil`: none.
   func quota(of user: String) -> ResourceQuota? {
     guard hasQuotas else { return nil }
-    let quota = records[user]?.limits.resources ?? records[UserRecord.defaultName]?.limits.resources
+    let quota = quotas[user] ?? quotas[UserRecord.defaultName]
     return quota == .unlimited ? nil : quota
   }
 
@@ -76,7 +79,8 @@ struct LimitTable: Equatable, Sendable {
     switch change {
     case .user(let record):
       records[record.name] = record == UserRecord(name: record.name) ? nil : record
-      hasQuotas = records.values.contains { $0.isDisabled || $0.limits.resources != nil }
+      quotas[record.name] = record.limits.resources
+      if record.isDisabled { disabledUsers.insert(record.name) } else { disabledUsers.remove(record.name) }
       commonPriorityMax = records.values.reduce(Int32.max) { min($0, $1.limits.priority ?? 0) }
       lowestStoredBytes = records.values.reduce(UserLimits.builtInStoredBytes) {
         min($0, $1.limits.storedBytes ?? .max)
@@ -153,7 +157,7 @@ extension ClusterState {
   func limitedUser(of job: JobNumber) -> UserNumber? {
     guard limits.hasQuotas else { return nil }
     let name = jobs[job].spec.user
-    return limits[name].isDisabled || limits.quota(of: name) != nil ? jobs.user(of: job) : nil
+    return limits.disabledUsers.contains(name) || limits.quota(of: name) != nil ? jobs.user(of: job) : nil
   }
 }
 
