@@ -69,6 +69,9 @@ struct AllocationRound: Sendable {
   /// Whether the round has ended before the last lane of the queue.
   var isCutShort = false
   var forecastsLeft = forecastsMax
+  /// The numbers of lanes that were examined for `gpuDemands`, and of attempts in new timelines.
+  var gpuLaneCount = 0
+  private(set) var examinedAttemptCount = 0
   private var timelines: [Int: (timeline: ReleaseTimeline, revision: UInt64)] = [:]
   /// The racks whose backlog was below its target when it was first needed. `nil`: not needed yet.
   var racksWithBacklogRoom: [RackNumber]?
@@ -127,6 +130,7 @@ struct AllocationRound: Sendable {
       at: now
     )
     timelines[node] = (timeline, revision)
+    examinedAttemptCount += timeline.occupants.count
     return timeline
   }
 }

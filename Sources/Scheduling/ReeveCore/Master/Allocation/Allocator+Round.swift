@@ -16,10 +16,10 @@ enum AllocationDecision: Sendable {
 
 // The phases of a round.
 extension Allocator {
-  /// Whether the allocator waits for the last members of gangs that are ending.
+  /// Whether the allocator waits for the last members of gangs that are ending, or after expensive rounds.
   mutating func isPaused(at now: Instant, _ cluster: inout Cluster) -> Bool {
     gangs.pause.review(in: cluster.state, at: now)
-    return gangs.pause.deadline != nil
+    return pacer.delaysRound(at: now) || gangs.pause.deadline != nil
   }
 
   mutating func beginRound(
@@ -143,6 +143,13 @@ extension Allocator {
     settleGangs(&cluster)
     announcePromisedMemory(&cluster)
     announceReservedNodes(&cluster)
+    if cluster.nodes.rows.count >= RoundPacer.nodesMin {
+      pacer.chargeRound(
+        lanes: round.passedLaneCount + round.gpuLaneCount,
+        attempts: round.examinedAttemptCount,
+        at: round.now
+      )
+    }
     guard !round.postponed.isEmpty || !gangs.launched.isEmpty else { return }
     for rack in cluster.state.registry.rackList { cluster.nodes.removeCharges(of: rack) { $0 == .round } }
   }

@@ -14,6 +14,7 @@ struct Allocator: Sendable {
   var contenders: Set<FrameworkNumber> = []
   var holds = HoldTable()
   var gangs = GangPlanner()
+  var pacer = RoundPacer()
   /// The current round, or the last one.
   var round = AllocationRound()
   /// The part of each limit that endless attempts use.
@@ -44,10 +45,12 @@ struct Allocator: Sendable {
 extension Allocator {
   mutating func scheduleRound(at time: Instant) { nextRound = min(nextRound ?? time, time) }
 
+  /// The end of the wait for a round that is due. `nil`: the last turn had its round.
+  var pauseEnd: Instant? { gangs.pause.deadline ?? pacer.deadline }
+
   /// The next time at which a round is needed without an event.
   var nextDeadline: Instant? {
-    gangs.pause.deadline
-      ?? [nextRound, holds.nextDeadline, failedPreemptions.nextDeadline].compactMap(\.self).min()
+    pauseEnd ?? [nextRound, holds.nextDeadline, failedPreemptions.nextDeadline].compactMap(\.self).min()
   }
 }
 

@@ -7,7 +7,7 @@ extension AllocatorView {
   func reservationViolations() -> [String] {
     // The allocator doesn't run in these cases.
     guard leadership.isLeading, !leadership.isDiskLow, queue.pending.isEmpty,
-      allocator.gangs.pause.deadline == nil
+      allocator.pauseEnd == nil
     else { return [] }
     let keys =
       allocator.holds.byOwner.keys

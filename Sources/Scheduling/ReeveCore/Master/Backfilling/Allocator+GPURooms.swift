@@ -78,6 +78,7 @@ extension Allocator {
   ) {
     var (indices, planned) = ([ShapeNumber: Int](), round.formerLimitHolds.mapValues { $0.amounts })
     for var request in gpuRequests(&cluster, &queue) {
+      round.gpuLaneCount += 1
       do { try applyMaintenance(to: &request, &cluster, queue, frameworks) } catch { continue }
       let wantedCount = min(waitingCount(of: request, &cluster, queue, frameworks), NodeCapacity.countMax)
       guard wantedCount > 0, gangs.waiting[request.key]?.obstacle == nil,

@@ -1,0 +1,35 @@
+import ReeveModel
+
+/// Spaces out expensive rounds with a token bucket, so that one round serves many events.
+///
+/// The core has no clock for its own work, so it counts steps. Each is priced at a few times its CPU time.
+struct RoundPacer: Sendable {
+  /// The bucket is empty until this time.
+  private var emptyUntil = Instant(microseconds: .min)
+  private var pauseEnd = Instant(microseconds: .min)
+  /// The start of a round that has been delayed. `nil`: there is none.
+  private(set) var deadline: Instant?
+
+  /// Smaller clusters have too few events to gain from a pause.
+  static let nodesMin = 101
+  private static let capacity = TimeSpan.milliseconds(500)
+  private static let pauseMax = TimeSpan.milliseconds(25)
+  /// Cheaper rounds are free, so that a few large jobs never wait.
+  private static let priceMin = TimeSpan.milliseconds(2)
+  private static let microsPerLane = 50
+  private static let microsPerAttempt = 2
+
+  /// Whether a round must wait. If so, it is due at `deadline`.
+  mutating func delaysRound(at now: Instant) -> Bool {
+    deadline = now < pauseEnd ? pauseEnd : nil
+    return deadline != nil
+  }
+
+  /// Pays for the lanes that a round has examined in vain, and for the attempts in its timelines.
+  mutating func chargeRound(lanes: Int, attempts: Int, at now: Instant) {
+    let price = TimeSpan.microseconds(Int64(lanes * Self.microsPerLane + attempts * Self.microsPerAttempt))
+    guard price >= Self.priceMin else { return }
+    emptyUntil = min(max(emptyUntil, now - Self.capacity) + price, now + Self.capacity)
+    pauseEnd = min(emptyUntil, now + Self.pauseMax)
+  }
+}
