@@ -25,6 +25,9 @@ struct Allocator: Sendable {
   var earlierReasons: [(key: RequestKey, reason: WaitReason)] = []
   /// The earliest time for a round that passes more than `shallowDepth` lanes.
   var nextDeepRound = Instant(microseconds: .min)
+  /// All nodes in the order of their racks, and the index at which the last sample has ended.
+  var nodesByRack: [Int] = []
+  var lastSampled = 0
   /// The earliest time for the next reclaim, and the number of earlier ones.
   var reclaims = (next: Instant(microseconds: .min), count: 0)
   /// The requests that are going to reclaim resources.

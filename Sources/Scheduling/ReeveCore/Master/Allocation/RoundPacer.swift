@@ -25,6 +25,9 @@ struct RoundPacer: Sendable {
     return deadline != nil
   }
 
+  /// Whether more than half of the bucket is used up.
+  func isLow(at now: Instant) -> Bool { now - .microseconds(Self.capacity.microseconds / 2) < emptyUntil }
+
   /// Pays for the lanes that a round has examined in vain, and for the attempts in its timelines.
   mutating func chargeRound(lanes: Int, attempts: Int, at now: Instant) {
     let price = TimeSpan.microseconds(Int64(lanes * Self.microsPerLane + attempts * Self.microsPerAttempt))

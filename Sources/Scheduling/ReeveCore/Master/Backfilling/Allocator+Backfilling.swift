@@ -81,6 +81,8 @@ extension Allocator {
     guard round.forecastsLeft > 0, round.bindingCount < min(limit, cluster.nodes.rows.count) else {
       return false
     }
+    // Each later request can come here for each blocked one.
+    if isOverloaded { round.forecastsLeft -= 1 }
     let waiting = waitingCount(of: blocked, &cluster, queue, frameworks)
     let reservationCount = min(waiting, count(of: blocked, before: overtaker, &cluster, queue))
     let missingCount = min(
@@ -100,14 +102,9 @@ extension Allocator {
       reservationCount < waiting && blocked.key.owner != overtaker.key.owner
       && (blocked.account == overtaker.account
         || queue.ready.shares.isBehind(blocked.account, by: cluster.shapes.amounts(of: blocked.shape)))
-    let best = rankForReservation(
-      candidates.members(),
-      for: blocked.key,
-      raisesShare: raisesShare,
-      &cluster,
-      queue
-    )
-    .prefix(
+    candidates.subtract(holds.hopelessNodes(for: blocked.shape))
+    let nodes = sample(of: candidates, toChoose: missingCount, &cluster).members()
+    let best = rankForReservation(nodes, for: blocked.key, raisesShare: raisesShare, &cluster, queue).prefix(
       missingCount
     )
     for forecast in best {
@@ -226,9 +223,10 @@ extension Allocator {
       cluster.state.jobs.user(of: $0.front.job)
     }
     let (needs, hopeless) = (cluster.shapes.needs(of: shape), holds.hopelessNodes(for: shape))
+    let price = isOverloaded ? Self.sampledForecastPrice : 1
     var forecasts: [NodeForecast] = []
     for node in nodes where !hopeless[node] && cluster.nodes.isDependable(node) {
-      round.forecastsLeft -= 1
+      round.forecastsLeft -= price
       let timeline = round.timeline(of: node, in: &cluster)
       guard let (wait, validUntil) = timeline.forecast(for: needs) else {
         holds.noteHopeless(node, for: shape)
@@ -292,7 +290,8 @@ extension Allocator {
     if best.shortage >= row.shortage, round.forecastsLeft > AllocationRound.forecastsMax / 2 {
       let (shape, scope) = (row.request.shape, scope(of: row.request, &cluster, frameworks))
       let unheld = cluster.suitableNodes(for: shape).subtracting(holds.closedNodes)
-      let otherNodes = cluster.allowedNodes(among: unheld, for: shape, within: scope).members()
+      let allowed = cluster.allowedNodes(among: unheld, for: shape, within: scope)
+      let otherNodes = sample(of: allowed, toChoose: 1, &cluster).members()
       if let other = rankForReservation(
         otherNodes,
         for: row.request,

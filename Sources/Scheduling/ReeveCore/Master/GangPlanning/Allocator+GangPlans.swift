@@ -124,12 +124,17 @@ extension Allocator {
   }
 
   /// The sets of nodes among which a gang can wait for all of its members, besides those of earlier plans.
-  mutating func gangDomains(for request: AllocationRequest, _ cluster: inout Cluster) -> [[Int]] {
+  mutating func gangDomains(
+    for request: AllocationRequest,
+    within sample: NodeBitset? = nil,
+    _ cluster: inout Cluster
+  ) -> [[Int]] {
     var taken = NodeBitset()
     for (earlier, _) in round.planned.prefix(while: { $0.request.key != request.key }) {
       for node in holds.nodes(of: earlier.key) { taken[node] = true }
     }
-    let suitable = holdableNodes(for: request, &cluster).members(besides: taken)
+    let holdable = holdableNodes(for: request, &cluster)
+    let suitable = (sample?.intersection(holdable) ?? holdable).members(besides: taken)
     let nodes = cluster.nodes.awaitable(
       among: suitable,
       planned: holds.nodes(of: request.key),

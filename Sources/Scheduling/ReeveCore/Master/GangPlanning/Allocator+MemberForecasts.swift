@@ -6,6 +6,23 @@ extension Allocator {
   mutating func memberForecasts(for request: AllocationRequest, _ cluster: inout Cluster)
     -> [[MemberForecast]]
   {
+    // The nodes of a gang's victims may be anywhere.
+    if isOverloaded, gangs.waiting[request.key]?.obstacle == nil,
+      !gangs.victims.values.contains(where: { $0.preemptor == request.key })
+    {
+      let nodes = sample(forGang: request, &cluster)
+      let domains = memberForecasts(for: request, within: nodes, &cluster)
+      guard domains.isEmpty else { return domains }
+      gangs.waiting[request.key]?.obstacle = nil
+    }
+    return memberForecasts(for: request, within: nil, &cluster)
+  }
+
+  private mutating func memberForecasts(
+    for request: AllocationRequest,
+    within sample: NodeBitset?,
+    _ cluster: inout Cluster
+  ) -> [[MemberForecast]] {
     let (task, now) = (request.run?.front.first, round.now)
     var gang = gangs.waiting.removeValue(forKey: request.key) ?? WaitingGang(task: task, since: now)
     if gang.task != task { gang = WaitingGang(task: task, since: now) }
@@ -20,7 +37,7 @@ extension Allocator {
       (gang.forecasts, gang.forecastsExpire) = ([:], now + WaitingGang.forecastLifetime)
     }
     var (domains, obstacle) = ([[MemberForecast]](), MemberForecast?.none)
-    for nodes in gangDomains(for: request, &cluster) {
+    for nodes in gangDomains(for: request, within: sample, &cluster) {
       var forecasts: [MemberForecast] = []
       for node in nodes {
         var forecast = memberForecast(on: node, for: request, of: &gang, at: now, &cluster)

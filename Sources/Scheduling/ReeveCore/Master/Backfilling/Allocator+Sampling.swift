@@ -1,0 +1,50 @@
+import ReeveModel
+
+// An overloaded allocator chooses holds among a sample of the nodes, like Borg's relaxed randomization.
+extension Allocator {
+  /// A round that has examined this many attempts has taken several milliseconds.
+  private static let thoroughAttemptsMax = 10_000
+  /// A sample has this many nodes, and two more for each wanted one.
+  private static let sampleSizeMin = 16
+  /// Samples share no timelines, so each of their nodes counts as this many forecasts.
+  static let sampledForecastPrice = 4
+
+  /// Whether this round, or the rounds before it, were too expensive to compare all nodes.
+  @inline(__always) var isOverloaded: Bool {
+    pacer.isLow(at: round.now) || round.examinedAttemptCount > Self.thoroughAttemptsMax
+  }
+
+  /// The nodes of a set among which `count` are chosen. Samples go round the racks, so that each has few of them.
+  mutating func sample(of nodes: NodeBitset, toChoose count: Int, _ cluster: inout Cluster) -> NodeBitset {
+    guard isOverloaded else { return nodes }
+    if nodesByRack.count != cluster.nodes.rows.count {
+      nodesByRack = cluster.nodes.racks.flatMap { $0.nodes }
+    }
+    var (sample, missingCount) = (NodeBitset(), Self.sampleSizeMin + 2 * min(count, nodesByRack.count))
+    for _ in nodesByRack.indices where missingCount > 0 {
+      lastSampled = lastSampled + 1 < nodesByRack.count ? lastSampled + 1 : 0
+      let node = nodesByRack[lastSampled]
+      if nodes[node] { (sample[node], missingCount) = (true, missingCount - 1) }
+    }
+    return sample
+  }
+
+  /// The nodes among which a gang chooses. They include its plan, so that the start never gets later.
+  ///
+  /// A complete plan is only compared with other nodes when its forecasts expire.
+  mutating func sample(forGang request: AllocationRequest, _ cluster: inout Cluster) -> NodeBitset {
+    let (held, count) = (holds.nodes(of: request.key), cluster.shapes[request.shape].nodes)
+    var nodes = NodeBitset()
+    if held.count < count || gangs.waiting[request.key]?.forecastsExpire ?? round.now <= round.now {
+      let holdable = holdableNodes(for: request, &cluster)
+      let unbound = holdable.subtracting(round.binding)
+      nodes = sample(
+        of: suffice(unbound, for: request, &cluster) ? unbound : holdable,
+        toChoose: count,
+        &cluster
+      )
+    }
+    for node in held { nodes[node] = true }
+    return nodes
+  }
+}
