@@ -4,6 +4,7 @@ struct NodeBitset: Sendable {
 
   static let wordSize = 64
 
+  var count: Int { words.reduce(0) { $0 + $1.nonzeroBitCount } }
   var isEmpty: Bool { words.allSatisfy { $0 == 0 } }
 
   subscript(node: Int) -> Bool {
@@ -31,7 +32,7 @@ struct NodeBitset: Sendable {
   /// The nodes that aren't in `other`, ascending.
   func members(besides other: NodeBitset = NodeBitset()) -> [Int] {
     var nodes: [Int] = []
-    nodes.reserveCapacity(words.reduce(0) { $0 + $1.nonzeroBitCount })
+    nodes.reserveCapacity(count)
     for index in words.indices {
       var word = words[index] & ~(index < other.words.count ? other.words[index] : 0)
       while word != 0 {

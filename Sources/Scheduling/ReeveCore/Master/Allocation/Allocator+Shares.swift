@@ -89,9 +89,7 @@ extension Allocator {
     let amounts = chargedAmounts(of: request, &cluster) * count
     queue.ready.shares.addCommitted(amounts, to: request.role)
     if request.run == nil { queue.ready.shares.charge(amounts, to: request.member) }
-    for (owner, hold) in round.formerLimitHolds where hold.owner == request.key {
-      round.formerLimitHolds[owner] = nil
-    }
+    for owner in formerlyHeldLimits(of: request, &cluster) { round.formerLimitHolds[owner] = nil }
   }
 
   /// Makes the frameworks with requests members of their accounts, for this round.

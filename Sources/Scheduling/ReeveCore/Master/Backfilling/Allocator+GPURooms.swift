@@ -141,6 +141,9 @@ extension Allocator {
   /// Whether some nodes are enough for one task of a request.
   func suffice(_ nodes: NodeBitset, for request: AllocationRequest, _ cluster: inout Cluster) -> Bool {
     guard cluster.shapes.isGang(request.shape) else { return !nodes.isEmpty }
+    guard cluster.shapes[request.shape].sameRack else {
+      return nodes.count >= cluster.shapes[request.shape].nodes
+    }
     return !cluster.nodes.domains(of: nodes.members(), for: cluster.shapes[request.shape]).isEmpty
   }
 

@@ -100,8 +100,8 @@ extension Allocator {
   ///
   /// Otherwise later tasks would take the limit back each time, before the request gets a hold.
   mutating func keepHeldLimits(for request: AllocationRequest, _ cluster: inout Cluster) {
-    for (owner, hold) in round.formerLimitHolds
-    where hold.owner == request.key && hold.rank == -.infinity && round.heldLimits[owner] == nil {
+    for owner in formerlyHeldLimits(of: request, &cluster) where round.heldLimits[owner] == nil {
+      guard let hold = round.formerLimitHolds[owner], hold.rank == -.infinity else { continue }
       var nodes = holdableNodes(for: request, &cluster)
       nodes.subtract(holds.hopelessNodes(for: request.shape))
       guard !nodes.isEmpty, gangs.waiting[request.key]?.obstacle == nil,
@@ -109,6 +109,15 @@ extension Allocator {
       else { return }
       round.heldLimits[owner] = hold
     }
+  }
+
+  /// The limits of which the last round has kept a part for a request.
+  @inline(__always) func formerlyHeldLimits(of request: AllocationRequest, _ cluster: inout Cluster)
+    -> [LimitOwner]
+  {
+    guard !round.formerLimitHolds.isEmpty else { return [] }
+    let owners: [LimitOwner] = [.user(cluster.state.jobs.user(of: request.job)), .role(request.role)]
+    return owners.filter { [former = round.formerLimitHolds] in former[$0]?.owner == request.key }
   }
 
   private func sumEndlessAttempts(_ cluster: inout Cluster, _ queue: SchedulingQueue) -> [LimitOwner:
