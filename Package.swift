@@ -13,7 +13,9 @@ let strict: [SwiftSetting] = [
 
 // Tests are not optimized, because optimizing them takes longer than running them.
 // SwiftPM indexes them to find their cases, which needs no index of Foundation.
-let tests: [SwiftSetting] = strict + [.unsafeFlags(["-Onone", "-index-ignore-system-modules"])]
+// A failed expectation knows its line without debug information.
+let tests: [SwiftSetting] =
+  strict + [.unsafeFlags(["-Onone", "-index-ignore-system-modules", "-Xfrontend", "-gnone"])]
 
 // Debian's packages have an archive of each library. With these, programs also run where only glibc is installed.
 let hasArchives = ["x86_64", "aarch64"].contains { architecture in
@@ -436,8 +438,6 @@ let package = Package(
         "ReeveAPI",
         "ReeveModel", "ReeveProcess", "ReeveRuntime", "ReeveClient", "ReeveFaults", "ReeveFramework",
         "ReeveWire", "ReeveTestSupport", "ReeveMaster", "ReeveAgent", "ReeveCommandClient", log,
-        // These two are not imported. Listing them compiles the programs in parallel with the tests.
-        "ReeveCLI", "ReeveBench",
       ] + grpc + protobuf,
       exclude: ["HTTP/existing_jobs.py", "HTTP/requirements.txt", "HTTP/strangers.py"],
       swiftSettings: tests
@@ -448,6 +448,8 @@ let package = Package(
         "ReeveModel", "ReeveCore", "ReeveProcess", "ReeveRuntime", "ReeveClient", "ReeveWire",
         "ReeveReplication", "ReeveFaults", "ReeveSimulation", "ReeveTestSupport",
         "ReeveAPI", "ReeveCommandClient", "ReeveOutput", swiftProtobuf,
+        // These two are not imported. Listing them compiles the programs in parallel with the larger test targets.
+        "ReeveCLI", "ReeveBench",
       ],
       exclude: ["TrackRecord.md"],
       swiftSettings: tests

@@ -13,6 +13,8 @@ check_suite() { # NAME
   exit 2
 }
 
+mimalloc=/usr/lib/$(uname -m)-linux-gnu/libmimalloc.so.2
+
 reeve_missing=() reeve_problems=()
 
 # need COMMAND-OR-FILE PACKAGE...: marks the packages for `install_missing` if the command or file is missing.
@@ -120,13 +122,15 @@ use_unoptimised_build() {
 # share their build results. Only products are built, because a full build would compile protoc from source.
 build() {
   local product checks
+  # Huge pages, a faster allocator and the omitted self-check of LLVM save a sixth of the time. They don't change the results.
+  local faster_compiler=(GLIBC_TUNABLES=glibc.malloc.hugetlb=1 "ADDITIONAL_SWIFT_DRIVER_FLAGS=-Xfrontend -disable-llvm-verify")
+  [ ! -e "$mimalloc" ] || faster_compiler+=("LD_PRELOAD=$mimalloc" MIMALLOC_LARGE_OS_PAGES=1)
   for product; do
     # This check finds imports of targets that aren't declared as dependencies. It is slow, and scans all targets in each call.
     checks=()
     [ "$product" != reevePackageTests ] || checks=(--explicit-target-dependency-import-check error)
     # With random hashing, SwiftPM passes the traits of swift-protobuf in any order, and then compiles it again.
-    # Huge pages save the compiler about a tenth of its time.
-    REEVE_PIN_DEPENDENCIES=1 SWIFT_DETERMINISTIC_HASHING=1 GLIBC_TUNABLES=${GLIBC_TUNABLES-glibc.malloc.hugetlb=1} \
+    env REEVE_PIN_DEPENDENCIES=1 SWIFT_DETERMINISTIC_HASHING=1 "${faster_compiler[@]}" \
       swift build -c release "${checks[@]}" "${build_options[@]}" --product "$product" || return
   done
 }
