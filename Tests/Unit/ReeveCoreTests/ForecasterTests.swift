@@ -38,7 +38,11 @@ import Testing
       case .never: "never"
       }
     }
-    return (1...9 as ClosedRange<UInt32>).compactMap { forecast[JobNumber($0)] }.map {
+    let parts = forecaster.state.jobs.jobs
+    let jobs = parts.map { job in
+      parts.filter { $0.head == job.number }.map { TaskRange(first: $0.firstTask, count: UInt32($0.count)) }
+    }
+    return jobs.compactMap { forecast[$0] }.map {
       "\(text($0.start)) \(text($0.end))"
     }
   }

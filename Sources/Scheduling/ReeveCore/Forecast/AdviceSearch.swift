@@ -2,7 +2,7 @@ package import ReeveModel
 
 /// Finds the smallest changes of a request that at least halve the wait of a pending task.
 ///
-/// For each setting, it tries the largest change first. If that helps, a bisection finds the smallest one that is as good.
+/// It first tries the largest change of each setting. For those that help, a bisection finds the smallest one that is as good.
 /// If no single setting helps, it combines each one with a shorter time limit, which allows backfilling.
 package struct AdviceSearch {
   package struct Advice: Sendable {
@@ -71,12 +71,16 @@ package struct AdviceSearch {
     if waitMax <= 0, case .at = start { return ([], 0) }
     guard waitMax > 0 else { return ([], candidates.count) }
     var untriedCount = 0
-    func smallest(of changes: [Advice]) -> (index: Int, advice: Advice)? {
-      let start = forecast(changes[0].change, .microseconds(waitMax))
-      if start == nil { untriedCount += 1 }
-      guard case .at(var time) = start else { return nil }
-      let horizon = TimeSpan.microseconds(min(waitMax, wait(until: time) * 11 / 10 + 1_000_000))
-      var (helpful, useless) = (0, changes.count)
+    func helpfulSettings(_ settings: [[Advice]]) -> [(index: Int, start: WallTime)] {
+      settings.indices.compactMap { index in
+        let start = forecast(settings[index][0].change, .microseconds(waitMax))
+        if start == nil { untriedCount += 1 }
+        return if case .at(let time) = start { (index, time) } else { nil }
+      }
+    }
+    func smallest(of changes: [Advice], startingAt best: WallTime) -> (index: Int, advice: Advice) {
+      let horizon = TimeSpan.microseconds(min(waitMax, wait(until: best) * 11 / 10 + 1_000_000))
+      var (helpful, useless, time) = (0, changes.count, best)
       while useless - helpful > 1 {
         let middle = (helpful + useless) / 2
         if case .at(let found) = forecast(changes[middle].change, horizon) {
@@ -87,14 +91,16 @@ package struct AdviceSearch {
       }
       return (helpful, Advice(change: changes[helpful].change, option: changes[helpful].option, start: time))
     }
-    var advice: [Advice] = []
-    for changes in candidates { if let found = smallest(of: changes) { advice.append(found.advice) } }
+    var advice = helpfulSettings(candidates).map {
+      smallest(of: candidates[$0.index], startingAt: $0.start).advice
+    }
     if advice.isEmpty, untriedCount == 0, let limits = candidates.first, limits[0].change.time != nil {
-      for changes in candidates.dropFirst() {
-        guard let index = smallest(of: changes.map { $0.adding(limits[0]) })?.index,
-          let found = smallest(of: limits.map { changes[index].adding($0) })
-        else { continue }
-        advice.append(found.advice)
+      let combined = candidates.dropFirst().map { changes in changes.map { $0.adding(limits[0]) } }
+      for (setting, start) in helpfulSettings(combined) {
+        let (index, found) = smallest(of: combined[setting], startingAt: start)
+        advice.append(
+          smallest(of: limits.map(candidates[setting + 1][index].adding), startingAt: found.start).advice
+        )
       }
     }
     return (advice.sorted { $0.start < $1.start }, untriedCount)

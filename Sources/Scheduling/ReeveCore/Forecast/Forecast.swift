@@ -32,13 +32,9 @@ package struct Forecast: Sendable {
   /// Both lists are sorted. A task that has started and waits again is in both.
   let started: [Row]
   let waiting: [Row]
-  var jobs: [JobNumber: Span] = [:]
 
   /// `nil`: the task had ended, or was submitted after the snapshot.
   package subscript(task: TaskNumber) -> Span? { self[[TaskRange(first: task, count: 1)]] }
-
-  /// The span of a job's unfinished tasks, by its first part.
-  package subscript(job: JobNumber) -> Span? { jobs[job] }
 
   /// The first start and the last end of some tasks.
   package subscript(tasks: [TaskRange]) -> Span? {

@@ -11,6 +11,8 @@ package final class Forecaster {
     case likely
   }
 
+  /// Whether each task so far runs until its limit. The other basis would then give the same forecast.
+  package private(set) var followsLimits = true
   private let snapshot: ForecastSnapshot
   private let basis: Basis
   private let horizon: Instant
@@ -80,6 +82,9 @@ package final class Forecaster {
     return stop == .budget
   }
 
+  /// Makes the later steps cheaper and less exact: the copy chooses its holds like an overloaded master.
+  package func hurry() { loop.masters.cores[0].allocator.isHurried = true }
+
   package func hasStarted(_ task: TaskNumber) -> Bool { started[task] != nil }
 
   /// The forecast as far as the steps have come.
@@ -93,18 +98,13 @@ package final class Forecaster {
       at: loop.time
     )
     search.isComplete = snapshot.isComplete && !snapshot.master.leadership.isDiskLow
-    var forecast = Forecast(
+    return Forecast(
       made: snapshot.now.wall,
       started: started.values.sorted { $0.tasks.first < $1.tasks.first },
       waiting: (skipped + search.waitingRows(since: snapshot.now.wall)).sorted {
         $0.tasks.first < $1.tasks.first
       }
     )
-    for row in [forecast.started, forecast.waiting].joined() {
-      let head = state.jobs[state.jobs.job(of: row.tasks.first)].head
-      forecast.jobs[head] = forecast.jobs[head]?.union(row.span) ?? row.span
-    }
-    return forecast
   }
 
   private var expectsChange: Bool {
@@ -147,6 +147,7 @@ package final class Forecaster {
   private func planEnd(of task: TaskNumber, age: TimeSpan) -> TimeSpan? {
     let limit = longestRunTime(of: task, age: age)
     let total = [limit, basis == .likely ? likelyRunTime(of: task, age: age) : nil].compactMap { $0 }.min()
+    if total != limit { followsLimits = false }
     let rest = total.map {
       max(Self.tick, .microseconds(min($0, Limits.timeLimit).microseconds - age.microseconds))
     }
@@ -163,12 +164,14 @@ package final class Forecaster {
 
   private func likelyRunTime(of task: TaskNumber, age: TimeSpan) -> TimeSpan? {
     if let time = snapshot.knownRunTimes[task] { return time }
+    let job = state.jobs.job(of: task)
     // A framework would replace its task.
-    guard state.jobs[state.jobs.job(of: task)].framework == .batch else { return nil }
+    guard state.jobs[job].framework == .batch else { return nil }
     if let fraction = snapshot.reportedProgress[task], fraction > 0, age > .zero {
       return .microseconds(Int64(min(age.seconds / fraction, Limits.timeLimit.seconds) * 1e6))
     }
-    let (kind, learned) = (state.kind(of: state.template(of: task)), snapshot.state.runTimes)
+    let (template, learned) = (state.template(of: task), snapshot.state.runTimes)
+    let kind = state.kindWithArguments(of: task, in: job, template) ?? state.kind(of: template)
     guard let mean = (learned.recent[kind] ?? learned.older[kind])?.time else { return nil }
     // A late attempt is expected to be twice as late in the end.
     return age < mean ? mean : .microseconds(2 * age.microseconds - mean.microseconds)

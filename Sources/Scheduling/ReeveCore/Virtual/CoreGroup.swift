@@ -2,7 +2,7 @@ package import ReeveModel
 
 /// The cores of one role, with the events and deadlines that await them.
 struct CoreGroup<Member: Core> {
-  private(set) var cores: [Member] = []
+  var cores: [Member] = []
   /// Events by their time of arrival. `nil`: a deadline, which counts only if it matches `deadlines`.
   private var queue = EventQueue<(index: Int, event: Member.Event?)>()
   private var deadlines: [Instant?] = []

@@ -72,4 +72,17 @@ package struct TaskKind: Hashable, Sendable {
     for amount in [resources.cpuMillis, resources.memory, resources.disk] { add(String(amount)) }
     self.hash = hash.value
   }
+
+  /// Each end of a task hashes its arguments, so of long ones only the length and this many last bytes count.
+  private static let argumentBytesMax = 1_024
+
+  /// The tasks of this kind that have the arguments of an entry.
+  package func adding(_ arguments: PackedLists, at entry: Int) -> TaskKind {
+    let (words, strings) = (arguments.range(entry), arguments.strings)
+    let bytes =
+      words.last.map { strings.range(words.lowerBound).lowerBound..<strings.range($0).upperBound } ?? 0..<0
+    var added = StableHash()
+    for byte in strings.bytes[bytes.suffix(Self.argumentBytesMax)] { added.add(byte) }
+    return TaskKind(hash: hash &+ added.value &+ UInt64(bytes.count))
+  }
 }

@@ -21,6 +21,8 @@ struct Allocator: Sendable {
   var endlessUse = (amounts: [LimitOwner: ResourceSet](), validUntil: Instant(microseconds: .min))
   /// The interval at which the endless attempts are summed up again. That examines all attempts.
   private(set) var endlessUseInterval = TimeSpan.seconds(10)
+  /// Whether this is the copy for a forecast that runs short of time.
+  var isHurried = false
   /// The reasons of the last round that has reached all lanes.
   var earlierReasons: [(key: RequestKey, reason: WaitReason)] = []
   /// The earliest time for a round that passes more than `shallowDepth` lanes.

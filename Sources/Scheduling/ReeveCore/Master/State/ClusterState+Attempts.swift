@@ -218,6 +218,9 @@ extension ClusterState {
     }
     if end.reason == .none, end.started != .none {
       runTimes.recordRunTime(end.runTime, of: kind(of: attempt.template))
+      if let kind = kindWithArguments(of: end.task, in: job, attempt.template) {
+        runTimes.recordRunTime(end.runTime, of: kind)
+      }
     }
     if !retryStates.isEmpty { removeRetryState(of: end.task, in: job) }
     if !suspensions.isEmpty { suspensions[end.task] = nil }

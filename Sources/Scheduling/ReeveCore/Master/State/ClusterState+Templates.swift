@@ -22,6 +22,20 @@ struct ResizedTemplates: Equatable, Sendable {
 extension ClusterState {
   func kind(of template: TemplateNumber) -> TaskKind { kinds[template.index] }
 
+  /// A job with more entries was generated. Its commands run once each, so only their common mean is useful.
+  private static let distinctEntriesMax = 64
+
+  /// The narrower kind for forecasts, if a task adds arguments or a shell command to its template.
+  func kindWithArguments(of task: TaskNumber, in job: JobNumber, _ template: TemplateNumber) -> TaskKind? {
+    guard !jobs[job].spec.arguments.strings.isEmpty, jobs[job].framework == .batch else { return nil }
+    let entry = jobs[job].layout.entry(at: jobs[job].taskIndex(task))
+    guard
+      jobs[job].spec.arguments.count <= Self.distinctEntriesMax
+        || jobs[job].layout.indices(ofEntry: entry).count > 1
+    else { return nil }
+    return kind(of: template).adding(jobs[job].spec.arguments, at: entry)
+  }
+
   /// The template for the next attempt of a task.
   func template(of task: TaskNumber) -> TemplateNumber {
     let job = jobs.job(of: task)
