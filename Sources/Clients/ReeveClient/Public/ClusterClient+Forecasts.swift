@@ -1,5 +1,7 @@
 import GRPCCore
 public import ReeveAPI
+import ReeveModel
+import ReeveRuntime
 import SwiftProtobuf
 
 extension ClusterClient {
@@ -7,6 +9,8 @@ extension ClusterClient {
   private static let forecastsPerCall = 1_000
   /// People hardly notice this wait for a forecast.
   package static let briefWait = Duration.milliseconds(500)
+  /// The wait of a command that is asked for a forecast. It covers the forecasts of some other users.
+  package static let fullWait = Duration.seconds(30)
 
   /// Says when a job, or its task or array, starts and ends. With `advice`, you also get changes that start it earlier.
   /// - Throws: `not-found` for an unknown job or task, or `denied` for advice on a job that you may not change.
@@ -34,21 +38,24 @@ extension ClusterClient {
 
   /// Returns the forecasts of the first targets, as far as they arrive in time. An empty task is the whole job.
   ///
-  /// Commands are useful without a forecast, so this neither fails nor repeats a call, and waits for no master.
+  /// Commands are useful without a forecast, so this doesn't fail, and waits for no master.
   @concurrent package func availableForecasts(
     of targets: [(job: String, task: String)],
     within limit: Duration = ClusterClient.briefWait
   ) async -> [Reeve_Api_V1_Forecast] {
     let deadline = ContinuousClock.now + limit
     var forecasts: [Reeve_Api_V1_Forecast] = []
-    for first in stride(from: 0, to: targets.count, by: Self.forecastsPerCall) {
-      guard let services = connection.openServices, .now < deadline else { break }
-      let page = targets[first...].prefix(Self.forecastsPerCall)
+    while forecasts.count < targets.count, let services = connection.openServices, .now < deadline {
+      let page = targets[forecasts.count...].prefix(Self.forecastsPerCall)
       var (request, options) = (Reeve_Api_V1_ForecastJobsRequest(), services.options)
       (request.jobIds, request.taskIds) = (page.map(\.job), page.map(\.task))
       options.timeout = max(.milliseconds(1), ContinuousClock.now.duration(to: deadline))
-      guard let response = try? await services.jobs.forecastJobs(request, options: options) else { break }
-      forecasts += response.forecasts
+      do { forecasts += try await services.jobs.forecastJobs(request, options: options).forecasts } catch {
+        guard let refusal = Refusal(error), refusal.code == .rateLimited,
+          case let retry = ContinuousClock.now + .milliseconds(refusal.retryMillis), retry < deadline,
+          (try? await Task.sleep(until: retry)) != nil
+        else { break }
+      }
     }
     return forecasts
   }

@@ -87,7 +87,7 @@ struct Explain: Command {
     let forecast =
       advice
       ? try await client.forecast(of: job, task: task, advice: true)
-      : await client.availableForecasts(of: targets).first
+      : await client.availableForecasts(of: targets, within: ClusterClient.fullWait).first
     let sheet = ExplanationSheet(explanation, forecast: forecast, at: BootClock().now().wall)
     var (fields, text) = (sheet.fields, sheet.text)
     if advice, let forecast {
@@ -96,8 +96,8 @@ struct Explain: Command {
     }
     StandardOutput.write(output.json ? JSON.pretty(.object(fields)) + "\n" : text)
     StandardOutput.flush()
-    if forecast == nil, !explanation.racks.isEmpty, !output.json {
-      StandardError.notice("the forecast isn't ready", hint: "repeat the command in a few seconds")
+    if forecast == nil, !targets.isEmpty {
+      StandardError.notice("the forecast isn't ready", hint: "repeat the command in a minute")
     }
   }
 

@@ -117,7 +117,9 @@ struct Show: Command {
     -> [Field]
   {
     let target = (job: job.jobID, task: task?.taskID ?? "")
-    guard var forecast = await client.availableForecasts(of: [target]).first else { return [] }
+    guard var forecast = await client.availableForecasts(of: [target]).first else {
+      return [Field("forecast", isJSON ? .null : .word("Not ready. Repeat the command in a few seconds."))]
+    }
     if isJSON { return [Field("forecast", .object(forecast.fields))] }
     // After the start, only the end matters.
     if (task?.state.shown ?? job.state.shown) != "pending" { forecast.clearStart() }

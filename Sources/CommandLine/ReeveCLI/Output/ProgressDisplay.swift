@@ -50,7 +50,7 @@ final class ProgressDisplay: Sendable {
     try await Task.sleep(for: .seconds(isTerminal ? 2 : 8))
     while true {
       let targets = state.withLock { $0.progress.progressByJob.keys.map { (job: $0, task: "") } }
-      let forecasts = await client.availableForecasts(of: targets, within: .seconds(30))
+      let forecasts = await client.availableForecasts(of: targets, within: ClusterClient.fullWait)
       try Task.checkCancellation()
       let shown = state.withLock { $0.progress }
       let text = forecasts.count == jobs ? shown.text(of: forecasts, at: BootClock().now().wall) : ""

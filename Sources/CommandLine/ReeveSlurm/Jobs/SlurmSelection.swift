@@ -66,7 +66,12 @@ struct SlurmSelection: Sendable {
     var jobs = jobs
     let waiting = jobs.indices.filter { jobs[$0].state == .pending && !jobs[$0].isHeld }
     let targets = waiting.map { (job: jobs[$0].record.jobID, task: jobs[$0].firstTaskID) }
-    for (i, forecast) in zip(waiting, await client.availableForecasts(of: targets, within: forecastWait)) {
+    let forecasts = await client.availableForecasts(of: targets, within: forecastWait)
+    // Programs that poll their jobs take any message for an error.
+    if forecasts.count < targets.count, forecastWait == ClusterClient.fullWait || StandardError.isTerminal {
+      SlurmProgram.notice("the expected start times aren't ready; repeat the command later")
+    }
+    for (i, forecast) in zip(waiting, forecasts) {
       jobs[i].forecast = (forecast.start.likelyTime.wall.microseconds, forecast.nodes)
     }
     return jobs

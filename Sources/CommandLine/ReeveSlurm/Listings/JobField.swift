@@ -12,6 +12,7 @@ struct JobField: Sendable {
   /// The width in `sacct`. Negative: aligned left.
   let width: Int
   let needsDetails: Bool
+  let needsForecast: Bool
   /// `nil`: the job has no such value.
   let value: @Sendable (SlurmJob, SlurmStyle) -> String?
 
@@ -20,11 +21,12 @@ struct JobField: Sendable {
     _ sacct: String = "",
     _ width: Int = 10,
     details: Bool = false,
+    forecast: Bool = false,
     _ value: @escaping @Sendable (SlurmJob, SlurmStyle) -> String?
   ) {
     queueNames = squeue.split(separator: " ").map(String.init)
     accountingNames = sacct.split(separator: " ").map(String.init)
-    (self.width, needsDetails, self.value) = (width, details, value)
+    (self.width, needsDetails, needsForecast, self.value) = (width, details, forecast, value)
   }
 
   /// Finds a field by a letter or a name of `squeue`.
@@ -98,7 +100,8 @@ struct JobField: Sendable {
     Self("NODELIST(REASON) R ReasonList") { job, _ in job.reason == "None" ? job.nodeList : "(\(job.reason))"
     },
     Self("EXEC_HOST B BatchHost") { $0.nodes.first ?? ($1.command == .squeue ? "n/a" : nil) },
-    Self("SCHEDNODES Y SchedNodes") { job, _ in HostList.compress(job.forecast.nodes).nonEmpty },
+    Self("SCHEDNODES Y SchedNodes", forecast: true) { job, _ in HostList.compress(job.forecast.nodes).nonEmpty
+    },
   ]
 
   private static let times: [Self] = [
@@ -106,12 +109,12 @@ struct JobField: Sendable {
     Self("ELIGIBLE_TIME EligibleTime", "Eligible", 19) {
       $1.time(max($0.record.createMicros, $0.record.beginMicros))
     },
-    Self("START_TIME S StartTime", "Start", 19) { job, style in
+    Self("START_TIME S StartTime", "Start", 19, forecast: true) { job, style in
       if job.forecast.startMicros > 0 { return style.time(max(job.forecast.startMicros, style.now)) }
       if job.task.phase == .delayed, style.command != .sacct { return style.time(job.record.beginMicros) }
       return style.time(job.task.startMicros > 0 ? job.task.startMicros : job.task.endMicros)
     },
-    Self("END_TIME e EndTime", "End", 19) { job, style in
+    Self("END_TIME e EndTime", "End", 19, forecast: true) { job, style in
       let (task, limit) = (job.task, job.record.timeLimitMicros)
       if job.forecast.startMicros > 0, limit > 0 {
         return style.time(max(job.forecast.startMicros, style.now) + limit)

@@ -26,13 +26,11 @@ enum Squeue: SlurmCommand {
       throw SlurmError("invalid --iterate=\(arguments[.iterate] ?? ""): use seconds")
     }
     selection.needsDetails = table.columns.contains(where: \.field.needsDetails)
-    if table.columns.contains(where: {
-      ["START_TIME", "END_TIME", "SCHEDNODES"].contains($0.field.queueNames[0])
-    }) {
+    if table.columns.contains(where: \.field.needsForecast) {
       selection.forecastWait = ClusterClient.briefWait
     }
     // Here the user asks for the forecast itself.
-    if arguments.has(.start) { selection.forecastWait = .seconds(15) }
+    if arguments.has(.start) { selection.forecastWait = ClusterClient.fullWait }
     let client = try await cluster.client()
     try await selection.dropIgnoredFilters(in: client)
     if arguments.has(.me) { selection.users = [client.connection.user] }

@@ -20,7 +20,7 @@ package struct TaskRow: Row {
 
   package mutating func setForecast(_ times: Reeve_Api_V1_Forecast?, at now: WallTime) {
     forecast.fields = [Field("forecast", times.map { .object($0.fields) } ?? .null)]
-    forecast.cell = times?.start.range(at: now) ?? ""
+    forecast.cell = times?.start.range(at: now) ?? "not ready"
   }
 
   package var selector: String { task.fullName }
