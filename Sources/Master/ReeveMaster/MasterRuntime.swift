@@ -283,7 +283,6 @@ final class MasterRuntime: Sendable {
   private func answer(_ request: RequestNumber, _ result: Result<Submission, Refusal>) {
     guard let submission = submissions.remove(request) else { return }
     room.release(submission.room)
-    forecasts.noteChange(by: submission.permit.caller.user)
     submission.finish(result)
   }
 

@@ -1,12 +1,15 @@
 """Forecasts of new jobs, and advice that works. One task occupies half of node-0 for an hour."""
+import json
 import os
 import re
 import shlex
 import signal
+import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timezone
 from pathlib import Path
 
+import grpc
 import pytest
 from reflected import Client
 from support import wait_for
@@ -97,7 +100,7 @@ def test_all_commands_show_the_same_start(cluster):
     cluster.reeve("slurm", "install", cluster.directory / "slurm")
     wait_for("the starts", lambda: [hours(row, "start") for row in cluster.json("ps", "--queue")] == [0, 2])
     wait_for("the job's end", lambda: hours(cluster.json("show", job), "end") == 4)
-    wait_for("the task's end", lambda: hours(cluster.json("explain", job), "end") == 2)
+    assert hours(cluster.json("explain", job), "end") == 2
     for words in ["explain", job], ["show", job], ["show", f"{job}.2"], ["ps", "--queue"]:
         wait_for(f"the text of {words}", lambda: re.search(r"at about \d\d:\d\d.*, by \d\d:\d\d", cluster.reeve(*words)))
     seconds, node = slurm("squeue", "--start", "-h", "-o", "%S %Y").split()
@@ -132,6 +135,43 @@ def test_the_forecast_of_a_new_job_changes_nothing(cluster):
     (start,) = re.findall(r"^sbatch: Job 0 to start at (\S+) using 2 processors on nodes node-0 in partition main$", line)
     assert 3000 < (datetime.fromisoformat(start).astimezone() - datetime.now(timezone.utc)).total_seconds() < 3602
     assert [job["job_id"] for job in Client().ListJobs()["jobs"]] == [job["job_id"] for job in before["jobs"]]
+
+
+@pytest.mark.parametrize("known, other", [("sleep 0", "sleep 9"), (["sleep", "0"], ["sleep", "9"])])
+def test_a_run_time_counts_only_for_its_own_command(cluster, known, other):
+    def file(command):
+        (cluster.directory / "job.json").write_text(json.dumps({"name": "nightly", "tasks": [{"id": "a", "command": command, "time": "1h"}]}))
+        return cluster.directory / "job.json"
+
+    def hours(command):
+        end = cluster.json("submit", "--forecast", "-f", file(command))["end"]
+        return [round((datetime.fromisoformat(end[key]).timestamp() - time.time()) / 3600) for key in ("likely", "late")]
+
+    cluster.reeve("submit", "--wait", "-f", file(known))
+    assert (hours(known), hours(other)) == ([0, 1], [1, 1])
+
+
+@pytest.mark.long
+def test_constant_questions_stay_within_the_budgets(cluster):
+    job = submit(cluster, "--array 1-1000000 --time 1m")
+    leader, api = Path("/proc", str(Client().ListMasters()["masters"][0]["pid"])), Client().login("bob", "USER")
+
+    def cpu_seconds():
+        return sum(map(int, (leader / "stat").read_text().split()[13:15])) / os.sysconf("SC_CLK_TCK")
+
+    def mebibytes(name):
+        return int(re.findall(rf"{name}:\s+(\d+)", (leader / "status").read_text())[0]) / 1024
+
+    (leader / "clear_refs").write_text("5")
+    cpu, memory, begin = cpu_seconds(), mebibytes("VmRSS"), time.monotonic()
+    assert "not_before_time" in api.ForecastJobs(job_ids=[job])["forecasts"][0]["end"]
+    assert cpu_seconds() - cpu < 10 and mebibytes("VmHWM") < memory + max(48, memory / 2)
+    spec = {"tasks": [{"command": ["true"], "dependencies": [{"job_id": job}]}]}
+    with pytest.raises(grpc.RpcError, match="used up your time for forecasts"):
+        while cpu_seconds() - cpu < 22 + 0.1 * (time.monotonic() - begin):
+            api.ForecastNewJob(spec=spec)
+    assert api.ForecastJobs(job_ids=[job])["forecasts"] and Client().login("eve", "USER").ForecastNewJob(spec=spec)
+    cancel(cluster, job)
 
 
 @pytest.mark.long

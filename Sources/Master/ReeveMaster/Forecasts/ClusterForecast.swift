@@ -17,17 +17,17 @@ struct ClusterForecast: Sendable {
     within budget: ForecastBudget,
     prepare: (Forecaster) throws -> JobNumber?
   ) throws {
-    func run(_ basis: Forecaster.Basis, share: Double) throws -> Forecast {
+    func run(_ basis: Forecaster.Basis) throws -> (forecast: Forecast, followsLimits: Bool) {
       let forecaster = Forecaster(snapshot, basis: basis)
       let job = try prepare(forecaster)
-      budget.run(forecaster, share: share) {
+      budget.run(forecaster, share: forecaster.followsLimits ? 1 : 0.6) {
         job.map { forecaster.state.jobs.counts(of: $0).unfinished == 0 } ?? false
       }
-      return forecaster.result()
+      return (forecaster.result(), forecaster.followsLimits)
     }
-    state = snapshot.state
-    likely = try run(.likely, share: 0.6)
-    late = budget.isExhausted ? nil : try run(.limits, share: 1)
+    let first = try run(.likely)
+    (state, likely) = (snapshot.state, first.forecast)
+    late = first.followsLimits ? first.forecast : budget.isExhausted ? nil : try run(.limits).forecast
   }
 
   /// `nil`: the tasks are newer than this forecast.

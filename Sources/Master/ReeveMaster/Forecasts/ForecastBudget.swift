@@ -16,25 +16,40 @@ final class ForecastBudget {
   /// Whether the budget has stopped a run.
   private(set) var hasInterrupted = false
 
-  /// A forecast may add a quarter to the master's memory. A small master still needs room for many virtual nodes.
-  private static let addedBytesMin = 64 << 20
+  /// A forecast may add a third to the master's memory. A small master still needs room for many virtual nodes.
+  private static let addedBytesMin = 32 << 20
   /// Longer work gets a low priority. Short answers stay fast while tasks keep the machine busy.
   private static let foregroundTime = Duration.milliseconds(100)
+  /// A longer run hurries, because a rough answer for all jobs is better than none for the last ones.
+  private static let thoroughTime = Duration.seconds(1)
 
   init(time: Duration) {
     let bytes = Self.residentBytes
-    (deadline, residentBytesMax) = (ContinuousClock.now + time, bytes + max(Self.addedBytesMin, bytes / 4))
+    (deadline, residentBytesMax) = (ContinuousClock.now + time, bytes + max(Self.addedBytesMin, bytes / 3))
   }
 
   var isExhausted: Bool { !allowsWork(until: deadline) }
 
-  /// Makes steps for a `share` of the remaining time.
+  /// The CPU time that other work may have lost: that in the foreground, and as much as this thread had to wait.
+  var contendedTime: Duration {
+    let used = BootClock.threadTime()
+    return min(used, Self.foregroundTime + begin.duration(to: .now) - used)
+  }
+
+  /// Makes steps for a `share` of the remaining time, which may change meanwhile.
   /// - Returns: `false` if the budget has stopped the run.
-  @discardableResult func run(_ forecaster: Forecaster, share: Double, until isDone: () -> Bool = { false })
+  @discardableResult func run(
+    _ forecaster: Forecaster,
+    share: @autoclosure () -> Double,
+    until isDone: () -> Bool = { false }
+  )
     -> Bool
   {
-    let end = ContinuousClock.now + ContinuousClock.now.duration(to: deadline) * share
-    while allowsWork(until: end) { if !forecaster.step() || isDone() { return true } }
+    let start = ContinuousClock.now
+    while allowsWork(until: start + (deadline - start) * share()) {
+      if !forecaster.step() || isDone() { return true }
+      if start.duration(to: .now) > Self.thoroughTime { forecaster.hurry() }
+    }
     hasInterrupted = true
     return false
   }

@@ -25,7 +25,11 @@ final class ForecastQueue: Sendable {
   private struct Account {
     let place = AsyncSemaphore(1)
     var time = DutyCycle(share: 0.05, burst: .seconds(20))
-    var lastChange = ContinuousClock.now
+    /// The long burst of `time` is only for CPUs that would otherwise be idle.
+    var contendedTime = DutyCycle(share: 0.05, burst: .seconds(1))
+    var lastCommand: ContinuousClock.Instant?
+
+    var delay: Duration { max(time.delay, contendedTime.delay) }
   }
 
   private struct State {
@@ -40,20 +44,19 @@ final class ForecastQueue: Sendable {
   private let thread = AsyncSemaphore(1)
 
   /// The bounds of a budget. The longest leaves time for an answer within ten seconds.
-  private static let runTimes = Duration.milliseconds(250)...Duration.seconds(7)
+  private static let runTimes = Duration.milliseconds(250)...Duration.seconds(8)
   /// An old forecast serves users without credit. It is dropped in the end, because it keeps a copy of the state.
   private static let keptSeconds = 200.0
 
-  /// Makes the user's next forecast show a submission or a command.
-  func noteChange(by user: String) {
-    state.withLock { $0.accounts[user, default: Account()].lastChange = .now }
+  /// Makes the user's next forecast show a command. A new job needs no note, because its absence shows.
+  func noteCommand(by user: String) {
+    state.withLock { $0.accounts[user, default: Account()].lastCommand = .now }
   }
 
-  /// The forecast of all jobs. If the user has credit, it begins after `earliest` and after the user's last change.
+  /// The forecast of all jobs. It begins after `earliest`, and if the user has credit, after the user's last command.
   func shared(for user: String, after earliest: ContinuousClock.Instant?, from source: Source) async throws
     -> ClusterForecast
   {
-    let earliest = earliest ?? state.withLock { $0.accounts[user]?.lastChange }
     if let forecast = reusable(by: user, after: earliest) { return forecast }
     return try await withTurn(of: user) {
       if let forecast = reusable(by: user, after: earliest) { return forecast }
@@ -91,11 +94,13 @@ final class ForecastQueue: Sendable {
   private func reusable(by user: String, after earliest: ContinuousClock.Instant?) -> ClusterForecast? {
     state.withLock { state in
       guard let (forecast, begin, cost) = state.shared else { return nil }
-      let credit = state.credit(of: user)
-      if let earliest, begin < earliest { return credit < Self.runTimes.lowerBound ? forecast : nil }
+      if let earliest { return begin < earliest ? nil : forecast }
+      let (account, credit) = (state.accounts[user], state.credit(of: user))
+      if credit < Self.runTimes.lowerBound || account?.delay ?? .zero > .zero { return forecast }
+      if let command = account?.lastCommand, begin < command { return nil }
       // At this pace, a user who keeps asking still saves credit.
       let isRecent = begin.duration(to: .now) < max(.seconds(2), cost * 25)
-      return isRecent || credit < max(cost, Self.runTimes.lowerBound) ? forecast : nil
+      return isRecent || credit < cost ? forecast : nil
     }
   }
 
@@ -116,7 +121,7 @@ final class ForecastQueue: Sendable {
     from source: Source,
     _ body: @escaping @Sendable (ForecastSnapshot, ForecastBudget) throws -> Value
   ) async throws -> Value {
-    if let delay = state.withLock({ $0.accounts[user]?.time.delay }), delay > .zero {
+    if let delay = state.withLock({ $0.accounts[user]?.delay }), delay > .zero {
       let seconds = delay.components.seconds + 1
       var refusal = Refusal(
         .rateLimited,
@@ -131,7 +136,12 @@ final class ForecastQueue: Sendable {
     let (begin, time) = (
       ContinuousClock.now, min(state.withLock { $0.credit(of: user) }, Self.runTimes.upperBound)
     )
-    startThread("forecast") { reply.fulfill(Result { try body(snapshot, ForecastBudget(time: time)) }) }
+    startThread("forecast") { [self] in
+      let budget = ForecastBudget(time: time)
+      let result = Result { try body(snapshot, budget) }
+      state.withLock { $0.accounts[user]?.contendedTime.charge(budget.contendedTime) }
+      reply.fulfill(result)
+    }
     let (result, cost) = (await reply.value, begin.duration(to: .now))
     state.withLock { state in
       state.time.charge(cost)

@@ -36,8 +36,11 @@ extension UserCall {
       if try await job(selector.job).ended != .none { found[selector] = forecast.message(for: []) }
     }
     if case let missing = selectors.filter({ found[$0] == nil }), !missing.isEmpty {
-      found.merge(try await sharedForecast(of: missing, withSteps: request.includeSteps, after: begin).1) {
-        $1
+      do {
+        let newer = try await sharedForecast(of: missing, withSteps: request.includeSteps, after: begin).1
+        found.merge(newer) { $1 }
+      } catch let refusal as Refusal where refusal.code == .rateLimited && !found.isEmpty {
+        // A list of a busy cluster always has new jobs. They get "not before".
       }
     }
     var messages = selectors.map { found[$0] ?? forecast.message(for: nil) }

@@ -55,7 +55,7 @@ struct LeaderAPI: ClusterAPI {
     let count = try await runtime.ask(runtime.commands) {
       MasterEvent.ordered($0, command, selectors, by: user).identified(by: id)
     }.value.get()
-    runtime.forecasts.noteChange(by: user)
+    runtime.forecasts.noteCommand(by: user)
     if command == .deleteFiles { try await runtime.deleteFiles(of: selectors.map { JobID($0.job) }) }
     if command == .forget { await runtime.awaitArchive() }
     if !remainingFiles.isEmpty { _ = try await runtime.deleteFiles(named: remainingFiles) }
