@@ -11,13 +11,13 @@ public import Synchronization
   @usableFromInline typealias UserStep = (
     events: ArraySlice<C.Event>, finish: @Sendable (ArraySlice<C.Event>, TimeSpan) -> Void
   )
+  @usableFromInline typealias Reader = @Sendable (C, Now) -> Void
 
   @usableFromInline package let mailbox = Mailbox<C.Event>()
-  @usableFromInline let questions = Mutex<[C.Event]>([])
+  @usableFromInline let questions = Mutex((events: [C.Event](), readers: [Reader]()))
   /// At most one step of each user is in one of these two queues.
   @usableFromInline let steps = Mutex<ArraySlice<UserStep>>([])
   @usableFromInline let querySteps = Mutex<ArraySlice<UserStep>>([])
-  @usableFromInline let readers = Mutex<[@Sendable (C, Now) -> Void]>([])
   @usableFromInline let stopping = Atomic<Bool>(false)
   @usableFromInline let turns = Atomic<Int>(0)
   @usableFromInline let clock: BootClock
@@ -75,16 +75,16 @@ public import Synchronization
   package func ask(_ queries: [C.Event], by worker: UserWorker?) {
     if let worker, let step = step(with: queries[...], of: worker, isQuery: true) { return worker.add(step) }
     let wasEmpty = questions.withLock { questions in
-      questions += queries
-      return questions.count == queries.count
+      questions.events += queries
+      return questions.events.count == queries.count
     }
     if wasEmpty { mailbox.wake() }
   }
 
-  /// Takes a value from the core after its next turn. The core decides nothing meanwhile, so `body` must be fast.
+  /// Takes a value from the core between two turns. The core decides nothing meanwhile, so `body` must be fast.
   package func read<Value: Sendable>(_ body: @escaping @Sendable (C, Now) -> Value) async -> Value {
     let reply = Promise<Value>()
-    readers.withLock { $0.append { reply.fulfill(body($0, $1)) } }
+    questions.withLock { $0.readers.append { reply.fulfill(body($0, $1)) } }
     mailbox.wake()
     return await reply.value
   }
@@ -109,7 +109,10 @@ public import Synchronization
       mailbox.drain(into: &batch, until: queries.isEmpty ? core.nextDeadline : BootClock.boot())
       repeat {
         var now = clock.now()
-        if queries.isEmpty { queries = questions.withLock { exchange(&$0, with: []) }[...] }
+        // Each turn takes all questions, because it may have used up their wake-up.
+        let (asked, readers) = questions.withLock { exchange(&$0, with: ([], [])) }
+        for reader in readers { reader(core, now) }
+        if queries.isEmpty { queries = asked[...] } else { queries += asked }
         handle(&queries, for: slice, core: &core, at: now, into: &effects)
         handleSteps(querySteps, for: slice, core: &core, at: now, into: &effects)
         let queryTime = BootClock.boot() - now.boot
@@ -125,7 +128,6 @@ public import Synchronization
         handleSteps(steps, for: slice, core: &core, at: now, into: &effects)
         let handledAt = BootClock.boot()
         core.decide(at: now, into: &effects)
-        while let reader = readers.withLock({ $0.popLast() }) { reader(core, now) }
         times.recordTurn(since: now.boot - queryTime)
         if !effects.isEmpty {
           perform(effects)
