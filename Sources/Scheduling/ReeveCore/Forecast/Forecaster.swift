@@ -83,7 +83,7 @@ package final class Forecaster {
   }
 
   /// Makes the later steps cheaper and less exact: the copy chooses its holds like an overloaded master.
-  package func hurry() { loop.masters.cores[0].allocator.isHurried = true }
+  package func hurry() { loop.masters.cores[0].allocator.hurry() }
 
   package func hasStarted(_ task: TaskNumber) -> Bool { started[task] != nil }
 

@@ -22,7 +22,7 @@ struct Allocator: Sendable {
   /// The interval at which the endless attempts are summed up again. That examines all attempts.
   private(set) var endlessUseInterval = TimeSpan.seconds(10)
   /// Whether this is the copy for a forecast that runs short of time.
-  var isHurried = false
+  private(set) var isHurried = false
   /// The reasons of the last round that has reached all lanes.
   var earlierReasons: [(key: RequestKey, reason: WaitReason)] = []
   /// The earliest time for a round that passes more than `shallowDepth` lanes.
@@ -137,6 +137,8 @@ extension Allocator {
     // Otherwise each day at a limit would take thousands of rounds.
     endlessUseInterval = .seconds(600)
   }
+
+  mutating func hurry() { isHurried = true }
 
   /// The shapes that a later round may look up.
   func referencedShapes() -> [ShapeNumber] {

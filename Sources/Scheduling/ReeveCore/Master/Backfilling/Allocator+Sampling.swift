@@ -11,7 +11,7 @@ extension Allocator {
 
   /// Whether this round, or the rounds before it, were too expensive to compare all nodes.
   @inline(__always) var isOverloaded: Bool {
-    pacer.isLow(at: round.now) || round.examinedAttemptCount > Self.thoroughAttemptsMax
+    isHurried || pacer.isLow(at: round.now) || round.examinedAttemptCount > Self.thoroughAttemptsMax
   }
 
   /// The nodes of a set among which `count` are chosen. Samples go round the racks, so that each has few of them.
