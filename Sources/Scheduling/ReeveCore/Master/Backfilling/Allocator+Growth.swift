@@ -30,9 +30,11 @@ extension Allocator {
   )
     -> PromisedMemory?
   {
+    guard cluster.occupancy.mayHaveGrowth(on: cluster.nodes.rooms[node].number, cluster.state) else {
+      return nil
+    }
     let timeline = round.timeline(of: node, in: &cluster)
     let occupants = timeline.occupants
-    guard occupants.contains(where: { $0.canGrow }) else { return nil }
     let (room, needs) = (cluster.nodes.rooms[node], cluster.shapes.needs(of: shape))
     guard let start = cluster.shapes.isGang(shape) ? planned : timeline.backfillWindow(for: needs).start
     else {

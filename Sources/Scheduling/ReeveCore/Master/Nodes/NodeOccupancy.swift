@@ -28,6 +28,8 @@ struct NodeOccupancy: Sendable {
     var since: Instant
     /// Whether the node is only predicted. The entry then ends when the attempt starts.
     var isPredicted: Bool
+    /// Whether the memory of the attempt is known not to grow.
+    var isFixed = false
   }
 
   /// Adds a launch on its predicted node, or an attempt that has started.
@@ -92,6 +94,19 @@ struct NodeOccupancy: Sendable {
   func mayHaveEndless(on node: NodeNumber, at now: Instant) -> Bool {
     node.index < nodes.count
       && nodes[node.index].entries.contains { $0.since + Self.endlessThresholdMin <= now }
+  }
+
+  /// Whether an attempt on a node may be able to grow. Each other attempt is looked up only once.
+  mutating func mayHaveGrowth(on node: NodeNumber, _ state: borrowing ClusterState) -> Bool {
+    guard node.index < nodes.count else { return false }
+    for index in nodes[node.index].entries.indices where !nodes[node.index].entries[index].isFixed {
+      guard let template = state.active[nodes[node.index].entries[index].name.task]?.template else {
+        continue
+      }
+      if state.templates[template.index].memoryMax != nil { return true }
+      nodes[node.index].entries[index].isFixed = true
+    }
+    return false
   }
 
   mutating func noteChange(on node: NodeNumber) {
