@@ -100,10 +100,8 @@ struct NodeOccupancy: Sendable {
   mutating func mayHaveGrowth(on node: NodeNumber, _ state: borrowing ClusterState) -> Bool {
     guard node.index < nodes.count else { return false }
     for index in nodes[node.index].entries.indices where !nodes[node.index].entries[index].isFixed {
-      guard let template = state.active[nodes[node.index].entries[index].name.task]?.template else {
-        continue
-      }
-      if state.templates[template.index].memoryMax != nil { return true }
+      let template = state.active[nodes[node.index].entries[index].name.task]?.template
+      if let template, state.templates[template.index].memoryMax != nil { return true }
       nodes[node.index].entries[index].isFixed = true
     }
     return false
