@@ -71,7 +71,8 @@ struct BenchCluster: Sendable {
       arguments + ["--exit-with-parent"],
       variables: variables,
       output: announcement,
-      parentDeathPipe: parentDeathPipe
+      parentDeathPipe: parentDeathPipe,
+      isPolled: setting.isPolled
     )
     let stop: @Sendable () -> Void = {
       withExtendedLifetime(parentDeathPipe) {

@@ -6,7 +6,9 @@ struct MixedScenario: Scenario {
   let summary = "Tasks/s and latency with 100 submitting and 20 polling clients"
 
   @concurrent func run(_ setting: BenchSetting, report: @escaping @Sendable (Figure) -> Void) async throws {
-    try await BenchCluster.audited(setting.virtual(), name, report) { cluster in
+    var virtual = setting.virtual()
+    virtual.isPolled = true
+    try await BenchCluster.audited(virtual, name, report) { cluster in
       _ = try await cluster.run(.array(20_000))
       let accounts = ProcessCosts(cluster)
       let result = try await accounts.during {

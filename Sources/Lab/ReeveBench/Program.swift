@@ -14,6 +14,7 @@ struct Program: Sendable {
   ///   - log: the file to which standard output and standard error are appended instead.
   ///   - parentDeathPipe: tells the process that this one is gone.
   ///   - yields: whether other processes get the CPU first.
+  ///   - isPolled: whether clients poll the cluster. They can fill the CPUs, so a high niceness would starve its racks.
   /// - Throws: `unavailable` if the program can't be started.
   init(
     _ arguments: [String],
@@ -21,7 +22,8 @@ struct Program: Sendable {
     output: String? = nil,
     log: String? = nil,
     parentDeathPipe: ParentDeathPipe? = nil,
-    yields: Bool = false
+    yields: Bool = false,
+    isPolled: Bool = false
   ) throws(Refusal) {
     var files: [Int32: ProcessSpawn.ChildFile] = [STDIN_FILENO: .path("/dev/null", O_RDONLY)]
     if let log {
@@ -34,7 +36,7 @@ struct Program: Sendable {
       files[ParentDeathPipe.descriptor] = .descriptor(parentDeathPipe.childEnd)
     }
     // The rack schedulers and virtual nodes of a benchmark leave the CPUs to the master.
-    let variables = variables.merging(["REEVE_YIELD": "1"]) { $1 }
+    let variables = isPolled ? variables : variables.merging(["REEVE_YIELD": "1"]) { $1 }
     do {
       pid = try BatchPolicy.apply(if: yields) {
         try ProcessSpawn.start(arguments, variables: variables, files: files)

@@ -30,6 +30,8 @@ package struct BenchSetting: Sendable {
   package var nodes: Int
   /// Whether the nodes are virtual.
   package var isVirtual = false
+  /// Whether many clients poll the cluster.
+  var isPolled = false
   package var racks: Int
   package var masters = 1
   /// Cores that each node offers, as for `reeve up`.

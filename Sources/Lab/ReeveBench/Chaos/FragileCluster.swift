@@ -60,7 +60,13 @@ struct FragileCluster: Sendable {
     func start(_ name: String, _ arguments: [String], yields: Bool = true) -> RoleProcess {
       let role = RoleProcess {
         let log = "\(directory)/log/\(name).log"
-        return try Program(arguments, log: log, parentDeathPipe: parentDeathPipe, yields: yields).pid
+        return try Program(
+          arguments,
+          log: log,
+          parentDeathPipe: parentDeathPipe,
+          yields: yields,
+          isPolled: true
+        ).pid
       }
       Task { try? await role.keepRunning() }
       return role
