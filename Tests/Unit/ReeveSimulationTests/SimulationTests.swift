@@ -147,7 +147,9 @@ import Testing
       #expect(first.trace == second.trace)
       #expect(first.tally == second.tally)
     }
-    let hashes = (1...20 as ClosedRange<UInt64>).map { simulate(SimulationOptions(seed: $0)).traceHash }
+    let hashes = (1...20 as ClosedRange<UInt64>).map {
+      simulate(SimulationOptions(seed: $0, nodes: 1, racks: 1, jobs: 1)).traceHash
+    }
     #expect(Set(hashes).count == 20)
   }
 }

@@ -1,3 +1,4 @@
+import Foundation
 import ReeveModel
 
 /// Values at the limits of validation.
@@ -14,7 +15,7 @@ struct ExtremeValues {
   private mutating func name(_ bytes: Int = Limits.nameBytes) -> String {
     names += 1
     let number = "\(names)"
-    return number + String(repeating: one("x", "-", "Z"), count: bytes - number.count)
+    return number + repeated(one("x", "-", "Z"), count: bytes - number.count)
   }
 
   /// A text that is empty, short, long, or has letters of several bytes.
@@ -24,7 +25,7 @@ struct ExtremeValues {
 
   private mutating func variables(_ count: Int, value: Int) -> [TaskTemplate.Variable] {
     (0..<one(0, 1, count)).map { _ in
-      TaskTemplate.Variable(name: name(), value: String(repeating: "v", count: one(0, value)))
+      TaskTemplate.Variable(name: name(), value: repeated("v", count: one(0, value)))
     }.sorted { $0.name < $1.name }
   }
 
@@ -41,7 +42,7 @@ struct ExtremeValues {
   }
 
   mutating func template() -> TaskTemplate {
-    var template = TaskTemplate(command: ["run", String(repeating: "a", count: one(0, Limits.argumentBytes))])
+    var template = TaskTemplate(command: ["run", repeated("a", count: one(0, Limits.argumentBytes))])
     template.resources = resources()
     template.memoryLimit = one(nil, template.resources.memory > 0 ? template.resources.memory : nil)
     if template.memoryLimit != nil { template.memoryMax = one(nil, template.resources.memory, Limits.bytes) }
@@ -54,7 +55,7 @@ struct ExtremeValues {
     template.grace = span(from: .zero, to: Limits.grace)
     template.priority = end(of: Limits.priority)
     template.onNodeLoss = one(.requeue, .wait, .fail)
-    template.directory = one(nil, "/" + String(repeating: "d", count: Limits.pathBytes - 1))
+    template.directory = one(nil, "/" + repeated("d", count: Limits.pathBytes - 1))
     template.retry = RetryRule(
       limit: one(0, Limits.retries),
       delay: span(from: .zero),
@@ -77,7 +78,7 @@ struct ExtremeValues {
         CustomResourceAmount("unit\($0 + 10)", end(of: 1...Limits.units))
       },
       isExclusive: one(true, false),
-      antiAffinity: one("", String(repeating: "w", count: 64))
+      antiAffinity: one("", repeated("w", count: 64))
     )
     if !template.placement.antiAffinity.isEmpty { template.placement.antiAffinityDomain = one(.node, .rack) }
     template.inputs = (0..<one(0, 30)).map { _ in "set:\(name(250))/\(name(250))" }
@@ -110,7 +111,7 @@ struct ExtremeValues {
       job.append(
         name: name(),
         template: entry % job.templates.count,
-        arguments: (0..<one(0, 2)).map { _ in String(repeating: "b", count: one(0, Limits.argumentBytes)) },
+        arguments: (0..<one(0, 2)).map { _ in repeated("b", count: one(0, Limits.argumentBytes)) },
         after: entry > 0 && one(true, false) ? [UInt32(entry - 1)] : []
       )
     }
@@ -173,4 +174,9 @@ struct ExtremeValues {
       placement: one(nil, .spread)
     )
   }
+}
+
+/// `String(repeating:count:)` appends each letter on its own, which takes seconds for these lengths.
+private func repeated(_ letter: Unicode.Scalar, count: Int) -> String {
+  String(decoding: Data(repeating: UInt8(ascii: letter), count: count), as: UTF8.self)
 }
