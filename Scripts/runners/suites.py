@@ -109,7 +109,9 @@ def stages(mode):
     def pytest(name, *more, jobs=4):
         marker = name.partition("-")[0] + (" and not long" if mode == "default" else "")
         options = ["-m", marker, f"--jobs={jobs}", f"--junitxml={report_path(name)}", *more]
-        return Lane(name, [".build/integration-tools/bin/pytest", "Tests/Integration", *options], read_junit)
+        # Each lane collects all modules. Without bytecode, it would compile them and pytest again.
+        variables = ["PYTHONDONTWRITEBYTECODE=", f"PYTHONPYCACHEPREFIX={ROOT}/.build/python-cache"]
+        return Lane(name, ["env", *variables, ".build/integration-tools/bin/pytest", "Tests/Integration", *options], read_junit)
 
     def sanitized(name, marker):
         lane = pytest(name, "-m", marker, jobs=2)
@@ -199,6 +201,8 @@ def select_lanes(mode, pattern, suites):
         os.environ.setdefault("REEVE_SIMULATION_SEEDS", "90")
     if mode != "default":
         os.environ.setdefault("REEVE_WORKFLOWS_COUNT", "1000")
+    if pattern or mode in ("suite", "all"):
+        os.environ.setdefault("REEVE_LONG_TESTS", "1")
     if pattern:
         return [swift("filter", pattern=pattern)]
     # The simulator only computes. It belongs to no stage, and gets the CPU time that the other tests leave.

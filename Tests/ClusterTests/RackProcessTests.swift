@@ -32,7 +32,8 @@ extension ClusterTests {
       }
     }
 
-    @Test func `after the death of one of four rack processes, its racks start tasks again`() async throws {
+    @Test(.long)
+    func `after the death of one of four rack processes, its racks start tasks again`() async throws {
       // The racks must move without waiting for the loss of their nodes.
       try await ByHand.with(["--node-timeout", "1h"]) { byHand in
         // The processes differ in the local address on which they listen.

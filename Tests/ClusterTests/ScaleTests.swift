@@ -13,12 +13,21 @@ extension ClusterTests {
       var unit: String
     }
 
+    @Test(arguments: ["throughput", "mixed"])
+    func `each task ends exactly once on twenty nodes`(scenario: String) async throws {
+      try await check(scenario, nodes: 20, tasks: 20_000)
+    }
+
     /// `chaos` has more tasks, so that each kind of fault occurs.
-    @Test(arguments: [("throughput", 100_000), ("dag", 100_000), ("mixed", 100_000), ("chaos", 300_000)])
-    func `each task ends exactly once on two hundred nodes`(scenario: String, tasks: Int) async throws {
+    @Test(.long, arguments: ["throughput", "dag", "mixed", "chaos"])
+    func `each task ends exactly once on two hundred nodes`(scenario: String) async throws {
+      try await check(scenario, nodes: 200, tasks: scenario == "chaos" ? 300_000 : 100_000)
+    }
+
+    private func check(_ scenario: String, nodes: Int, tasks: Int) async throws {
       try await TemporaryCluster.prepare { cluster in
         let run = try await cluster.reeve(
-          ["bench", scenario, "--virtual", "200", "--tasks", "\(tasks)", "--json"],
+          ["bench", scenario, "--virtual", "\(nodes)", "--tasks", "\(tasks)", "--json"],
           environment: ["TMPDIR": cluster.directory]
         )
         try #require(run.status == 0, "\(run.stderr)")

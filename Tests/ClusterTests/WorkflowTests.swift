@@ -19,16 +19,14 @@ extension ClusterTests.ParallelTests {
   )
   struct WorkflowTests {
     /// Small workflows use a ten-thousandth of their recorded time. The three large ones use none, because
-    /// only their structure matters.
-    @Test func `each of the fifteen workflows completes, and each task starts after its dependencies`()
-      async throws
-    {
+    /// only their structure matters. Only a long run starts their thousands of processes.
+    @Test func `each workflow completes, and each task starts after its dependencies`() async throws {
       let folder = try #require(recordedWorkflows)
       let files = try FileManager.default.contentsOfDirectory(atPath: folder.path).sorted()
         .filter { $0.hasSuffix(".json") || $0.hasSuffix(".json.gz") }
       #expect(files.count == 15)
       try await TemporaryCluster.run(nodes: 8, racks: 2, cpus: 1) { cluster in
-        for (number, file) in files.enumerated() {
+        for (number, file) in files.enumerated() where isLongRun || !file.hasSuffix(".gz") {
           let path = folder.appending(path: file).path
           let scale = file.hasSuffix(".gz") ? "0" : "0.0001"
           let ended = try await cluster.reeve(

@@ -63,7 +63,13 @@ struct ReferenceScheduleTests {
     #expect(times.count == 3 && times.allSatisfy { $0 <= 1.03 * reference }, "\(times), not \(reference)")
   }
 
-  @Test(arguments: [(["--whole-gpus"], 0.98), ([], 0.93)])
+  @Test(
+    .enabled(
+      if: ProcessInfo.processInfo.environment["REEVE_LONG_TESTS"] == "1",
+      "it fills a thousand nodes six times. Run it with --suite style"
+    ),
+    arguments: [(["--whole-gpus"], 0.98), ([], 0.93)]
+  )
   func `recorded pods fill the GPUs with any number of racks`(options: [String], target: Double) throws {
     let inventory = ["--inventory", "inventory/nodes-1000.csv", "--racks", "1,4,25"]
     let uses = try Self.simulate("traces/openb_pod_list_gpuspec33.csv", inventory + options)

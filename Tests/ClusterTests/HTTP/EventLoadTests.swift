@@ -8,7 +8,7 @@ extension ClusterTests {
       var value: Double
     }
 
-    @Test func `a thousand event streams get events and need little memory`() async throws {
+    @Test(.long) func `a thousand event streams get events and need little memory`() async throws {
       try await TemporaryCluster.prepare { cluster in
         let ended = try await cluster.reeve("bench", "watch", "--repeats", "1", "--json")
         #expect(ended.status == 0, "\(ended.stderr)")
