@@ -109,9 +109,7 @@ def stages(mode):
     def pytest(name, *more, jobs=4):
         marker = name.partition("-")[0] + (" and not long" if mode == "default" else "")
         options = ["-m", marker, f"--jobs={jobs}", f"--junitxml={report_path(name)}", *more]
-        # Each lane collects all modules. Without bytecode, it would compile them and pytest again.
-        variables = ["PYTHONDONTWRITEBYTECODE=", f"PYTHONPYCACHEPREFIX={ROOT}/.build/python-cache"]
-        return Lane(name, ["env", *variables, ".build/integration-tools/bin/pytest", "Tests/Integration", *options], read_junit)
+        return Lane(name, [".build/integration-tools/bin/pytest", "Tests/Integration", *options], read_junit)
 
     def sanitized(name, marker):
         lane = pytest(name, "-m", marker, jobs=2)

@@ -159,6 +159,8 @@ def main(mode, repeat, pattern, *names):
         workspace.path.chmod(0o1777)
         os.umask(0o022)
         os.environ.update(TMPDIR=str(workspace.path), NO_COLOR="1", REEVE_PROGRAMS=install_programs(workspace.path / "bin"))
+        # The tools are installed without bytecode. Without a cache, each process would compile them again.
+        os.environ.update(PYTHONDONTWRITEBYTECODE="", PYTHONPYCACHEPREFIX=str(ROOT / ".build/python-cache"))
         for number in range(1, int(repeat) + 1):
             if repeat != "1":
                 print(f"Run {number} of {repeat}")
