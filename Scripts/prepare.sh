@@ -4,7 +4,7 @@
 node_programs=(reeve-spawn reeve-driver reeve-step reeve-pmix reeve-relay)
 
 default_suites=(style unit parsers simulator cluster chaos etcd api libraries browser manual bubblewrap pools scripts steps hostile workflows)
-optional_suites=(docker podman apptainer charliecloud kubernetes slurm s3 aws arm go packages machine quality frameworks genomics network screens mpi fuzz sanitizers)
+optional_suites=(docker podman apptainer charliecloud kubernetes slurm s3 aws arm go packages machine quality frameworks genomics network screens mpi fuzz sanitizers upgrade)
 
 check_suite() { # NAME
   local name

@@ -34,6 +34,7 @@ OPTIONAL = {
     "network": "nftables, Prometheus and root",
     "fuzz": "five minutes of CPU time",
     "sanitizers": "Docker and root",
+    "upgrade": "the programs of an earlier build, or the time for two more builds",
 }
 
 # Each Swift test belongs to the first lane whose pattern matches its ID.
@@ -118,6 +119,9 @@ def stages(mode):
 
     machine = pytest("machine")
     machine.command = ["sh", "-c", 'Scripts/package && exec "$@"', "sh", *machine.command]
+    upgrade = pytest("upgrade", "-rA", jobs=2)
+    if not os.environ.get("REEVE_UPGRADE_FROM"):
+        upgrade.command = ["sh", "-c", 'Tests/Integration/upgrade/build-next && exec "$@"', "sh", *upgrade.command]
     # The default run mostly waits for lost files, but the long one fills the machine.
     workflows = [[pytest("workflows", "-rA", jobs=2)]]
     chaos, long_chaos = [swift("chaos", width=None)], []
@@ -173,6 +177,7 @@ def stages(mode):
             ]
         ],
         [[pytest("mpi", jobs=1)]],
+        [[upgrade]],
         long_chaos,
         [] if mode == "default" else workflows,
         [[pytest("browser", jobs=3), pytest("screens", jobs=2)]],
