@@ -43,6 +43,8 @@ struct Allocator: Sendable {
   static let pausePerLane = TimeSpan.microseconds(10)
   /// Each lane also costs a comparison of all queues. This many of them count like another lane.
   static let queuesPerPause = 200
+  /// Without this pause, most rounds of a hurried forecast would only review a hold.
+  private static let hurriedReviewPause = TimeSpan.seconds(60)
 
   init(settings: MasterCore.Settings) { self.settings = settings }
 }
@@ -55,7 +57,10 @@ extension Allocator {
 
   /// The next time at which a round is needed without an event.
   var nextDeadline: Instant? {
-    pauseEnd ?? [nextRound, holds.nextDeadline, failedPreemptions.nextDeadline].compactMap(\.self).min()
+    if let pauseEnd { return pauseEnd }
+    var review = holds.nextDeadline
+    if isHurried, let due = review { review = max(due, round.now + Self.hurriedReviewPause) }
+    return [nextRound, review, failedPreemptions.nextDeadline].compactMap(\.self).min()
   }
 }
 
