@@ -248,17 +248,23 @@ package final class EtcdLog: Sendable {
     )
   }
 
+  /// Describes the newest snapshot. `nil`: there is none.
+  package func manifest() async throws -> (position: UInt64, partCount: Int, version: ReleaseVersion)? {
+    let answer = try await store.transact([.range(store.key("snapshot"))])
+    let words = answer.responses.first?.responseRange.kvs.first?.text.split(separator: " ") ?? []
+    guard words.count == 3, let position = UInt64(words[0]), let count = Int(words[1]),
+      let version = UInt32(words[2]).map({ ReleaseVersion(number: $0) })
+    else { return nil }
+    return (position, count, version)
+  }
+
   /// Reads the parts of the newest snapshot, if this version supports them.
   /// - Returns: The position and the version of the snapshot. `nil`: there is none.
   /// - Throws: `JournalError`, or the error of `body`.
   package func readSnapshot(_ body: ([UInt8]) throws -> Void) async throws -> (
     position: UInt64, version: ReleaseVersion
   )? {
-    let answer = try await store.transact([.range(store.key("snapshot"))])
-    let words = answer.responses.first?.responseRange.kvs.first?.text.split(separator: " ") ?? []
-    guard words.count == 3, let position = UInt64(words[0]), let count = Int(words[1]),
-      let version = UInt32(words[2]).map({ ReleaseVersion(number: $0) })
-    else { return nil }
+    guard let (position, count, version) = try await manifest() else { return nil }
     try version.checkReadable("the snapshot in etcd")
     for number in 1...max(1, count) where count > 0 {
       let folder = "snapshots/\(Self.sortableKey(position))/\(Self.sortableKey(number))"

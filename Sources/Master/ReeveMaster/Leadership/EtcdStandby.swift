@@ -73,6 +73,7 @@ final class EtcdStandby: Sendable {
         if let first = leader.value { writeClientAddresses(proxies.address, first) }
         if masters.leader != nil { leaderSeen = .now }
         if copy == nil {
+          try await JournalCopy.checkVersion(of: journal, in: store)
           let isRestored = try await StoreRestore.follow(in: store, under: files, of: cluster, options.data)
           if hasNoClusterID || isRestored { try await JournalCopy.replace(files, with: journal, of: cluster) }
           hasNoClusterID = false

@@ -45,6 +45,16 @@ struct JournalCopy {
     try await checkOrigin(journal)
   }
 
+  /// Rejects a cluster that is too old for this program, before a replay writes to the copy.
+  static func checkVersion(of journal: EtcdLog, in store: EtcdStore) async throws {
+    let version = try await journal.manifest()?.version ?? .baseline
+    guard !version.isWritable else { return }
+    // A later entry may raise the version. The standby handles other problems when it meets them.
+    do { _ = try await StoreCheck.run(on: store) } catch let error as JournalError {
+      if error.code == .olderFormat { throw error }
+    }
+  }
+
   /// Replaces the copy by the newest snapshot in etcd.
   static func replace(_ lease: FileLease, with journal: EtcdLog, of cluster: ClusterID) async throws {
     var parts: [[UInt8]] = []
