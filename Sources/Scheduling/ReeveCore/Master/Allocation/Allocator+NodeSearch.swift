@@ -13,11 +13,18 @@ struct NodeSearch {
   /// The index in `HoldRefusals`. `nil`: no room is held.
   fileprivate var taskClass: Int?
   fileprivate var candidates = Heap<ScoredNode>()
+  /// Nodes that are worse than all `candidates`. Most searches need only the best node, and so no heap.
+  fileprivate var laterCandidates: [ScoredNode] = []
   /// Number of tasks that each reserved node still admits.
   fileprivate var backfillAllowance: [Int: Int] = [:]
 
   /// The nodes that may still have room, the best first.
-  var rankedNodes: [Int] { candidates.unordered.sorted().map { $0.index } }
+  var rankedNodes: [Int] { (candidates.unordered + laterCandidates).sorted().map { $0.index } }
+
+  fileprivate mutating func completeHeap() {
+    guard !laterCandidates.isEmpty else { return }
+    (candidates, laterCandidates) = (Heap(laterCandidates + candidates.unordered), [])
+  }
 }
 
 // Predicts the nodes that racks will choose. The rack with the best node gets the task.
@@ -67,7 +74,10 @@ extension Allocator {
     for index in candidates.indices where hasPreference || held[candidates[index].index] {
       candidates[index].score = biasedScore(of: candidates[index], in: &search, &cluster)
     }
-    search.candidates = Heap(candidates)
+    if let best = candidates.indices.min(by: { candidates[$0] < candidates[$1] }) {
+      search.candidates.insert(candidates.remove(at: best))
+      search.laterCandidates = candidates
+    }
     guard bestNode(in: &search, &cluster) != nil else { throw obstacle(to: request, on: firstNode, &cluster) }
     return search
   }
@@ -126,6 +136,7 @@ extension Allocator {
         return (node, min(room, cluster.nodes.rooms[node].runLength(of: search.needs, by: search.rule)))
       }
       search.candidates.removeMin()
+      search.completeHeap()
     }
     return nil
   }
@@ -187,7 +198,7 @@ extension Allocator {
     if search.candidates.min?.index == node, cluster.nodes.rooms[node].fits(search.needs) {
       var scored = cluster.nodes.score(node, for: search.needs, by: search.rule)
       scored.score = biasedScore(of: scored, in: &search, &cluster)
-      search.candidates.replaceMin(with: scored)
+      if search.candidates.replaceMin(with: scored) < scored { search.completeHeap() }
     }
     return placement
   }
