@@ -145,6 +145,7 @@ extension Allocator {
     announceReservedNodes(&cluster)
     if cluster.nodes.rows.count >= RoundPacer.nodesMin {
       pacer.chargeRound(
+        accounts: queue.ready.shares.accounts.count,
         lanes: round.passedLaneCount + round.gpuLaneCount,
         attempts: round.examinedAttemptCount,
         at: round.now

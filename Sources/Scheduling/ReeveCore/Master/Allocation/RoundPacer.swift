@@ -18,6 +18,7 @@ struct RoundPacer: Sendable {
   private static let priceMin = TimeSpan.milliseconds(2)
   private static let microsPerLane = 50
   private static let microsPerAttempt = 2
+  private static let microsPerAccount = 15
 
   /// Whether a round must wait. If so, it is due at `deadline`.
   mutating func delaysRound(at now: Instant) -> Bool {
@@ -28,9 +29,10 @@ struct RoundPacer: Sendable {
   /// Whether more than half of the bucket is used up.
   func isLow(at now: Instant) -> Bool { now - .microseconds(Self.capacity.microseconds / 2) < emptyUntil }
 
-  /// Pays for the lanes that a round has examined in vain, and for the attempts in its timelines.
-  mutating func chargeRound(lanes: Int, attempts: Int, at now: Instant) {
-    let price = TimeSpan.microseconds(Int64(lanes * Self.microsPerLane + attempts * Self.microsPerAttempt))
+  /// Pays for the accounts of a round, the lanes that it has examined in vain, and the attempts in its timelines.
+  mutating func chargeRound(accounts: Int, lanes: Int, attempts: Int, at now: Instant) {
+    let micros: Int = accounts * Self.microsPerAccount + lanes * Self.microsPerLane
+    let price = TimeSpan.microseconds(Int64(micros + attempts * Self.microsPerAttempt))
     guard price >= Self.priceMin else { return }
     emptyUntil = min(max(emptyUntil, now - Self.capacity) + price, now + Self.capacity)
     pauseEnd = min(emptyUntil, now + Self.pauseMax)
