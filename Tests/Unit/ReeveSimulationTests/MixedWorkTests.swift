@@ -34,6 +34,25 @@ import Testing
     #expect(cluster.count("train") == 2 && cluster.running.count == 16)
   }
 
+  @Test func `a busy master collects events, and still plans gangs`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 2) * 104, racks: 4)
+    let small = TaskTemplate.sleeping(.milliseconds(200), cpus: 1)
+    for user in 0..<120 { cluster.submit(JobSpec("u\(user)", user: "u\(user)", count: 15, of: small)) }
+    var wide = TaskTemplate.sleeping(.milliseconds(200), cpus: 2)
+    wide.nodes = 4
+    cluster.submit(JobSpec("wide", user: "wide", of: wide), at: .milliseconds(700))
+    var rounds: Set<Int64> = []
+    cluster.onMasterEffect = { [unowned cluster] effect in
+      if case .record(.assigned) = effect { rounds.insert(cluster.now.microseconds) }
+    }
+    try cluster.finish()
+    let members = cluster.attempts.filter { $0.amounts.standard.cpuMillis > 1_000 }
+    let start = try #require(members.first).start
+    #expect(start < .milliseconds(1_500))
+    #expect(rounds.count < 500)
+    #expect(cluster.now < .milliseconds(2_500))
+  }
+
   @Test func `a tiny fraction of a GPU keeps no whole node`() throws {
     let cluster = try cluster(NodeBlueprint(cpus: 8, gpus: 4) * 4)
     cluster.start("greedy", count: 999, cpus: 8, gpuMillis: 10)
