@@ -17,7 +17,7 @@ final class ForecastBudget {
   private(set) var hasInterrupted = false
 
   /// A forecast may add a third to the master's memory. A small master still needs room for many virtual nodes.
-  private static let addedBytesMin = 32 << 20
+  private static let addedBytesMin = 20 << 20
   /// Longer work gets a low priority. Short answers stay fast while tasks keep the machine busy.
   private static let foregroundTime = Duration.milliseconds(100)
   /// A longer run hurries, because a rough answer for all jobs is better than none for the last ones.

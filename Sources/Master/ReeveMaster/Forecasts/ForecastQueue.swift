@@ -26,7 +26,7 @@ final class ForecastQueue: Sendable {
     let place = AsyncSemaphore(1)
     var time = DutyCycle(share: 0.05, burst: .seconds(20))
     /// The long burst of `time` is only for CPUs that would otherwise be idle.
-    var contendedTime = DutyCycle(share: 0.05, burst: .seconds(1))
+    var contendedTime = DutyCycle(share: 0.05, burst: .milliseconds(500))
     var lastCommand: ContinuousClock.Instant?
 
     var delay: Duration { max(time.delay, contendedTime.delay) }
