@@ -26,6 +26,8 @@ public import Synchronization
   @usableFromInline static var sliceMin: TimeSpan { .milliseconds(2) }
   /// The most time of a turn for each source of events, because queries wait meanwhile.
   @usableFromInline static var sliceMax: TimeSpan { .milliseconds(10) }
+  /// Queries alone cause no decisions for this long. After that they do, because a core also takes samples there.
+  @usableFromInline static var undecidedMax: TimeSpan { .milliseconds(100) }
 
   package init(clock: BootClock) { self.clock = clock }
 
@@ -104,10 +106,12 @@ public import Synchronization
     var batch: [C.Event] = []
     var effects: [C.Effect] = []
     var queries: ArraySlice<C.Event> = []
-    var slice = Self.sliceMin
+    var (slice, decisionDue) = (Self.sliceMin, BootClock.boot())
     while !stopping.load(ordering: .relaxed) {
-      mailbox.drain(into: &batch, until: queries.isEmpty ? core.nextDeadline : BootClock.boot())
+      let deadline = core.nextDeadline
+      mailbox.drain(into: &batch, until: queries.isEmpty ? deadline : BootClock.boot())
       repeat {
+        defer { turns.add(1, ordering: .relaxed) }
         var now = clock.now()
         // Each turn takes all questions, because it may have used up their wake-up.
         let (asked, readers) = questions.withLock { exchange(&$0, with: ([], [])) }
@@ -120,6 +124,11 @@ public import Synchronization
           // Answers don't wait for the decisions of this turn.
           perform(exchange(&effects, with: []))
           now = clock.now()
+          let isDue = now.boot >= min(deadline ?? decisionDue, decisionDue)
+          if !isDue, batch.isEmpty, steps.withLock({ $0.isEmpty }) {
+            times.recordTurn(since: now.boot - queryTime)
+            break
+          }
         }
         while let event = batch.popLast() {
           core.handle(event, at: now, into: &effects)
@@ -135,7 +144,7 @@ public import Synchronization
         }
         // Events get as much time as the rest of a turn. Otherwise slow decisions or syncs would starve them.
         slice = min(max(Self.sliceMin, queryTime + (BootClock.boot() - handledAt)), Self.sliceMax)
-        turns.add(1, ordering: .relaxed)
+        decisionDue = handledAt + Self.undecidedMax
       } while !batch.isEmpty
     }
   }
