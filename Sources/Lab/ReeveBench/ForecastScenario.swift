@@ -40,7 +40,9 @@ struct ForecastScenario: Scenario {
   }
 
   private func runMixed(_ setting: BenchSetting, askers: Int) async throws -> (time: Duration, memory: Int) {
-    try await BenchCluster.with(setting.virtual()) { cluster in
+    var virtual = setting.virtual()
+    virtual.isPolled = true
+    return try await BenchCluster.with(virtual) { cluster in
       _ = try await cluster.run(.array(20_000))
       let tasks = (0..<askers).map { _ in
         Task {
