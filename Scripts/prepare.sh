@@ -13,7 +13,7 @@ check_suite() { # NAME
   exit 2
 }
 
-mimalloc=/usr/lib/$(uname -m)-linux-gnu/libmimalloc.so.2
+mimalloc=/usr/lib/$HOSTTYPE-linux-gnu/libmimalloc.so.2
 
 reeve_missing=() reeve_problems=()
 

@@ -46,11 +46,11 @@ def client(cluster):
 
 
 def step(cluster, hours):
-    """Sets the clock to five minutes after another hour. The call makes the leader look at it."""
+    """Sets the clock to five minutes after another hour. A command makes the leader look at it, but a query may not."""
     cluster.hour += hours * HOUR
     with open(cluster.directory / "offset", "r+b") as file:
         file.write(struct.pack("l", int((cluster.hour + 5 * MINUTE - datetime.now(UTC)).total_seconds())))
-    cluster.reeve("schedules")
+    cluster.reeve("users", "set", "clock", "--max-time", "1h")
 
 
 def outcomes(client, name):
