@@ -30,13 +30,15 @@ struct FragileCluster: Sendable {
     var usesEtcd = false
     /// The options of each agent. `nil`: the agents have the equal nodes of the setting.
     var agents: [[String]]?
+    /// Whether nodes fail by themselves. In a large cluster, they are then hardly ever all up at once.
+    var nodesFail = false
   }
 
   private static let schedulers = 4
   private static let players = 4
   private static let timeout = Duration.seconds(60)
 
-  /// Starts the cluster, and waits until all of its nodes are up.
+  /// Starts the cluster, and waits until its nodes are up.
   static func start(_ setting: BenchSetting, _ plan: Plan, directory: String) async throws
     -> (BenchCluster, FragileCluster)
   {
@@ -94,7 +96,7 @@ struct FragileCluster: Sendable {
       try? group.syncShutdownGracefully()
     }
     do {
-      try await cluster.waitForNodes(setting.nodes, bench.client)
+      try await cluster.waitForNodes(setting.nodes - (plan.nodesFail ? setting.nodes / 100 : 0), bench.client)
       if plan.usesEtcd {
         bench.masterDirectory = "\(data)/masters/\(try await cluster.leadingMaster(bench.client).address)"
       }
@@ -117,7 +119,7 @@ struct FragileCluster: Sendable {
     let end = ContinuousClock.now + Self.timeout
     while Int((try? await client.overview().upNodeCount) ?? 0) < count {
       guard ContinuousClock.now < end else {
-        throw Refusal(.unavailable, "not all \(count) nodes were up within \(Self.timeout)")
+        throw Refusal(.unavailable, "fewer than \(count) nodes were up after \(Self.timeout)")
       }
       try await Task.sleep(for: .milliseconds(50))
     }

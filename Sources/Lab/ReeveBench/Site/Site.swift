@@ -33,7 +33,11 @@ struct SiteScenario: Scenario {
       let options =
         ["--mtbf", "\(10 * max(100, nodes))s"]
         + (isBusy ? ["--run-time", "uniform:10s-60s", "--repair", "35s"] : [])
-      let plan = FragileCluster.Plan(usesEtcd: true, agents: agents.arguments.map { $0 + options })
+      let plan = FragileCluster.Plan(
+        usesEtcd: true,
+        agents: agents.arguments.map { $0 + options },
+        nodesFail: true
+      )
       return try await FragileCluster.start(virtual, plan, directory: directory)
     } body: { cluster, roles in
       let load = try await SiteLoad(site, jobs: jobs, on: cluster)
