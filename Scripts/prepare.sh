@@ -123,7 +123,8 @@ use_unoptimised_build() {
 build() {
   local product checks
   # Huge pages, a faster allocator and the omitted self-check of LLVM save a sixth of the time. They don't change the results.
-  local faster_compiler=(GLIBC_TUNABLES=glibc.malloc.hugetlb=1 "ADDITIONAL_SWIFT_DRIVER_FLAGS=-Xfrontend -disable-llvm-verify")
+  local faster_compiler=("GLIBC_TUNABLES=${GLIBC_TUNABLES-glibc.malloc.hugetlb=1}")
+  faster_compiler+=("ADDITIONAL_SWIFT_DRIVER_FLAGS=-Xfrontend -disable-llvm-verify")
   [ ! -e "$mimalloc" ] || faster_compiler+=("LD_PRELOAD=$mimalloc" MIMALLOC_LARGE_OS_PAGES=1)
   for product; do
     # This check finds imports of targets that aren't declared as dependencies. It is slow, and scans all targets in each call.
