@@ -1,6 +1,14 @@
 /// Returns whether one name comes before another in natural order: `node-9` before `node-10`.
 package func byName(_ a: String, _ b: String) -> Bool {
-  var (a, b) = (Substring(a).utf8, Substring(b).utf8)
+  // The indices of strings are slow: with them, most of the time for a list of nodes is its sorting.
+  var (a, b) = (a, b)
+  return a.withUTF8 { first in b.withUTF8 { precedes(first[...], $0[...]) } }
+}
+
+private typealias NameBytes = Slice<UnsafeBufferPointer<UInt8>>
+
+private func precedes(_ a: NameBytes, _ b: NameBytes) -> Bool {
+  var (a, b) = (a, b)
   while let x = a.first, let y = b.first {
     if isDigit(x), isDigit(y) {
       let (firstNumber, secondNumber) = (number(&a), number(&b))
@@ -20,7 +28,7 @@ package func byName(_ a: String, _ b: String) -> Bool {
 }
 
 /// Removes the leading digits from a text, and returns them without leading zeros.
-private func number(_ text: inout Substring.UTF8View) -> Substring.UTF8View {
+private func number(_ text: inout NameBytes) -> NameBytes {
   let digits = text.prefix(while: isDigit)
   text.removeFirst(digits.count)
   return digits.drop { $0 == UInt8(ascii: "0") }
