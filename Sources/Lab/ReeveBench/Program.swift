@@ -14,6 +14,7 @@ struct Program: Sendable {
   ///   - log: the file to which standard output and standard error are appended instead.
   ///   - parentDeathPipe: tells the process that this one is gone.
   ///   - yields: whether other processes get the CPU first.
+  ///   - hasOwnSession: whether it leads a session. Linux divides the CPUs between sessions first (autogroups).
   ///   - isPolled: whether clients poll the cluster. They can fill the CPUs, so a high niceness would starve its racks.
   /// - Throws: `unavailable` if the program can't be started.
   init(
@@ -23,6 +24,7 @@ struct Program: Sendable {
     log: String? = nil,
     parentDeathPipe: ParentDeathPipe? = nil,
     yields: Bool = false,
+    hasOwnSession: Bool = false,
     isPolled: Bool = false
   ) throws(Refusal) {
     var files: [Int32: ProcessSpawn.ChildFile] = [STDIN_FILENO: .path("/dev/null", O_RDONLY)]
@@ -39,7 +41,7 @@ struct Program: Sendable {
     let variables = isPolled ? variables : variables.merging(["REEVE_YIELD": "1"]) { $1 }
     do {
       pid = try BatchPolicy.apply(if: yields) {
-        try ProcessSpawn.start(arguments, variables: variables, files: files)
+        try ProcessSpawn.start(arguments, variables: variables, files: files, hasOwnSession: hasOwnSession)
       }
     } catch { throw Refusal(.unavailable, "can't start \(arguments[0].quoted): \(error)") }
   }

@@ -67,6 +67,8 @@ struct FragileCluster: Sendable {
           log: log,
           parentDeathPipe: parentDeathPipe,
           yields: yields,
+          // Otherwise the thread of the master's core would be one among those of a thousand nodes.
+          hasOwnSession: !yields,
           isPolled: true
         ).pid
       }
