@@ -243,7 +243,8 @@ void tasks_carry_out_orders(struct buffer *out) {
     task->order_waits = false;
     orders_waiting--;
     if (!takes_signals(task)) continue;
-    processes_stop(task);
+    // Many programs give up at a second SIGTERM, or start to write their state again.
+    if (task->kill_at_ms == 0) processes_stop(task);
     uint64_t kill_at = now + task->grace_ms;
     // A second kill command may shorten the grace, but never lengthen it.
     if (task->kill_at_ms == 0 || kill_at < task->kill_at_ms) task->kill_at_ms = kill_at;

@@ -11,7 +11,7 @@ from support import processes, send_signal, wait_for
 pytestmark = pytest.mark.api
 UP_OPTIONS = ["--masters", "2", "--nodes", "2", "--snapshot-every", "1KiB"]
 # It ignores SIGTERM, and notes until when it lives.
-STUBBORN = "test -e $0.beats && exit; trap 'echo $EPOCHREALTIME > $0.term' TERM"
+STUBBORN = "test -e $0.beats && exit; trap 'echo $EPOCHREALTIME >> $0.term' TERM"
 STUBBORN += "; while :; do echo $EPOCHREALTIME >> $0.beats; sleep 0.1; done"
 
 
@@ -31,7 +31,7 @@ def test_nodes_empty_themselves_without_a_leader_and_return(api_cluster):
     assert "maintenance window (new kernel)" in reeve("explain", "long") and "new kernel" in reeve("nodes")
     names = ["running", "suspended"]
     for name in names:
-        reeve("submit", "--id", name, "--grace", "2s", "--cpus", "0.5", "--", "bash", "-c", STUBBORN, home / name)
+        reeve("submit", "--id", name, "--grace", "4s", "--cpus", "0.5", "--", "bash", "-c", STUBBORN, home / name)
         wait_for("the start", lambda: (home / f"{name}.beats").exists() and " running " in reeve("ps", name))
     reeve("suspend", "suspended")
     reeve("nodes", "drain", "node-1", "--reason", "bad fan")
@@ -47,7 +47,8 @@ def test_nodes_empty_themselves_without_a_leader_and_return(api_cluster):
     for pid in masters:
         send_signal(pid, signal.SIGCONT)
     for name in names:
-        assert start - 2 <= float((home / f"{name}.term").read_text())
+        (signalled,) = (home / f"{name}.term").read_text().split()
+        assert start - 4 <= float(signalled)
         assert float((home / f"{name}.beats").read_text().split()[-1]) < start + 2
     reeve("wait", *names)
 

@@ -76,6 +76,22 @@ import Testing
     }
   }
 
+  @Test func `a second kill sends no second SIGTERM`() async throws {
+    try await TestNode.run { node in
+      try node.makeSlots()
+      let events = Events()
+      let (supervisor, _) = try node.connect(events)
+      let script = "trap 'trap - TERM; echo got' TERM; echo ready; while :; do sleep 0.01; done"
+      supervisor.spawn([node.shell(1, script)])
+      try await waitUntil("it is ready") { node.text("slots/1/stdout") == "ready\n" }
+      supervisor.kill([SupervisorKill(attempt: 1, reason: 1, grace: .seconds(1000))])
+      try await waitUntil("its handler has run") { node.text("slots/1/stdout") == "ready\ngot\n" }
+      supervisor.kill([SupervisorKill(attempt: 1, reason: 1, grace: .milliseconds(50))])
+      let end = try await events.end(of: 1)
+      #expect(end.exit == .signal(SIGKILL))
+    }
+  }
+
   @Test func `background children are gone when the end is reported`() async throws {
     try await TestNode.run { node in
       try node.makeSlots()
