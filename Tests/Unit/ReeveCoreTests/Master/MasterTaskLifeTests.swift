@@ -126,6 +126,17 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
     #expect(master.kills.map(\.attempt) == [start.attempt])
   }
 
+  @Test mutating func `a job ends with its latest task, although that is reported first`() {
+    begin(.of(2))
+    let early = master.end(1)
+    var late = master.end(2)
+    late.ended.microseconds += 1
+    master.report { $0.ends = [late] }
+    #expect(master.core.state.jobs.jobs[0].ended == WallTime.none)
+    master.report { $0.ends = [early] }
+    #expect(master.core.state.jobs.jobs[0].ended == late.ended)
+  }
+
   @Test mutating func `an end without a time leaves a consistent state`() {
     begin(.of(1))
     var end = master.end(1)

@@ -234,10 +234,10 @@ extension ClusterState {
     if end.epoch != .none { writes.add(end, at: taskIndex, in: jobs) }
     if end.reason != .none { jobs.unsuccessful[end.reason, default: 0] += 1 }
     jobs.move(taskIndex, of: job, to: end.reason.outcome)
-    jobs.noteLastEnd(LastEnd(reason: end.reason, status: end.status), of: job)
+    jobs.noteLastEnd(LastEnd(reason: end.reason, status: end.status), of: job, at: end.ended)
     jobs.addLocality(of: end, to: job)
     if end.started != .none { recordStart(in: job) }
-    noteEnd(of: job, at: end.ended)
+    noteEnd(of: job)
     release(after: taskIndex..<taskIndex + 1, of: job, queued: &queued)
     releaseOutside(after: taskIndex..<taskIndex + 1, of: job, queued: &queued)
     return attempt
@@ -257,7 +257,7 @@ extension ClusterState {
     queued: inout [TaskRange]
   ) {
     jobs.noteUnstartedEnds(ranges, end, of: job)
-    jobs[job].lastEnd = LastEnd(reason: end.reason)
+    jobs.noteLastEnd(LastEnd(reason: end.reason), of: job, at: end.at)
     let layout = jobs[job].layout
     for taskIndices in ranges {
       let run = jobs[job].run(taskIndices)
@@ -273,7 +273,7 @@ extension ClusterState {
         release(after: entryIndices, of: job, queued: &queued)
       }
       jobs[job].setHeld(false, taskIndices)
-      noteEnd(of: job, at: end.at)
+      noteEnd(of: job)
       releaseOutside(after: taskIndices, of: job, queued: &queued)
     }
   }
@@ -295,9 +295,8 @@ extension ClusterState {
     return attempt
   }
 
-  private mutating func noteEnd(of job: JobNumber, at wall: WallTime) {
+  private mutating func noteEnd(of job: JobNumber) {
     guard jobs[job].counts.unfinished == 0 else { return }
-    jobs[job].ended = wall
     jobs[job].compact()
     jobs.noteEnd(of: job)
     recordEndIfOver(job)

@@ -159,7 +159,7 @@ extension ClusterState {
         term: job.term,
         serial: job.serial
       ),
-      ended: job.ended,
+      ended: job.latestEndTime,
       closed: jobs.open(job.number)?.closed ?? .none,
       closedFor: jobs.open(job.number)?.closedFor ?? .none,
       states: job.states,

@@ -250,7 +250,7 @@ package struct ClusterState: Equatable, Sendable {
     noteExternalDependencies(of: jobs[number])
     if job.spec.hasFiles { completeReusedTasks(of: number) }
     recountUnmet(of: number)
-    if jobs[number].counts.unfinished == 0 { jobs[number].ended = job.submitted }
+    if jobs[number].counts.unfinished == 0 { jobs[number].latestEndTime = job.submitted }
     recordSubmission(of: number)
     let allIndices = 0..<jobs[number].count
     if jobs[number].counts[.blocked] > 0 {

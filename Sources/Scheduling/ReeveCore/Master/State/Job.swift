@@ -30,7 +30,9 @@ package struct Job: Equatable, Sendable {
   let isForSlurm: Bool
   /// Whether the kind of a dependency `isReevaluated`. `unmet` doesn't count those.
   let hasReevaluatedEdges: Bool
-  package var ended = WallTime.none
+  /// The latest end of a task since the last retry by a user. Ends from several nodes arrive in any order.
+  var latestEndTime = WallTime.none
+  package var ended: WallTime { counts.unfinished == 0 ? latestEndTime : .none }
   package private(set) var counts = TaskCounts()
   package private(set) var states: TaskStates
   /// Number of unmet edges for each entry, without `each` edges. Empty: no task has dependencies.
@@ -194,7 +196,7 @@ extension Job {
       let unstartedEnds = RunLengthMap(savedJob.unstartedEnds, end: count),
       let resized = RunLengthMap(savedJob.resized, end: count)
     else { return false }
-    ended = savedJob.ended
+    latestEndTime = savedJob.ended
     lastEnd = savedJob.lastEnd
     reasons = savedJob.reasons
     locality = savedJob.locality
@@ -295,7 +297,7 @@ extension Job {
     }
     unstartedEnds.set(indexRanges, to: nil)
     countDependencyFailures()
-    ended = .none
+    latestEndTime = .none
     hasRetriedEndedTasks = true
     guard spec.hasFiles else { return }
     spec.files.reused.set(indexRanges, to: nil)

@@ -134,7 +134,10 @@ package struct JobTable: Equatable, Sendable {
     }
   }
 
-  mutating func noteLastEnd(_ end: LastEnd, of job: JobNumber) { rows[job.index].lastEnd = end }
+  mutating func noteLastEnd(_ end: LastEnd, of job: JobNumber, at wall: WallTime) {
+    rows[job.index].lastEnd = end
+    if rows[job.index].latestEndTime < wall { rows[job.index].latestEndTime = wall }
+  }
 
   mutating func addLocality(of end: TaskEnd, to job: JobNumber) {
     guard let counts = end.countedLocality else { return }
