@@ -35,6 +35,11 @@ def lines(cluster, name, count):
     return file.read_text().splitlines()
 
 
+def await_start(cluster, job):
+    """A task can write before the master knows of its start. Until then, signals and suspensions skip it."""
+    wait_for("the start", lambda: cluster.json("ps", job)[0]["phase"] == "running")
+
+
 def are_stopped(starts):
     return {"(stopped)" in Path(f"/proc/{line.split()[1]}/status").read_text() for line in starts}
 
@@ -54,6 +59,7 @@ def test_each_target_gets_its_signal_once(cluster, nodes):
     log = f"targets{nodes}"
     job = sbatch(cluster, f"srun bash listen rank {log} & bash listen child {log} & . ./listen shell {log}", f"-N{nodes}")
     ranks, seen = ["rank"] * nodes, len(lines(cluster, log, nodes + 2))
+    await_start(cluster, job)
     everyone = ["child", *ranks, "shell"]
     for options, name, receivers in (
         (["-sUSR1"], "USR1", ranks), (["-bsUSR2"], "USR2", ["shell"]), (["-fs1"], "HUP", everyone), ([], "TERM", everyone),
@@ -72,6 +78,7 @@ def test_srun_names_a_rank_that_has_crashed(cluster):
 def test_a_suspended_gang_gets_its_grace_period(cluster):
     job = sbatch(cluster, "srun bash listen rank gang", "-N2")
     starts = lines(cluster, "gang", 2)
+    await_start(cluster, job)
     for verb, state in ("suspend", "S"), ("resume", "R"), ("suspend", "S"):
         cluster.output("bin/scontrol", verb, job)
         wait_for(verb, lambda: are_stopped(starts) == {state == "S"})
@@ -87,6 +94,7 @@ def test_a_suspension_outlasts_all_roles_and_the_time_limit(cluster):
     options = ["--time=8s", "--warn=B:USR1@2s", "--checkpoint=state", f"--directory={cluster.directory}"]
     cluster.reeve("submit", "--id=paused", *options, "--", "bash", "listen", "task", "paused")
     starts, end = lines(cluster, "paused", 1), time.monotonic() + 10
+    await_start(cluster, "paused")
     cluster.reeve("suspend", "paused")
     wait_for("the suspension", lambda: are_stopped(starts) == {True})
     for each in processes():

@@ -16,6 +16,7 @@ if rm $REEVE_JOB_ID.$1.fail 2>/dev/null; then echo first; echo GPU is stuck >&2;
 """
 SMI = """#!/bin/sh
 [ -e $0.hang ] && touch $0.hangs && sleep 600
+: >$0.answered.$PPID
 printf '1, GPU-b, [N/A], [N/A]\\n0, GPU-a, 25, 2048\\n'
 """
 ON_FIRST = ["--constraint", "node=node-0"]
@@ -105,6 +106,7 @@ def test_no_task_gets_a_gpu_before_its_epilog_has_passed(site):
 def test_a_cancel_waits_for_both_programs(site):
     site.submit("early", marks=["prolog.wait"])
     site.await_phase("early", "prolog")
+    wait_for("the prolog", lambda: site.calls("early"))
     site.submit("late", script="sleep 600")
     site.reeve("cancel", "early")
     wait_for("the task", lambda: "task" in site.calls("late"))
@@ -148,8 +150,11 @@ def test_a_time_out_drains_the_node_and_neither_program_counts_towards_the_time_
 
 def test_usage_shows_idle_gpus_although_the_program_hangs_later(site):
     script = f"until [ -e {site.directory}/nvidia-smi.hangs ]; do sleep 0.05; done"
+    for mark in site.directory.glob("*.answered.*"):
+        mark.unlink()
     site.submit("idle", "--nodes", "2", "--label", "kind=idle", script=script)
     wait_for("a sample", lambda: site.task("idle")["gpuLoad"] == 0.25)
+    wait_for("samples on both nodes", lambda: len(list(site.directory.glob("*.answered.*"))) == 2)
     (site.directory / "nvidia-smi.hang").touch()
     site.reeve("wait", "idle")
     assert "25 % mean load, 2GiB peak memory" in site.reeve("show", "idle/sh")

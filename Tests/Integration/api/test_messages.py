@@ -157,9 +157,8 @@ def test_a_hanging_delivery_blocks_nothing_and_outlasts_its_leader_and_its_job(s
     assert "sent" in site.reeve("channels", "test", "mail")
     site.reeve("delete", "--forget", "gone")
     os.kill(int(Client().ListMasters()["masters"][0]["pid"]), signal.SIGKILL)
-    wait_for("the messages of the next leader", lambda: len(POSTS["hangs"]) >= 3)
+    wait_for("the messages of the next leader", lambda: {post["event"] for post in POSTS["hangs"][1:]} == {"ended", "new-leader"})
     assert len({post["id"] for post in POSTS["hangs"]}) == 2
-    assert {post["event"] for post in POSTS["hangs"][1:]} == {"ended", "new-leader"}
 
 
 @pytest.mark.long

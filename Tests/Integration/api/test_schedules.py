@@ -53,7 +53,9 @@ def step(cluster, hours):
     cluster.reeve("users", "set", "clock", "--max-time", "1h")
 
 
-def outcomes(client, name):
+def outcomes(client, name, count):
+    """Waits for a number of runs, because the leader may ask its archive before it submits one."""
+    wait_for(f"{count} runs of {name}", lambda: len(client.schedule(name).runs) >= count)
     return [run.outcome for run in reversed(client.schedule(name).runs)]
 
 
@@ -126,9 +128,10 @@ def test_bad_input_is_named_and_stores_nothing(cluster):
 def test_an_unfinished_run_skips_delays_or_yields_to_the_next(cluster, client):
     for overlap in "skip", "queue", "replace":
         client.set_schedule(overlap, Cron("@hourly", overlap=overlap), ["sleep", "600"], cpus=0.1)
-    step(cluster, 1)
-    step(cluster, 1)
-    assert outcomes(client, "skip") == ["submitted", "skipped"]
+    for count in 1, 2:
+        step(cluster, 1)
+        assert outcomes(client, "skip", count) == ["submitted", "skipped"][:count]
+        assert outcomes(client, "queue", count) == outcomes(client, "replace", count) == ["submitted"] * count
     assert "hasn't ended" in cluster.reeve("schedules", "show", "skip")
     new, old = (run.job_id for run in client.schedule("replace").runs)
     wait_for("the replacement", lambda: (client.job(old).state, client.job(new).state) == ("cancelled", "running"))
@@ -159,8 +162,8 @@ def test_each_run_passes_the_checks_of_its_user(cluster, client):
     ]:
         change()
         step(cluster, 1)
-        run = client.schedule("ada@s").runs[0]
-        assert run.outcome == "rejected" and reason in run.reason
+        (run,) = wait_for(reason, lambda: [run for run in client.schedule("ada@s").runs[:1] if reason in run.reason])
+        assert run.outcome == "rejected"
 
 
 def test_a_time_runs_once_across_clock_steps_and_a_fail_over(cluster, client):
@@ -174,7 +177,7 @@ def test_a_time_runs_once_across_clock_steps_and_a_fail_over(cluster, client):
     cluster.reeve("schedules", "set", "strict", "--cron", "@hourly", "--catch-up", "1m", "--", "true")
     assert client.set_schedule("strict", "@hourly", "false").cron.catch_up == MINUTE
     step(cluster, 3)
-    assert outcomes(client, "s") == ["missed", "submitted"] and outcomes(client, "strict") == ["missed"]
+    assert outcomes(client, "s", 2) == ["missed", "submitted"] and outcomes(client, "strict", 1) == ["missed"]
     client.wait(client.schedule("s").runs[0].job_id)
     step(cluster, -2)
     os.kill(int(Client().ListMasters()["masters"][0]["pid"]), signal.SIGKILL)
@@ -183,7 +186,7 @@ def test_a_time_runs_once_across_clock_steps_and_a_fail_over(cluster, client):
     step(cluster, 1)
     client.resume_schedule("s")
     step(cluster, 1)
-    assert outcomes(client, "s") == ["missed", "submitted", "skipped", "submitted"]
+    assert outcomes(client, "s", 4) == ["missed", "submitted", "skipped", "submitted"]
     run = client.schedule("s").runs[0]
     assert run.planned == cluster.hour
     assert client.logs(client.wait(run.job_id)) == f"2 {run.planned.date()} %{{planned}} k {run.planned.isoformat()}\n"

@@ -509,6 +509,7 @@ class TestLimits(TaskTest):
     def test_a_signal_reaches_the_command_and_a_cancel_ends_a_suspension(self):
         self.submit(f"trap 'echo got' WINCH; trap 'exit 3' TERM; ({PAUSE}) & wait; wait", "--grace", "100s")
         self.await_file()
+        wait_for("the report of the start", lambda: self.show()["phase"] == "running")
         self.try_reeve("signal", "WINCH", self.job, "--to", "all" if IS_WRAPPED else "command")
         wait_for("the signal", lambda: self.try_reeve("logs", self.job).stdout == "got\n")
         assert cluster.reeve("suspend", self.job) == "suspending 1 task\n"
