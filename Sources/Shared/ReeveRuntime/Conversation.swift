@@ -93,15 +93,25 @@ package func rpcError(for error: any Error) -> any Error {
 /// The additional silence allowed for a peer, per second that this stream's own task was late.
 private let latenessFactor: Int64 = 10
 
-/// The times of a stream's heartbeats: once a second, at one of fifty random offsets.
+/// The times of a stream's heartbeats: once a second, at one of fifty offsets.
 ///
 /// The offsets spread the heartbeats of a thousand streams. Otherwise they would delay other messages once a
-/// second.
+/// second. Several streams share an offset, because each timer wakes three threads.
 private struct Beat {
   private static let second: Int64 = 1_000_000
   private static let moments: Int64 = 50
+  private static let streamsPerMoment: Int64 = 16
+  /// It is random, so that the processes of a cluster differ.
+  private static let firstMoment = Int64.random(in: 0..<moments)
+  private static let streams = SequenceGenerator()
   /// Microseconds.
-  private let moment = Int64.random(in: 0..<moments) * second / moments
+  private let moment: Int64
+
+  init() {
+    let group = Int64(Self.streams.next()) / Self.streamsPerMoment
+    let index = (Self.firstMoment + group) % Self.moments
+    moment = index * Self.second / Self.moments
+  }
 
   var untilNext: TimeSpan {
     TimeSpan(microseconds: Self.second - (BootClock.boot().microseconds - moment) % Self.second)
