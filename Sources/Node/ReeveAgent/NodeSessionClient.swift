@@ -160,6 +160,7 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
           try await converse(
             outbox: outbox,
             heartbeat: .heartbeat,
+            heartbeatHasNews: false,
             heartbeatTimeout: Self.heartbeatTimeout + connection.allowance,
             inbound: response.messages,
             on: stream.value,

@@ -88,6 +88,7 @@ struct RackSessionClient: Sendable {
           try await converse(
             outbox: outbox,
             heartbeat: .heartbeat,
+            heartbeatHasNews: false,
             heartbeatTimeout: Self.heartbeatTimeout + options.masters.allowance,
             inbound: response.messages,
             on: stream.value,

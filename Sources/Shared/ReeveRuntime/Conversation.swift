@@ -27,6 +27,7 @@ package func rpcError(for error: any Error) -> any Error {
 /// - Parameters:
 ///   - outbox: The messages to write. It is closed at the end if there is a `write`.
 ///   - heartbeat: The message that is sent each second, unless another one was sent just before.
+///   - heartbeatHasNews: Whether the other end needs some heartbeats even while other messages flow.
 ///   - heartbeatTimeout: The silence after which the other end counts as lost. Its messages are at most 1.5
 ///     seconds apart. `nil`: unlimited.
 ///   - inbound: The messages of the other end.
@@ -38,6 +39,7 @@ package func rpcError(for error: any Error) -> any Error {
 @concurrent package func converse<Inbound: Message, Down: Sendable>(
   outbox: Outbox<Down>,
   heartbeat: Down,
+  heartbeatHasNews: Bool = true,
   heartbeatTimeout: @autoclosure @escaping @Sendable () -> TimeSpan?,
   inbound: RPCAsyncSequence<Inbound, any Error>,
   on stream: DirectStream? = nil,
@@ -64,7 +66,7 @@ package func rpcError(for error: any Error) -> any Error {
       while true {
         let pause = heartbeatState.untilNext
         try await Task.sleep(pause)
-        outbox.postHeartbeat(heartbeat)
+        outbox.postHeartbeat(heartbeat, hasNews: heartbeatHasNews)
         let now = BootClock.boot()
         // This process was suspended, so its peer isn't to blame. The messages in the sockets are read first.
         let slept = now - lastBeat

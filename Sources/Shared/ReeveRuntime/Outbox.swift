@@ -42,11 +42,11 @@ public import Synchronization
 
   /// Posts a heartbeat, unless another message was sent within the last 0.5 s.
   ///
-  /// Every third one is sent in any case, because heartbeats carry the list of masters.
-  package func postHeartbeat(_ heartbeat: Message) {
+  /// If heartbeats have news, such as the list of masters, every third one is sent in any case.
+  package func postHeartbeat(_ heartbeat: Message, hasNews: Bool) {
     let isBusy = state.withLock { state in
-      let skips =
-        state.skippedHeartbeats < 2 && BootClock.boot() - state.lastSentAt < Self.heartbeatSkipWindow
+      let isOverdue = hasNews && state.skippedHeartbeats >= 2
+      let skips = !isOverdue && BootClock.boot() - state.lastSentAt < Self.heartbeatSkipWindow
       state.skippedHeartbeats = skips ? state.skippedHeartbeats + 1 : 0
       return skips
     }
