@@ -61,7 +61,7 @@ final class MasterRuntime: Sendable {
   let loop: CoreLoop<MasterCore>
 
   /// A message to a rack. The stream's task encodes it.
-  enum RackMessage: Sendable {
+  indirect enum RackMessage: Sendable {
     case assignment(RackAssignment)
     case orders(RackCommands)
     case part(RackCommands)

@@ -126,7 +126,7 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
 }
 
 /// A message to the rack scheduler. The stream's task encodes it.
-enum NodeUpMessage: Sendable {
+indirect enum NodeUpMessage: Sendable {
   case statement(NodeRegistration)
   case report(NodeReport)
   case part(NodeReport)

@@ -27,7 +27,7 @@ final class RackRuntime: Sendable {
   private static let successionTime = TimeSpan.seconds(4)
 
   /// A message to the master. The stream's task encodes it.
-  enum MasterMessage: Sendable {
+  indirect enum MasterMessage: Sendable {
     case statement(RackReport)
     case report(RackReport)
     case part(RackReport)
@@ -35,7 +35,7 @@ final class RackRuntime: Sendable {
   }
 
   /// A message to a node.
-  enum NodeMessage: Sendable {
+  indirect enum NodeMessage: Sendable {
     case welcome(Generation)
     case orders(NodeCommands)
     case part(NodeCommands)

@@ -5,7 +5,7 @@ public import Synchronization
 /// them.
 ///
 /// If the stream is idle, a message is written at once. While a write is under way, messages gather and leave
-/// together.
+/// together. Make large messages `indirect`, because each is copied several times.
 @usableFromInline package final class Outbox<Message: Sendable>: Sendable {
   @usableFromInline struct State {
     @usableFromInline var waiting: [Message] = []
@@ -73,11 +73,12 @@ public import Synchronization
   ///   cancelled.
   package func next(isLast: Bool = true) async -> [Message]? {
     while true {
-      let (ready, closed) = state.withLock { state in
-        var ready: [Message] = []
+      // A tuple as the result would need a look-up of metadata for each message.
+      var ready: [Message] = []
+      let closed = state.withLock { state in
         swap(&ready, &state.waiting)
         if !ready.isEmpty { state.lastSentAt = BootClock.boot() }
-        return (ready, state.isClosed)
+        return state.isClosed
       }
       if !ready.isEmpty { return ready }
       if closed || Task.isCancelled { return nil }

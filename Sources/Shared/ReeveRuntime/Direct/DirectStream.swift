@@ -40,14 +40,16 @@ package final class DirectStream: TaskExecutor {
   /// If the stream has ended, they are dropped, and its reader gets the reason.
   /// - Throws: The error of `wire`, after the messages before the failed one were written.
   package func write<Item>(_ items: [Item], as wire: (Item) throws -> any Message) async throws {
-    var unsent = items[...]
-    while !unsent.isEmpty {
+    // A slice is slow here, because this function isn't specialised.
+    var index = 0
+    while index < items.count {
       _ = await blockedWrite.value?.next()
       try Task.checkCancellation()
       var frame = ByteBuffer()
       defer { if frame.readableBytes > 0 { send(frame) } }
-      while frame.readableBytes < Self.batchBytes, let item = unsent.popFirst() {
-        try frame.writeMessage(wire(item))
+      while frame.readableBytes < Self.batchBytes, index < items.count {
+        try frame.writeMessage(wire(items[index]))
+        index += 1
       }
     }
   }
