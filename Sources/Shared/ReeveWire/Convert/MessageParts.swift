@@ -8,11 +8,16 @@ import Synchronization
 package protocol DivisibleMessage: Sendable {
   init()
   static var lists: [DivisibleList<Self>] { get }
+  /// A quick test that covers all `lists`, because their key paths are too slow for each message.
+  var mayHaveParts: Bool { get }
 }
 
 extension DivisibleMessage {
   /// Moves the long lists into parts. Ordinary messages have none.
-  package mutating func removeParts() -> [Self] { Self.lists.flatMap { $0.removeParts(&self) } }
+  package mutating func removeParts() -> [Self] {
+    guard mayHaveParts else { return [] }
+    return Self.lists.flatMap { $0.removeParts(&self) }
+  }
 }
 
 package struct DivisibleList<Message: DivisibleMessage>: Sendable {
@@ -55,6 +60,7 @@ extension NodeReport: DivisibleMessage {
   package static let lists: [DivisibleList<Self>] = [
     .init(\.ends), .init(\.data.stored), .init(\.data.dropped), .init(\.data.missingInputs),
   ]
+  package var mayHaveParts: Bool { !data.isEmpty || ends.wireBytes >= wireBatchBytes }
 }
 
 extension NodeRegistration {
@@ -70,12 +76,14 @@ extension NodeCommands: DivisibleMessage {
   package static let lists: [DivisibleList<Self>] = [
     .init(\.data.located), .init(\.data.bound), .init(\.data.superseded),
   ]
+  package var mayHaveParts: Bool { !data.isEmpty }
 }
 
 extension RackReport: DivisibleMessage {
   package static let lists: [DivisibleList<Self>] = [
     .init(\.ends), .init(\.data.soughtNames), .init(\.data.located),
   ]
+  package var mayHaveParts: Bool { !data.isEmpty || ends.wireBytes >= wireBatchBytes }
 }
 
 extension RackCommands: DivisibleMessage {
@@ -83,4 +91,5 @@ extension RackCommands: DivisibleMessage {
     .init(\.data.soughtNames), .init(\.data.located), .init(\.data.queries), .init(\.data.withdrawn),
     .init(\.data.bound),
   ]
+  package var mayHaveParts: Bool { !data.isEmpty }
 }
