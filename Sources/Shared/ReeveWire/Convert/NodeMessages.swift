@@ -70,9 +70,9 @@ extension ResizedAttempt {
 extension NodeReport {
   package init(wire: Reeve_V1_NodeReport) throws(WireError) {
     self.init(
-      starts: try [TaskStart]("starts", wire: wire.starts),
-      ends: try [TaskEnd]("ends", wire: wire.ends),
-      refused: try [TaskAttempt]("refused", wire: wire.refused),
+      starts: wire.hasStarts ? try [TaskStart]("starts", wire: wire.starts) : [],
+      ends: wire.hasEnds ? try [TaskEnd]("ends", wire: wire.ends) : [],
+      refused: wire.hasRefused ? try [TaskAttempt]("refused", wire: wire.refused) : [],
       health: wire.hasHealth
         ? try NodeHealth(
           wire: (
@@ -114,8 +114,8 @@ extension Reeve_V1_NodeOrders {
 extension NodeCommands {
   package init(wire: Reeve_V1_NodeOrders) throws(WireError) {
     self.init()
-    launches = try LaunchBatch("launches", wire: wire.launches)
-    kills = try [KillCommand]("kills", wire: wire.kills)
+    if wire.hasLaunches { launches = try LaunchBatch("launches", wire: wire.launches) }
+    if wire.hasKills { kills = try [KillCommand]("kills", wire: wire.kills) }
     acknowledged = wire.acknowledged.map { AttemptID($0) }
     recalled = wire.recalled.map { AttemptID($0) }
     recordedPowerCut = WriteEpoch(wire.recordedPowerCut)
@@ -123,7 +123,7 @@ extension NodeCommands {
     if wire.hasWindows { windows = try parts("windows", wire.windows.periods, Range<WallTime>.init(period:)) }
     if wire.hasPromisedMemory { promisedMemory = wire.promisedMemory.promises.map { .init(wire: $0) } }
     controls = try parts("controls", wire.controls, AttemptControl.init(wire:))
-    messages = try TaskMessages("messages", wire: wire.messages)
+    if wire.hasMessages { messages = try TaskMessages("messages", wire: wire.messages) }
     if wire.hasData { data = try NodeDataCommands("data", wire: wire.data) }
   }
 }

@@ -40,16 +40,16 @@ extension RackCommands {
     batch = try check("batch", number: wire.batch)
     dropsTemplates = wire.dropsTemplates
     droppedShapes = wire.droppedShapes.map { ShapeNumber($0) }
-    launches = try LaunchBatch("launches", wire: wire.launches)
-    kills = try [KillCommand]("kills", wire: wire.kills)
+    if wire.hasLaunches { launches = try LaunchBatch("launches", wire: wire.launches) }
+    if wire.hasKills { kills = try [KillCommand]("kills", wire: wire.kills) }
     acknowledged = wire.acknowledged.map { AttemptID($0) }
     recalls = wire.recalls.map { Recall(wire: $0) }
     reservations = try parts("holds", wire.holds, ReservationRequest.init(wire:))
-    reservationClaims = try [ReservationClaim]("uses", wire: wire.uses)
+    if wire.hasUses { reservationClaims = try [ReservationClaim]("uses", wire: wire.uses) }
     releases = try wire.releases.map { id throws(WireError) in
       ReservationID(try check("releases", number: id))
     }
-    attemptFacts = try [AttemptFacts]("known", wire: wire.known)
+    if wire.hasKnown { attemptFacts = try [AttemptFacts]("known", wire: wire.known) }
     services = try parts("services", wire.services, ServiceChange.init(wire:))
     arrivals = try parts("arrivals", wire.arrivals, RegisteredNode.init(wire:))
     departures = wire.departures.map { NodeNumber($0) }
@@ -60,7 +60,7 @@ extension RackCommands {
     placement = try PlacementRule.numbered("placement", wire.placement)
     if wire.hasPromisedMemory { promisedMemory = wire.promisedMemory.promises.map { .init(wire: $0) } }
     controls = try parts("controls", wire.controls, AttemptControl.init(wire:))
-    messages = try TaskMessages("messages", wire: wire.messages)
+    if wire.hasMessages { messages = try TaskMessages("messages", wire: wire.messages) }
     if wire.hasData { data = try DataExchange("data", wire: wire.data) }
     shapes = try parts("shapes", wire.shapes, NumberedShape.init(wire:))
     if wire.hasReserved { reservedNodes = wire.reserved.nodes.map { NodeNumber($0) } }

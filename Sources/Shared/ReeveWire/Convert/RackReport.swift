@@ -24,18 +24,18 @@ extension RackReport {
   package init(wire: Reeve_V1_RackReport) throws(WireError) {
     self.init()
     countedIn = try check("counted_in", number: wire.countedIn)
-    waiting = try [TaskAttempt]("waiting", wire: wire.waiting)
-    started = try [TaskStart]("running", wire: wire.running)
-    ends = try [TaskEnd]("ends", wire: wire.ends)
-    returned = try [TaskAttempt]("returned", wire: wire.returned)
-    lost = try [LostAttempt]("lost", wire: wire.lost)
+    if wire.hasWaiting { waiting = try [TaskAttempt]("waiting", wire: wire.waiting) }
+    if wire.hasRunning { started = try [TaskStart]("running", wire: wire.running) }
+    if wire.hasEnds { ends = try [TaskEnd]("ends", wire: wire.ends) }
+    if wire.hasReturned { returned = try [TaskAttempt]("returned", wire: wire.returned) }
+    if wire.hasLost { lost = try [LostAttempt]("lost", wire: wire.lost) }
     if wire.hasOffer {
       offer = try part("offer") { () throws(WireError) in try RackOffer(wire: wire.offer) }
     }
     nodes = try parts("nodes", wire.nodes, NodeStatus.init(wire:))
-    grantedReservations = try [GrantedReservation]("held", wire: wire.held)
+    if wire.hasHeld { grantedReservations = try [GrantedReservation]("held", wire: wire.held) }
     unheld = try wire.unheld.map { id throws(WireError) in ReservationID(try check("unheld", number: id)) }
-    preempted = try [PreemptedAttempt]("preempted", wire: wire.preempted)
+    if wire.hasPreempted { preempted = try [PreemptedAttempt]("preempted", wire: wire.preempted) }
     if wire.hasData { data = try DataExchange("data", wire: wire.data) }
   }
 
