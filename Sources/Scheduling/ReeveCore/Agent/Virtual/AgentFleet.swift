@@ -109,7 +109,8 @@ package struct AgentFleet: Core {
   }
 
   private mutating func trackDeadline(_ index: Int) {
-    let dueAt = agents[index].nextDeadline
+    // The span avoids a copy of the core.
+    let dueAt = agents.span[index].nextDeadline
     guard dueAt != deadlineOf[index] else { return }
     deadlineOf[index] = dueAt
     if let dueAt { deadlines.insert(AgentDeadline(due: dueAt, index: index)) }
