@@ -195,6 +195,7 @@ extension Allocator {
     }
     queue.ready.passOver(run)
     round.reasons.append((request.key, reason))
+    if case .awaitingRack = reason { round.rackWaits.append(request.key) }
   }
 }
 

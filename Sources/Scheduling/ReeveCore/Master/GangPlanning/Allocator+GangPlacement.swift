@@ -129,8 +129,7 @@ extension Allocator {
 
   /// Whether an equal gang of the same queue waits for fewer racks. Equal tasks keep their order across lanes.
   private func isBehindRackWait(_ request: AllocationRequest) -> Bool {
-    for case (let key, .awaitingRack) in round.reasons
-    where key.shape == request.shape && key.owner == request.key.owner {
+    for key in round.rackWaits where key.shape == request.shape && key.owner == request.key.owner {
       if round.blocked.contains(where: { $0.key == key && $0.run?.limit == request.run?.limit }) {
         return true
       }

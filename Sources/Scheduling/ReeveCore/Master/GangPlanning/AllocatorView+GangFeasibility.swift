@@ -25,6 +25,8 @@ extension AllocatorView {
   }
 
   /// The most suitable nodes that a gang can get, with new machines of one pool. Unheard nodes count.
+  ///
+  /// The count stops when it is enough.
   private func attainableNodeCount(for shape: Shape) -> Int {
     let (registry, table) = (cluster.state.registry, cluster.state.pools.table)
     var namesByDomain: [String: Set<String>] = [:]
@@ -35,7 +37,9 @@ extension AllocatorView {
       {
         continue
       }
-      namesByDomain[shape.sameRack ? rack : "", default: []].insert(node.name)
+      let domain = shape.sameRack ? rack : ""
+      namesByDomain[domain, default: []].insert(node.name)
+      if namesByDomain[domain]?.count == shape.nodes { return shape.nodes }
     }
     let withPools = table.pools(thatCanRun: shape).map { pool in
       let names = namesByDomain[shape.sameRack ? pool.rack ?? "" : ""] ?? []

@@ -90,7 +90,9 @@ extension OfferedNodes {
 
   /// Moves as many tasks of a charge to a node as fit there.
   private mutating func chargePart(of totalCharge: inout NodeCharge, _ needs: TaskNeeds, to node: Int) {
-    let count = limit(min(totalCharge.count, rooms[node].count(of: needs)), on: node)
+    // As an argument of `limit`, this call would copy all fields.
+    let fittingCount = min(totalCharge.count, rooms[node].count(of: needs))
+    let count = limit(fittingCount, on: node)
     guard count > 0 else { return }
     charge(
       NodeCharge(owner: totalCharge.owner, shape: totalCharge.shape, count: count, node: node),

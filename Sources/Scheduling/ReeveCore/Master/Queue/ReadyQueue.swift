@@ -155,9 +155,11 @@ package struct ReadyQueue: Sendable {
 
   /// Includes all lanes again that were passed over.
   package mutating func beginRound() {
-    for laneIndex in skippedLanes {
+    for (index, laneIndex) in skippedLanes.enumerated() {
       queues[laneIndex.queue].refresh(laneIndex.lane)
-      refresh(laneIndex.queue)
+      if index + 1 == skippedLanes.count || skippedLanes[index + 1].queue != laneIndex.queue {
+        refresh(laneIndex.queue)
+      }
     }
     skippedLanes.removeAll(keepingCapacity: true)
     shares.beginRound()
