@@ -66,20 +66,19 @@ extension Allocator {
   ) -> Int {
     let tasks = preemptors(in: run, withPriority: preemption.below, &cluster, queue, frameworks)
     guard !tasks.isEmpty else { return 0 }
-    let nodes = cluster.suitableNodes(for: run.shape).members(besides: forbiddenNodes).filter { node in
-      let rack = cluster.nodes.rows[node].rack
-      return cluster.nodes.isDependable(node) && cluster.isAllowed(node, for: request)
-        && hasTimeToPreempt(on: node, for: request, &cluster)
-        && countBesideGPURoom(of: request, on: node, &cluster) > 0
-        && cluster.racks[rack].mayPreempt(preemption)
-        && failedPreemptions.mayBeAsked(rack, for: run.shape)
-    }
-    let pending = reservations.pending
-    var sites = nodes.map {
-      preemptionSite($0, allowing: preemption.allows, after: pending, at: round.now, &cluster, queue)
-    }
+    let needs = cluster.shapes.needs(of: run.shape)
+    var unexamined = cluster.suitableNodes(for: run.shape).subtracting(forbiddenNodes)
+    var sites: [PreemptionSite] = []
     for task in tasks {
-      guard let (site, victims) = sites.cheapest(for: cluster.shapes.needs(of: run.shape)) else {
+      var cheapest = sites.cheapest(for: needs)
+      // The samples grow, and a search only fails after the last node.
+      while cheapest == nil, !unexamined.isEmpty {
+        let nodes = sample(of: unexamined, toChoose: tasks.count + sites.count, &cluster)
+        unexamined.subtract(nodes)
+        sites += preemptionSites(among: nodes, for: request, preemption, &cluster, queue)
+        cheapest = sites.cheapest(for: needs)
+      }
+      guard let (site, victims) = cheapest else {
         failedPreemptions.noteFailedSearch(
           for: run.shape,
           priority: preemption.below,
@@ -88,17 +87,18 @@ extension Allocator {
         )
         break
       }
+      let node = sites[site].node
       var row = ReservationTable.Reservation(
         name: request.key,
-        rack: cluster.nodes.rows[nodes[site]].rack,
+        rack: cluster.nodes.rows[node].rack,
         account: request.account,
-        predictedNode: nodes[site]
+        predictedNode: node
       )
       row.victims = victims.indices.map { AttemptID(sites[site].candidates[$0].sequence) }
       (row.preemption, row.preemptingTask) = (preemption, task)
       reserve(row, &cluster, &queue, &frameworks)
       sites[site] = preemptionSite(
-        nodes[site],
+        node,
         allowing: preemption.allows,
         after: reservations.pending,
         at: round.now,
@@ -106,7 +106,29 @@ extension Allocator {
         queue
       )
     }
-    return nodes.count
+    return sites.count
+  }
+
+  /// The nodes of a set on which a request may preempt attempts.
+  private mutating func preemptionSites(
+    among candidates: NodeBitset,
+    for request: AllocationRequest,
+    _ preemption: ReservationRequest.Preemption,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue
+  ) -> [PreemptionSite] {
+    let nodes = candidates.members().filter { node in
+      let rack = cluster.nodes.rows[node].rack
+      return cluster.nodes.isDependable(node) && cluster.isAllowed(node, for: request)
+        && hasTimeToPreempt(on: node, for: request, &cluster)
+        && countBesideGPURoom(of: request, on: node, &cluster) > 0
+        && cluster.racks[rack].mayPreempt(preemption)
+        && failedPreemptions.mayBeAsked(rack, for: request.shape)
+    }
+    let pending = reservations.pending
+    return nodes.map {
+      preemptionSite($0, allowing: preemption.allows, after: pending, at: round.now, &cluster, queue)
+    }
   }
 
   /// The first tasks of a lane that have no reservation yet, as far as the limits of role and user allow.
