@@ -74,12 +74,15 @@ struct AllocationRound: Sendable {
   /// The numbers of lanes that were examined for `gpuDemands`, and of attempts in new timelines.
   var gpuLaneCount = 0
   private(set) var examinedAttemptCount = 0
-  private var timelines: [Int: (timeline: ReleaseTimeline, revision: UInt64)] = [:]
+  /// The rounds of a busy master inherit these, so their attempts and jobs may be gone.
+  var timelines: [Int: (timeline: ReleaseTimeline, revision: UInt64)] = [:]
   /// The racks whose backlog was below its target when it was first needed. `nil`: not needed yet.
   var racksWithBacklogRoom: [RackNumber]?
 
   /// The number of examined nodes after which further reservations wait for the next round.
   static let forecastsMax = 2_000
+  /// Estimates and kills change a timeline without a new revision of its node.
+  private static let timelineLifetime = TimeSpan.seconds(1)
 
   struct Slices: Hashable, Sendable {
     var framework: FrameworkNumber
@@ -125,7 +128,12 @@ struct AllocationRound: Sendable {
 
   mutating func timeline(of node: Int, in cluster: inout Cluster) -> ReleaseTimeline {
     let revision = cluster.revision(of: node)
-    if let cached = timelines[node], cached.revision == revision { return cached.timeline }
+    if var cached = timelines[node], cached.revision == revision,
+      now < cached.timeline.now + Self.timelineLifetime
+    {
+      cached.timeline.now = now
+      return cached.timeline
+    }
     let timeline = ReleaseTimeline(
       of: cluster.nodes.rooms[node],
       with: cluster.occupants(of: node, at: now),

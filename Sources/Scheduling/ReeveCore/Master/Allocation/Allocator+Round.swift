@@ -29,8 +29,9 @@ extension Allocator {
     _ data: inout DataLocality
   ) {
     if !round.isCutShort { earlierReasons = round.reasons }
-    let limitHolds = round.heldLimits
+    let (limitHolds, timelines) = (round.heldLimits, round.timelines)
     round = AllocationRound(at: now.boot, wallTime: now.wall)
+    if isBusy { round.timelines = timelines }
     (round.formerLimitHolds, holds.refusals) = (limitHolds, HoldRefusals())
     refreshNodes(at: now.boot, &cluster)
     if !holds.maintenance.isEmpty || !cluster.state.registry.windows.isEmpty {

@@ -235,7 +235,7 @@ extension Allocator {
       let isOwn =
         raisesShare
         && timeline.hasSlot(for: needs) {
-          cluster.state.jobs[$0].framework == request.framework
+          cluster.state.jobs.has($0) && cluster.state.jobs[$0].framework == request.framework
             && (user == nil || cluster.state.jobs.user(of: $0) == user)
         }
       forecasts.append(

@@ -9,9 +9,12 @@ extension Allocator {
   /// Samples share no timelines, so each of their nodes counts as this many forecasts.
   static let sampledForecastPrice = 4
 
+  /// Whether the last rounds were expensive. It is never true in a small cluster.
+  @inline(__always) var isBusy: Bool { pacer.isLow(at: round.now) }
+
   /// Whether this round, or the rounds before it, were too expensive to compare all nodes.
   @inline(__always) var isOverloaded: Bool {
-    isHurried || pacer.isLow(at: round.now) || round.examinedAttemptCount > Self.thoroughAttemptsMax
+    isHurried || isBusy || round.examinedAttemptCount > Self.thoroughAttemptsMax
   }
 
   /// The nodes of a set among which `count` are chosen. Samples go round the racks, so that each has few of them.

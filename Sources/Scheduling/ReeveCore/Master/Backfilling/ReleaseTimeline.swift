@@ -4,7 +4,7 @@ import ReeveModel
 struct ReleaseTimeline: Sendable {
   var room: NodeCapacity
   private(set) var occupants: [NodeOccupant]
-  private let now: Instant
+  var now: Instant
 
   init(of room: NodeCapacity, with occupants: [NodeOccupant], at now: Instant) {
     (self.room, self.now) = (room, now)

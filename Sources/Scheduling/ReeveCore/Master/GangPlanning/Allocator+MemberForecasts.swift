@@ -77,7 +77,8 @@ extension Allocator {
     var forecast = timeline.forecast(forMember: needs, on: node, waitingSince: gang.since)
     let user = cluster.state.jobs.user(of: request.job)
     forecast.isOwn =
-      forecast.ready != now && timeline.hasSlot(for: needs) { cluster.state.jobs.user(of: $0) == user }
+      forecast.ready != now
+      && timeline.hasSlot(for: needs) { cluster.state.jobs.has($0) && cluster.state.jobs.user(of: $0) == user }
     gang.forecasts[node] = (forecast, revision, kept)
     return forecast
   }
