@@ -39,6 +39,7 @@ extension Allocator {
       holds.changedNodes += opened
     }
     queue.ready.beginRound()
+    queue.ready.shares.roleTolerance = isBusy ? Self.busyRoleTolerance : 0
     data.beginRound(queue.ready, cluster.racks, at: now.boot)
     round.grants = reservations.all { $0.key == nil && $0.node != nil }.reversed()
   }

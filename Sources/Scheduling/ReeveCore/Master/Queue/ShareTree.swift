@@ -71,6 +71,8 @@ struct ShareTree: Sendable {
   private(set) var total = ResourceSet.zero
   /// Rank penalty for a user with 100 % share. 0: shares only decide between equal ranks.
   var fullSharePenalty = 0.0
+  /// The part of the cluster that a turn may take, although another role would be next.
+  var roleTolerance = 0.0
   /// By user number.
   private var accountsByUser: [[Int]] = []
   private var servedUntil: Instant?
@@ -255,7 +257,8 @@ struct ShareTree: Sendable {
       }
     }
     guard let (winner, length) = choice.takeWinner(), var turn = roles[winner.index].next else { return nil }
-    turn.length = min(turn.length, length)
+    let toleratedCount = roleTolerance > 0 ? Int(steps: self[turn.index].step ?? 0, in: roleTolerance) : 0
+    turn.length = min(turn.length, max(length, toleratedCount))
     return turn
   }
 
