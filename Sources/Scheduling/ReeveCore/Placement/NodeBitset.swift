@@ -43,6 +43,16 @@ struct NodeBitset: Sendable {
     return nodes
   }
 
+  /// The first whole words that have at least a number of nodes, or all.
+  func prefix(atLeast countMin: Int) -> NodeBitset {
+    var (nodes, missingCount) = (NodeBitset(), countMin)
+    for word in words where missingCount > 0 {
+      nodes.words.append(word)
+      missingCount -= word.nonzeroBitCount
+    }
+    return nodes
+  }
+
   func intersects(_ other: NodeBitset) -> Bool { zip(words, other.words).contains { $0 & $1 != 0 } }
 
   mutating func formUnion(_ other: NodeBitset) {

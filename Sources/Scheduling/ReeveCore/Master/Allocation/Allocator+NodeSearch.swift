@@ -15,6 +15,8 @@ struct NodeSearch {
   fileprivate var candidates = Heap<ScoredNode>()
   /// Nodes that are worse than all `candidates`. Most searches need only the best node, and so no heap.
   fileprivate var laterCandidates: [ScoredNode] = []
+  /// Nodes that are only scored when all candidates are full.
+  fileprivate var unscored = NodeBitset()
   /// Number of tasks that each reserved node still admits.
   fileprivate var backfillAllowance: [Int: Int] = [:]
 
@@ -31,6 +33,8 @@ struct NodeSearch {
 extension Allocator {
   /// Moves a request's own reserved nodes before all others, and those of other requests behind them.
   private static let reservationPenalty = 1e6
+  /// A busy master packs tasks onto the best of this many nodes, so that larger clusters cost no more.
+  private static let scoredNodesMax = 1_024
 
   /// Finds the nodes for a request, after reserving nodes for the blocked requests that it would pass.
   mutating func searchNodes(
@@ -69,8 +73,27 @@ extension Allocator {
       (search.nodes, search.backfillAllowance) = (allowed, [:])
     }
     skipRefusingNodes(in: &search, &cluster)
-    var candidates = cluster.nodes.scores(of: search.nodes, for: request.shape, search.needs, by: search.rule)
-    let (held, hasPreference) = (holds.nodes, preference != nil)
+    var nodes = search.nodes
+    if isBusy, search.rule == .pack, preference == nil, nodes.count > Self.scoredNodesMax + holds.count,
+      !cluster.shapes.isGang(request.shape)
+    {
+      nodes = nodes.subtracting(holds.nodes).prefix(atLeast: Self.scoredNodesMax)
+      for node in holds.nodes(of: request.key) { nodes[node] = search.nodes[node] }
+      search.unscored = search.nodes.subtracting(nodes)
+    }
+    setCandidates(nodes, of: &search, &cluster)
+    guard bestNode(in: &search, &cluster) != nil else { throw obstacle(to: request, on: firstNode, &cluster) }
+    return search
+  }
+
+  /// Scores nodes for a search that has no candidates.
+  private mutating func setCandidates(
+    _ nodes: NodeBitset,
+    of search: inout NodeSearch,
+    _ cluster: inout Cluster
+  ) {
+    var candidates = cluster.nodes.scores(of: nodes, for: search.request.shape, search.needs, by: search.rule)
+    let (held, hasPreference) = (holds.nodes, search.preference != nil)
     for index in candidates.indices where hasPreference || held[candidates[index].index] {
       candidates[index].score = biasedScore(of: candidates[index], in: &search, &cluster)
     }
@@ -78,8 +101,6 @@ extension Allocator {
       search.candidates.insert(candidates.remove(at: best))
       search.laterCandidates = candidates
     }
-    guard bestNode(in: &search, &cluster) != nil else { throw obstacle(to: request, on: firstNode, &cluster) }
-    return search
   }
 
   /// Removes the nodes from a search that have refused equal tasks, and haven't changed since.
@@ -137,6 +158,11 @@ extension Allocator {
       }
       search.candidates.removeMin()
       search.completeHeap()
+      guard search.candidates.isEmpty, !search.unscored.isEmpty else { continue }
+      let fitting = cluster.nodes.fittingNodes(for: search.request.shape, in: cluster.shapes)
+      let rest = fitting.intersection(search.unscored)
+      search.unscored = NodeBitset()
+      setCandidates(rest, of: &search, &cluster)
     }
     return nil
   }
