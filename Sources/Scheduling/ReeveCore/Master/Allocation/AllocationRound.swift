@@ -67,7 +67,9 @@ struct AllocationRound: Sendable {
   private(set) var binding = NodeBitset()
   private(set) var bindingCount = 0
 
-  var passedLaneCount: Int { reasons.count }
+  var equalLanes = EqualLanes()
+  /// The number of lanes that were examined in vain.
+  var passedLaneCount: Int { reasons.count - equalLanes.skippedCount }
   /// Whether the round has ended before the last lane of the queue.
   var isCutShort = false
   var forecastsLeft = forecastsMax

@@ -161,11 +161,16 @@ extension Allocator {
   private mutating func recordBlockedRequests(countsWaits: Bool, _ queue: SchedulingQueue) {
     contenders = round.contenders
     let stillWaiting = Array(round.postponed).filter { starvation[$0] != nil }
+    let (hasSkipped, number) = (round.equalLanes.skippedCount > 0, completeRoundCount)
     starvation.update(
       blocked: countsWaits ? round.blocked.map(\.key) + stillWaiting : [],
       isComplete: !round.isCutShort,
       at: round.now
-    )
+    ) { key in
+      guard hasSkipped, let lane = key.lane else { return false }
+      return Self.maySkip(lane, inCompleteRound: number)
+    }
+    if !round.isCutShort { completeRoundCount += 1 }
     failedPreemptions.expire(at: round.now, isAnyBlocked: !round.blocked.isEmpty)
     if round.isCutShort {
       scheduleRound(at: nextDeepRound)

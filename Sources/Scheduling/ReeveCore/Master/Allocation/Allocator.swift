@@ -25,6 +25,8 @@ struct Allocator: Sendable {
   private(set) var isHurried = false
   /// The reasons of the last round that has reached all lanes.
   var earlierReasons: [(key: RequestKey, reason: WaitReason)] = []
+  /// The number of such rounds.
+  var completeRoundCount = 0
   /// The earliest time for a round that passes more than `shallowDepth` lanes.
   var nextDeepRound = Instant(microseconds: .min)
   /// All nodes in the order of their racks, and the index at which the last sample has ended.

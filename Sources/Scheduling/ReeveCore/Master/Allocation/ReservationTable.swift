@@ -91,12 +91,18 @@ struct StarvationTable: Sendable {
   }
 
   /// Adds the blocked requests of a round. If the round has seen all requests, the others are removed.
-  mutating func update(blocked: [RequestKey], isComplete: Bool, at now: Instant) {
+  mutating func update(
+    blocked: [RequestKey],
+    isComplete: Bool,
+    at now: Instant,
+    keeping mayBeSkipped: (RequestKey) -> Bool
+  ) {
     guard !blocked.isEmpty || !starvingSince.isEmpty else { return }
     if isComplete {
-      starvingSince = Dictionary(blocked.map { ($0, starvingSince[$0] ?? now) }) { first, _ in first }
-    } else {
-      for name in blocked where starvingSince[name] == nil { starvingSince[name] = now }
+      let names = Set(blocked)
+      let served: [RequestKey] = starvingSince.keys.filter { !mayBeSkipped($0) && !names.contains($0) }
+      for name in served { starvingSince[name] = nil }
     }
+    for name in blocked where starvingSince[name] == nil { starvingSince[name] = now }
   }
 }

@@ -172,6 +172,17 @@ package struct ReadyQueue: Sendable {
     refresh(run.laneIndex.queue)
   }
 
+  /// Excludes the first lanes of a queue until the next `beginRound`.
+  mutating func passOverLanes(of queue: Int, while isBlocked: (LaneIndex, UserQueue.LaneKey) -> Bool) {
+    while let lane = queues[queue].fronts.winner {
+      let laneIndex = LaneIndex(queue: queue, lane: lane)
+      guard isBlocked(laneIndex, queues[queue].lanes[lane].kind) else { break }
+      queues[queue].setAside(lane)
+      skippedLanes.append(laneIndex)
+    }
+    refresh(queue)
+  }
+
   /// Excludes all lanes until the next `beginRound`.
   mutating func passOverAll() {
     for queue in queues {

@@ -329,6 +329,8 @@ struct ShareTree: Sendable {
       }
   }
 
+  func isBelowGuarantee(_ role: Int) -> Bool { roles[role].isBelowGuarantee }
+
   var hasGuarantees: Bool { roles.contains { $0.isBelowGuarantee } }
 
   /// The number of tasks that still fit into the guarantee of a role.

@@ -1,0 +1,69 @@
+import ReeveModel
+
+/// The kinds of lanes that have found no node in a round of a busy master, so that it skips those of other users.
+///
+/// A skipped lane gets no hold, and no exemption of its user. So each lane is still examined in some rounds.
+struct EqualLanes: Sendable {
+  /// The examined lane of each kind with the best rank.
+  fileprivate var refusals: [UserQueue.LaneKey: (reason: WaitReason, rank: Double)] = [:]
+  /// The requests that would lose a hold or their patience if they were skipped. `nil`: not needed yet.
+  fileprivate var holders: Set<RequestKey>?
+  fileprivate(set) var skippedCount = 0
+
+  /// Each lane is examined at least once in this many complete rounds.
+  fileprivate static let period = 16
+}
+
+extension Allocator {
+  /// Whether the round may skip a lane.
+  @inline(__always) static func maySkip(_ lane: ReadyQueue.LaneIndex, inCompleteRound number: Int) -> Bool {
+    !(lane.queue + lane.lane + number).isMultiple(of: EqualLanes.period)
+  }
+
+  /// Passes over the next lanes of a request's queue, too, as long as equal ones have found no node.
+  mutating func skipEqualLanes(
+    after request: AllocationRequest,
+    passedFor reason: WaitReason,
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue
+  ) {
+    guard round.passedLaneCount > Self.shallowDepth, isBusy, let run = request.run,
+      !queue.ready.shares.isBelowGuarantee(request.role), preemption(for: run, &cluster, queue) == nil
+    else { return }
+    let holders = round.equalLanes.holders ?? holdingRequests()
+    round.equalLanes.holders = holders
+    let refusedKind = queue.ready.queues[run.laneIndex.queue].lanes[run.laneIndex.lane].kind.ofAnyUser
+    let bestRank: Double = round.equalLanes.refusals[refusedKind]?.rank ?? .infinity
+    if reason.concernsNodes, run.cappedRank < bestRank, round.rackWaits.last != request.key,
+      !holders.contains(request.key), !round.postponed.contains(request.key)
+    {
+      round.equalLanes.refusals[refusedKind] = (reason, run.cappedRank)
+    }
+    queue.ready.passOverLanes(of: run.laneIndex.queue) { lane, kind in
+      let key = RequestKey(.lane(lane), kind.shape)
+      guard Self.maySkip(lane, inCompleteRound: completeRoundCount),
+        let refusal = round.equalLanes.refusals[kind.ofAnyUser], refusal.rank <= run.cappedRank,
+        !holders.contains(key)
+      else { return false }
+      round.reasons.append((key, refusal.reason))
+      round.equalLanes.skippedCount += 1
+      return true
+    }
+  }
+
+  private func holdingRequests() -> Set<RequestKey> {
+    var keys = Set(holds.byOwner.keys)
+    keys.formUnion(gangs.waiting.keys)
+    for hold in round.formerLimitHolds.values { keys.insert(hold.owner) }
+    if let successor = gangs.successor { keys.insert(successor.key) }
+    return keys
+  }
+}
+
+extension UserQueue.LaneKey {
+  fileprivate var ofAnyUser: Self {
+    var kind = self
+    kind.limitedUser = nil
+    return kind
+  }
+}
