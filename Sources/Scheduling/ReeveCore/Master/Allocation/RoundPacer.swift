@@ -7,6 +7,8 @@ struct RoundPacer: Sendable {
   /// The bucket is empty until this time.
   private var emptyUntil = Instant(microseconds: .min)
   private var pauseEnd = Instant(microseconds: .min)
+  /// The latest likely end of the last round. `nil`: its pause is known.
+  private var latestRoundEnd: Instant?
   /// The start of a round that has been delayed. `nil`: there is none.
   private(set) var deadline: Instant?
 
@@ -22,6 +24,9 @@ struct RoundPacer: Sendable {
 
   /// Whether a round must wait. If so, it is due at `deadline`.
   mutating func delaysRound(at now: Instant) -> Bool {
+    // The next turn shows when a round has ended. A pause from its start would be over by then on a slow machine.
+    if let latestRoundEnd { pauseEnd = min(emptyUntil, min(now, latestRoundEnd) + Self.pauseMax) }
+    latestRoundEnd = nil
     deadline = now < pauseEnd ? pauseEnd : nil
     return deadline != nil
   }
@@ -35,6 +40,6 @@ struct RoundPacer: Sendable {
     let price = TimeSpan.microseconds(Int64(micros + attempts * Self.microsPerAttempt))
     guard price >= Self.priceMin else { return }
     emptyUntil = min(max(emptyUntil, now - Self.capacity) + price, now + Self.capacity)
-    pauseEnd = min(emptyUntil, now + Self.pauseMax)
+    latestRoundEnd = now + price
   }
 }
