@@ -53,6 +53,24 @@ import Testing
     #expect(cluster.now < .milliseconds(2_500))
   }
 
+  @Test func `a large cluster fills up in several turns, and no lane is left behind`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 8) * 104, racks: 4)
+    for index in 0..<1_200 {
+      var template = TaskTemplate.sleeping(.milliseconds(200), cpus: 1)
+      template.timeLimit = .seconds(Int64(10 + index / 200))
+      cluster.submit(JobSpec("j\(index)", user: "u\(index % 200)", count: 2, of: template))
+    }
+    var entriesByTurn: [Int64: Int] = [:]
+    cluster.onMasterEffect = { [unowned cluster] effect in
+      if case .record(.assigned) = effect { entriesByTurn[cluster.now.microseconds, default: 0] += 1 }
+    }
+    try cluster.finish()
+    let firstTurn = try #require(entriesByTurn.keys.min())
+    #expect(entriesByTurn[firstTurn + 1] != nil)
+    #expect(cluster.attempts.count == 2_400)
+    #expect(cluster.now < .seconds(2))
+  }
+
   @Test func `a tiny fraction of a GPU keeps no whole node`() throws {
     let cluster = try cluster(NodeBlueprint(cpus: 8, gpus: 4) * 4)
     cluster.start("greedy", count: 999, cpus: 8, gpuMillis: 10)

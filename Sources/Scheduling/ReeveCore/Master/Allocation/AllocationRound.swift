@@ -72,6 +72,10 @@ struct AllocationRound: Sendable {
   var passedLaneCount: Int { reasons.count - equalLanes.skippedCount }
   /// Whether the round has ended before the last lane of the queue.
   var isCutShort = false
+  /// Whether it was cut short because it has granted so much. The next round then follows at once.
+  var isInterrupted = false
+  var granted = (turns: 0, tasks: 0)
+  var accountCount = 0
   var forecastsLeft = forecastsMax
   /// The numbers of lanes that were examined for `gpuDemands`, and of attempts in new timelines.
   var gpuLaneCount = 0

@@ -80,6 +80,7 @@ extension Allocator {
     queue.pacer.removePaidAccounts(at: round.now)
     weighAccounts(&cluster, &queue, frameworks)
     enterFrameworks(&cluster, &queue, frameworks)
+    round.accountCount = queue.ready.shares.accounts.count
     chargeReturnedGangs(&cluster)
     holdRoomForGPUs(&cluster, &queue, frameworks)
     reviewReservedNodes(&cluster, queue, frameworks)
@@ -145,21 +146,14 @@ extension Allocator {
     settleGangs(&cluster)
     announcePromisedMemory(&cluster)
     announceReservedNodes(&cluster)
-    if cluster.nodes.rows.count >= RoundPacer.nodesMin {
-      pacer.chargeRound(
-        accounts: queue.ready.shares.accounts.count,
-        lanes: round.passedLaneCount + round.gpuLaneCount,
-        attempts: round.examinedAttemptCount,
-        at: round.now
-      )
-    }
+    if cluster.nodes.rows.count >= RoundPacer.nodesMin { pacer.charge(round) }
     guard !round.postponed.isEmpty || !gangs.launched.isEmpty else { return }
     for rack in cluster.state.registry.rackList { cluster.nodes.removeCharges(of: rack) { $0 == .round } }
   }
 
   /// Remembers the blocked requests of a round. `countsWaits`: whether anything depends on how long they wait.
   private mutating func recordBlockedRequests(countsWaits: Bool, _ queue: SchedulingQueue) {
-    contenders = round.contenders
+    contenders = round.isInterrupted ? contenders.union(round.contenders) : round.contenders
     let stillWaiting = Array(round.postponed).filter { starvation[$0] != nil }
     let (hasSkipped, number) = (round.equalLanes.skippedCount > 0, completeRoundCount)
     starvation.update(
@@ -172,7 +166,10 @@ extension Allocator {
     }
     if !round.isCutShort { completeRoundCount += 1 }
     failedPreemptions.expire(at: round.now, isAnyBlocked: !round.blocked.isEmpty)
-    if round.isCutShort {
+    if round.isInterrupted {
+      round.heldLimits.merge(round.formerLimitHolds) { present, _ in present }
+      scheduleRound(at: round.now + .microseconds(1))
+    } else if round.isCutShort {
       scheduleRound(at: nextDeepRound)
     } else if round.passedLaneCount > Self.shallowDepth {
       let lanes = Int64(round.passedLaneCount * (1 + queue.ready.queues.count / Self.queuesPerPause))

@@ -86,6 +86,7 @@ extension Allocator {
     _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue
   ) {
+    if count > 0 { round.granted = (round.granted.turns + 1, round.granted.tasks + count) }
     let amounts = chargedAmounts(of: request, &cluster) * count
     queue.ready.shares.addCommitted(amounts, to: request.role)
     if request.run == nil { queue.ready.shares.charge(amounts, to: request.member) }
@@ -135,6 +136,13 @@ extension Allocator {
       }
       guard let turn = queue.ready.shares.nextTurn() else { return nil }
       let member = queue.ready.shares[turn.index]
+      if cluster.nodes.rows.count >= RoundPacer.nodesMin, RoundPacer.interrupts(round) {
+        if !round.isInterrupted { queue.ready.passOverAll() }
+        (round.isCutShort, round.isInterrupted) = (true, true)
+        queue.ready.shares.noteWait(of: turn.index)
+        queue.ready.shares.setNextTask(nil, of: turn.index)
+        continue
+      }
       if case .framework(let number) = member.source, let key = round.frameworkRequests[number]?.first {
         let job = cluster.state.frameworks[number].job
         return (

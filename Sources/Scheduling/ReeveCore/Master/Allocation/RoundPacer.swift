@@ -21,6 +21,10 @@ struct RoundPacer: Sendable {
   private static let microsPerLane = 50
   private static let microsPerAttempt = 2
   private static let microsPerAccount = 15
+  private static let microsPerGrant = 200
+  private static let microsPerTask = 12
+  /// The price of the grants after which events and queries get a turn.
+  private static let grantMicrosMax = 40_000
 
   /// Whether a round must wait. If so, it is due at `deadline`.
   mutating func delaysRound(at now: Instant) -> Bool {
@@ -34,12 +38,24 @@ struct RoundPacer: Sendable {
   /// Whether more than half of the bucket is used up.
   func isLow(at now: Instant) -> Bool { now - .microseconds(Self.capacity.microseconds / 2) < emptyUntil }
 
-  /// Pays for the accounts of a round, the lanes that it has examined in vain, and the attempts in its timelines.
-  mutating func chargeRound(accounts: Int, lanes: Int, attempts: Int, at now: Instant) {
-    let micros: Int = accounts * Self.microsPerAccount + lanes * Self.microsPerLane
-    let price = TimeSpan.microseconds(Int64(micros + attempts * Self.microsPerAttempt))
+  /// The price of the accounts of a round, the lanes that it has examined in vain, and the attempts in its timelines.
+  @inline(__always) private static func overheadMicros(of round: AllocationRound) -> Int {
+    let lanes: Int = round.passedLaneCount + round.gpuLaneCount
+    let micros: Int = round.accountCount * microsPerAccount + lanes * microsPerLane
+    return micros + round.examinedAttemptCount * microsPerAttempt
+  }
+
+  /// Whether a round has granted enough for one turn. The next one repeats the overhead, so that raises the limit.
+  @inline(__always) static func interrupts(_ round: AllocationRound) -> Bool {
+    let micros: Int = round.granted.turns * microsPerGrant + round.granted.tasks * microsPerTask
+    return micros > grantMicrosMax + overheadMicros(of: round) / 2
+  }
+
+  /// Pays for the overhead of a round. No pause follows an interrupted one, because room is still free.
+  mutating func charge(_ round: AllocationRound) {
+    let (now, price) = (round.now, TimeSpan.microseconds(Int64(Self.overheadMicros(of: round))))
     guard price >= Self.priceMin else { return }
     emptyUntil = min(max(emptyUntil, now - Self.capacity) + price, now + Self.capacity)
-    latestRoundEnd = now + price
+    latestRoundEnd = round.isInterrupted ? nil : now + price
   }
 }
