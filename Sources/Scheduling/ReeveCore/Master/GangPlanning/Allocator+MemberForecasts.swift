@@ -78,7 +78,9 @@ extension Allocator {
     let user = cluster.state.jobs.user(of: request.job)
     forecast.isOwn =
       forecast.ready != now
-      && timeline.hasSlot(for: needs) { cluster.state.jobs.has($0) && cluster.state.jobs.user(of: $0) == user }
+      && timeline.hasSlot(for: needs) {
+        cluster.state.jobs.has($0) && cluster.state.jobs.user(of: $0) == user
+      }
     gang.forecasts[node] = (forecast, revision, kept)
     return forecast
   }
