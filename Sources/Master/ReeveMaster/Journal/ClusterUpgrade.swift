@@ -72,8 +72,8 @@ final class ClusterUpgrade: Sendable {
     }
     guard version < target else { return }
     let masters = await call.masters.masters
-    let racks = try await call.fetch(.racks) { if case .racks(let racks) = $0 { racks } else { nil } }
-    let nodes = try await call.fetch(.nodes) { if case .nodes(let nodes) = $0 { nodes } else { nil } }
+    let racks = try await call.fetchRacks()
+    let nodes = try await call.fetchNodes()
     guard !masters.isEmpty else {
       throw Refusal(.unavailable, "the leader can't read the list of masters", hint: "try again")
     }

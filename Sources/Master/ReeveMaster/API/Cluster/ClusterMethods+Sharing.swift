@@ -50,9 +50,7 @@ extension ClusterMethods {
   private static func warnings(for quotas: [Reeve_Api_V1_Quota], _ call: UserCall) async throws -> [String] {
     let names = Set(quotas.flatMap { $0.customResources.filter { $0.value >= 0 }.keys })
     guard !names.isEmpty else { return [] }
-    let nodes: [NodeView] = try await call.fetch(.nodes) {
-      if case .nodes(let nodes) = $0 { nodes } else { nil }
-    }
+    let nodes = try await call.fetchNodes()
     let ofPools = try await poolsView(call).pools.flatMap(\.pool.units)
     let known = Set((nodes.flatMap(\.status.units) + ofPools).map(\.name))
     return names.subtracting(known).sorted().map { Refusal.unknownResource($0, known: known, field: "").text }

@@ -24,9 +24,7 @@ enum NodeMethods {
   ]
 
   private static func nodes(_ call: UserCall, _ query: Query = .nodes) async throws -> [NodeView] {
-    var views: [NodeView] = try await call.fetch(query) {
-      if case .nodes(let nodes) = $0 { nodes } else { nil }
-    }
+    var views = try await call.fetchNodes(query)
     for i in views.indices where views[i].status.state != .up {
       guard let rejection = call.runtime.incompatibleNodes[views[i].status.name] else { continue }
       views[i].status.trialReason = rejection.refusal.text
@@ -64,9 +62,7 @@ enum NodeMethods {
       token: request.pageToken,
       for: call
     )
-    let allNodes: [NodeView] = try await call.fetch(.images) {
-      if case .nodes(let nodes) = $0 { nodes } else { nil }
-    }
+    let allNodes = try await call.fetchNodes(.images)
     let chosenNodes = request.node.isEmpty ? allNodes : [try node(request.node, among: allNodes)]
     let images = chosenNodes.flatMap { node in
       (node.status.images ?? []).map { Reeve_Api_V1_Image($0, on: node.status.name) }
@@ -187,7 +183,7 @@ enum NodeMethods {
     -> Reeve_Api_V1_ListRacksResponse
   {
     let pager = try NamePager("racks", size: request.pageSize, token: request.pageToken, for: call)
-    let racks = try await call.fetch(.racks) { if case .racks(let racks) = $0 { racks } else { nil } }
+    let racks = try await call.fetchRacks()
     let page = pager.page(of: racks, name: \.name)
     return .with { ($0.racks, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_Rack($0) }, page.next) }
   }

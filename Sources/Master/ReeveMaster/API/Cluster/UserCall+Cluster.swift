@@ -13,6 +13,14 @@ extension UserCall {
     return value
   }
 
+  func fetchNodes(_ query: Query = .nodes) async throws -> [NodeView] {
+    try await fetch(query) { if case .nodes(let nodes) = $0 { nodes } else { nil } }
+  }
+
+  func fetchRacks() async throws -> [RackView] {
+    try await fetch(.racks) { if case .racks(let racks) = $0 { racks } else { nil } }
+  }
+
   /// Performs a command that selects no tasks.
   /// - Parameters:
   ///   - command: The command. It is authorized, validated and audited.
