@@ -23,7 +23,7 @@ extension ReleaseVersion {
       } else if self < .baseline {
         "finish its jobs with the build that wrote it, then use a new data directory"
       } else {
-        "run Reeve \(next.seriesName) first, and finish that upgrade with `reeve masters confirm \(next.seriesName)`"
+        "do this with Reeve \(next.seriesName) first, and then run `reeve masters confirm \(next.seriesName)`"
       }
     return JournalError(
       self > .current ? .newerFormat : .olderFormat,

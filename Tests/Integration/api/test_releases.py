@@ -68,7 +68,8 @@ def test_a_recorded_cluster_gives_the_same_answers_and_continues(version, source
     else:
         for node in Client().ListNodes()["nodes"]:
             Client().RemoveNode(node=node["name"])
-        assert "the leader runs" in cluster.try_reeve("masters", "confirm", "99.0").stderr
+        for other in "0.0", f"{current_version()}.99", "99.0":
+            assert f"{other}, because the leader runs" in cluster.try_reeve("masters", "confirm", other).stderr
         assert cluster.json("masters", "confirm", current_version())["clusterVersion"] == current_version()
     cluster.close()
     cluster.reeve("store", "check")

@@ -32,7 +32,19 @@ final class ClusterUpgrade: Sendable {
   }
 
   /// - Returns: The path of the backup. Empty: this machine has none.
-  func confirm(_ target: ReleaseVersion, for call: UserCall) async throws -> String {
+  func confirm(_ named: ReleaseVersion, for call: UserCall) async throws -> String {
+    let (target, current) = (named.series, ReleaseVersion.current)
+    guard target == current.series, named <= current else {
+      let name = named == target ? named.seriesName : named.description
+      throw Refusal(
+        .conflict,
+        field: "version",
+        "can't confirm version \(name), because the leader runs \(current)",
+        hint: named > current
+          ? "upgrade all masters, and name the version that `reeve masters` shows"
+          : "name \(current.seriesName); a confirmation can't take you back"
+      )
+    }
     let pass = await confirmations.pass()
     defer { pass.release() }
     let (earlier, path) = (version, layout.backup(before: target))
@@ -62,14 +74,6 @@ final class ClusterUpgrade: Sendable {
   }
 
   private func checkProcesses(run target: ReleaseVersion, for call: UserCall) async throws {
-    guard target == ReleaseVersion.current.series else {
-      throw Refusal(
-        .conflict,
-        field: "version",
-        "can't confirm version \(target.seriesName), because the leader runs \(ReleaseVersion.current)",
-        hint: "upgrade all masters, and name the version that `reeve masters` shows"
-      )
-    }
     guard version < target else { return }
     let masters = await call.masters.masters
     let racks = try await call.fetchRacks()
@@ -95,7 +99,7 @@ final class ClusterUpgrade: Sendable {
       "can't confirm version \(target.seriesName), because some processes are behind: "
         + behind.prefix(Self.namesMax).joined(separator: ", ")
         + (behind.count > Self.namesMax ? " and \(behind.count - Self.namesMax) more" : ""),
-      hint: "upgrade or stop them; `reeve masters`, `reeve racks` and `reeve nodes` list all versions"
+      hint: "upgrade or stop them; a stopped agent counts until `reeve nodes` shows its node as lost"
     )
   }
 

@@ -92,7 +92,7 @@ enum ClusterMethods {
     async throws
     -> Reeve_Api_V1_ConfirmUpgradeResponse
   {
-    guard let version = ReleaseVersion(request.version)?.series else {
+    guard let version = ReleaseVersion(request.version) else {
       throw Refusal(
         .invalid,
         field: "version",
