@@ -71,6 +71,23 @@ import Testing
     #expect(cluster.now < .seconds(2))
   }
 
+  @Test func `many blocked lanes give a framework no lead over jobs`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 8) * 2)
+    let task = TaskTemplate.sleeping(.seconds(99))
+    for index in 1...200 {
+      var job = JobSpec("blocked\(index)", user: "blocked", of: task)
+      job.templates[0].constraints = [AttributeConstraint("node", in: ["absent"])]
+      job.templates[0].timeLimit = .seconds(Int64(index))
+      job.mayWaitForNodes = true
+      cluster.submit(job)
+    }
+    cluster.run(for: .zero)
+    cluster.submit(JobSpec("a", user: "a", count: 99, of: task))
+    cluster.start("b", count: 99, role: Role.batchName, asFramework: true)
+    #expect(cluster.refusals.isEmpty)
+    #expect(["a", "b"].map(cluster.count) == [8, 8])
+  }
+
   @Test func `a tiny fraction of a GPU keeps no whole node`() throws {
     let cluster = try cluster(NodeBlueprint(cpus: 8, gpus: 4) * 4)
     cluster.start("greedy", count: 999, cpus: 8, gpuMillis: 10)

@@ -70,7 +70,7 @@ struct AllocationRound: Sendable {
   var equalLanes = EqualLanes()
   /// The number of lanes that were examined in vain.
   var passedLaneCount: Int { reasons.count - equalLanes.skippedCount }
-  /// Whether the round has ended before the last lane of the queue.
+  /// Whether the round has ended before the last request.
   var isCutShort = false
   /// Whether it was cut short because it has granted so much. The next round then follows at once.
   var isInterrupted = false

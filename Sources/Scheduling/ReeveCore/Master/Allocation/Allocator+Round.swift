@@ -153,7 +153,7 @@ extension Allocator {
 
   /// Remembers the blocked requests of a round. `countsWaits`: whether anything depends on how long they wait.
   private mutating func recordBlockedRequests(countsWaits: Bool, _ queue: SchedulingQueue) {
-    contenders = round.isInterrupted ? contenders.union(round.contenders) : round.contenders
+    contenders = round.isCutShort ? contenders.union(round.contenders) : round.contenders
     let stillWaiting = Array(round.postponed).filter { starvation[$0] != nil }
     let (hasSkipped, number) = (round.equalLanes.skippedCount > 0, completeRoundCount)
     starvation.update(

@@ -139,6 +139,9 @@ extension Allocator {
       if cluster.nodes.rows.count >= RoundPacer.nodesMin, RoundPacer.interrupts(round) {
         if !round.isInterrupted { queue.ready.passOverAll() }
         (round.isCutShort, round.isInterrupted) = (true, true)
+      }
+      // Frameworks would otherwise get all room that the first lanes can't use, whatever their shares.
+      if round.isCutShort {
         queue.ready.shares.noteWait(of: turn.index)
         queue.ready.shares.setNextTask(nil, of: turn.index)
         continue

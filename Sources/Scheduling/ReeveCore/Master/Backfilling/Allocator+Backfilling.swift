@@ -336,7 +336,7 @@ extension Allocator {
       }
     }
     for key in holds.byOwner.keys.filter({ !neededRequests.contains($0) }) {
-      if round.isInterrupted, round.frameworkRequests[key.framework]?.contains(key) == true { continue }
+      if round.isCutShort, round.frameworkRequests[key.framework]?.contains(key) == true { continue }
       let isUnvisited = round.isCutShort && key.lane.flatMap(queue.ready.run(at:))?.shape == key.shape
       if !isUnvisited { holds.trim(key, to: 0) }
     }
