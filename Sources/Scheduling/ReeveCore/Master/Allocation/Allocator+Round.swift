@@ -166,8 +166,8 @@ extension Allocator {
     }
     if !round.isCutShort { completeRoundCount += 1 }
     failedPreemptions.expire(at: round.now, isAnyBlocked: !round.blocked.isEmpty)
+    if round.isCutShort { round.heldLimits.merge(round.formerLimitHolds) { present, _ in present } }
     if round.isInterrupted {
-      round.heldLimits.merge(round.formerLimitHolds) { present, _ in present }
       scheduleRound(at: round.now + .microseconds(1))
     } else if round.isCutShort {
       scheduleRound(at: nextDeepRound)
