@@ -57,14 +57,25 @@ public import Synchronization
 
   /// Posts the events of a user, in their order and at the pace of the user's worker.
   package func post(_ events: [C.Event], by worker: UserWorker) {
-    if !events.isEmpty { worker.add(Step(events: events[...], isQuery: false, worker: worker, loop: self)) }
+    if let step = step(with: events[...], of: worker, isQuery: false) { worker.add(step) }
+  }
+
+  private func step(with events: ArraySlice<C.Event>, of worker: UserWorker, isQuery: Bool) -> UserWorker
+    .Step?
+  {
+    guard !events.isEmpty else { return nil }
+    return { [self] in
+      let next: UserStep = (
+        events, { worker.finishStep(after: $1, rest: self.step(with: $0, of: worker, isQuery: isQuery)) }
+      )
+      if isQuery { querySteps.withLock { $0.append(next) } } else { steps.withLock { $0.append(next) } }
+      mailbox.wake()
+    }
   }
 
   /// Posts queries, which change nothing. They overtake all events, except those of the same `worker`.
   package func ask(_ queries: [C.Event], by worker: UserWorker?) {
-    if let worker, !queries.isEmpty {
-      return worker.add(Step(events: queries[...], isQuery: true, worker: worker, loop: self))
-    }
+    if let worker, let step = step(with: queries[...], of: worker, isQuery: true) { return worker.add(step) }
     let wasEmpty = questions.withLock { questions in
       questions.events += queries
       return questions.events.count == queries.count
@@ -142,36 +153,6 @@ public import Synchronization
 }
 
 extension CoreLoop {
-  private struct Step: CoreStep {
-    var events: ArraySlice<C.Event>
-    let isQuery: Bool
-    let worker: UserWorker
-    let loop: CoreLoop
-
-    func post() {
-      let step: UserStep = (events, { finish(leaving: $0, after: $1) })
-      if isQuery {
-        loop.querySteps.withLock { $0.append(step) }
-      } else {
-        loop.steps.withLock { $0.append(step) }
-      }
-      loop.mailbox.wake()
-    }
-
-    /// Queries don't merge, because their answers can be large.
-    mutating func merge(with next: any CoreStep) -> Bool {
-      guard !isQuery, let next = next as? Self, !next.isQuery else { return false }
-      events += next.events
-      return true
-    }
-
-    private func finish(leaving events: ArraySlice<C.Event>, after time: TimeSpan) {
-      var rest = self
-      rest.events = events
-      worker.finishStep(after: time, rest: events.isEmpty ? nil : rest)
-    }
-  }
-
   /// Handles the steps of users in their order. Those that are left come first in the next turn.
   @inlinable func handleSteps(
     _ steps: borrowing Mutex<ArraySlice<UserStep>>,
