@@ -39,7 +39,7 @@ extension Allocator {
       holds.changedNodes += opened
     }
     queue.ready.beginRound()
-    queue.ready.shares.roleTolerance = isBusy ? Self.busyRoleTolerance : 0
+    queue.ready.shares.roleTolerance = cluster.isLarge ? ShareTree.turnTolerance : 0
     data.beginRound(queue.ready, cluster.racks, at: now.boot)
     round.grants = reservations.all { $0.key == nil && $0.node != nil }.reversed()
   }
@@ -146,7 +146,7 @@ extension Allocator {
     settleGangs(&cluster)
     announcePromisedMemory(&cluster)
     announceReservedNodes(&cluster)
-    if cluster.nodes.rows.count >= RoundPacer.nodesMin { pacer.charge(round) }
+    if cluster.isLarge { pacer.charge(round) } else { pacer = RoundPacer() }
     guard !round.postponed.isEmpty || !gangs.launched.isEmpty else { return }
     for rack in cluster.state.registry.rackList { cluster.nodes.removeCharges(of: rack) { $0 == .round } }
   }

@@ -136,7 +136,7 @@ extension Allocator {
       }
       guard let turn = queue.ready.shares.nextTurn() else { return nil }
       let member = queue.ready.shares[turn.index]
-      if cluster.nodes.rows.count >= RoundPacer.nodesMin, RoundPacer.interrupts(round) {
+      if cluster.isLarge, RoundPacer.interrupts(round) {
         if !round.isInterrupted { queue.ready.passOverAll() }
         (round.isCutShort, round.isInterrupted) = (true, true)
       }

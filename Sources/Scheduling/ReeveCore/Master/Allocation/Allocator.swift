@@ -45,8 +45,6 @@ struct Allocator: Sendable {
   static let pausePerLane = TimeSpan.microseconds(10)
   /// Each lane also costs a comparison of all queues. This many of them count like another lane.
   static let queuesPerPause = 200
-  /// Level roles would otherwise take turns with single tasks, each with its own search and journal entry.
-  static let busyRoleTolerance = 0.0005
   /// Without this pause, most rounds of a hurried forecast would only review a hold.
   private static let hurriedReviewPause = TimeSpan.seconds(60)
 

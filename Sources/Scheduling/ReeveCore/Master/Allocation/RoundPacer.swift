@@ -11,9 +11,9 @@ struct RoundPacer: Sendable {
   private var latestRoundEnd: Instant?
   /// The start of a round that has been delayed. `nil`: there is none.
   private(set) var deadline: Instant?
+  /// Whether the blocked lanes of the last complete round cost more than a turn should take.
+  private var hasLongQueue = false
 
-  /// Smaller clusters have too few events to gain from a pause.
-  static let nodesMin = 101
   private static let capacity = TimeSpan.milliseconds(500)
   private static let pauseMax = TimeSpan.milliseconds(25)
   /// Cheaper rounds are free, so that a few large jobs never wait.
@@ -23,8 +23,8 @@ struct RoundPacer: Sendable {
   private static let microsPerAccount = 15
   private static let microsPerGrant = 200
   private static let microsPerTask = 12
-  /// The price of the grants after which events and queries get a turn.
-  private static let grantMicrosMax = 40_000
+  /// The price of the work after which events and queries get a turn.
+  private static let turnMicrosMax = 40_000
 
   /// Whether a round must wait. If so, it is due at `deadline`.
   mutating func delaysRound(at now: Instant) -> Bool {
@@ -35,8 +35,10 @@ struct RoundPacer: Sendable {
     return deadline != nil
   }
 
-  /// Whether more than half of the bucket is used up.
-  func isLow(at now: Instant) -> Bool { now - .microseconds(Self.capacity.microseconds / 2) < emptyUntil }
+  /// Whether more than half of the bucket is used up. A slow machine has too few rounds for that, so a long queue counts, too.
+  func isBusy(at now: Instant) -> Bool {
+    hasLongQueue || now - .microseconds(Self.capacity.microseconds / 2) < emptyUntil
+  }
 
   /// The price of the accounts of a round, the lanes that it has examined in vain, and the attempts in its timelines.
   @inline(__always) private static func overheadMicros(of round: AllocationRound) -> Int {
@@ -48,14 +50,20 @@ struct RoundPacer: Sendable {
   /// Whether a round has granted enough for one turn. The next one repeats the overhead, so that raises the limit.
   @inline(__always) static func interrupts(_ round: AllocationRound) -> Bool {
     let micros: Int = round.granted.turns * microsPerGrant + round.granted.tasks * microsPerTask
-    return micros > grantMicrosMax + overheadMicros(of: round) / 2
+    return micros > turnMicrosMax + overheadMicros(of: round) / 2
   }
 
   /// Pays for the overhead of a round. No pause follows an interrupted one, because room is still free.
   mutating func charge(_ round: AllocationRound) {
+    if !round.isCutShort { hasLongQueue = round.reasons.count * Self.microsPerLane > Self.turnMicrosMax }
     let (now, price) = (round.now, TimeSpan.microseconds(Int64(Self.overheadMicros(of: round))))
     guard price >= Self.priceMin else { return }
     emptyUntil = min(max(emptyUntil, now - Self.capacity) + price, now + Self.capacity)
     latestRoundEnd = round.isInterrupted ? nil : now + price
   }
+}
+
+extension Cluster {
+  /// Whether rounds are paced. Smaller clusters have too few events to gain from that.
+  @inline(__always) var isLarge: Bool { nodes.rows.count > 100 }
 }

@@ -10,7 +10,7 @@ extension Allocator {
   static let sampledForecastPrice = 4
 
   /// Whether the last rounds were expensive. It is never true in a small cluster.
-  @inline(__always) var isBusy: Bool { pacer.isLow(at: round.now) }
+  @inline(__always) var isBusy: Bool { pacer.isBusy(at: round.now) }
 
   /// Whether this round, or the rounds before it, were too expensive to compare all nodes.
   @inline(__always) var isOverloaded: Bool {

@@ -73,6 +73,8 @@ struct ShareTree: Sendable {
   var fullSharePenalty = 0.0
   /// The part of the cluster that a turn may take, although another role would be next.
   var roleTolerance = 0.0
+  /// Level rivals would otherwise take turns with single tasks, each with its own search and journal entry.
+  static let turnTolerance = 0.002
   /// By user number.
   private var accountsByUser: [[Int]] = []
   private var servedUntil: Instant?
@@ -290,10 +292,10 @@ struct ShareTree: Sendable {
     if fullSharePenalty > 0, case (let best?, let second?) = ranks {
       length = min(length, 1 + Int(steps: winner.step, in: (second - best) / fullSharePenalty))
     }
-    // Single tasks would cost a journal entry each. So a turn may add 1/32 to a share, or 0.2 % of the cluster.
+    // A turn may also add 1/32 to a share.
     let tolerance = max(
       winner.share / 32,
-      0.002 / accounts[roles[role].members[winner.index].account].standing.weight
+      Self.turnTolerance / accounts[roles[role].members[winner.index].account].standing.weight
     )
     return Turn(
       index: MemberIndex(role: role, member: winner.index),
