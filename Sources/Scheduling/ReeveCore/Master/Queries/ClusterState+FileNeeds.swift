@@ -79,9 +79,12 @@ extension ClusterState {
       let count = jobs.jobs[i].counts.unfinished
       guard count > 0 else { continue }
       unfinished -= count
-      let id = jobs.jobs[i].spec.fileID
-      for template in jobs.jobs[i].spec.templates {
-        for input in template.inputs {
+      // Most jobs have no inputs. Reading `fileID` or a whole template would copy much of each.
+      let templates = jobs.jobs[i].spec.templates
+      let rows = templates.span
+      for row in rows.indices where !rows[row].inputs.isEmpty {
+        let id = jobs.jobs[i].spec.fileID
+        for input in rows[row].inputs {
           let set = DataName.set(of: input, in: id)
           if set.contains("%") { return nil }
           sets.insert(set)
