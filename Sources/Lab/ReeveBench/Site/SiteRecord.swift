@@ -4,6 +4,7 @@ import ReeveSimulation
 /// The starts and ends on each node, read from a journal. They have the times of the nodes.
 ///
 /// An attempt that was lost with its node has no end, so its resources count as idle.
+/// The end of a retried attempt has the later time of the master, so it can't show that a node was overcommitted.
 struct SiteRecord: Sendable {
   private struct RecordedJob: Sendable {
     let firstTask: TaskNumber
@@ -17,7 +18,7 @@ struct SiteRecord: Sendable {
   private var names: [NodeNumber: String] = [:]
   private var jobs: [RecordedJob] = []
   /// Times are in microseconds. `step` is 1 for a start, and -1 for an end.
-  private var changes: [NodeNumber: [(time: Int64, step: Int, job: Int)]] = [:]
+  private var changes: [NodeNumber: [(time: Int64, step: Int, job: Int, isRetried: Bool)]] = [:]
   private var results: [FailureReason: Int] = [:]
   private var preempted = 0
   private var lost = 0
@@ -42,19 +43,19 @@ struct SiteRecord: Sendable {
       add(ends)
     case .retried(let ends):
       preempted += ends.count { $0.reason == .preempted }
-      add(ends)
+      add(ends, areRetried: true)
     case .membersEnded(let ends): add(ends, areMembers: true)
     case .lost(let attempts, _): lost += attempts.count
     default: break
     }
   }
 
-  private mutating func add(_ ends: [TaskEnd], areMembers: Bool = false) {
+  private mutating func add(_ ends: [TaskEnd], areMembers: Bool = false, areRetried: Bool = false) {
     for end in ends where end.started != .none && end.runTime > .zero && end.reason != .nodeLost {
       let job = jobs.partitioningIndex { $0.firstTask > end.task } - 1
       guard jobs[job].isGang == areMembers else { continue }
       changes[end.node, default: []] += [
-        (end.started.microseconds, 1, job), (end.ended.microseconds, -1, job),
+        (end.started.microseconds, 1, job, areRetried), (end.ended.microseconds, -1, job, areRetried),
       ]
     }
   }
@@ -76,9 +77,9 @@ struct SiteRecord: Sendable {
     for (node, changes) in changes {
       let name = names[node] ?? "\(node)"
       var (free, freed) = (capacities[name] ?? .zero, FreedCPUs())
-      for (time, step, index) in changes.sorted(by: { $0 < $1 }) {
+      for (time, step, index, isRetried) in changes.sorted(by: { ($0.time, $0.step) < ($1.time, $1.step) }) {
         let (job, cpuMillis) = (jobs[index], jobs[index].amounts.standard.cpuMillis)
-        free.add(job.amounts, times: -step)
+        if !isRetried { free.add(job.amounts, times: -step) }
         guard free.standard.isNonNegative, free[Self.gpu] >= 0 else {
           throw Refusal(.conflict, "node \(name) is overcommitted after \(time - origin) microseconds")
         }
