@@ -609,7 +609,7 @@ package nonisolated struct Reeve_V1_SnapshotJobs: Sendable {
 
   package var jobs: [Reeve_V1_JobSubmitted] = []
 
-  /// 0: it hasn't ended
+  /// the latest end of a task; 0: none
   package var endedMicros: [Int64] = []
 
   /// TaskState, and 8 where held: one byte for all tasks of a job, or half of one a task.
