@@ -147,6 +147,17 @@ import Testing
     #expect(cluster.count("gang") == 2)
   }
 
+  @Test func `preemption within a role leaves another role's gang its plan`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 8) * 2, policy: Self.preempting)
+    cluster.execute(.role(RoleChange(name: "lab", weight: 1)))
+    cluster.start("long", count: 2, cpus: 6, seconds: 999, role: "lab")
+    cluster.start("low", count: 2, cpus: 2)
+    cluster.start("gang", cpus: 2, nodes: 2, seconds: 99, role: "lab")
+    cluster.start("urgent", cpus: 2, seconds: 999, priority: 1)
+    cluster.run(for: .seconds(20))
+    #expect(cluster.count("gang") == 2)
+  }
+
   @Test func `the victims of a gang are in one rack`() throws {
     let cluster = try cluster(NodeBlueprint(cpus: 4) * 6, policy: Self.preempting)
     for index in 0..<6 { cluster.start("low\(index)", cpus: 4, seconds: 999) }

@@ -68,6 +68,10 @@ extension Allocator {
     guard !tasks.isEmpty else { return 0 }
     let needs = cluster.shapes.needs(of: run.shape)
     var unexamined = cluster.suitableNodes(for: run.shape).subtracting(forbiddenNodes)
+    // A plan loses each node on which tasks are preempted, so a stream of preemptors would starve its gang.
+    for node in unexamined.intersection(holds.nodes).members() where isProtected(node, from: request) {
+      if let holder = holds[node]?.request, cluster.shapes.isGang(holder.shape) { unexamined[node] = false }
+    }
     var sites: [PreemptionSite] = []
     for task in tasks {
       var cheapest = sites.cheapest(for: needs)

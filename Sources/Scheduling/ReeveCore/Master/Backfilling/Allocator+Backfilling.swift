@@ -155,8 +155,11 @@ extension Allocator {
 
   /// Whether a request must respect the reservation of a node. Otherwise it comes first and may take the node.
   @inline(__always) func isBound(_ request: AllocationRequest, byReservationOn node: Int) -> Bool {
-    guard holds.nodes[node] else { return false }
-    guard !round.binding[node] else { return true }
+    holds.nodes[node] && (round.binding[node] || isProtected(node, from: request))
+  }
+
+  /// Whether the reservation of a node binds a request even if that comes first in the round.
+  @inline(__always) func isProtected(_ node: Int, from request: AllocationRequest) -> Bool {
     guard let row = holds[node], let rank = row.protectedRank, row.request.owner != request.key.owner else {
       return false
     }
