@@ -1,3 +1,4 @@
+import Glibc
 import NIOCore
 import NIOHTTP2
 
@@ -52,11 +53,21 @@ final class SilenceDetector: ChannelInboundHandler, RemovableChannelHandler {
   private func check(_ socket: SocketChannel) {
     guard timer != nil else { return }
     silentIntervals += 1
-    guard silentIntervals <= silentIntervalsMax else { return ConnectionTable.abort(socket) }
+    if silentIntervals > silentIntervalsMax { abortIfSilent(socket) }
     scheduleCheck(of: socket)
     guard (try? socket.pipeline.syncOperations.handler(type: NIOHTTP2Handler.self)) != nil else { return }
     // An acknowledgement gets no answer, and doesn't count against gRPC's limit on pings.
     let heartbeat = HTTP2Frame(streamID: .rootStream, payload: .ping(HTTP2PingData(), ack: !needsAnswers))
     socket.writeAndFlush(heartbeat, promise: nil)
+  }
+
+  /// Asks the kernel first, because an event loop with many writes runs its timers without reading its sockets.
+  private func abortIfSilent(_ socket: SocketChannel) {
+    guard let options = socket as? any SocketOptionProvider else { return ConnectionTable.abort(socket) }
+    let limit = Self.interval * silentIntervalsMax
+    options.getTCPInfo().whenComplete { result in
+      if case .success(let state) = result, .milliseconds(Int64(state.tcpi_last_data_recv)) < limit { return }
+      ConnectionTable.abort(socket)
+    }
   }
 }
