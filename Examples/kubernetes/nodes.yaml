@@ -7,8 +7,8 @@
 # 2. Enter this image below, and create the objects:
 #        kubectl apply --filename nodes.yaml
 # 3. Give the pods an invitation. They wait until it exists:
-#        invitation=$(reeve nodes invite --count 3 | sed -n 's/^reeve agent --join //p')
-#        kubectl --namespace reeve-nodes create secret generic invitation --from-literal "text=$invitation"
+#        reeve nodes invite --count 3 | sed -n 's/^reeve agent --join //p' | tr -d '\n' |
+#          kubectl --namespace reeve-nodes create secret generic invitation --from-file text=/dev/stdin
 #
 # The manual has the details, under "Use Kubernetes".
 apiVersion: v1
