@@ -184,7 +184,7 @@ class NodeTests(unittest.TestCase):
         manifest = (EXAMPLES / "nodes.yaml").read_text().replace("{cpu: 4, memory: 8Gi}", "{cpu: 100m, memory: 100Mi}")
         plane.kubectl("apply", "--filename", "-", input=manifest.replace("--memory=7GiB", "--memory=1GiB"))
         invitation = re.search(r"^reeve agent --join (.*)", try_reeve("nodes", "invite", "--count", "3").stdout, re.MULTILINE)[1]
-        plane.kubectl("--namespace", "reeve-nodes", "create", "secret", "generic", "invitation", "--from-literal", f"text={invitation}")
+        plane.kubectl("--namespace", "reeve-nodes", "create", "secret", "generic", "invitation", "--from-file=text=/dev/stdin", input=invitation)
 
         def are_up():
             return len(re.findall(r"^reeve-\d .* up ", try_reeve("nodes").stdout, re.MULTILINE)) == 3

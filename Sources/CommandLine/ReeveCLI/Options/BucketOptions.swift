@@ -7,7 +7,7 @@ struct BucketOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
       "Keep checkpoints in a shared directory or in s3://BUCKET/PREFIX",
-      discussion: "The default is --storage. Without both, the nodes keep the checkpoints.",
+      discussion: "The default is --storage. Without both, the nodes or `reeve up` keep them.",
       valueName: "dir|url"
     )
   )

@@ -12,7 +12,7 @@ struct PrintToken: Command {
     abstract: "Print your own token, for curl and other programs",
     discussion: """
       Example:
-        reeve token print --header | curl -H @- http://127.0.0.1:8080/v1/jobs
+        reeve token print --header | curl -H @- http://127.0.0.1:7080/v1/jobs
 
       The token has your rights, so keep it secret. On the master's machine, it expires after an hour \
       or, for the cluster's owner, after two days.
