@@ -194,7 +194,8 @@ static int await_command(int connection, int guests, int plan, const sigset_t *b
     if (files[1].revents == 0) continue;
     struct signalfd_siginfo received;
     if (read(signals, &received, sizeof received) != sizeof received || received.ssi_signo == SIGCHLD) continue;
-    relay_send(connection, &received);
+    // SIGCONT only wakes this process. In the container, it could end a later pause.
+    if (received.ssi_signo != SIGCONT) relay_send(connection, &received);
   }
   struct entrypoint_end end;
   if (recv(connection, &end, sizeof end, 0) == sizeof end) {
@@ -233,6 +234,7 @@ int engine_run(const char *image, char **given_command) {
   // A task that was stopped meanwhile doesn't start its command.
   engine_pause(0);
   int plan = write_plan(description, command), guests = exec_listen();
+  if (!is_memory_watched) relay_request_pauses();
   start_command(child.connection, plan, command.items[0]);
 
   failure_undo_with(NULL);

@@ -19,11 +19,16 @@ struct relayed_signal {
 
 // MARK: In the driver
 
+static void ignore_signal(int number) { (void)number; }
+
+void relay_request_pauses(void) { signal(DETACHED_SIGNAL_CARRIER, ignore_signal); }
+
 void relay_send(int channel, const struct signalfd_siginfo *received) {
   struct relayed_signal relayed = {(int)received->ssi_signo, PURPOSE_NONE, TARGET_NONE};
   if (received->ssi_code == SI_QUEUE) relayed.purpose = (enum signal_purpose)(received->ssi_int & 0xFF);
-  if (relayed.purpose == PURPOSE_USER) {
-    relayed.number = received->ssi_int >> 8 & 0xFF;
+  int carried = received->ssi_int >> 8 & 0xFF;
+  if (relayed.purpose != PURPOSE_NONE && carried != 0) {
+    relayed.number = carried;
     relayed.target = (enum signal_target)(received->ssi_int >> 16);
   }
   send(channel, &relayed, sizeof relayed, MSG_NOSIGNAL | MSG_DONTWAIT);
@@ -38,7 +43,7 @@ void relay_send_guest(int channel, int listener, int plan) {
 
 // MARK: In the container
 
-static bool has_wrapped_handler;
+static bool has_wrapped_handler, is_paused;
 static struct process_tree tree;
 static struct guest {
   pid_t pid;
@@ -72,6 +77,9 @@ static void kill_guests(void) {
 }
 
 static void signal_descendants(struct relayed_signal relayed, pid_t command) {
+  // `tree_continue` would miss the processes whose SIGSTOP is still pending.
+  if (relayed.purpose == PURPOSE_STOP && is_paused) signal_descendants((struct relayed_signal){SIGCONT, PURPOSE_PAUSE, TARGET_NONE}, command);
+  if (relayed.purpose == PURPOSE_PAUSE) is_paused = relayed.number == SIGSTOP;
   tree_read(&tree);
   pid_t own = getpid();
   TREE_EACH(process, &tree) process->is_selected = process->parent == own;

@@ -1,4 +1,4 @@
-// Passes the supervisor's stops and warnings on to the processes in a container.
+// Passes the supervisor's stops, pauses and warnings on to the processes in a container.
 //
 // The driver sends them to the parent of the command, which also adopts the orphans of the container.
 #pragma once
@@ -8,6 +8,9 @@
 #include <sys/types.h>
 
 // MARK: In the driver
+
+/// Makes the supervisor send pauses through this driver, instead of stopping it. All signals must be blocked.
+void relay_request_pauses(void);
 
 void relay_send(int channel, const struct signalfd_siginfo *received);
 

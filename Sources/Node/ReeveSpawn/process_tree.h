@@ -15,13 +15,16 @@
 #include <unistd.h>
 
 /// The purpose of a signal. The supervisor attaches it to signals for reeve-driver and reeve-step, with sigqueue(3).
-enum signal_purpose { PURPOSE_NONE, PURPOSE_STOP, PURPOSE_WARNING, PURPOSE_USER };
+enum signal_purpose { PURPOSE_NONE, PURPOSE_STOP, PURPOSE_WARNING, PURPOSE_USER, PURPOSE_PAUSE };
 
 /// The processes that get a user's signal.
 enum signal_target { TARGET_NONE, TARGET_COMMAND, TARGET_STEPS, TARGET_ALL };
 
 // A driver can't catch every signal of a user. It gets this one instead, with the purpose, number and target as bytes.
 #define USER_SIGNAL_CARRIER SIGRTMAX
+// A driver catches this signal if the supervisor can't find its container. It carries SIGSTOP, SIGCONT and SIGTERM in
+// the same way. Real-time signals keep their order, whereas SIGCONT and SIGTSTP would discard each other.
+#define DETACHED_SIGNAL_CARRIER (SIGRTMAX - 1)
 
 // The names of the step server's processes. The second one is that of a member, once it passes signals on.
 #define STEP_NAME "reeve-step"

@@ -18,7 +18,7 @@ void processes_stop(struct task *task);
 /// Signals a `signal_target`. Without one, it signals the processes that handle the signal.
 void processes_notify(struct task *task, int number, uint8_t target);
 
-/// Sends a signal that a driver can't pass on, such as SIGKILL, to all processes.
+/// Sends SIGKILL, SIGSTOP or SIGCONT to all processes. A detached container gets the last two through its driver.
 void processes_signal(struct task *task, int number);
 
 /// Whether any process is at work, and doesn't just wait for an event.

@@ -507,14 +507,28 @@ class TestLimits(TaskTest):
 
     @shared_code
     def test_a_signal_reaches_the_command_and_a_cancel_ends_a_suspension(self):
-        self.submit(f"trap 'echo got' WINCH; trap 'exit 3' TERM; ({PAUSE}) & wait; wait", "--grace", "100s")
+        self.submit(f"trap 'echo got' WINCH; trap 'exit 3' TERM; ({PAUSE}) & wait; wait; wait", "--grace", "100s")
         self.await_file()
         wait_for("the report of the start", lambda: self.show()["phase"] == "running")
-        self.try_reeve("signal", "WINCH", self.job, "--to", "all" if IS_WRAPPED else "command")
-        wait_for("the signal", lambda: self.try_reeve("logs", self.job).stdout == "got\n")
-        assert cluster.reeve("suspend", self.job) == "suspending 1 task\n"
+
+        def signal_and_expect(output):
+            self.try_reeve("signal", "WINCH", self.job, "--to", "all" if IS_WRAPPED else "command")
+            wait_for("the signal", lambda: self.try_reeve("logs", self.job).stdout == output)
+
+        signal_and_expect("got\n")
         shells = lambda: [each.pid for each in processes() if each.user == UID and each.words[:1] == ["sh"]]
-        wait_for("the suspension", lambda: "T" in cluster.run("ps", "-ostat=", *map(str, shells())).stdout)
+        states = lambda: {state[0] for state in cluster.run("ps", "-ostat=", *map(str, shells())).stdout.split()}
+
+        def suspend():
+            assert cluster.reeve("suspend", self.job) == "suspending 1 task\n"
+            # A shell stays in the state D if its child is stopped during vfork.
+            wait_for("the suspension", lambda: states() - {"D"} == {"T"})
+
+        suspend()
+        assert cluster.reeve("resume", self.job) == "resuming 1 task\n"
+        wait_for("the end of the suspension", lambda: "T" not in states())
+        signal_and_expect("got\ngot\n")
+        suspend()
         self.try_reeve("cancel", self.job)
         self.expect(state="cancelled", exitCode=code_after_stop(3))
 
