@@ -61,7 +61,10 @@ def test_a_script_for_slurm_starts_its_ranks(library, launcher, size):
     check_sum(Members("sh", "-c", f"{launcher} $SUM", hosts=HOSTS, **library, **SLURM).finish(), size)
 
 
-@pytest.mark.parametrize("launcher, size", [("srun", 2), ("srun -n1", 1), ("mpirun", 2), ("srun -n1 mpirun -n 2", 2)])
+@pytest.mark.parametrize(
+    "launcher, size",
+    [("srun", 2), ("srun -n1", 1), ("mpirun", 2), ("srun -n1 mpirun", 1), ("srun -n1 --preserve-env mpirun -n 2", 2)],
+)
 def test_a_script_on_one_node_needs_no_server(library, launcher, size, tmp_path):
     (tmp_path / "srun").symlink_to(shutil.which("reeve-step"))
     job = SLURM | {"SLURM_NTASKS": "2", "SLURM_NNODES": "1", "SLURM_TASKS_PER_NODE": "2", "SLURM_JOB_CPUS_PER_NODE": "2"}
