@@ -99,7 +99,8 @@ final class ClusterUpgrade: Sendable {
       "can't confirm version \(target.seriesName), because some processes are behind: "
         + behind.prefix(Self.namesMax).joined(separator: ", ")
         + (behind.count > Self.namesMax ? " and \(behind.count - Self.namesMax) more" : ""),
-      hint: "upgrade or stop them; a stopped agent counts until `reeve nodes` shows its node as lost"
+      hint: "if they have just restarted, try again in a few seconds; otherwise upgrade or stop them "
+        + "(a stopped agent counts until its node is lost)"
     )
   }
 
