@@ -73,8 +73,9 @@ function rackHeading(rack, nodes) {
   return h(
     'div.title',
     h('h3', link(rack.name, 'nodes', { rack: rack.name })),
+    problem && h('b.problem', problem),
     rack.version && h('small', versionText(rack)),
-    problem ? h('b.problem', problem) : h('small.last', rack.state === 'recovering' ? rack.state : load),
+    !problem && h('small.last', rack.state === 'recovering' ? rack.state : load),
   );
 }
 
