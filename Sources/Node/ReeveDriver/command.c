@@ -57,7 +57,7 @@ noreturn void command_fail(struct report failure, const char *program) {
 
 static void ignore_signal(int number) { (void)number; }
 
-void command_show_handler(void) { signal(SIGTERM, ignore_signal); }
+void command_show_handler(int number) { signal(number, ignore_signal); }
 
 noreturn void command_end_like(int status) {
   if (WIFSIGNALED(status)) end_by_signal(WTERMSIG(status));

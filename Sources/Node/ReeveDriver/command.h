@@ -41,10 +41,10 @@ bool command_send(int connection, int plan);
 /// Explains why `program` hasn't started, and exits as a shell would.
 noreturn void command_fail(struct report failure, const char *program);
 
-/// Installs a handler for SIGTERM that does nothing.
+/// Gives a blocked signal an empty handler, which the supervisor can see.
 ///
-/// The supervisor looks for a handler to learn that an exit with 0 may be the answer to a shutdown.
-void command_show_handler(void);
+/// A handler for SIGTERM tells it that an exit with 0 may be the answer to a shutdown.
+void command_show_handler(int number);
 
 /// Ends this process with the wait status of the command.
 noreturn void command_end_like(int status);

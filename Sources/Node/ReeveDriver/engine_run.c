@@ -181,7 +181,7 @@ static void remove_container(void) {
 
 /// Passes signals and guests on until the command has ended, and returns its wait status.
 static int await_command(int connection, int guests, int plan, const sigset_t *blocked) {
-  command_show_handler();
+  command_show_handler(SIGTERM);
   int signals = signalfd(-1, blocked, SFD_CLOEXEC);
   if (signals < 0) fail(REASON_DRIVER, "cannot wait for signals: %s", strerror(errno));
   for (;;) {

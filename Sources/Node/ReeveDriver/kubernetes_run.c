@@ -8,6 +8,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "command.h"
 #include "engine_api.h"
 #include "failure.h"
 #include "kubernetes.h"
@@ -160,8 +161,6 @@ static void read_watch(void) {
 
 // MARK: Signals
 
-static void ignore_signal(int number) { (void)number; }
-
 static void take_signal(int signals) {
   struct signalfd_siginfo received;
   if (read(signals, &received, sizeof received) != sizeof received) return;
@@ -283,7 +282,7 @@ int kubernetes_run(const char *image, char **command) {
   create_pod(specification);
   failure_undo_with(delete_pod);
   // The supervisor asks whether a task handles SIGTERM, and the command may do so.
-  signal(SIGTERM, ignore_signal);
+  command_show_handler(SIGTERM);
   follow_pod(signals);
   if (*command != NULL && !is_stopped && kubernetes_lacks_shell(pod)) {
     replace_pod(attempt, kubernetes_pod_specification(attempt, image, command, false));

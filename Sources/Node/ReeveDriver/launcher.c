@@ -115,7 +115,7 @@ static noreturn void start_engine(struct launch *launch, int channel, int plan, 
 static void forward_signal(int signals, int channel) {
   struct signalfd_siginfo received;
   if (read(signals, &received, sizeof received) != sizeof received || received.ssi_signo == SIGCHLD) return;
-  if (received.ssi_signo == SIGTERM) command_show_handler();
+  if (received.ssi_signo == SIGTERM) command_show_handler(SIGTERM);
   relay_send(channel, &received);
 }
 

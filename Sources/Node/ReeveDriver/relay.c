@@ -19,9 +19,7 @@ struct relayed_signal {
 
 // MARK: In the driver
 
-static void ignore_signal(int number) { (void)number; }
-
-void relay_request_pauses(void) { signal(DETACHED_SIGNAL_CARRIER, ignore_signal); }
+void relay_request_pauses(void) { command_show_handler(DETACHED_SIGNAL_CARRIER); }
 
 void relay_send(int channel, const struct signalfd_siginfo *received) {
   struct relayed_signal relayed = {(int)received->ssi_signo, PURPOSE_NONE, TARGET_NONE};

@@ -77,12 +77,11 @@ static bool runs_driver(const struct task *task) {
   return task->state == TASK_RUNNING && process_is_called(task->pid, "reeve-driver\n");
 }
 
-/// Sends a signal through the driver of a detached container. False: the task has none, or the driver didn't get it.
+/// Sends a signal through the task's running driver. False: its container isn't detached, or the driver didn't get it.
 static bool signal_detached(const struct task *task, int number, enum signal_purpose purpose) {
-  if (!runs_driver(task)) return false;
   char status[8192], owner[32];
   process_read(task->pid, "status", status, sizeof status);
-  // Such a driver runs as the agent's user. Any command could take its name to escape a pause.
+  // The driver must run as the agent's user, because any command could take its name to escape a pause.
   snprintf(owner, sizeof owner, "\nUid:\t%u\t", getuid());
   return strstr(status, owner) != NULL && status_has_signals(status, "\nSigCgt:", SIGNAL_BIT(DETACHED_SIGNAL_CARRIER))
          && sigqueue(task->pid, DETACHED_SIGNAL_CARRIER, (union sigval){.sival_int = purpose | number << 8}) == 0;
@@ -94,8 +93,9 @@ void processes_stop(struct task *task) {
   const struct tree_process *first = tree_find(&tree, task->pid);
   if (first != NULL && first->is_stopped && runs_driver(task)) processes_signal(task, SIGCONT);
   else tree_continue(&tree);
-  task->is_stopped_by_driver = signal_detached(task, SIGTERM, PURPOSE_STOP)
-                               || (runs_driver(task) && sigqueue(task->pid, SIGTERM, (union sigval){.sival_int = PURPOSE_STOP}) == 0);
+  task->is_stopped_by_driver = runs_driver(task)
+                               && (signal_detached(task, SIGTERM, PURPOSE_STOP)
+                                   || sigqueue(task->pid, SIGTERM, (union sigval){.sival_int = PURPOSE_STOP}) == 0);
   if (task->is_stopped_by_driver) return;
   task->has_wrapped_handler |= tree_has_wrapped_handler(&tree, task->pid);
   // Without a grace period, a handler would be killed halfway.
@@ -133,7 +133,7 @@ void processes_signal(struct task *task, int number) {
   if (task->group != NULL && number != SIGKILL) members_each(group_name(task->group), signal_unselected, &number);
   signal_selection(task, number);
   // The driver must run to pass a pause on. It was stopped first, so that it can't start its command after this check.
-  if (number != SIGKILL && signal_detached(task, number, PURPOSE_PAUSE)) kill(task->pid, SIGCONT);
+  if (number != SIGKILL && runs_driver(task) && signal_detached(task, number, PURPOSE_PAUSE)) kill(task->pid, SIGCONT);
 }
 
 bool processes_are_busy(struct task *task) {
