@@ -56,7 +56,8 @@ struct CheckStore: Command {
         Field("tasks", .integer(check.tasks)),
         Field("warnings", .strings(check.warnings)),
       ],
-      line: "\(Amounts.count(check.jobs, "job")) of \(Amounts.count(check.tasks, "task"))\(scope), \(count), "
+      line:
+        "\(Amounts.count(check.jobs, "job")) with \(Amounts.count(check.tasks, "task"))\(scope), \(count), "
         + "journal up to position \(check.position)\(check.warnings.isEmpty ? ": no damage found" : "")"
     )
     return check.warnings.isEmpty ? ExitStatus.done : ExitStatus.someFailed
