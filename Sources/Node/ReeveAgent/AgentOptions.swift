@@ -18,6 +18,7 @@ package struct AgentMembership: Sendable {
   /// Custom resources, sorted by name, without duplicates.
   package var units: [CustomResourceAmount]
   let dialer: AgentDialer
+  let directory: MasterDirectory
   /// The address for other agents. `nil`: the agent doesn't listen yet.
   let address = LatestValue<NodeAddress>()
 
@@ -38,6 +39,7 @@ package struct AgentMembership: Sendable {
     self.attributes = attributes
     self.units = units
     dialer = AgentDialer(masters, as: certificate, log: Logger(label: "reeve.agent.\(node)"))
+    directory = MasterDirectory(masters, credentials: Credentials(certificate))
   }
 }
 

@@ -166,10 +166,9 @@ struct FileCleaner: Sendable {
 
   private func ask(_ request: Reeve_V1_FindFileNeedsRequest, within limit: TimeSpan) async throws -> FileNeeds
   {
-    try await membership.masters.withChannel(credentials: membership.credentials, within: limit) { channel in
+    try await membership.directory.call(within: limit) { directory in
       var options = callOptions
       options.timeout = .microseconds(limit.microseconds)
-      let directory = Reeve_V1_Directory.Client(wrapping: channel)
       return try FileNeeds(wire: try await directory.findFileNeeds(request, options: options))
     }
   }

@@ -159,6 +159,25 @@ def test_a_change_on_any_node_fails_a_task_on_several_nodes():
     assert 'differs on "b"' in site.read("a", "a").stderr
 
 
+def test_look_ups_share_a_connection_and_outlive_it():
+    site, count = Site(["a"]), 20
+    for index in range(count):
+        (site.disk("a") / str(index)).write_text("x")
+    port = int(site.commands["server"][-1].rpartition(":")[2])
+
+    def connections():
+        """The kernel also lists those that were closed in the last minute."""
+        ends = [line.split()[1:3] for line in Path("/proc/net/tcp").read_text().splitlines()]
+        return {frozenset(pair) for pair in ends if any(end.endswith(f":{port:04X}") for end in pair)}
+
+    before = connections()
+    site.reeve("submit", "--wait", f"--array=0-{count - 1}", "--cpus=8", "--input=set:%{index}", "--", "cat", "%{index}")
+    assert 0 < len(connections() - before) < count / 2
+    site.restart("server")
+    site.wait_for_nodes()
+    assert site.read("a", "0", "cat 0").stdout == "x"
+
+
 def test_bad_input_has_a_clear_result():
     site = Site(["a", "bare"])
     disk = site.disk("a")

@@ -72,8 +72,8 @@ final class CheckpointCopies: Sendable {
     (request.node, request.task) = (membership.node, task.rawValue)
     request.cluster = .init(fence.cluster?.bytes ?? [])
     let nodeRequest = request
-    let reply = try await membership.masters.withChannel(credentials: membership.credentials) {
-      try await Reeve_V1_Directory.Client(wrapping: $0).findHolders(nodeRequest, options: Self.shortCall)
+    let reply = try await membership.directory.call {
+      try await $0.findHolders(nodeRequest, options: Self.shortCall)
     }
     lastHolders.insert(reply.holders, for: task)
     return reply

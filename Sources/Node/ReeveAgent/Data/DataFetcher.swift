@@ -19,8 +19,6 @@ struct DataFetcher: Sendable {
   let post: @Sendable (AgentEvent) -> Void
   let activity = FetchActivity()
 
-  var credentials: Credentials { membership.credentials }
-
   func fetch(_ item: DataItem, from address: String) {
     Task(name: "fetch", executorPreference: FileThreads.shared) { await run(item, address) }
   }

@@ -73,8 +73,8 @@ final class SharedData: Sendable {
 
   private func search(_ inputs: [DataName], for spawn: AgentEffect.Spawn) async throws -> ShareSearchResult {
     var found = SharedInputs()
-    for start in stride(from: 0, to: inputs.count, by: Self.inputsPerConnection) {
-      let batch = Array(inputs[start...].prefix(Self.inputsPerConnection))
+    for start in stride(from: 0, to: inputs.count, by: Self.inputsPerBatch) {
+      let batch = Array(inputs[start...].prefix(Self.inputsPerBatch))
       for (input, reply) in try await resolve(batch, for: spawn) {
         switch reply.state {
         case .job: continue
@@ -99,7 +99,7 @@ final class SharedData: Sendable {
   }
 
   /// This bounds the memory, because each input can have thousands of files.
-  private static let inputsPerConnection = 64
+  private static let inputsPerBatch = 64
 
   private func resolve(_ inputs: [DataName], for spawn: AgentEffect.Spawn) async throws -> [(DataName, Reply)]
   {
@@ -113,18 +113,14 @@ final class SharedData: Sendable {
       }
     }
     guard !unknown.isEmpty else { return known }
-    let new = try await membership.masters.withChannel(credentials: membership.credentials) {
-      [self, unknown] channel in
+    let new = try await membership.directory.call { [self, unknown] directory in
       try await unknown.concurrentMap(atMost: Self.callsMax) { [self] input -> (DataName, Reply) in
         var (request, options) = (Reeve_V1_ResolveSharedRequest(), callOptions)
         (request.node, request.task, request.attempt) = (
           membership.node, spawn.task.rawValue, spawn.attempt.rawValue
         )
         (request.input, request.job, options.timeout) = (input.description, spawn.fileID.text, .seconds(120))
-        return (
-          input,
-          try await Reeve_V1_Directory.Client(wrapping: channel).resolveShared(request, options: options)
-        )
+        return (input, try await directory.resolveShared(request, options: options))
       }
     }
     replies.withLock { replies in

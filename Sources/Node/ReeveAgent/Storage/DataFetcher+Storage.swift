@@ -38,10 +38,8 @@ extension DataFetcher {
     request.names = names.map(\.description)
     var options = callOptions
     options.timeout = .seconds(60)
-    return try await membership.masters.withChannel(credentials: credentials) { [request, options] in
-      try [DataItem](
-        wire: await Reeve_V1_Directory.Client(wrapping: $0).findStored(request, options: options).items
-      )
+    return try await membership.directory.call { [request, options] in
+      try [DataItem](wire: await $0.findStored(request, options: options).items)
     }
   }
 

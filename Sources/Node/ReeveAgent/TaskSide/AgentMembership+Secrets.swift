@@ -22,8 +22,8 @@ extension AgentMembership {
     options.timeout = .seconds(10)
     while true {
       do {
-        return try await masters.withChannel(credentials: credentials) { [request, options] in
-          try await Reeve_V1_Directory.Client(wrapping: $0).readSecrets(request, options: options)
+        return try await directory.call { [request, options] in
+          try await $0.readSecrets(request, options: options)
         }
       } catch {
         if let refusal = Refusal(error), refusal.code == .invalid { throw refusal }

@@ -68,11 +68,8 @@ struct ResizeRequests: Sendable {
     var options = callOptions
     options.timeout = .microseconds(Self.admissionTimeout.microseconds)
     do {
-      _ = try await membership.masters.withChannel(
-        credentials: membership.credentials,
-        within: Self.admissionTimeout
-      ) { [request, options] in
-        try await Reeve_V1_Directory.Client(wrapping: $0).admitResize(request, options: options)
+      _ = try await membership.directory.call(within: Self.admissionTimeout) { [request, options] in
+        try await $0.admitResize(request, options: options)
       }
     } catch {
       let refusal = MasterEndpoints.isGone(error) ? nil : Refusal(error)

@@ -86,8 +86,8 @@ extension AgentMembership {
     request.attempt = attempt.rawValue
     var options = callOptions
     options.timeout = TaskLogins.timeout
-    let reply = try await masters.withChannel(credentials: credentials) { [request, options] in
-      try await Reeve_V1_Directory.Client(wrapping: $0).loginTask(request, options: options)
+    let reply = try await directory.call { [request, options] in
+      try await $0.loginTask(request, options: options)
     }
     var login = try ClusterLogin(parsing: reply.login, from: "the master")
     login.addresses = masters.addresses

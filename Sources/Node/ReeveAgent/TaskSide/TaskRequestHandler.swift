@@ -115,9 +115,8 @@ final class TaskRequestHandler: Sendable {
     options.timeout = .seconds(10)
     while runningAttempts[attempt] != nil, !Task.isCancelled {
       do {
-        return try await membership.masters.withChannel(credentials: membership.credentials) {
-          [request, options] in
-          _ = try await Reeve_V1_Directory.Client(wrapping: $0).recordFiles(request, options: options)
+        return try await membership.directory.call { [request, options] in
+          _ = try await $0.recordFiles(request, options: options)
         }
       } catch {
         if let refusal = Refusal(error), !MasterEndpoints.isGone(error), refusal.code != .rateLimited {
