@@ -24,8 +24,9 @@ package func makeListener(
   config.connection.flushCoalescing = nil
   config.http2.targetWindowSize = 8 << 20
   config.http2.maxFrameSize = FrameAligner.payloadBytesMax
-  // Without this setting, NIO's client keeps all calls waiting while a hundred others follow output.
-  if certificate.name.kind == .node { config.http2.maxConcurrentStreams = ConnectionTable.callsMax }
+  // Without this setting, NIO announces no limit, but closes the connection after 100 open calls.
+  // Nodes allow more, because all calls that follow output share one tunnel.
+  config.http2.maxConcurrentStreams = certificate.name.kind == .node ? ConnectionTable.callsMax : 100
   config.rpc.maxRequestPayloadSize = messageBytesMax
   // Otherwise the server closes connections of clients that send keepalive pings.
   config.connection.keepalive.clientBehavior.minPingIntervalWithoutCalls = .seconds(1)
