@@ -109,7 +109,7 @@ package struct MasterGroup: Sendable {
       )
     }
     // The master ends as if by SIGTERM, which keeps all decisions. The delay lets the answer leave first.
-    DispatchQueue.global().asyncAfter(deadline: .now() + Self.answerTime) {
+    FileThreads.newQueue().asyncAfter(deadline: .now() + Self.answerTime) {
       lease.handOver(to: successor.address)
       kill(getpid(), SIGTERM)
     }

@@ -8,7 +8,7 @@ import Synchronization
 
 /// Saves the checkpoint directories of tasks, and restores them for the next attempts.
 ///
-/// The steps for one attempt run in order on its own queue. Other threads never wait for them, because
+/// The steps for one attempt run in order on one queue. Other threads never wait for them, because
 /// packing a large directory takes long, and a file system may hang.
 final class TaskCheckpoints: Sendable {
   private struct CheckpointedAttempt: Sendable {
@@ -44,7 +44,6 @@ final class TaskCheckpoints: Sendable {
   /// The directory for copies of directories that tasks keep changing.
   private let stopped: String
   private let rows: Mutex<[AttemptID: CheckpointedAttempt]>
-  private let threads = DispatchQueue(label: "reeve.checkpoints", attributes: .concurrent)
   private let signal: @Sendable (AttemptID, Int32) -> Void
   private let log: Logger
 
@@ -97,12 +96,18 @@ final class TaskCheckpoints: Sendable {
     _ task: TaskNumber,
     called name: String
   ) -> DispatchQueue {
-    let queue = DispatchQueue(label: "reeve.checkpoint", target: threads)
     // Users can read the names in a shared directory. Agents ask each other for task numbers.
     let key = remoteCopies == nil ? name : "\(task)"
-    rows.withLock { $0[attempt] = CheckpointedAttempt(queue: queue, task: task, key: key) }
-    return queue
+    return rows.withLock { rows in
+      let sharedQueue = rows.count < Self.queuesMax ? nil : rows.values.randomElement()?.queue
+      let queue = sharedQueue ?? FileThreads.newQueue()
+      rows[attempt] = CheckpointedAttempt(queue: queue, task: task, key: key)
+      return queue
+    }
   }
+
+  /// Further attempts share these queues. A step can wait for another file thread, so some must stay free.
+  private static let queuesMax = 64
 
   /// Prepares an attempt that continues from the checkpoints of its task.
   ///
