@@ -24,6 +24,7 @@ struct PolicyOrder: Checker {
       let overtaker = assigned.last {
         ledger.areInterchangeable(ready, $0) && ledger.precedes(ready, $0)
           && (!ledger.ordersUsers || ledger.tasks[ready].user == ledger.tasks[$0].user)
+          && !ledger.mayTakeGPURoom($0, keptFrom: ready)
       }
       guard let overtaker else { continue }
       let sentence =
@@ -32,5 +33,17 @@ struct PolicyOrder: Checker {
       passedOverTasks.append((ready, sentence))
     }
     return []
+  }
+}
+
+extension ReferenceLedger {
+  /// A user who runs less than one such task may take the room of idle GPUs, which busier users must leave.
+  fileprivate func mayTakeGPURoom(_ index: Int, keptFrom passed: Int) -> Bool {
+    let gpu = CustomResourceAmount.gpuName
+    guard tasks[index].user != tasks[passed].user, tasks[index].amounts[gpu] == 0,
+      usage(of: tasks[passed].user) != .zero,
+      tasks.contains(where: { $0.state == .queued && !$0.isHeld && $0.amounts[gpu] > 0 })
+    else { return false }
+    return !tasks[index].amounts.standard.fits(in: usage(of: tasks[index].user).standard)
   }
 }
