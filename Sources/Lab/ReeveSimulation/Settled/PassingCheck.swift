@@ -83,10 +83,23 @@ struct PassingCheck: Sendable {
     let task = cluster.ledger.tasks[index]
     return !task.state.isTerminal
       && cluster.ledger.users[task.user]?.allows(cluster.ledger.usage(of: task.user) + task.amounts) != false
-      && cluster.queueRoles.allSatisfy { $0.name != task.role || $0.allows(.zero, and: task.amounts) }
+      && cluster.queueRoles.allSatisfy {
+        $0.name != task.role || $0.allows(endlessUsage(of: $0, in: cluster), and: task.amounts)
+      }
       && cluster.suitableNodes(for: task.shape).filter {
         $0.fits(task.shape, beside: $0.processes.filter(\.isEndless))
       }.suffice(for: task.shape)
+  }
+
+  /// The part of a role's limit that endless tasks use. The master doesn't wait for it.
+  private func endlessUsage(of role: Role, in cluster: SettledCluster) -> ResourceSet {
+    guard role.limit != .unlimited else { return .zero }
+    let endless = cluster.nodes.flatMap(\.processes).filter(\.isEndless)
+    var usage = ResourceSet.zero
+    for number in Set(endless.map(\.spawn.task)) {
+      if let task = cluster.ledger.task(number), task.role == role.name { usage += task.assignedAmounts }
+    }
+    return usage
   }
 
   private func endlessProcesses(blocking index: Int, in cluster: SettledCluster) -> [SimulatedMachine.Process]
