@@ -51,9 +51,22 @@ struct IdleNodeCheck: Sendable {
           node.fits($0, beside: [])
             && ($0.isGang ? cluster.mayBlockGangs : !node.fits($0, beside: node.processes))
         }
+      var (reason, subject) = (explanation.code, cluster.ledger.tasks[task])
+      if reason == .priority {
+        // A more urgent task keeps its room on an idle node while it waits for the nodes with its inputs.
+        for other in waiting {
+          let ahead = cluster.ledger.tasks[other]
+          guard ahead.readsData, ahead.priority > subject.priority,
+            cluster.suitableNodes(for: ahead.shape).contains(where: { $0.number == node.number }),
+            node.fits(ahead.shape, beside: node.processes), explain(other)?.code == .localityWait
+          else { continue }
+          (reason, subject) = (.localityWait, ahead)
+          break
+        }
+      }
       if let mark = confirm(
-        explanation.code,
-        for: cluster.ledger.tasks[task],
+        reason,
+        for: subject,
         isAwaited: isAwaited,
         since: since,
         in: cluster
