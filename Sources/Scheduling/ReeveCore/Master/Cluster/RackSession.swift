@@ -43,6 +43,8 @@ struct RackSession: Sendable {
   private var returnedShapes: [ShapeNumber: Instant] = [:]
   /// Number of reports with returned tasks since the rack last started one.
   private var refusalCount = 0
+  /// Whether the master has recalled tasks since the last return. The answer isn't a refusal.
+  private var awaitsRecalledTasks = false
   /// The rack gets no tasks before this time, because it has returned all of them.
   private var pausedUntil = Instant(microseconds: .min)
   /// Time until the rack's offer includes a launch.
@@ -90,6 +92,10 @@ struct RackSession: Sendable {
   mutating func noteReturn(of shapes: [ShapeNumber], at now: Instant) {
     returnedShapes = returnedShapes.filter { $0.value > now }
     for shape in shapes { returnedShapes[shape] = now + .seconds(1) }
+    if awaitsRecalledTasks, !shapes.isEmpty {
+      awaitsRecalledTasks = false
+      return
+    }
     refusalCount += 1
     guard refusalCount >= Self.refusalsMax else { return }
     pausedUntil = now + .milliseconds(100 << min(refusalCount - Self.refusalsMax, 7))
@@ -214,6 +220,7 @@ struct RackSession: Sendable {
       guard now >= dueAt else { return nil }
     }
     acknowledgementsDue = nil
+    if !commands.recalls.isEmpty { awaitsRecalledTasks = true }
     if !commands.launches.isEmpty || !commands.reservations.isEmpty {
       lastBatch += 1
       commands.batch = lastBatch
