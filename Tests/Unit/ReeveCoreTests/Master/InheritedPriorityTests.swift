@@ -125,6 +125,18 @@ import Testing
     #expect(commands.flatMap(\.launches.launches).map(\.priority) == [100])
   }
 
+  @Test mutating func `a rack gets no pause for returning recalled tasks`() {
+    master.submit(Self.job("low"))
+    master.offer(.cores(1))
+    for round in 1...12 {
+      master.time += 100
+      master.submit(Self.job("urgent\(round)", after: "low", priority: .init(round)))
+      master.report { [back = master.named(1)] in $0.returned = [back] }
+      master.offer(.cores(1))
+      #expect(master.launches.count == round + 1)
+    }
+  }
+
   /// A job with `count` tasks, and an urgent task that depends on every other one.
   private static func pairs(_ count: Int, id: String) -> JobSpec {
     var spec = JobSpec.of(count, id: id)
