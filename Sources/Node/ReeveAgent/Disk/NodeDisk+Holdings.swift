@@ -32,9 +32,11 @@ extension NodeDisk {
   func holdings(unneededSets: Set<JobID> = []) -> [Holding] {
     let (owners, stored) = (sandboxes.owners, data.store.inodes)
     var (holdings, linkedInputs, counted) = ([Holding](), Set<UInt64>(), Set<UInt64>())
-    for (attempt, tag) in attempts {
-      let use = diskUsage(of: attempt, tag, process: runningAttempts[attempt]?.pid, stored: stored)
+    for (attempt, tag) in attempts.merging(victims.all.mapValues(\.tag), uniquingKeysWith: { $1 }) {
+      var use = diskUsage(of: attempt, tag, process: runningAttempts[attempt]?.pid, stored: stored)
       guard sandboxes.isRunning(attempt) else { continue }
+      // A victim's files lose their names before their space is free. The next user must not pay for them.
+      if let victim = victims[attempt] { use = use.union(victim.use) }
       if tag.hasData { linkedInputs.formUnion(data.inputInodes(of: attempt)) }
       holdings.append(
         Holding(

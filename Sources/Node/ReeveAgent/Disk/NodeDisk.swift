@@ -20,7 +20,7 @@ struct NodeDisk: Sendable {
   let log: Logger
   private let health: HealthOptions
   /// The attempts that are being stopped to make room, with their use at that time.
-  private let victims = LockedDictionary<AttemptID, DiskUse>()
+  let victims = LockedDictionary<AttemptID, (tag: AttemptMetadata, use: DiskUse)>()
   /// The last measurement of each running attempt. Files without a name are gone at its end.
   private let latestUseByAttempt = LockedDictionary<AttemptID, DiskUse>()
   private let largest = LatestValue<(attempt: AttemptID, words: String, seen: ContinuousClock.Instant)>()
@@ -63,8 +63,9 @@ struct NodeDisk: Sendable {
 
   /// Measures running attempts. This reads all their directories.
   func measure(_ attempts: [AttemptID: AttemptMetadata]) -> [AttemptID: DiskUse] {
-    for uses in [latestUseByAttempt, victims] {
-      for attempt in uses.all.keys where !sandboxes.isRunning(attempt) { uses.remove(attempt) }
+    for attempt in Array(latestUseByAttempt.all.keys) + victims.all.keys where !sandboxes.isRunning(attempt) {
+      latestUseByAttempt.remove(attempt)
+      victims.remove(attempt)
     }
     var usages: [AttemptID: DiskUse] = [:]
     for (attempt, tag) in attempts {
@@ -124,7 +125,7 @@ struct NodeDisk: Sendable {
     _ sample: DiskSample
   ) {
     if victims[attempt] == nil {
-      victims.insert(usage, for: attempt)
+      victims.insert((tag, usage), for: attempt)
       log.warning(
         "task fills the disk",
         metadata: ["task": "\(tag.name)", "used": "\(usage.words(in: sample))"]
@@ -149,7 +150,7 @@ struct NodeDisk: Sendable {
     if needsReview(process, tag), let sample = sample() {
       var usage = diskUsage(of: end.attempt, tag, process: nil)
       let (request, wasStopped) = (tag.resources.disk, process.reason == FailureReason.outOfDisk.rawValue)
-      if wasStopped, let last = victims[end.attempt] ?? latestUseByAttempt[end.attempt],
+      if wasStopped, let last = victims[end.attempt]?.use ?? latestUseByAttempt[end.attempt],
         last.bytes > usage.bytes
       {
         usage = last
