@@ -17,7 +17,7 @@ extension ClusterTests.ParallelTests {
       async throws
     {
       try await TemporaryCluster.prepare(nodes: 2, cpus: 4) { cluster in
-        // The master writes one snapshot after the other, as fast as it can.
+        // A snapshot is then due whenever the journal has grown by half the size of the last one.
         try await cluster.start("--snapshot-every", "1B")
         let command = "echo $REEVE_TASK_ID >> \(cluster.directory)/ran; sleep 0.05"
         try await cluster.submit(
@@ -35,6 +35,8 @@ extension ClusterTests.ParallelTests {
         let tasks = try await cluster.tasks("many")
         #expect(tasks.count == Self.count && tasks.allSatisfy { $0.attempts == 1 && $0.exitCode == 0 })
         #expect(Set(cluster.lines("ran")).count == Self.count)
+        // A killed master can leave a third snapshot until the next one is written. This job makes that due.
+        try await cluster.submit("--wait", script: ": " + String(repeating: "x", count: 65_536))
         try await waitUntil("only two snapshots remain") { try snapshots(cluster).whole.count == 2 }
         try await cluster.stop()
         #expect(cluster.log("master").contains("snapshot written"))
