@@ -52,17 +52,12 @@ struct IdleNodeCheck: Sendable {
             && ($0.isGang ? cluster.mayBlockGangs : !node.fits($0, beside: node.processes))
         }
       var (reason, subject) = (explanation.code, cluster.ledger.tasks[task])
-      if reason == .priority {
-        // A more urgent task keeps its room on an idle node while it waits for the nodes with its inputs.
-        for other in waiting {
-          let ahead = cluster.ledger.tasks[other]
-          guard ahead.readsData, ahead.priority > subject.priority,
-            cluster.suitableNodes(for: ahead.shape).contains(where: { $0.number == node.number }),
-            node.fits(ahead.shape, beside: node.processes), explain(other)?.code == .localityWait
-          else { continue }
-          (reason, subject) = (.localityWait, ahead)
-          break
-        }
+      if reason == .priority,
+        let reader = cluster.readers(above: subject.priority, fitting: node).first(where: {
+          explain($0)?.code == .localityWait
+        })
+      {
+        (reason, subject) = (.localityWait, cluster.ledger.tasks[reader])
       }
       if let mark = confirm(
         reason,
@@ -111,6 +106,15 @@ struct IdleNodeCheck: Sendable {
 extension SettledCluster {
   var hasUnsettledNode: Bool {
     registry.nodes.count(where: { !$0.isLost && !$0.isForgotten }) > nodes.count
+  }
+
+  /// The more urgent waiting tasks with inputs. They keep their room on a node while they wait for better ones.
+  fileprivate func readers(above priority: Int32, fitting node: SettledNode) -> [Int] {
+    waitingTasks.filter { index in
+      let task = ledger.tasks[index]
+      return task.readsData && task.priority > priority && node.fits(task.shape, beside: node.processes)
+        && suitableNodes(for: task.shape).contains { $0.number == node.number }
+    }
   }
 
   /// Whether another task with outputs is unfinished in a reader's job or among its dependencies.
