@@ -98,16 +98,10 @@ final class TaskCheckpoints: Sendable {
   ) -> DispatchQueue {
     // Users can read the names in a shared directory. Agents ask each other for task numbers.
     let key = remoteCopies == nil ? name : "\(task)"
-    return rows.withLock { rows in
-      let sharedQueue = rows.count < Self.queuesMax ? nil : rows.values.randomElement()?.queue
-      let queue = sharedQueue ?? FileThreads.newQueue()
-      rows[attempt] = CheckpointedAttempt(queue: queue, task: task, key: key)
-      return queue
-    }
+    let queue = FileThreads.newQueue()
+    rows.withLock { $0[attempt] = CheckpointedAttempt(queue: queue, task: task, key: key) }
+    return queue
   }
-
-  /// Further attempts share these queues. A step can wait for another file thread, so some must stay free.
-  private static let queuesMax = 64
 
   /// Prepares an attempt that continues from the checkpoints of its task.
   ///
