@@ -48,7 +48,7 @@ final class MasterDirectory: Sendable {
       keep(connection)
       return result
     } catch {
-      if MasterEndpoints.isGone(error), !Task.isCancelled { masters.noteFailure(of: connection.address) }
+      masters.noteFailure(of: connection.address, with: error)
       connection.opened.close()
       throw error
     }

@@ -36,6 +36,8 @@ package struct OpenChannel: Sendable {
   }
 
   /// Waits until the server is ready. No call may be made before.
+  ///
+  /// The channel then keeps to this connection, because gRPC's own reconnects have no time limit.
   /// - Returns: The round trip, from the server's certificate to its HTTP/2 settings. It includes all proxies.
   func awaitHandshake() async throws -> TimeSpan {
     // The transport shows its state only by creating a stream. This one never reaches the network.
@@ -43,6 +45,7 @@ package struct OpenChannel: Sendable {
     defer { socket.isProbing.value = false }
     let method = MethodDescriptor(fullyQualifiedService: "", method: "")
     try await transport.withStream(descriptor: method, options: callOptions) { _, _ in }
+    socket.isFinal.value = true
     return certifiedAt.value.map { BootClock.boot() - $0 } ?? .zero
   }
 
@@ -60,6 +63,8 @@ package struct OpenChannel: Sendable {
 private struct SocketState: Sendable {
   let channel = LatestValue<any NIOCore.Channel>()
   let isProbing = LatestValue<Bool>()
+  /// Whether further connections are forbidden.
+  let isFinal = LatestValue<Bool>()
 }
 
 /// Drops all frames of a stream.
@@ -178,6 +183,9 @@ package func openChannel(
       config.http2.targetWindowSize = 8 << 20
       config.http2.maxFrameSize = FrameAligner.payloadBytesMax
       config.channelDebuggingCallbacks.onCreateTCPConnection = { channel in
+        if socket.isFinal.value == true {
+          return channel.eventLoop.makeFailedFuture(ChannelError.alreadyClosed)
+        }
         socket.channel.value = channel
         return FrameAligner.add(toClient: channel)
       }

@@ -2,6 +2,8 @@ import GRPCCore
 package import ReeveModel
 
 /// A channel on which a process of the cluster has completed its handshake. Its owner must close it.
+///
+/// It never reconnects. After its connection has ended, all calls fail as unavailable.
 package struct PeerConnection: Sendable {
   package let address: Address
   package let opened: OpenChannel

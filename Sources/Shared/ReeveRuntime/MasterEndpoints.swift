@@ -62,6 +62,11 @@ package final class MasterEndpoints: Sendable {
   /// Makes the next connection try the other masters first.
   package func noteFailure(of address: Address) { state.withLock { $0.failed = address } }
 
+  /// Does the same if the error of a call shows that its master is gone.
+  package func noteFailure(of address: Address, with error: any Error) {
+    if Self.isGone(error), !Task.isCancelled { noteFailure(of: address) }
+  }
+
   private func prefer(_ first: [Address], _ state: inout State) {
     let addresses = Array(
       OrderedSet(Array(OrderedSet(first + state.addresses).prefix(Self.learnedMax)) + given)
@@ -132,7 +137,7 @@ package final class MasterEndpoints: Sendable {
     let connection = try await connect(credentials: credentials, within: limit)
     defer { connection.opened.close() }
     do { return try await body(connection.opened.channel) } catch {
-      if Self.isGone(error), !Task.isCancelled { noteFailure(of: connection.address) }
+      noteFailure(of: connection.address, with: error)
       throw error
     }
   }
