@@ -31,18 +31,25 @@ package struct SessionRevoked: Error {
 ///
 /// It doubles each time that a busy peer answers too late. If a thousand nodes gave up after three seconds
 /// each time, none of them would ever connect. A broken stream or an unreachable peer resets it.
-struct AnswerTimeout: Sendable {
+package struct AnswerTimeout: Sendable {
   private let first: TimeSpan
   private(set) var span: TimeSpan
   private static let longest = TimeSpan.seconds(60)
+  /// A node's timeout runs while its agent pauses, so a longer pause could lose a healthy node.
+  private static let jitterMax = TimeSpan.seconds(2)
 
-  init(_ first: TimeSpan) { (self.first, span) = (first, first) }
+  package init(_ first: TimeSpan) { (self.first, span) = (first, first) }
 
-  mutating func grow() { span = max(first, min(TimeSpan(microseconds: 2 * span.microseconds), Self.longest)) }
+  package mutating func grow() {
+    span = max(first, min(TimeSpan(microseconds: 2 * span.microseconds), Self.longest))
+  }
   mutating func reset() { span = first }
 
   /// A random part of the time that was added. It spreads the next tries of peers that failed together.
-  var jitter: Duration { .microseconds(Int64.random(in: 0...(span.microseconds - first.microseconds) / 2)) }
+  package var jitter: Duration {
+    let limit = min((span.microseconds - first.microseconds) / 2, Self.jitterMax.microseconds)
+    return .microseconds(Int64.random(in: 0...limit))
+  }
 }
 
 /// Keeps a stream open until the task is cancelled or the peer rejects it for good.

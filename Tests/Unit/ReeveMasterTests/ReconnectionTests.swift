@@ -19,6 +19,15 @@ import Testing
     #expect(spans.value == [1, 2, 4, 1])
   }
 
+  @Test func `the pause before the next try stays short, however long a peer has hung`() {
+    var timeout = AnswerTimeout(.seconds(3))
+    for _ in 0..<100 {
+      timeout.grow()
+      let jitter = timeout.jitter
+      #expect(jitter <= Duration.seconds(2))
+    }
+  }
+
   @Test func `learned masters are stored, and the given ones stay`() throws {
     let directory = NSTemporaryDirectory() + "/" + UUID().uuidString
     try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
