@@ -70,6 +70,15 @@ import Testing
     #expect(!story.effects.contains { if case .refuse = $0 { true } else { false } })
   }
 
+  @Test mutating func `a disconnected node gets its full timeout after an outage of the master`() {
+    story.at(500, .masterDisconnected(1), .nodeDisconnected(1, 1))
+    story.wait(until: 9_900)
+    story.at(9_900, .masterConnected(2, .rack(1, nodes: [1])))
+    story.wait(until: 19_900)
+    story.at(19_900)
+    #expect(story.report.lost.map(\.name) == [AttemptID(1).named, AttemptID(2).named])
+  }
+
   @Test mutating func `a lost node that returns is up again, and its attempts are reported`() {
     story.wait(until: 10_003)
     let running = [1, 2].map { AttemptID($0).held(on: 1, .cores(1)) }

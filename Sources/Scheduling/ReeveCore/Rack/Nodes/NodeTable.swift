@@ -131,9 +131,10 @@ package struct NodeTable: Sendable {
   package mutating func expect(_ nodes: [RegisteredNode], at now: Instant) -> [Int] {
     let expected = Set(nodes.map(\.number))
     for node in nodes { expect(node, at: now) }
-    let removedNodes = indices.filter {
-      !expected.contains(rows[$0].number) && !rows[$0].isConnected && !rows[$0].isDeregistered
-    }
+    let absentNodes = indices.filter { !rows[$0].isConnected && !rows[$0].isDeregistered }
+    // An agent needs a master to find its rack, so its timeout starts again with each master session.
+    for index in absentNodes { rows[index].lastHeardAt = now }
+    let removedNodes = absentNodes.filter { !expected.contains(rows[$0].number) }
     for index in removedNodes { deregister(index) }
     return removedNodes
   }
@@ -146,8 +147,7 @@ package struct NodeTable: Sendable {
     guard rows[index].isDeregistered || rows[index].state == .lost else { return index }
     // The node counts as new. A lost one does too, because it may be about to register.
     rows[index].isDeregistered = false
-    rows[index].lastHeardAt = now
-    setLiveness(.unknown, index)
+    requireRegistration(index, at: now)
     return index
   }
 
