@@ -117,11 +117,13 @@ struct FragileCluster: Sendable {
     return relays
   }
 
+  /// Waits as long as further nodes come up. On a small machine, a thousand nodes can take over a minute.
   private func waitForNodes(_ count: Int, _ client: ClusterClient) async throws {
-    let end = ContinuousClock.now + Self.timeout
-    while Int((try? await client.overview().upNodeCount) ?? 0) < count {
-      guard ContinuousClock.now < end else {
-        throw Refusal(.unavailable, "fewer than \(count) nodes were up after \(Self.timeout)")
+    var (peak, peakAt) = (0, ContinuousClock.now)
+    while case let upCount = Int((try? await client.overview().upNodeCount) ?? 0), upCount < count {
+      if upCount > peak { (peak, peakAt) = (upCount, .now) }
+      guard ContinuousClock.now < peakAt + Self.timeout else {
+        throw Refusal(.unavailable, "\(peak) of \(count) nodes came up, and no more within \(Self.timeout)")
       }
       try await Task.sleep(for: .milliseconds(50))
     }
