@@ -42,8 +42,19 @@ bool kubernetes_has_started(const json_t *pod) {
   return container(pod, "state.running") != NULL || container(pod, "state.terminated") != NULL;
 }
 
+static bool has_live_container(const json_t *pod) {
+  size_t index;
+  json_t *status;
+  json_array_foreach(kubernetes_value(pod, "status.containerStatuses"), index, status) {
+    if (kubernetes_value(status, "state.terminated") == NULL) return true;
+  }
+  return false;
+}
+
 bool kubernetes_has_ended(const json_t *pod) {
-  return container(pod, "state.terminated") != NULL || is(pod, "status.phase", "Failed");
+  if (is(pod, "status.phase", "Succeeded") || is(pod, "status.phase", "Failed")) return true;
+  // The kubelet reports an eviction only with the final phase. An added container can keep the pod from reaching it.
+  return container(pod, "state.terminated") != NULL && (has_live_container(pod) || kubernetes_is_being_deleted(pod));
 }
 
 /// The second name is that of Docker as the kubelet's engine.

@@ -30,10 +30,11 @@ class ScriptedKubelet:
             "daemonEndpoints": {"kubeletEndpoint": {"Port": PORT}},
         }})
 
-    def report(self, name, phase, state, **status):
+    def report(self, name, phase, state, sidecar=None, **status):
         container = {"name": "task", "image": "image", "imageID": "", "ready": False, "restartCount": 0, "state": state}
+        containers = [container] + ([{**container, "name": "sidecar", "state": sidecar}] if sidecar else [])
         self.plane.call("PATCH", f"{PODS}/{name}/status",
-                        {"status": {"phase": phase, "containerStatuses": [container], **status}})
+                        {"status": {"phase": phase, "containerStatuses": containers, **status}})
 
     def keep_waiting(self, name, reason, message):
         self.report(name, "Pending", {"waiting": {"reason": reason, "message": message}})
@@ -47,6 +48,8 @@ class ScriptedKubelet:
     def end(self, name, code, reason="Error", message="", status=None):
         self.ended.add(name)
         terminated = {"exitCode": code, "reason": reason, "message": message}
+        # A real kubelet can report the container's end before the phase and the reason of the pod.
+        self.report(name, "Running", {"terminated": terminated})
         self.report(name, "Failed" if code else "Succeeded", {"terminated": terminated}, **(status or {}))
 
     def confirm_deletion(self, name):

@@ -167,6 +167,13 @@ class DriverTests(PodTestCase):
             if end[0] != 128:
                 self.assertEqual(run.output.read_bytes(), b"x" * 100_000 + b"\n\0\xff no newline")
 
+    def test_an_added_container_does_not_keep_the_task_running(self):
+        run = Run("true")
+        name = run.scheduled()
+        kubelet.ended.add(name)
+        kubelet.report(name, "Running", {"terminated": {"exitCode": 3}}, sidecar={"running": {}})
+        self.assert_fails(run, "^$", 3)
+
     def test_a_pod_that_cannot_start_ends_the_task_and_is_deleted(self):
         run = Run("true", cpu_millis="100000", REEVE_KUBERNETES_START_SECONDS="2")
         # On a busy machine, the limit may come before the scheduler's answer.
