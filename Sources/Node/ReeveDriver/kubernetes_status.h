@@ -7,7 +7,8 @@
 /// Whether the task's container runs or has run.
 bool kubernetes_has_started(const json_t *pod);
 
-/// Whether the task's container has ended or will never start, and the pod's state shows why.
+/// Whether the task's container has ended or will never start. Without a running sidecar, the pod's final
+/// phase is awaited, because it names an eviction.
 bool kubernetes_has_ended(const json_t *pod);
 
 /// Whether the container couldn't start, because its image has no shell for the wrapper.

@@ -93,7 +93,7 @@ public final class ClusterClient: Sendable {
   /// Calls any method of the API on the leader.
   ///
   /// If the connection breaks, `body` runs again. If it sends the same commands in the same order, each takes
-  /// effect once.
+  /// effect once. Don't keep the services after `body`, because they belong to one connection.
   /// - Throws: A `ClusterError` with the code of a rejection, or with `unavailable` after the outage limit. Other
   ///   errors of `body` stay as they are.
   @concurrent public func call<Response: Sendable>(
