@@ -102,6 +102,7 @@ package struct MasterCore: Core {
   }
 
   package mutating func handle(_ event: MasterEvent, at now: Now, into effects: inout [MasterEffect]) {
+    extendDeadlinesIfLate(at: now.boot)
     guard cluster.state.jobs.removed.jobs > 0 || !cluster.archive.lookups.isEmpty else {
       return dispatch(event, at: now, into: &effects)
     }
@@ -180,6 +181,7 @@ package struct MasterCore: Core {
 
   package mutating func decide(at now: Now, into effects: inout [MasterEffect]) {
     guard leadership.isLeading else { return }
+    extendDeadlinesIfLate(at: now.boot)
     reassignOrphanedRacks(at: now, into: &effects)
     answerPendingNodeLookups(at: now, into: &effects)
     balanceRacks(at: now, into: &effects)
@@ -204,6 +206,16 @@ package struct MasterCore: Core {
     sweepShapes(at: now, into: &effects)
     leadership.endTurn(at: now.boot, every: settings.lateTurn)
     leadership.expectTurn(at: nextDeadline)
+  }
+
+  /// Gives absent peers the time in which this master was suspended or busy. It couldn't notice their return.
+  private mutating func extendDeadlinesIfLate(at now: Instant) {
+    let gap = leadership.clock.gap(at: now, tolerance: settings.lateTurn)
+    guard gap > .zero else { return }
+    leadership.expectTurn(at: nil)
+    cluster.racks.extendDeadlines(by: gap)
+    frameworks.extendDeadlines(by: gap)
+    queue.powerCuts.extendDeadlines(by: gap)
   }
 
   package var nextDeadline: Instant? {

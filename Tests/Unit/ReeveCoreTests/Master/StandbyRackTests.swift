@@ -167,6 +167,30 @@ import Testing
     #expect(assigned == [:])
   }
 
+  @Test mutating func `a node that asks a late master doesn't move its rack`() {
+    beginWithNode()
+    master.turn(.rackConnected(Self.standby, standby(9)), .rackDisconnected(Self.own))
+    master.time += 15_000
+    _ = master.place("n", rack: "r")
+    #expect(assigned == [:])
+  }
+
+  @Test mutating func `a late master extends the fail-over time of frameworks`() {
+    beginWithNode()
+    let session = SessionNumber(20)
+    master.subscribe("f", on: session, failover: .seconds(5))
+    let live = master.core.state.frameworks.live
+    master.turn(
+      .rackConnected(Self.standby, standby(9)),
+      .rackDisconnected(Self.own),
+      .frameworkDisconnected(session)
+    )
+    wait(15_000, isAwake: false)
+    #expect(master.core.state.frameworks.live == live)
+    for _ in 0..<5 { wait(1_000) }
+    #expect(master.core.state.frameworks.live != live)
+  }
+
   @Test mutating func `an empty rack gets a standby only when a node names it`() {
     master.connect("r", on: Self.own)
     master.turn(.rackConnected(Self.standby, standby(9)), .rackDisconnected(Self.own))

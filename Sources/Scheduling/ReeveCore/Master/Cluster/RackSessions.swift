@@ -67,10 +67,7 @@ struct RackSessions: Sendable {
     return rackCountsByAddress
   }
 
-  /// Extends deadlines by the time for which this master was suspended. Reconnections couldn't be noticed
-  /// meanwhile.
   mutating func extendDeadlines(by gap: TimeSpan) {
-    guard gap > .zero else { return }
     for i in rows.indices { rows[i].disconnectedSince = rows[i].disconnectedSince.map { $0 + gap } }
   }
 

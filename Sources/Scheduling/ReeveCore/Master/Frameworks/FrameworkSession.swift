@@ -300,6 +300,10 @@ struct FrameworkSessions: Sendable {
     rows.insert(Array(repeating: row, count: numbers.count), at: numbers)
   }
 
+  mutating func extendDeadlines(by gap: TimeSpan) {
+    for i in rows.numbers { rows[i].disconnectedSince = rows[i].disconnectedSince.map { $0 + gap } }
+  }
+
   /// Removes all returned tasks, before the queue is rebuilt.
   mutating func clearReturned() { for i in rows.numbers { rows[i].returned = ReturnedTasks() } }
 

@@ -39,7 +39,6 @@ extension MasterCore {
   /// Assigns racks without a rack scheduler to standbys. Running tasks continue, because agents follow the
   /// higher generation.
   mutating func reassignOrphanedRacks(at now: Now, into effects: inout [MasterEffect]) {
-    cluster.racks.extendDeadlines(by: leadership.clock.gap(at: now.boot, tolerance: settings.lateTurn))
     while let next = nextReassignment, next.due <= now.boot {
       assignToStandby(cluster.state.registry[next.rack].name, at: now, into: &effects)
     }

@@ -32,6 +32,11 @@ struct PowerCutGuard: Sendable {
     if node.state != .up || !absences.isEmpty && absences[node.number] != nil { needsReview = true }
   }
 
+  mutating func extendDeadlines(by gap: TimeSpan) {
+    for case (let node, .awaited(let end)) in absences { absences[node] = .awaited(until: end + gap) }
+    nextDeadline = nextDeadline.map { $0 + gap }
+  }
+
   /// The first attempt that didn't wait for an absent node. `nil`: all have waited.
   func firstUnguardedAttempt(of node: NodeNumber) -> AttemptID? {
     if case .givenUp(let attempt) = absences[node] { attempt } else { nil }
