@@ -165,6 +165,7 @@ package struct TLSListenerFactory: HTTP2ServerTransport.ListenerFactory {
   private func begin(_ result: ALPNResult, on socket: SocketChannel, _ number: UInt64) -> EventLoopFuture<
     Void
   > {
+    connections.recordHandshake(of: number)
     guard case .negotiated(let name) = result, let purpose = AgentProtocol(rawValue: name) else {
       return acceptor.serve(socket)
     }

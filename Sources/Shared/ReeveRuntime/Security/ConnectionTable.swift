@@ -26,6 +26,8 @@ final class ConnectionTable: Sendable {
     var numbers: [ObjectIdentifier: UInt64] = [:]
     var entries: [UInt64: TrackedConnection] = [:]
     /// Connections without a successful login, the oldest first.
+    var arrivals = OrderedSet<UInt64>()
+    /// The arrivals that have completed their handshake without a valid certificate, or whose call was rejected.
     var strangers = OrderedSet<UInt64>()
     var connections: [String: Int] = [:]
     var userConnections = 0
@@ -41,7 +43,12 @@ final class ConnectionTable: Sendable {
   }
 
   /// Connections without a successful login. Each further one closes the oldest.
-  static let strangersMax = 200
+  ///
+  /// All nodes can connect at once. With a lower limit, they would close each other's handshakes again and again.
+  /// Each of 1,000 nodes may try several masters. Users and HTTP leave a tenth of the descriptors.
+  private static var arrivalsMax: Int { max(strangersMax, min(4_000, fileLimit() / 20)) }
+  /// Strangers have a lower limit, because they can send calls, which take memory.
+  private static let strangersMax = 200
   /// Connections of one ordinary user or joined node. A workflow tool may run a command for each job.
   static let connectionsMax = 2_000
   /// Calls of one ordinary user or joined node.
@@ -60,13 +67,13 @@ final class ConnectionTable: Sendable {
   /// Registers a new connection.
   /// - Returns: Its number.
   func add(_ channel: any NIOCore.Channel) -> UInt64 {
-    let key = ObjectIdentifier(channel)
+    let (key, limit) = (ObjectIdentifier(channel), Self.arrivalsMax)
     let (number, oldest) = state.withLock { state in
       state.last += 1
       state.numbers[key] = state.last
       state.entries[state.last] = TrackedConnection(channel: channel)
-      state.strangers.append(state.last)
-      let oldest = state.strangers.count > Self.strangersMax ? state.strangers.removeFirst() : 0
+      state.arrivals.append(state.last)
+      let oldest = state.arrivals.count > limit ? state.arrivals.removeFirst() : 0
       return (state.last, state.entries[oldest]?.channel)
     }
     if let oldest { Self.abort(oldest) }
@@ -74,8 +81,26 @@ final class ConnectionTable: Sendable {
     return number
   }
 
+  /// Counts a connection as a stranger, unless its completed handshake has proved a valid certificate.
+  func recordHandshake(of number: UInt64) {
+    if (try? certificate(of: number)) == nil { countAsStranger(number) }
+  }
+
+  /// Does nothing if the connection has logged in before.
+  func countAsStranger(_ number: UInt64) {
+    let oldest = state.withLock { state -> (any NIOCore.Channel)? in
+      guard state.arrivals.contains(number) else { return nil }
+      state.strangers.append(number)
+      guard state.strangers.count > Self.strangersMax else { return nil }
+      let oldest = state.strangers.removeFirst()
+      return state.entries[oldest]?.channel
+    }
+    if let oldest { Self.abort(oldest) }
+  }
+
   private func remove(_ number: UInt64, _ key: ObjectIdentifier) {
     state.withLock { state in
+      state.arrivals.remove(number)
       state.strangers.remove(number)
       state.numbers[key] = nil
       guard let entry = state.entries.removeValue(forKey: number), let client = entry.client else { return }
@@ -209,6 +234,7 @@ final class ConnectionTable: Sendable {
     state.entries[number]?.isUser = isUser
     state.connections[peer.account, default: 0] += 1
     if isUser { state.userConnections += 1 }
+    state.arrivals.remove(number)
     state.strangers.remove(number)
   }
 

@@ -82,6 +82,9 @@ package final class PeerCheck: ServerInterceptor {
         SilenceDetector.start(on: socket, limit: nil)
       }
     } catch {
+      if let connection = try? connections.number(in: request.metadata) {
+        connections.countAsStranger(connection)
+      }
       reject(Rejection(peer: peer, method: "\(context.descriptor)", refusal: error))
       let isUnknown = error.code == .denied && peer.identity == .anonymous
       return StreamingServerResponse(
