@@ -82,7 +82,7 @@ package func rpcError(for error: any Error) -> any Error {
         guard let timeout = heartbeatTimeout() else { continue }
         let silence = now - lastHeard.time
         let toleratedSilence = timeout + TimeSpan(microseconds: latenessFactor * lateness.microseconds)
-        if silence > toleratedSilence {
+        if silence > toleratedSilence, await stream?.hasReceivedBytes(within: toleratedSilence) != true {
           throw PeerTimeout(span: silence, mayBeBusy: !lastHeard.isAnswered.load(ordering: .relaxed))
         }
       }

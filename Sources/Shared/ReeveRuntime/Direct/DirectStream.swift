@@ -2,6 +2,7 @@ package import GRPCCore
 import NIOCore
 import NIOHTTP2
 import NIOPosix
+import ReeveModel
 package import SwiftProtobuf
 import Synchronization
 
@@ -84,6 +85,14 @@ package final class DirectStream: TaskExecutor {
     }
     let payload = HTTP2Frame.FramePayload.data(.init(data: .byteBuffer(frame)))
     context.writeAndFlush(NIOAny(payload), promise: promise)
+  }
+
+  /// Whether bytes have reached the stream's socket within this time. They may still be unread.
+  func hasReceivedBytes(within span: TimeSpan) async -> Bool {
+    guard let socket = try? await loop.submit({ [tap] in tap?.value.context?.channel.parent }).get() else {
+      return false
+    }
+    return (try? await socket.hasReceivedBytes(within: .microseconds(span.microseconds)).get()) ?? false
   }
 
   /// Handles all messages in their order, until the stream ends or `handle` throws.

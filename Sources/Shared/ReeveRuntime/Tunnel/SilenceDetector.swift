@@ -61,13 +61,19 @@ final class SilenceDetector: ChannelInboundHandler, RemovableChannelHandler {
     socket.writeAndFlush(heartbeat, promise: nil)
   }
 
-  /// Asks the kernel first, because an event loop with many writes runs its timers without reading its sockets.
   private func abortIfSilent(_ socket: SocketChannel) {
-    guard let options = socket as? any SocketOptionProvider else { return ConnectionTable.abort(socket) }
-    let limit = Self.interval * silentIntervalsMax
-    options.getTCPInfo().whenComplete { result in
-      if case .success(let state) = result, .milliseconds(Int64(state.tcpi_last_data_recv)) < limit { return }
-      ConnectionTable.abort(socket)
+    socket.hasReceivedBytes(within: Self.interval * silentIntervalsMax).whenSuccess { hasReceived in
+      if !hasReceived { ConnectionTable.abort(socket) }
+    }
+  }
+}
+
+extension NIOCore.Channel {
+  /// Asks the kernel, because an event loop with many writes runs its timers without reading its sockets.
+  func hasReceivedBytes(within span: TimeAmount) -> EventLoopFuture<Bool> {
+    guard let socket = self as? any SocketOptionProvider else { return eventLoop.makeSucceededFuture(false) }
+    return socket.getTCPInfo().map { TimeAmount.milliseconds(Int64($0.tcpi_last_data_recv)) < span }.recover {
+      _ in false
     }
   }
 }
