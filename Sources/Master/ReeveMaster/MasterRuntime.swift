@@ -212,7 +212,13 @@ final class MasterRuntime: Sendable {
   }
 
   func stop() { loop.stop() }
-  func countTurns() -> Int { loop.countTurns() }
+
+  /// The writer's CPU time counts too, because the core waits while a large turn is encoded.
+  func measureProgress(with writer: JournalWriter) -> CoreProgress {
+    var progress = loop.measureProgress()
+    progress.cpuTime += writer.threadClock.cpuTime
+    return progress
+  }
 
   /// Validates a job that the permit has admitted, and passes it to the core. The result is recorded.
   func submit(_ spec: JobSpec, by permit: Permit) -> Promise<Result<Submission, Refusal>> {

@@ -107,7 +107,7 @@ private struct MasterEnding {
   let compactor = Compactor(files.compaction, after: files.restored, minimum: options.snapshotBytes, log: log)
   let writer = try runtime.start(files, compactor, options.core, under: lease, after: succession.term)
   startMaintenance(of: runtime, options)
-  keeper.follow { replica?.isAppending ?? writer.isWriting ? nil : runtime.countTurns() }
+  keeper.follow { replica?.isAppending ?? writer.isWriting ? nil : runtime.measureProgress(with: writer) }
   // The standby's proxies release the ports here.
   await succession.proxies?.close()
   let address = succession.proxies?.address ?? options.address

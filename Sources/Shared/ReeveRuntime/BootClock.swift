@@ -30,8 +30,10 @@ import Synchronization
   @usableFromInline package static func boot() -> Instant { Instant(microseconds: read(CLOCK_BOOTTIME)) }
 
   /// CPU time that the calling thread has used.
-  package static func threadTime() -> Duration {
-    let time = seconds(CLOCK_THREAD_CPUTIME_ID)
+  package static func threadTime() -> Duration { threadTime(on: CLOCK_THREAD_CPUTIME_ID) }
+
+  fileprivate static func threadTime(on clock: clockid_t) -> Duration {
+    let time = seconds(clock)
     return .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec)
   }
 
@@ -45,4 +47,19 @@ import Synchronization
     clock_gettime(clock, &time)
     return time
   }
+}
+
+/// Lets other threads read the CPU time of one thread.
+@usableFromInline package final class ThreadClock: Sendable {
+  private let clock = LatestValue<clockid_t>()
+
+  package init() {}
+
+  @usableFromInline package func followCallingThread() {
+    var id = clockid_t()
+    if pthread_getcpuclockid(pthread_self(), &id) == 0 { clock.value = id }
+  }
+
+  /// Zero: the thread hasn't started, or has ended.
+  package var cpuTime: Duration { clock.value.map { BootClock.threadTime(on: $0) } ?? .zero }
 }

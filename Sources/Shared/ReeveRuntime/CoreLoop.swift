@@ -21,6 +21,7 @@ public import Synchronization
   @usableFromInline let stopping = Atomic<Bool>(false)
   @usableFromInline let turns = Atomic<Int>(0)
   @usableFromInline let clock: BootClock
+  @usableFromInline let threadClock = ThreadClock()
 
   /// The least time of a turn for each source of events, and the most for one user.
   @usableFromInline static var sliceMin: TimeSpan { .milliseconds(2) }
@@ -48,6 +49,7 @@ public import Synchronization
     let times = TurnTimes(name)
     startThread(name) { [self] in
       guard let core = handover.withLock({ $0.take() }) else { return }
+      threadClock.followCallingThread()
       run(core, times, perform: perform)
     }
   }
@@ -91,10 +93,10 @@ public import Synchronization
     return await reply.value
   }
 
-  /// Wakes the loop and returns the number of turns so far. If the number stays the same, the core hangs.
-  package func countTurns() -> Int {
+  /// Wakes the loop and returns its work so far. If that stays the same, the core hangs.
+  package func measureProgress() -> CoreProgress {
     mailbox.wake()
-    return turns.load(ordering: .relaxed)
+    return CoreProgress(turns: turns.load(ordering: .relaxed), cpuTime: threadClock.cpuTime)
   }
 
   package func stop() {

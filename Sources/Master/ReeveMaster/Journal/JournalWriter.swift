@@ -18,6 +18,7 @@ final class JournalWriter: Sendable {
   private let isFree = MonotonicSemaphore(1)
   private let isFull = MonotonicSemaphore()
   private let writes = Atomic<Bool>(false)
+  let threadClock = ThreadClock()
   private let lease: any Lease
   private let clock: BootClock
   private let perform: @Sendable (MasterEffect) -> Void
@@ -62,6 +63,7 @@ final class JournalWriter: Sendable {
     let handover = Mutex<MasterFiles?>(files)
     let thread = Thread { [self] in
       guard let files = handover.withLock({ $0.take() }) else { return }
+      threadClock.followCallingThread()
       // The last segment may be nearly full at the start.
       var isLow = checkDiskSpace(of: files, wasLow: false)
       while true {

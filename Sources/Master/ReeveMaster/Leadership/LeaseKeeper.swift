@@ -11,8 +11,8 @@ import Synchronization
 final class LeaseKeeper: Sendable {
   private let lease: any Lease
   private let data: String
-  /// Returns the number of finished turns. `nil`: the core waits for the disk.
-  private let countTurns = LatestValue<@Sendable () -> Int?>()
+  /// Returns `nil` while the core waits for the disk.
+  private let measureProgress = LatestValue<@Sendable () -> CoreProgress?>()
   private let ownAddresses = LatestValue<(address: Address, http: Address)>()
   /// The addresses that were last written for clients.
   private let writtenAddresses = Mutex<[Address]>([])
@@ -39,7 +39,7 @@ final class LeaseKeeper: Sendable {
     thread.start()
   }
 
-  func follow(_ countTurns: @escaping @Sendable () -> Int?) { self.countTurns.value = countTurns }
+  func follow(_ progress: @escaping @Sendable () -> CoreProgress?) { measureProgress.value = progress }
 
   /// Publishes the addresses on which this master now listens, and keeps those of all masters in `list`.
   func listens(at address: Address, http: Address, announcingIn list: LatestValue<String>) {
@@ -55,14 +55,14 @@ final class LeaseKeeper: Sendable {
   func stop() { isOver.value = true }
 
   private func run() {
-    var last = -1
+    var watchdog = CoreWatchdog()
     while true {
-      let turns = countTurns.value?()
-      if turns == nil || turns != last { lease.renew() }
-      last = turns ?? -1
+      let isWorking = watchdog.checkProgress(measureProgress.value?(), at: BootClock.boot())
+      if isWorking { lease.renew() }
       guard isOver.value != true else { return }
       guard lease.isHeld else {
-        log.critical("leader lease expired, exiting")
+        let reason = isWorking ? "the renewal came too late" : "scheduling made no progress"
+        log.critical("leader lease expired, exiting", metadata: ["reason": "\(reason)"])
         exit(1)
       }
       Thread.sleep(forTimeInterval: Self.interval)
