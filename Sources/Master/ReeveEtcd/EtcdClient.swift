@@ -216,7 +216,8 @@ package final class EtcdClient: Sendable {
       let endpoint = url.endpoints[state.endpoint]
       let connection = try openChannel(
         to: endpoint,
-        security: url.security.map { $0.transport } ?? .plaintext
+        security: url.security.map { $0.transport } ?? .plaintext,
+        usesReservedThreads: true
       )
       state.connection = connection
       return connection

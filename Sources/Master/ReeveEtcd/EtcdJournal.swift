@@ -1,4 +1,5 @@
 package import ReeveReplication
+import ReeveRuntime
 import Synchronization
 
 /// The leader's access to the journal in etcd. Its functions block the calling thread.
@@ -44,7 +45,7 @@ package final class EtcdJournal: Journal, Sendable {
     var last = replayStart
     var hasMore = true
     while hasMore {
-      let (pageEntries, hasNextPage) = try wait { [log, last] in
+      let (pageEntries, hasNextPage) = try ReservedThreads.wait { [log, last] in
         var pageEntries: [(UInt64, [UInt8])] = []
         let hasMore = try await log.read(after: last) { pageEntries.append(($0, $1)) }
         return (pageEntries, hasMore)
@@ -59,7 +60,7 @@ package final class EtcdJournal: Journal, Sendable {
     appends.store(true, ordering: .relaxed)
     defer { appends.store(false, ordering: .relaxed) }
     let next = nextPosition
-    try wait { [log, lease] in try await log.append(payload, at: next, under: lease) }
+    try ReservedThreads.wait { [log, lease] in try await log.append(payload, at: next, under: lease) }
     position.store(next, ordering: .relaxed)
     return next
   }
@@ -72,7 +73,9 @@ package final class EtcdJournal: Journal, Sendable {
       }
       lastCheck.checkedAt = .now
       // If etcd doesn't answer, the last result remains.
-      if case .success(let shortage) = Result(catching: { try wait { [log] in try await log.shortage() } }) {
+      if case .success(let shortage) = Result(catching: {
+        try ReservedThreads.wait { [log] in try await log.shortage() }
+      }) {
         lastCheck.shortage = shortage
       }
       return lastCheck.shortage

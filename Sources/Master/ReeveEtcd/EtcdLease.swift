@@ -157,23 +157,23 @@ package final class EtcdLease: Lease {
   /// Renews the lease. It tries until that succeeds or the lease is lost.
   package func renew() {
     while !isLost {
-      if (try? wait { try await self.keepAlive() }) != nil, isHeld { return }
+      if (try? ReservedThreads.wait { try await self.keepAlive() }) != nil, isHeld { return }
       Thread.sleep(forTimeInterval: 0.05)
     }
   }
 
   package func listens(at address: String, http: String) {
     state.withLock { ($0.record.address, $0.record.http) = (address, http) }
-    try? wait { try await self.publishRecord() }
+    try? ReservedThreads.wait { try await self.publishRecord() }
   }
 
   package func handOver(to successor: String) {
-    _ = try? wait { [store] in
+    _ = try? ReservedThreads.wait { [store] in
       try await store.transact([.put(store.key("successor"), Data(successor.utf8))])
     }
   }
 
-  package func release() { _ = try? wait { await self.end() } }
+  package func release() { _ = try? ReservedThreads.wait { await self.end() } }
 
   /// Ends the lease, and deletes the master's keys.
   package func end() async {
@@ -182,23 +182,9 @@ package final class EtcdLease: Lease {
   }
 
   package func masters() -> [MasterRecord] {
-    guard let storedMasters = try? wait({ [store] in try await store.masters() }) else { return [] }
+    guard let storedMasters = try? ReservedThreads.wait(for: { [store] in try await store.masters() }) else {
+      return []
+    }
     return [storedMasters.leader].compactMap(\.self) + storedMasters.standbys
   }
-}
-
-/// Blocks a thread until an async function returns. Don't call it in a task, because the function needs a
-/// thread of the same small pool.
-package func wait<R: Sendable>(_ body: @escaping @Sendable () async throws -> R) throws -> R {
-  let result = Mutex<Result<R, any Error>?>(nil)
-  let isDone = MonotonicSemaphore()
-  Task.detached {
-    let outcome: Result<R, any Error>
-    do { outcome = .success(try await body()) } catch { outcome = .failure(error) }
-    result.withLock { $0 = outcome }
-    isDone.signal()
-  }
-  isDone.wait()
-  guard let outcome = result.withLock({ $0 }) else { preconditionFailure("signalled without a result") }
-  return try outcome.get()
 }

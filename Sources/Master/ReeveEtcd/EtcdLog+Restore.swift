@@ -1,5 +1,6 @@
 import Foundation
 package import ReeveReplication
+import ReeveRuntime
 import ReeveWire
 
 extension EtcdLog {
@@ -24,7 +25,7 @@ extension EtcdLog {
     let revision = try writeToEmptyStore(
       ["term", "restore"].map { .put(store.key($0), Self.text(UInt64(term))) }
     )
-    let usage = try wait { [store] in
+    let usage = try ReservedThreads.wait { [store] in
       try await store.client.compact(before: revision, within: store.longTimeout)
       return try await store.usage()
     }
@@ -49,7 +50,7 @@ extension EtcdLog {
 
   /// - Returns: The revision of etcd that contains the change.
   @discardableResult private func writeToEmptyStore(_ operations: [Etcdserverpb_RequestOp]) throws -> Int64 {
-    let answer = try wait { [store] in
+    let answer = try ReservedThreads.wait { [store] in
       try await store.transact(if: [.isAbsent(store.key("cluster"))], operations)
     }
     guard answer.succeeded else {

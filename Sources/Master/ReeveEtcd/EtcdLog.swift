@@ -82,7 +82,7 @@ package final class EtcdLog: Sendable {
   ) throws {
     let bytes = snapshot.parts.reduce(0) { $0 + Int64($1.bytes) }
     // Old data is deleted before the snapshot is written.
-    try wait { [self] in
+    try ReservedThreads.wait { [self] in
       let usage = try await store.usage()
       if usage.isNearlyFull, let storedPosition = try await snapshotPosition() {
         try await trimJournal(through: storedPosition, under: lease)
@@ -100,10 +100,10 @@ package final class EtcdLog: Sendable {
     try parts { part in
       count += 1
       for operation in try putPart(part, number: count, at: position) {
-        _ = try wait { try await self.write([operation], under: lease) }
+        _ = try ReservedThreads.wait { try await self.write([operation], under: lease) }
       }
     }
-    try wait { [self] in
+    try ReservedThreads.wait { [self] in
       let replaced = store.key("snapshots/\(Self.sortableKey(position))")
       try await write(
         [putManifest(snapshot), .delete(store.key("snapshots/"), through: replaced)],

@@ -139,7 +139,7 @@ extension Sandboxes {
       }
       var source = AttemptStream(attempt: attempt, name: tag.name, stream: stream, file: file)
       do { source.account = try accounts.account(startedWith: tag) } catch { return [] }
-      let tail = try? FileThreads.wait { [self, source] in
+      let tail = try? ReservedThreads.wait { [self, source] in
         try await access(source, within: Self.tailDeadline) { [self] in
           let size = size(of: source)
           let length = min(size, UInt64(OutputLog.tailBytes))

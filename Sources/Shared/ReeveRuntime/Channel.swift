@@ -1,6 +1,7 @@
 package import GRPCCore
 package import GRPCNIOTransportHTTP2
 import NIOCore
+import NIOPosix
 import NIOSSL
 package import ReeveModel
 
@@ -18,12 +19,13 @@ package struct OpenChannel: Sendable {
   fileprivate init(
     _ transport: HTTP2ClientTransport.Posix,
     _ socket: SocketState,
-    interceptors: [any ClientInterceptor]
+    interceptors: [any ClientInterceptor],
+    on executor: (any TaskExecutor)?
   ) {
     let channel = GRPCClient(transport: transport, interceptors: interceptors)
     (self.channel, self.transport, self.socket) = (channel, transport, socket)
     // Errors of a connection also appear in the calls on it.
-    connections = Task { @concurrent in try? await channel.runConnections() }
+    connections = Task(executorPreference: executor) { @concurrent in try? await channel.runConnections() }
   }
 
   /// Whether the TCP connection is established.
@@ -165,11 +167,14 @@ extension Address {
 }
 
 /// Opens a channel with the same properties to a server outside of Reeve.
+///
+/// With `usesReservedThreads`, the other connections of this process can't delay it.
 package func openChannel(
   to address: Address,
   security: HTTP2ClientTransport.Posix.TransportSecurity,
   authority: String? = nil,
-  interceptors: [any ClientInterceptor] = []
+  interceptors: [any ClientInterceptor] = [],
+  usesReservedThreads: Bool = false
 ) throws -> OpenChannel {
   let socket = SocketState()
   let transport = try HTTP2ClientTransport.Posix(
@@ -196,9 +201,11 @@ package func openChannel(
           try PauseDetector.add(to: stream)
         }
       }
-    }
+    },
+    eventLoopGroup: usesReservedThreads ? ReservedThreads.eventLoop : MultiThreadedEventLoopGroup.singleton
   )
-  return OpenChannel(transport, socket, interceptors: interceptors)
+  let executor = usesReservedThreads ? ReservedThreads.shared : nil
+  return OpenChannel(transport, socket, interceptors: interceptors, on: executor)
 }
 
 /// Runs `body` with a channel, and closes the channel afterwards.

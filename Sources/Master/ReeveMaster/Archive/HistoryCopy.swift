@@ -181,7 +181,7 @@ struct HistoryService: Reeve_V1_History.SimpleServiceProtocol {
     try HistoryCopy.send(runtime.history, file, through: folder ?? file.folder) { kind, payload in
       var piece = Reeve_V1_HistoryPiece()
       (piece.kind, piece.payload) = (UInt32(kind.rawValue), Data(payload))
-      try wait { [piece] in try await response.write(piece) }
+      try ReservedThreads.wait { [piece] in try await response.write(piece) }
     }
   }
 }

@@ -107,7 +107,9 @@ package struct StoreRestore: Sendable {
     for lease in leases { try lease.confirm() }
     if hasRetiredToken { try layout.requireNewToken() }
     guard let store else { return try replaceFiles(by: staging, as: layout.shared) }
-    guard try wait({ try await store.clear() }) else { throw StoreReset.isInUse("the store") }
+    guard try ReservedThreads.wait(for: { try await store.clear() }) else {
+      throw StoreReset.isInUse("the store")
+    }
     let journal = EtcdLog(store, cluster: backup.clusterValue) { _ in }
     let token = Token(text: backup.token).digest
     try journal.restore(snapshot, of: snapshots, cluster: backup.clusterValue, token: token, term: term)

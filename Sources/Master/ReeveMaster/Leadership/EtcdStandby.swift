@@ -81,10 +81,11 @@ final class EtcdStandby: Sendable {
         }
         // Only a master with the complete journal tries to lead.
         if try await copy?.catchUp(with: journal) ?? true { continue }
+        // The lease may have expired while a snapshot was read or written.
+        guard lease.isHeld else { continue }
         let (faults, position) = (copy?.checkHealth() ?? .journal, copy?.restored.position ?? 0)
         try await lease.publish(faults, position: position)
         if await copy?.completeHistory(from: leader.value, of: store, token: token) == true { continue }
-        // The lease may have expired while a snapshot was read or written.
         guard lease.isHeld else { continue }
         let candidate = Election.Candidate(address: ownAddress, faults: faults, position: position)
         // If an earlier answer was lost, this master already leads.

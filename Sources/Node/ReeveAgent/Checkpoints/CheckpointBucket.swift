@@ -85,7 +85,7 @@ struct CheckpointBucket: CheckpointStore {
   private static func wait<Value: Sendable>(
     for body: @escaping @concurrent @Sendable () async throws -> Value
   ) throws(DataError) -> Value {
-    do { return try FileThreads.wait(for: body) } catch {
+    do { return try ReservedThreads.wait(for: body) } catch {
       // Only a damaged checkpoint lets a task continue from an older one.
       throw DataError(
         (error as? CloudError)?.code == S3Client.checksumMismatch ? .damaged : .system,

@@ -150,7 +150,7 @@ final class TaskData: Sendable {
   private func problem(withShared stamps: [DataName: UInt64]) -> String? {
     guard !stamps.isEmpty else { return nil }
     do {
-      let name = try FileThreads.wait { [shared] in
+      let name = try ReservedThreads.wait { [shared] in
         try await shared.firstChanged(among: stamps, within: .seconds(60))
       }
       return name.map {

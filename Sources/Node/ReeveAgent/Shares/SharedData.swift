@@ -38,7 +38,7 @@ final class SharedData: Sendable {
         )
       }
       // A file system that hangs doesn't stop the agent.
-      let exists = try? FileThreads.wait {
+      let exists = try? ReservedThreads.wait {
         try await PathThreads.shared.run(on: option.directory, of: option.directory, within: .seconds(2)) {
           share.directory.exists
         }

@@ -111,7 +111,7 @@ import Testing
       Result {
         try checkJournal(seed: seed) {
           lease.renew()
-          let position = try wait { UInt64(try await Self.all(log).count) }
+          let position = try ReservedThreads.wait { UInt64(try await Self.all(log).count) }
           return EtcdJournal(log, under: lease, position: position)
         }
       }
@@ -122,7 +122,7 @@ import Testing
     try await onThread { [store] in
       Result {
         try checkLease { address in
-          try wait {
+          try ReservedThreads.wait {
             let lease = try await EtcdLease.registerStandby(at: address, in: store)
             return try await lease.lead() ? lease : nil
           }
