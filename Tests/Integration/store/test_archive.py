@@ -119,6 +119,21 @@ def test_each_fault_of_the_file_is_named_and_a_backup_repairs_it():
     cluster.close()
 
 
+def test_the_check_of_a_master_on_etcd_reads_its_own_archive():
+    cluster = Archiving()
+    cluster.store = [start_etcd(cluster)]
+    cluster.start_master()
+    cluster.start_node(*FAILING_NODE)
+    cluster.do("submit", "--open", "--", "false")
+    cluster.stop()
+    assert cluster.reeve("store", "check").startswith("1 job")
+    [archive] = cluster.directory.glob("a/masters/*/archive/jobs.db")
+    for file in archive.parent.glob("jobs.db*"):
+        file.write_bytes(os.urandom(10_000))
+    assert f"{archive} is damaged" in cluster.rejection("store", "check")
+    cluster.close()
+
+
 def test_a_new_master_copies_the_archive_and_the_results_of_the_leader():
     cluster = Archiving()
     cluster.store = [start_etcd(cluster)]

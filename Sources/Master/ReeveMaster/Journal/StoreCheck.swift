@@ -27,18 +27,30 @@ package struct StoreCheck: Sendable {
   /// If a master is running and the first check finds a defect, the check is repeated. The defect may have
   /// been a half-written or removed file.
   /// - Parameter data: The cluster's directory.
-  /// - Returns: The findings.
+  /// - Returns: The findings. With etcd, they describe the newest copy, and have the warnings about all copies.
   /// - Throws: `JournalError` if a master wouldn't start, `Refusal` if there is no cluster.
   package static func run(on data: String) throws -> StoreCheck {
-    var check = try run(in: StoreLayout(data).shared, of: StoreLayout(data))
-    check.warnings += try check.warnings(about: ArchiveFile(in: StoreLayout(data).shared))
-    let damaged = try HistoryScan(directory: StoreLayout(data).shared).damagedTasks()
+    let layout = StoreLayout(data)
+    let usesEtcd = layout.cluster(usesEtcd: false) == nil && layout.cluster(usesEtcd: true) != nil
+    let checks = try layout.directories(usesEtcd: usesEtcd).filter { try ClusterID.read(in: $0) != nil }
+      .map { try runWithHistory(in: $0, of: layout) }
+    guard var newest = checks.max(by: { $0.position < $1.position }) else {
+      throw noCluster(in: layout)
+    }
+    newest.warnings = checks.flatMap(\.warnings)
+    return newest
+  }
+
+  private static func runWithHistory(in directory: String, of layout: StoreLayout) throws -> StoreCheck {
+    var check = try run(in: directory, of: layout)
+    check.warnings += try check.warnings(about: ArchiveFile(in: directory))
+    let damaged = try HistoryScan(directory: directory).damagedTasks()
     if let first = damaged.first {
       let name = check.restored.state.jobs.number(of: first).map {
         "job \(check.restored.state.jobs[$0].spec.id)"
       }
       check.warnings.append(
-        "\(StoreLayout(data).shared)/history has damaged results (\(damaged.count)), the first of \(name ?? "an archived job")"
+        "\(directory)/history has damaged results (\(damaged.count)), the first of \(name ?? "an archived job")"
       )
     }
     return check
@@ -68,6 +80,15 @@ package struct StoreCheck: Sendable {
       if let check = try? StoreCheck(directory, layout, note), check.warnings.isEmpty { return check }
     }
     return try StoreCheck(directory, layout, note)
+  }
+
+  private static func noCluster(in layout: StoreLayout) -> Refusal {
+    Refusal(
+      .notFound,
+      field: "data",
+      "no cluster found in \(layout.data.quoted)",
+      hint: "name another directory with --data"
+    )
   }
 
   /// A busy master can disturb several checks in a row.
@@ -123,14 +144,7 @@ package struct StoreCheck: Sendable {
   private init(_ directory: String, _ layout: StoreLayout, _ note: ([JournalEntry]) throws -> Void) throws {
     var warnings: [String] = []
     func warn(_ warning: String) { warnings.append(warning) }
-    guard let cluster = try ClusterID.read(in: directory) else {
-      throw Refusal(
-        .notFound,
-        field: "data",
-        "no cluster found in \(layout.data.quoted)",
-        hint: "name another directory with --data"
-      )
-    }
+    guard let cluster = try ClusterID.read(in: directory) else { throw Self.noCluster(in: layout) }
     self.cluster = cluster
     // The terms are read before the journal, because a running master may append to it.
     let termRecord = try directory == layout.shared ? TermFile.storedRecord(in: directory, of: cluster) : nil
