@@ -32,9 +32,9 @@ package struct OpenChannel: Sendable {
   package var isConnected: Bool { socket.channel.value?.isActive ?? false }
 
   /// Closes the connection if no bytes arrive for this long. Calls must have `SilenceDetector.header`.
-  func close(afterSilenceOf limit: TimeSpan) {
+  func close(afterSilenceOf limit: TimeSpan, if mayClose: @escaping @Sendable () -> Bool) {
     guard let channel = socket.channel.value else { return }
-    SilenceDetector.start(on: channel, limit: .microseconds(limit.microseconds))
+    SilenceDetector.start(on: channel, limit: .microseconds(limit.microseconds), mayClose: mayClose)
   }
 
   /// Waits until the server is ready. No call may be made before.

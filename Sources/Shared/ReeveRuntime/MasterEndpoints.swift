@@ -97,8 +97,7 @@ package final class MasterEndpoints: Sendable {
   ) async throws -> PeerConnection {
     let known = state.withLock { $0 }
     var dialer = Dialer(.master, credentials: credentials)
-    let needsHeartbeats = noticesSilence && known.addresses.count > 1
-    dialer.interceptors = [MasterHeaders(masters: self, needsHeartbeats: needsHeartbeats)]
+    dialer.interceptors = [MasterHeaders(masters: self, needsHeartbeats: noticesSilence)]
     let candidates = known.addresses.filter { $0 != known.failed }
     // Users wait for their commands. Nodes come by the thousand, and each handshake costs the leader time.
     let headStart = TimeSpan.milliseconds(credentials.certificate == nil ? 150 : 1_000) + known.allowance
@@ -111,11 +110,11 @@ package final class MasterEndpoints: Sendable {
       (state.failed, state.allowance) = (nil, connection.allowance)
       prefer([connection.address], &state)
     }
-    if needsHeartbeats {
+    if noticesSilence {
       // In these 30 round trips, TCP can repeat a packet four times.
-      connection.opened.close(
-        afterSilenceOf: .seconds(4) + .microseconds(6 * connection.allowance.microseconds)
-      )
+      let silenceMax = TimeSpan.seconds(4) + .microseconds(6 * connection.allowance.microseconds)
+      // The other masters may become known only through this connection.
+      connection.opened.close(afterSilenceOf: silenceMax) { self.addresses.count > 1 }
     }
     return connection
   }

@@ -13,6 +13,7 @@ final class SilenceDetector: ChannelInboundHandler, RemovableChannelHandler {
   private let silentIntervalsMax: Int64
   /// Whether the peer must answer each heartbeat, because it has no detector of its own.
   private let needsAnswers: Bool
+  private let mayClose: @Sendable () -> Bool
 
   private var silentIntervals: Int64 = 0
   private var timer: Scheduled<Void>?
@@ -21,20 +22,30 @@ final class SilenceDetector: ChannelInboundHandler, RemovableChannelHandler {
   static let header = "reeve-heartbeats"
 
   /// `limit` is the tolerated silence. `nil`: unlimited.
-  init(limit: TimeAmount? = .seconds(14), needsAnswers: Bool = false) {
-    self.needsAnswers = needsAnswers
+  init(
+    limit: TimeAmount? = .seconds(14),
+    needsAnswers: Bool = false,
+    mayClose: @escaping @Sendable () -> Bool = { true }
+  ) {
+    (self.needsAnswers, self.mayClose) = (needsAnswers, mayClose)
     silentIntervalsMax = limit.map { $0.nanoseconds / Self.interval.nanoseconds } ?? .max
   }
 
   /// Adds a detector to an open connection that has none. One that needs answers replaces one that doesn't.
-  static func start(on socket: SocketChannel, limit: TimeAmount?, needsAnswers: Bool = false) {
+  static func start(
+    on socket: SocketChannel,
+    limit: TimeAmount?,
+    needsAnswers: Bool = false,
+    mayClose: @escaping @Sendable () -> Bool = { true }
+  ) {
     socket.eventLoop.execute {
       let pipeline = socket.pipeline.syncOperations
       if let existing = try? pipeline.handler(type: SilenceDetector.self) {
         guard needsAnswers, !existing.needsAnswers else { return }
         pipeline.removeHandler(existing, promise: nil)
       }
-      try? pipeline.addHandler(SilenceDetector(limit: limit, needsAnswers: needsAnswers), position: .first)
+      let detector = SilenceDetector(limit: limit, needsAnswers: needsAnswers, mayClose: mayClose)
+      try? pipeline.addHandler(detector, position: .first)
     }
   }
 
@@ -53,7 +64,7 @@ final class SilenceDetector: ChannelInboundHandler, RemovableChannelHandler {
   private func check(_ socket: SocketChannel) {
     guard timer != nil else { return }
     silentIntervals += 1
-    if silentIntervals > silentIntervalsMax { abortIfSilent(socket) }
+    if silentIntervals > silentIntervalsMax, mayClose() { abortIfSilent(socket) }
     scheduleCheck(of: socket)
     guard (try? socket.pipeline.syncOperations.handler(type: NIOHTTP2Handler.self)) != nil else { return }
     // An acknowledgement gets no answer, and doesn't count against gRPC's limit on pings.
