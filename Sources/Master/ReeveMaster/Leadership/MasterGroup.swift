@@ -16,6 +16,8 @@ package struct MasterGroup: Sendable {
   private let leaderRecord = LatestValue<MasterRecord>()
 
   private static let answerTime = DispatchTimeInterval.milliseconds(10)
+  /// Standbys report their positions about once per second.
+  private static let catchUpTime = Duration.seconds(5)
 
   package init(
     lease: any Lease,
@@ -97,7 +99,8 @@ package struct MasterGroup: Sendable {
           ? "no standby master found"
           : "no standby master found at \(address.quoted)",
         hint: standbys.isEmpty
-          ? "start one with `reeve master` on the same data directory" : "use one of: \(standbyList)"
+          ? "start one with `reeve master` on the same \(etcd == nil ? "data directory" : "--store")"
+          : "use one of: \(standbyList)"
       )
     }
     guard successor.faults.isEmpty || masterRecords.allSatisfy({ !$0.faults.isEmpty }) else {
@@ -108,11 +111,27 @@ package struct MasterGroup: Sendable {
         hint: "wait until `reeve masters` shows it as healthy, or promote another one"
       )
     }
+    if !successor.faults.contains(.journal) { try await awaitCatchUp(of: successor.address) }
     // The master ends as if by SIGTERM, which keeps all decisions. The delay lets the answer leave first.
     FileThreads.newQueue().asyncAfter(deadline: .now() + Self.answerTime) {
       lease.handOver(to: successor.address)
       kill(getpid(), SIGTERM)
     }
     return successor.address
+  }
+
+  /// Waits until a standby has read the entries so far. One that hangs would leave the cluster without a leader.
+  private func awaitCatchUp(of address: String) async throws(Refusal) {
+    let (target, deadline) = (position(), ContinuousClock.now + Self.catchUpTime)
+    while ContinuousClock.now < deadline, !Task.isCancelled {
+      if await records().contains(where: { $0.address == address && $0.count >= target }) { return }
+      try? await Task.sleep(for: .milliseconds(100))
+    }
+    throw Refusal(
+      .unavailable,
+      field: "address",
+      "the standby at \(address) stays behind the leader",
+      hint: "check its process and its log, or promote another one"
+    )
   }
 }
