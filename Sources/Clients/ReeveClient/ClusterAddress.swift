@@ -198,7 +198,7 @@ package struct ClusterAddress: Sendable {
     let data = dataDirectory(environment: environment)
     return (
       try readAddress("\(data)/address"),
-      "start the cluster in \(data) again with `reeve up`, or set REEVE_ADDRESS"
+      "start the cluster in \(data) again with `reeve up` or `reeve server`, or set REEVE_ADDRESS"
     )
   }
 
