@@ -21,6 +21,20 @@ extension ClusterTests.ParallelTests {
       }
     }
 
+    /// Opening a named pipe blocks, like the replay of a very long journal.
+    @Test func `a master ends on SIGTERM while it still reads its files`() async throws {
+      try await TemporaryCluster.prepare { cluster in
+        try #require(mkdir(cluster.data, 0o700) == 0 || errno == EEXIST)
+        try #require(mkdir("\(cluster.data)/master", 0o700) == 0)
+        try #require(mkfifo("\(cluster.data)/master/cluster", 0o600) == 0)
+        let master = try cluster.begin("master", "--data", cluster.data, "--address", "127.0.0.1:0")
+        defer { master.endNow() }
+        try await waitUntil("it handles the signal") { Processes.handles(SIGTERM, master.pid) }
+        master.send(SIGTERM)
+        #expect(try await master.end().status == 0, "\(master.stderr)")
+      }
+    }
+
     /// The address of a socket has space for 107 bytes.
     @Test(arguments: [90, 108, 150, 800])
     func `tasks can reach their node below a path of any length`(bytes: Int) async throws {

@@ -20,6 +20,8 @@ import ReeveWire
   let log = Logger(label: "reeve.master")
   FileTrust.restrictSearchPath(log: log)
   let ending = MasterEnding()
+  let stopHandling = handleSignals(terminatingSignals) { ending.begin() }
+  defer { stopHandling() }
   try FileManager.default.createDirectory(
     atPath: options.data,
     withIntermediateDirectories: true,
@@ -39,17 +41,18 @@ import ReeveWire
 /// Whether the process must end, both for code that polls and for code that waits.
 private struct MasterEnding {
   let isNear = LatestValue<Bool>()
-  let endSignal: AsyncStream<Never>
+  /// Whether the master serves as the leader, and so must close its journal first.
+  let mustResign = LatestValue<Bool>()
+  private let signal = AsyncStream.makeStream(of: Never.self)
 
-  init() {
-    let (endSignal, end) = AsyncStream.makeStream(of: Never.self)
-    self.endSignal = endSignal
-    Task { [isNear] in
-      await waitForTermination()
-      isNear.value = true
-      end.finish()
-    }
+  func begin() {
+    isNear.value = true
+    signal.continuation.finish()
+    // A replay or a snapshot can take minutes. Their files survive this exit, as they survive a crash.
+    leaveSoon { mustResign.value == true }
   }
+
+  func wait() async { for await _ in signal.stream {} }
 }
 
 /// Waits until this master leads.
@@ -122,7 +125,7 @@ private struct MasterEnding {
   let entrances = LeaderEntrances(cluster, options)
   try await withThrowingTaskGroup(of: Void.self) { group in
     let port = try await start(entrances.listener(at: address), in: &group)
-    group.addTask { for await _ in ending.endSignal {} }
+    group.addTask { await ending.wait() }
     group.addTask { await runtime.nodes.run(runtime) }
     group.addTask { await entrances.history.run(runtime, etcd: lease as? EtcdLease, data: options.data) }
     let ownAddress = Address(host: address.host, port: port)
@@ -141,6 +144,7 @@ private struct MasterEnding {
     group.addTask { await health.run() }
     group.addTask { await entrances.messageSender(page: page).run() }
     defer { group.cancelAll() }
+    ending.mustResign.value = true
     try await group.next()
     entrances.health.stop()
     runtime.stop()
