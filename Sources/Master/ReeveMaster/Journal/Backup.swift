@@ -34,7 +34,7 @@ package struct Backup: Codable, Sendable {
     warn: (String) -> Void
   ) async throws -> Backup {
     if store != nil { try layout.check(usesEtcd: true) }
-    let usesEtcd = layout.cluster(usesEtcd: false) == nil
+    let usesEtcd = layout.hasOnlyCopies
     let missing = missingJournal(in: layout)
     guard let cluster = layout.cluster(usesEtcd: usesEtcd) else { throw missing }
     let token = try Token.read(layout.token)
@@ -44,9 +44,8 @@ package struct Backup: Codable, Sendable {
       for case .ended(let ends) in entries { try file.add(.results, encodeResults(ends)) }
     }
     let restoredTerm = try await store?.restoredTerm() ?? 0
-    let directories = try layout.directories(usesEtcd: usesEtcd).filter {
-      try ClusterID.read(in: $0) == cluster
-        && !StoreRestore.isOutdated($0, of: cluster, restoredAt: restoredTerm)
+    let directories = try layout.journalDirectories().filter {
+      !StoreRestore.isOutdated($0, of: cluster, restoredAt: restoredTerm)
     }
     var checks: [StoreCheck] = []
     if let store {

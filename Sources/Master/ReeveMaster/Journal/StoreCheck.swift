@@ -31,9 +31,7 @@ package struct StoreCheck: Sendable {
   /// - Throws: `JournalError` if a master wouldn't start, `Refusal` if there is no cluster.
   package static func run(on data: String) throws -> StoreCheck {
     let layout = StoreLayout(data)
-    let usesEtcd = layout.cluster(usesEtcd: false) == nil && layout.cluster(usesEtcd: true) != nil
-    let checks = try layout.directories(usesEtcd: usesEtcd).filter { try ClusterID.read(in: $0) != nil }
-      .map { try runWithHistory(in: $0, of: layout) }
+    let checks = try layout.journalDirectories().map { try runWithHistory(in: $0, of: layout) }
     guard var newest = checks.max(by: { $0.position < $1.position }) else {
       throw noCluster(in: layout)
     }

@@ -64,6 +64,19 @@ package struct StoreLayout: Sendable {
     }.first
   }
 
+  /// Whether the directory's cluster keeps its journal in etcd.
+  var hasOnlyCopies: Bool { cluster(usesEtcd: false) == nil && cluster(usesEtcd: true) != nil }
+
+  /// The directories with the journal of the directory's cluster, or with a copy of it.
+  /// - Throws: `Refusal` if the ID in one of them is damaged.
+  func journalDirectories() throws -> [String] {
+    let usesEtcd = hasOnlyCopies
+    let ownCluster = cluster(usesEtcd: usesEtcd)
+    return try directories(usesEtcd: usesEtcd).filter {
+      try ClusterID.read(in: $0).map { $0 == ownCluster } ?? false
+    }
+  }
+
   /// Keeps masters from starting until the token is replaced.
   func requireNewToken() throws {
     // An unfinished replacement may have the only copy of the current token.
@@ -105,8 +118,7 @@ package struct StoreLayout: Sendable {
   /// It also rejects a cluster whose version this program can't continue.
   package func check(usesEtcd: Bool) throws(Refusal) {
     try checkMarks()
-    let isInFiles = cluster(usesEtcd: false) != nil
-    guard usesEtcd ? isInFiles : !isInFiles && cluster(usesEtcd: true) != nil else { return }
+    guard usesEtcd ? cluster(usesEtcd: false) != nil : hasOnlyCopies else { return }
     let (save, restore) = ("reeve store save FILE --data \(data)", "reeve store restore FILE --data \(data)")
     throw Refusal(
       .conflict,
