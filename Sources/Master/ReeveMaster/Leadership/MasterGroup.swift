@@ -124,7 +124,8 @@ package struct MasterGroup: Sendable {
   private func awaitCatchUp(of address: String) async throws(Refusal) {
     let (target, deadline) = (position(), ContinuousClock.now + Self.catchUpTime)
     while ContinuousClock.now < deadline, !Task.isCancelled {
-      if await records().contains(where: { $0.address == address && $0.count >= target }) { return }
+      let storedMasters = await onThread { lease.masters() }
+      if storedMasters.contains(where: { $0.address == address && $0.count >= target }) { return }
       try? await Task.sleep(for: .milliseconds(100))
     }
     throw Refusal(
