@@ -17,6 +17,7 @@ final class ConnectionTable: Sendable {
     var client: String?
     var isLimited = false
     var isUser = false
+    var hasHeartbeats = false
     /// The revocable credentials of its calls.
     var credentials: Set<UInt64> = []
   }
@@ -127,6 +128,16 @@ final class ConnectionTable: Sendable {
   func channel(of number: UInt64) throws(Refusal) -> any NIOCore.Channel {
     guard let channel = state.withLock({ $0.entries[number]?.channel }) else { throw Self.closed }
     return channel
+  }
+
+  /// Sends heartbeats on a connection from now on. The client may be silent, because users suspend commands.
+  func startHeartbeats(on number: UInt64) {
+    let channel = state.withLock { state -> (any NIOCore.Channel)? in
+      guard state.entries[number]?.hasHeartbeats == false else { return nil }
+      state.entries[number]?.hasHeartbeats = true
+      return state.entries[number]?.channel
+    }
+    if let channel { SilenceDetector.start(on: channel, limit: nil) }
   }
 
   /// Records the result of the check of a client's certificate.

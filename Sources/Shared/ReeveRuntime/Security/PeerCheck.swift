@@ -78,8 +78,7 @@ package final class PeerCheck: ServerInterceptor {
       socket = try connections.channel(of: connection)
       if let caller = peer.caller { budget = budgets?.budget(of: caller, on: socket) }
       if request.metadata.contains(where: { $0.key == SilenceDetector.header }) {
-        // The client may be silent, because users suspend commands.
-        SilenceDetector.start(on: socket, limit: nil)
+        connections.startHeartbeats(on: connection)
       }
     } catch {
       if let connection = try? connections.number(in: request.metadata) {
