@@ -42,7 +42,7 @@ import ReeveWire
 private struct MasterEnding {
   let isNear = LatestValue<Bool>()
   /// Whether the master serves as the leader, and so must close its journal first.
-  let mustResign = LatestValue<Bool>()
+  private let mustResign = LatestValue<Bool>()
   private let signal = AsyncStream.makeStream(of: Never.self)
 
   func begin() {
@@ -52,7 +52,11 @@ private struct MasterEnding {
     leaveSoon { mustResign.value == true }
   }
 
-  func wait() async { for await _ in signal.stream {} }
+  /// Waits for the signal. The caller must then resign, and end the process.
+  func waitAsLeader() async {
+    mustResign.value = true
+    for await _ in signal.stream {}
+  }
 }
 
 /// Waits until this master leads.
@@ -125,7 +129,6 @@ private struct MasterEnding {
   let entrances = LeaderEntrances(cluster, options)
   try await withThrowingTaskGroup(of: Void.self) { group in
     let port = try await start(entrances.listener(at: address), in: &group)
-    group.addTask { await ending.wait() }
     group.addTask { await runtime.nodes.run(runtime) }
     group.addTask { await entrances.history.run(runtime, etcd: lease as? EtcdLease, data: options.data) }
     let ownAddress = Address(host: address.host, port: port)
@@ -143,8 +146,8 @@ private struct MasterEnding {
     log.info("listening", metadata: ["address": "\(ownAddress)", "http": "\(http)"])
     group.addTask { await health.run() }
     group.addTask { await entrances.messageSender(page: page).run() }
+    group.addTask { await ending.waitAsLeader() }
     defer { group.cancelAll() }
-    ending.mustResign.value = true
     try await group.next()
     entrances.health.stop()
     runtime.stop()
