@@ -60,8 +60,10 @@ SWIFT_PATTERNS = {
 }
 ARM_PATTERN = r"^ReeveNodeTests\..*(exit codes and signals|a failed start reports|five hundred tasks|a known attempt)"
 SANITIZED = "Scripts/runners/sanitized"
-# The kernel may divide the CPUs between sessions first, so the session needs the lowest priority, too.
-WHEN_IDLE = ["setsid", "--wait", "sh", "-c", 'echo 19 >/proc/self/autogroup; exec chrt --idle 0 "$@"', "sh"]
+# The kernel may divide the CPUs between sessions first. In its own session, a lane keeps its share beside many busy processes.
+OWN_SESSION = ["setsid", "--wait"]
+# The session needs the lowest priority, too.
+WHEN_IDLE = [*OWN_SESSION, "sh", "-c", 'echo 19 >/proc/self/autogroup; exec chrt --idle 0 "$@"', "sh"]
 QUICK_LANES = {"simulator", "simulator-cases", "unit", "unit-calls", "unit-files", "style", "style-format"}
 
 
@@ -124,7 +126,8 @@ def stages(mode):
         upgrade.command = ["sh", "-c", 'Tests/Integration/upgrade/build-next && exec "$@"', "sh", *upgrade.command]
     # The default run mostly waits for lost files, but the long one fills the machine.
     workflows = [[pytest("workflows", "-rA", jobs=2)]]
-    chaos, long_chaos = [swift("chaos", width=None)], []
+    # Its checker gives a restarted agent four seconds to register. An agent that waits for a CPU takes longer.
+    chaos, long_chaos = [swift("chaos", *OWN_SESSION, width=None)], []
     # A long run mostly waits for its next fault, so both stores run at once. They leave too little CPU time for other tests.
     if mode == "all" and "REEVE_CHAOS_STORE" not in os.environ:
         chaos = []
@@ -151,7 +154,7 @@ def stages(mode):
             [*chaos, pytest("etcd-cluster", jobs=1), pytest("steps", jobs=2), pytest("hostile", "-rA", jobs=1)],
             [
                 # A page runs a benchmark whose racks have the lowest priority. In one session, the other lanes can starve them.
-                swift("manual", "setsid", "--wait", width=2),
+                swift("manual", *OWN_SESSION, width=2),
                 pytest("api", jobs=2),
                 pytest("bubblewrap", jobs=2),
                 pytest("pools"),
