@@ -311,7 +311,9 @@ private struct Wiring {
     switch role {
     case .master, .secondMaster:
       let own = store == .etcd && role == .secondMaster ? "\(data)-2" : data
-      return ["master", "--data", own, "--node-timeout", "10s"] + listens + storeArguments(of: role)
+      // The review reads the whole journal, which a snapshot would trim.
+      return ["master", "--data", own, "--node-timeout", "10s", "--snapshot-every", "1GiB"] + listens
+        + storeArguments(of: role)
     case .etcd: return []
     case .rack(let rack):
       let reached = lines.first { line, _ in
