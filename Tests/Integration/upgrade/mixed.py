@@ -103,10 +103,13 @@ class MixedCluster(support.Cluster):
         (address,) = [row["address"] for row in self.json("masters") if row["state"] == "leading"]
         return next(name for name in self.addresses if self.addresses[name] == address)
 
+    def await_health(self, master):
+        wait_for(f"a healthy {master}", lambda: self.row(master).get("health") == "healthy")
+
     def promote(self, name):
         """Makes a master the leader, and restarts the former one."""
         if (former := self.leader()) != name:
-            wait_for(f"a healthy {name}", lambda: self.row(name).get("health") == "healthy")
+            self.await_health(name)
             self.reeve("masters", "promote", self.addresses[name])
             self.running[former].wait(PATIENCE_SECONDS)
             self.install(self.builds[former], former)

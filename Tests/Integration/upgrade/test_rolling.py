@@ -13,6 +13,9 @@ pytestmark = [pytest.mark.upgrade, pytest.mark.needs("etcd", "etcdctl"), pytest.
 def roll(cluster, work, build, *names):
     for name in names:
         cluster.install(build, name)
+        # A master that has missed trimmed entries needs the leader, from which it copies the archive.
+        if name in cluster.addresses:
+            cluster.await_health(name)
         work.await_progress()
 
 
