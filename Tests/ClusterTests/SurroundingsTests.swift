@@ -26,7 +26,7 @@ extension ClusterTests.ParallelTests {
       try await TemporaryCluster.prepare { cluster in
         try #require(mkdir(cluster.data, 0o700) == 0 || errno == EEXIST)
         try #require(mkdir("\(cluster.data)/master", 0o700) == 0)
-        try #require(mkfifo("\(cluster.data)/master/cluster", 0o600) == 0)
+        try #require(mkfifo("\(cluster.data)/master/lock", 0o600) == 0)
         let master = try cluster.begin("master", "--data", cluster.data, "--address", "127.0.0.1:0")
         defer { master.endNow() }
         try await waitUntil("it handles the signal") { Processes.handles(SIGTERM, master.pid) }
