@@ -11,7 +11,7 @@ package func restartProgram() -> Never {
     if let file = Int32(name), file > 2 { _ = fcntl(file, F_SETFD, FD_CLOEXEC) }
   }
   ParentDeathPipe.leaveToNext()
-  for number in [SIGTERM, SIGINT] { signal(number, SIG_DFL) }
+  for number in terminatingSignals { signal(number, SIG_DFL) }
   var none = sigset_t()
   sigemptyset(&none)
   pthread_sigmask(SIG_SETMASK, &none, nil)

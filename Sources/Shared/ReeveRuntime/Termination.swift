@@ -43,8 +43,9 @@ package func handleSignals(_ numbers: [Int32], with handler: @escaping @Sendable
 
 /// Ends the process after one second, if it still runs.
 ///
-/// A server that shuts down waits for its clients, which may have been suspended or cut off. Close all files
-/// before the call.
+/// A server that shuts down waits for its clients, which may have been suspended or cut off. Files that are
+/// still open are left as after a crash.
+/// - Parameter isNeeded: Called after the second. If it returns `true`, the caller must end the process itself.
 package func leaveSoon(unless isNeeded: @escaping @Sendable () -> Bool = { false }) {
   DispatchQueue.global().asyncAfter(deadline: .now() + 1) { if !isNeeded() { _exit(0) } }
 }
