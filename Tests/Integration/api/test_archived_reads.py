@@ -113,3 +113,12 @@ def test_archived_jobs_look_the_same(api_cluster):
         assert "archived jobs" in cluster.try_reeve(*words, "@team=a").stderr
     cluster.reeve("submit", "--hold", "--label", "team=a", "--", "true")
     assert "archived jobs" in cluster.try_reeve("explain", "@team=a").stderr
+
+
+def test_schedules_show_the_results_of_archived_jobs(api_cluster):
+    cluster, client = api_cluster, Client()
+    cluster.reeve("schedules", "set", "failing", "--cron", "@yearly", "--", "false")
+    job = str(client.RunSchedule(name="failing")["job_id"])
+    wait_for("the move", lambda: job not in [task["job_id"] for task in client.ListTasks().get("tasks", [])])
+    assert [run["result"] for run in cluster.json("schedules", "show", "failing")["runs"]] == ["failed"]
+    assert "failed" in cluster.reeve("schedules")

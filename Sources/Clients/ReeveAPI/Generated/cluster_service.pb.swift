@@ -529,7 +529,7 @@ public nonisolated struct Reeve_Api_V1_ConfirmUpgradeResponse: Sendable {
   /// The version of the cluster, such as "0.2".
   public var clusterVersion: String = String()
 
-  /// The path of the backup from before the upgrade, on the leader's machine. Empty: this leader has none.
+  /// The path of the backup from before the upgrade, on the leader's machine. Empty: an earlier call has confirmed it.
   public var backupPath: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()

@@ -1032,7 +1032,7 @@ public nonisolated struct Reeve_Api_V1_ScheduleRun: Sendable {
   /// The ID of the job. Empty: none.
   public var jobID: String = String()
 
-  /// The state of the job. Unspecified if it has ended and is archived or forgotten.
+  /// The state of the job. Unspecified if it has ended and is forgotten, or if the archive can't be read.
   public var jobState: Reeve_Api_V1_JobState = .unspecified
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()

@@ -130,11 +130,20 @@ extension UserCall {
   {
     guard let view = try await schedules(from: key, limit: 1, runs: .max).first, view.schedule.key == key
     else { throw Refusal(unknown: key) }
-    var message = Reeve_Api_V1_Schedule(view, for: caller, isBrief: false)
+    var message = await describe(view, isBrief: false)
     if withJob,
       let job = try? Reeve_Api_V1_GetJobSpecResponse([view.schedule.job], forOwner: key.user == caller.user)
     {
       message.spec = job.spec
+    }
+    return message
+  }
+
+  /// Adds the states of archived jobs, which the core doesn't have. Those that can't be read stay unspecified.
+  private func describe(_ view: ScheduleView, isBrief: Bool) async -> Reeve_Api_V1_Schedule {
+    var message = Reeve_Api_V1_Schedule(view, for: caller, isBrief: isBrief)
+    for (index, run) in message.runs.enumerated() where !run.jobID.isEmpty && run.jobState == .unspecified {
+      if let archived = try? await job(run.jobID) { message.runs[index].jobState = .init(archived) }
     }
     return message
   }
@@ -148,7 +157,7 @@ extension UserCall {
     if let name = try tokens.text(of: request.pageToken, at: .machine) { first = try key(ofSchedule: name) }
     let views = try await schedules(from: first, limit: size + 1, runs: 1)
     var page = Reeve_Api_V1_ListSchedulesResponse()
-    page.schedules = views.map { Reeve_Api_V1_Schedule($0, for: caller, isBrief: true) }
+    for view in views { page.schedules.append(await describe(view, isBrief: true)) }
     if views.count > size {
       page.nextPageToken = tokens.token(after: page.schedules.removeLast().name, at: .machine)
     }
