@@ -76,6 +76,10 @@ struct ServerRole: Command {
         Readiness.report()
         try StandardOutput.announce("server is up at \(address), its token is in \(data)/token\n")
       }
+      // A standby passes calls on to the leader before it has read its own files.
+      guard try await roles.waitForStart(of: "master", triesMax: LocalCluster.startsMax) else {
+        throw Self.failedStart
+      }
     } catch {
       roles.end()
       await roles.waitForEnd()
@@ -100,6 +104,10 @@ struct ServerRole: Command {
     ["--address", "\(address)", "--exit-with-parent"] + log.arguments
   }
 
+  private static var failedStart: Refusal {
+    Refusal(.unavailable, "the master doesn't start", hint: "see its messages above for the reason")
+  }
+
   /// Returns when the master answers, or when a signal ends the server.
   private func waitForMaster(of cluster: ClusterAddress, _ roles: RoleSupervisor) async throws {
     while !roles.isEnding {
@@ -107,9 +115,7 @@ struct ServerRole: Command {
         try await $0.masters()
       }
       if answer != nil { return }
-      guard roles.deaths(of: "master") < LocalCluster.startsMax else {
-        throw Refusal(.unavailable, "the master doesn't start", hint: "see its messages above for the reason")
-      }
+      guard roles.deaths(of: "master") < LocalCluster.startsMax else { throw Self.failedStart }
       try await Task.sleep(for: .milliseconds(20))
     }
   }

@@ -1,6 +1,7 @@
 import Foundation
 import Glibc
 import ReeveModel
+import ReeveOutput
 import ReeveRuntime
 import Synchronization
 
@@ -14,6 +15,8 @@ final class RoleSupervisor: Sendable {
     var yields: Bool
     var pid: pid_t = 0
     var deaths = 0
+    /// The deaths at which the role has rejected its options or files.
+    var refusals = 0
     var backoff = Backoff()
     /// The time of the next start. `nil`: the role is running.
     var due: Instant?
@@ -73,6 +76,17 @@ final class RoleSupervisor: Sendable {
 
   func deaths(of name: String) -> Int {
     state.withLock { state in state.roles.first { $0.name == name }?.deaths ?? 0 }
+  }
+
+  /// Waits until a role has started properly, or until all roles must end.
+  /// - Returns: `false` if the role has rejected its options or files `triesMax` times before that.
+  func waitForStart(of name: String, triesMax: Int) async throws -> Bool {
+    while let role = state.withLock({ $0.isEnding ? nil : $0.roles.first { $0.name == name } }) {
+      if role.refusals >= triesMax { return false }
+      if role.pid > 0, BootClock.boot() - role.started >= Self.backoffResetUptime { break }
+      try await Task.sleep(for: .milliseconds(50))
+    }
+    return true
   }
 
   var isEnding: Bool { state.withLock { $0.isEnding } }
@@ -143,6 +157,7 @@ final class RoleSupervisor: Sendable {
       state.roles[i].pid = 0
       guard !state.isEnding else { continue }
       state.roles[i].deaths += 1
+      if status == ExitStatus.refused << 8 { state.roles[i].refusals += 1 }
       let now = BootClock.boot()
       if now - state.roles[i].started >= Self.backoffResetUptime { state.roles[i].backoff.reset() }
       let pause = state.roles[i].backoff.delay()
