@@ -1,6 +1,7 @@
 """Backups, moves between files and etcd, and a full etcd."""
 
 import os
+import re
 import shutil
 
 import pytest
@@ -57,7 +58,7 @@ def test_jobs_after_a_restore_get_neither_numbers_nor_checkpoints_of_lost_jobs()
     numbers = [leave_checkpoint()]
     for _ in range(2):
         cluster.stop()
-        assert "lose all later changes" in cluster.rejection("store", "restore", "backup")
+        assert re.search(r"return to 2\d+-.*lose all later changes", cluster.rejection("store", "restore", "backup"))
         cluster.reeve("store", "restore", "backup", "--yes")
         cluster.start_master()
         numbers.append(leave_checkpoint())

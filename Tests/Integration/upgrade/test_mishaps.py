@@ -1,5 +1,7 @@
 """Wrong versions and interrupted migrations. Each message names both versions and the next step, and no data is lost."""
 
+import json
+import shutil
 import signal
 
 import pytest
@@ -68,6 +70,8 @@ def test_the_old_version_changes_nothing_after_the_confirmation(store):
     checked_output(cluster.confirm())
     cluster.archive_job("confirmed")
     check_rejection(cluster.run(OLD.program, *cluster.commands["m2"]), OLD, NEW)
+    server = ["server", "--data", cluster.data("m2"), "--address", cluster.addresses["m2"], *cluster.store]
+    check_rejection(cluster.run(OLD.program, *server), OLD, NEW)
     cluster.install(NEW, "m2")
     cluster.promote("m2")
     assert cluster.has_result("before") and cluster.has_result("confirmed") and cluster.archive_series("m2") == NEW.series
@@ -77,6 +81,29 @@ def test_the_old_version_changes_nothing_after_the_confirmation(store):
     checked_output(cluster.on_store(NEW, "restore", "backup", "--yes"))
     cluster.install(NEW, "m1")
     assert cluster.has_result("before") and cluster.has_result("confirmed")
+
+
+@each_store
+def test_a_later_backup_is_imported_only_after_the_confirmation(store):
+    cluster = upgraded(MixedCluster(store))
+    way_back = json.loads(checked_output(cluster.confirm()))["backup"]
+    # A repeated confirmation can't know whether the file is the latest one.
+    assert not json.loads(checked_output(cluster.confirm()))["backup"]
+    checked_output(cluster.on_store(NEW, "save", "later"))
+    cluster.halt(*cluster.commands)
+    checked_output(cluster.on_store(OLD, "restore", way_back, "--yes"))
+    cluster.install(OLD, "m1")
+    waiting = cluster.data("m1") / "import.backup"
+    shutil.copy(cluster.directory / "later", waiting)
+    cluster.install(NEW, "m1")
+    assert waiting.exists() and f"masters confirm {NEW.series}" in cluster.log("m1")
+    cluster.install(OLD, "m1")
+    assert cluster.has_result("before")
+
+    cluster.install(NEW, *cluster.commands)
+    checked_output(cluster.confirm())
+    cluster.install(NEW, "m1")
+    assert not waiting.exists() and cluster.has_result("before")
 
 
 @with_three_versions

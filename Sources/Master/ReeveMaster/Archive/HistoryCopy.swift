@@ -215,6 +215,15 @@ extension MasterFiles {
       guard backup.cluster == cluster else {
         throw JournalError(.otherCluster, "the backup is from another cluster")
       }
+      // The import would migrate the archive, and the previous version couldn't continue the cluster.
+      let version = try BackupFile.version(of: path)
+      guard try hasConfirmed(version) else {
+        throw JournalError(
+          .newerFormat,
+          "the backup has version \(version.seriesName), but the cluster has \(restoredVersion.seriesName)",
+          hint: "run `reeve masters confirm \(version.seriesName)`, and restart the master"
+        )
+      }
       // The journal has only the moves after its snapshot. That of a restore is the backup's own.
       let isOfRestore = restored.position.isMultiple(of: StoreRestore.positionsPerTerm)
       try HistoryCopy(into: self).read(

@@ -31,7 +31,7 @@ final class ClusterUpgrade: Sendable {
     layout.mark(version)
   }
 
-  /// - Returns: The path of the backup. Empty: this machine has none.
+  /// - Returns: The path of the backup. Empty: an earlier call has confirmed the version, perhaps on another master.
   func confirm(_ named: ReleaseVersion, for call: UserCall) async throws -> String {
     let (target, current) = (named.series, ReleaseVersion.current)
     guard target == current.series, named <= current else {
@@ -70,7 +70,7 @@ final class ClusterUpgrade: Sendable {
         hint: "correct that; the leader then migrates the archive by itself"
       )
     }
-    return FileManager.default.fileExists(atPath: path) ? path : ""
+    return earlier < target ? path : ""
   }
 
   private func checkProcesses(run target: ReleaseVersion, for call: UserCall) async throws {

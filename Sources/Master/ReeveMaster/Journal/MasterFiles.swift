@@ -16,6 +16,7 @@ package struct MasterFiles {
   let archive: JobArchive
   /// The newest intact snapshot, without its state. The journal contains the entries after it.
   private(set) var restored: RestoredState
+  let restoredVersion: ReleaseVersion
   private let state: TransferBox<ClusterState>
   let compaction: Compaction
   private let replica: EtcdJournal?
@@ -62,7 +63,8 @@ package struct MasterFiles {
     history = try FileHistory(directory: directory)
     let archive = try JobArchive(in: directory)
     self.archive = archive
-    archive.file.raiseVersion(to: restored.state.version)
+    restoredVersion = restored.state.version
+    archive.file.raiseVersion(to: restoredVersion)
     if journal.nextPosition == 1 { try? archive.markComplete() }
     history.setFallback { try archive.results(around: $0, withFiles: $1) }
     history.remember(restored.state.registry)
@@ -182,6 +184,16 @@ package struct MasterFiles {
     } catch let entry as UnreadableEntry {
       throw JournalFiles(directory: compaction.directory).unreadable(entry.position, because: entry.reason)
     }
+  }
+
+  /// Whether the snapshot or the journal after it has confirmed a version.
+  func hasConfirmed(_ version: ReleaseVersion) throws -> Bool {
+    guard restoredVersion < version else { return true }
+    var latest = restoredVersion
+    try journal.replay { position, payload in
+      for case .versionSet(let set) in try RecordedTurn(position, payload).entries { latest = set }
+    }
+    return latest >= version
   }
 
   /// Repeats the writes to the archive that may be missing at a start. `state` is the state before the entry.

@@ -1,7 +1,7 @@
 import Foundation
 import ReeveCore
 package import ReeveEtcd
-import ReeveModel
+package import ReeveModel
 import ReeveReplication
 import ReeveRuntime
 import ReeveWire
@@ -13,6 +13,8 @@ package struct StoreRestore: Sendable {
   package private(set) var losesChanges = false
   /// Whether the backup's token was replaced later. Masters then start only after another replacement.
   package private(set) var hasRetiredToken = false
+  /// The time of the last change in the backup.
+  package var lastChange: WallTime { restored.wall }
 
   private let path: String
   private let layout: StoreLayout

@@ -62,6 +62,18 @@ package final class BackupFile: @unchecked Sendable {
     try moveDurably(file.path, to: path)
   }
 
+  /// The version of the cluster that was saved.
+  /// - Throws: `JournalError` if the file isn't a backup.
+  package static func version(of path: String) throws -> ReleaseVersion {
+    let line = try Descriptor(opening: path, flags: O_RDONLY).read(firstLineBytes, at: 0)
+    let word = line.dropFirst(name.count).prefix { $0 != UInt8(ascii: " ") }
+    guard let version = ReleaseVersion(String(decoding: word, as: UTF8.self)), line == firstLine(version)
+    else {
+      throw JournalError(.damaged, "\(path) isn't a backup", hint: "name a file from `reeve store save`")
+    }
+    return version
+  }
+
   /// Passes the payloads of one kind to `body`, and verifies all others.
   /// - Returns: The summary.
   /// - Throws: `JournalError` if the file is damaged or has an unusable version, or the error of `body`.
@@ -70,14 +82,9 @@ package final class BackupFile: @unchecked Sendable {
     throws -> [UInt8]
   {
     let file = try Descriptor(opening: path, flags: O_RDONLY)
+    try version(of: path).checkWritable("the backup \(path)")
     var (offset, count) = (firstLineBytes, UInt64(1))
-    let (line, size, codec) = (try file.read(offset, at: 0), try file.size(), FrameCodec(cluster: 0))
-    let word = line.dropFirst(name.count).prefix { $0 != UInt8(ascii: " ") }
-    guard let version = ReleaseVersion(String(decoding: word, as: UTF8.self)), line == firstLine(version)
-    else {
-      throw JournalError(.damaged, "\(path) isn't a backup", hint: "name a file from `reeve store save`")
-    }
-    try version.checkWritable("the backup \(path)")
+    let (size, codec) = (try file.size(), FrameCodec(cluster: 0))
     while true {
       let length = try file.read(4, at: offset).reduce(0) { $0 << 8 | Int($1) }
       let frame = try file.read(min(length, size), at: offset + 4)

@@ -22,12 +22,12 @@ struct ListMasters: Command {
     let output = ListOutput<MasterRow>(list.format)
     output.page(masters.map { MasterRow($0) })
     output.end()
-    if let oldest = masters.compactMap({ ReleaseVersion($0.version) }).min()?.seriesName,
-      oldest != response.clusterVersion
+    if let oldest = masters.compactMap({ ReleaseVersion($0.version) }).min()?.series,
+      let confirmed = ReleaseVersion(response.clusterVersion), oldest > confirmed
     {
       StandardError.notice(
-        "the masters run \(oldest), but the cluster still has version \(response.clusterVersion)",
-        hint: "when all racks and nodes are upgraded, run `reeve masters confirm \(oldest)`"
+        "the masters run \(oldest.seriesName), but the cluster still has version \(response.clusterVersion)",
+        hint: "when all racks and nodes are upgraded, run `reeve masters confirm \(oldest.seriesName)`"
       )
     }
     return ExitStatus.done

@@ -42,7 +42,8 @@ struct RestoreStore: Command {
       let restore = try await StoreRestore(of: path, into: StoreLayout(directory), etcd)
       let contents = restore.backup.contents
       if restore.losesChanges, !yes {
-        try Store.confirm("the cluster will return to the backup's \(contents), and lose all later changes")
+        let time = Timestamp.text(restore.lastChange)
+        try Store.confirm("the cluster will return to \(time) (\(contents)), and lose all later changes")
       }
       try await onThread { Result { try restore.run() } }.get()
       if restore.hasRetiredToken {

@@ -23,20 +23,10 @@ enum NodeMethods {
     .unary(Method.MoveRack.descriptor, .manageCluster) { try await moveRack($0, $1) },
   ]
 
-  private static func nodes(_ call: UserCall, _ query: Query = .nodes) async throws -> [NodeView] {
-    var views = try await call.fetchNodes(query)
-    for i in views.indices where views[i].status.state != .up {
-      guard let rejection = call.runtime.incompatibleNodes[views[i].status.name] else { continue }
-      views[i].status.trialReason = rejection.refusal.text
-      views[i].status.version = rejection.peer.version?.description ?? ""
-    }
-    return views
-  }
-
   private static func getNode(_ request: Reeve_Api_V1_GetNodeRequest, _ call: UserCall) async throws
     -> Reeve_Api_V1_Node
   {
-    Reeve_Api_V1_Node(try node(request.node, among: try await nodes(call)))
+    Reeve_Api_V1_Node(try node(request.node, among: try await call.fetchNodes()))
   }
 
   /// With a typed `throws`, the optimizer of Swift 6.3.1 crashes in `getNode`.
@@ -90,7 +80,7 @@ enum NodeMethods {
     let list =
       "nodes \(isDescending) \(states.map(\.rawValue).sorted()) \(request.rack) \(request.outdatedOnly)"
     let pager = try NamePager(list, size: request.pageSize, token: request.pageToken, for: call)
-    let matching = try await nodes(call, request.loads ? .nodeLoads : .nodes).filter {
+    let matching = try await call.fetchNodes(request.loads ? .nodeLoads : .nodes).filter {
       (request.rack.isEmpty || $0.rack == request.rack)
         && (!request.outdatedOnly || ReleaseVersion.current.isNewer(than: $0.status.version))
         && (states.isEmpty || states.contains(Reeve_Api_V1_NodeState($0)))
@@ -129,7 +119,7 @@ enum NodeMethods {
     guard all || !racks.isEmpty else { return names }
     guard names.isEmpty else { throw Refusal.mutuallyExclusive(all ? "all" : "racks", and: "nodes") }
     guard !all || racks.isEmpty else { throw Refusal.mutuallyExclusive("all", and: "racks") }
-    let byRack = Dictionary(grouping: try await nodes(call, .nodes)) { $0.rack }
+    let byRack = Dictionary(grouping: try await call.fetchNodes()) { $0.rack }
     if let i = racks.firstIndex(where: { byRack[$0] == nil }) {
       let message = "no node found in rack \(racks[i].quoted)"
       throw Refusal(.notFound, field: "racks[\(i)]", message, hint: "list all racks with `reeve racks`")

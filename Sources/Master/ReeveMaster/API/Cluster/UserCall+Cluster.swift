@@ -1,5 +1,6 @@
 import ReeveGateway
 import ReeveModel
+import ReeveRuntime
 
 // Queries and commands of the public API that concern the whole cluster.
 extension UserCall {
@@ -13,8 +14,15 @@ extension UserCall {
     return value
   }
 
+  /// Adds the versions and problems of agents that were rejected before they could reach the core.
   func fetchNodes(_ query: Query = .nodes) async throws -> [NodeView] {
-    try await fetch(query) { if case .nodes(let nodes) = $0 { nodes } else { nil } }
+    var views: [NodeView] = try await fetch(query) { if case .nodes(let nodes) = $0 { nodes } else { nil } }
+    for i in views.indices where views[i].status.state != .up {
+      guard let rejection = runtime.incompatibleNodes[views[i].status.name] else { continue }
+      views[i].status.trialReason = rejection.refusal.text
+      views[i].status.version = rejection.peer.version?.description ?? ""
+    }
+    return views
   }
 
   func fetchRacks() async throws -> [RackView] {
