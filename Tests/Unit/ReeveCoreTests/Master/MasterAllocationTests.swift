@@ -153,6 +153,40 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
     #expect(master.launches.count == 5)
   }
 
+  @Test(arguments: [false, true], [1, 2])
+  mutating func `while users compete, only short tasks join a backlog`(areShort: Bool, rivalCores: Int) {
+    master.order(.policy(PolicySetting(.fair)))
+    master.connect()
+    var (ending, next, rival) = (
+      JobSpec.of(8, id: "e"), JobSpec.of(9), JobSpec.of(9, id: "r", cores: rivalCores)
+    )
+    (ending.user, next.user, rival.user) = ("ada", "ada", "bob")
+    // Jobs of the same user and name share their run times.
+    if areShort { next.name = ending.name }
+    submit(ending)
+    master.offer(cores(8))
+    submit(next)
+    submit(rival)
+    var ends = (1...7).map { master.end($0) }
+    for index in ends.indices { ends[index].started = WallTime(microseconds: 5) }
+    // The ends arrive before the offer of their CPUs.
+    master.report { $0.ends = ends }
+    // The rival is next. If the freed CPUs suit it, no backlog may take them.
+    #expect((master.launches.count > 8) == (areShort && rivalCores == 2))
+  }
+
+  @Test func `long tasks get half of a cluster that is full of short ones`() throws {
+    var cluster = LivingCluster(racks: 2, nodes: 2, .cores(4))
+    cluster.submit(JobSpec.of(2_000, id: "short"), for: [.milliseconds(100)])
+    cluster.run(for: .seconds(2))
+    var long = JobSpec.of(50, id: "long")
+    long.user = "other"
+    cluster.submit(long, for: [.seconds(100)])
+    cluster.run(for: .seconds(3))
+    let job = try #require(cluster.master.state.jobs[long.id])
+    #expect((7...9).contains(cluster.master.state.jobs[job].counts[.running]))
+  }
+
   @Test mutating func `a recall that is no longer possible isn't scheduled again`() {
     master.connect("a", on: first)
     master.connect("b", on: second)

@@ -82,7 +82,7 @@ struct AllocationRound: Sendable {
   private(set) var examinedAttemptCount = 0
   /// The rounds of a busy master inherit these, so their attempts and jobs may be gone.
   var timelines: [Int: (timeline: ReleaseTimeline, revision: UInt64)] = [:]
-  /// The racks whose backlog was below its target when it was first needed. `nil`: not needed yet.
+  /// The racks whose backlog was below its target, and that no long task waits for. `nil`: not needed yet.
   var racksWithBacklogRoom: [RackNumber]?
 
   /// The number of examined nodes after which further reservations wait for the next round.

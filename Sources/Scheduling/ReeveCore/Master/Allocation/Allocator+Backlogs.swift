@@ -5,7 +5,8 @@ extension Allocator {
   /// Sends tasks that fit on no node now to the rack whose backlog is furthest below its target.
   ///
   /// No task joins a backlog while a framework waits, because the backlog would take all resources that become
-  /// free. A task that has a reserved node or could preempt others stays in the queue, too.
+  /// free. A task that has a reserved node or could preempt others stays in the queue, too. So does a task that
+  /// may be long, if it has a rival. It would replace the rival's tasks, and keep more than its share.
   /// - Returns: whether any task has left the queue.
   mutating func joinBacklog(
     _ countMax: Int,
@@ -21,6 +22,11 @@ extension Allocator {
       holds.nodes(of: request.key).count < waitingCount(of: request, &cluster, queue, frameworks),
       preemption(for: run, &cluster, queue) == nil
     else { return false }
+    guard cluster.isKnownAsShort(run.front.first, on: choice.rack) || !hasRival(request.account, queue) else {
+      // Later requests leave these backlogs alone. They then run empty, and the master hands out the free resources.
+      round.racksWithBacklogRoom?.removeAll { cluster.hasRoomForTask(run.shape, on: $0) }
+      return false
+    }
     if !round.unreserved.isEmpty {
       reserveNodes(before: request, &cluster, queue, frameworks)
       guard let unreserved = rackWithBacklog(for: run, &cluster, data) else { return false }
@@ -44,13 +50,17 @@ extension Allocator {
     cluster.nodes.charge(charge, cluster.shapes.needs(of: run.shape), to: choice.rack)
     decide(.assign(tasks, choice.rack, []))
     noteGrant(of: tasks.count, to: request, &cluster, &queue)
-    let runTime = cluster.state.runTimes[cluster.state.kind(of: cluster.state.template(of: tasks[0]))]
     queue.ready.shares.setHasShortTasks(
-      runTime.map { $0 < cluster.racks[choice.rack].shortRunTime } ?? false,
+      cluster.isKnownAsShort(tasks[0], on: choice.rack),
       of: request.account
     )
     queue.ready.shares.markBacklog(cluster.shapes.amounts(of: run.shape) * tasks.count, of: request.account)
     return true
+  }
+
+  /// Whether another account is blocked in this round, or still awaits its turn.
+  private func hasRival(_ account: Int, _ queue: SchedulingQueue) -> Bool {
+    round.blocked.contains { $0.account != account } || queue.ready.shares.hasRequest(besides: account)
   }
 
   private mutating func rackWithBacklog(
@@ -129,5 +139,13 @@ extension Allocator {
       of: templates.compactMap { cluster.shapes.existingNumber(cluster.state.shape(of: $0)) },
       at: now
     )
+  }
+}
+
+extension Cluster {
+  /// Whether earlier tasks of the same kind were short enough for a rack's backlog.
+  fileprivate mutating func isKnownAsShort(_ task: TaskNumber, on rack: RackNumber) -> Bool {
+    guard let runTime = state.runTimes[state.kind(of: state.template(of: task))] else { return false }
+    return runTime < racks[rack].shortRunTime
   }
 }

@@ -264,6 +264,11 @@ struct ShareTree: Sendable {
     return turn
   }
 
+  /// Whether any other account has a request left in this round.
+  func hasRequest(besides account: Int) -> Bool {
+    roles.contains { $0.members.contains { $0.step != nil && $0.account != account } }
+  }
+
   /// Whether the next task of a role is covered by its guarantee, at least in part.
   func hasPrecedence(_ role: Int) -> Bool {
     roles[role].isBelowGuarantee && roles[role].next.map { self[$0.index].needsGuaranteed } ?? false
