@@ -448,15 +448,13 @@ let package = Package(
         "ReeveModel", "ReeveCore", "ReeveProcess", "ReeveRuntime", "ReeveClient", "ReeveWire",
         "ReeveReplication", "ReeveFaults", "ReeveSimulation", "ReeveTestSupport",
         "ReeveAPI", "ReeveCommandClient", "ReeveOutput", swiftProtobuf,
-        // These two are not imported. Listing them compiles the programs in parallel with the larger test targets.
-        "ReeveCLI", "ReeveBench",
       ],
       exclude: ["TrackRecord.md"],
       swiftSettings: tests
     ),
     .testTarget(
       name: "TidyTests",
-      dependencies: ["ReeveModel", "ReeveJobFile", "ReeveOutput", "ReeveRuntime"],
+      dependencies: ["ReeveModel", "ReeveJobFile", "ReeveOutput", "ReeveRuntime", "ReeveTestSupport"],
       exclude: ["Help"],
       swiftSettings: tests
     ),
@@ -487,8 +485,23 @@ for (folder, names) in folders {
 }
 for target in package.targets { target.path = paths[target.name] }
 
-// `Scripts/test --quick` doesn't build tests that start processes.
-if Context.environment["REEVE_QUICK_TESTS"] != nil {
-  let slow: Set = ["ReeveNodeTests", "ClusterTests", "ChaosTests"]
-  package.targets.removeAll { slow.contains($0.name) }
+// Reeve's scripts configure their builds with the following variables. See Scripts/runners/build.py.
+
+// Compiles Reeve's Swift file by file, so that an edit compiles little. For dependencies, whole modules take less time.
+// Each batch parses its whole module, so the batches are large.
+if Context.environment["REEVE_BUILD_INCREMENTAL"] != nil {
+  let incremental = ["-no-whole-module-optimization", "-incremental", "-enable-batch-mode"]
+  for target in package.targets {
+    target.swiftSettings?.append(.unsafeFlags(incremental + ["-driver-batch-size-limit", "100"]))
+  }
+}
+
+// Selects programs and test targets. SwiftPM would link all tests together, and build one product per call.
+if let names = Context.environment["REEVE_BUILD_SELECTION"]?.split(separator: " ").map(String.init) {
+  package.targets.removeAll { $0.isTest && !names.contains($0.name) }
+  let programs = package.products.compactMap { $0 as? Product.Executable }.filter { names.contains($0.name) }
+  let dependencies = programs.flatMap(\.targets).map { Target.Dependency.target(name: $0) }
+  package.targets.append(
+    .target(name: "SelectedPrograms", dependencies: dependencies, path: "Sources/System/SelectedPrograms")
+  )
 }

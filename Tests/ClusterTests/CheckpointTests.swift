@@ -1,10 +1,11 @@
 import Foundation
 import Glibc
+import ReeveTestSupport
 import Testing
 
 extension ClusterTests.ParallelTests {
   @Suite("Checkpoints", .timeLimit(.minutes(5))) struct CheckpointTests {
-    private let example = Example.root.appending(path: "Examples/checkpoints").path
+    private let example = Repository.file("Examples/checkpoints").path
 
     /// Writes the process ID. Each attempt also writes the batch with which it began.
     private func script(_ program: String, in cluster: TemporaryCluster) -> String {

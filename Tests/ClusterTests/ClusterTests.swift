@@ -15,10 +15,3 @@ private let parallelism: any SuiteTrait = {
   let limit = ProcessInfo.processInfo.environment["SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH"]
   return limit == nil ? ParallelizationTrait.serialized : ConditionTrait.enabled(if: true)
 }()
-
-/// Whether tests of load and scale run. `Scripts/test` asks for them with `--suite`, `--all` and `--filter`.
-let isLongRun = ProcessInfo.processInfo.environment["REEVE_LONG_TESTS"] == "1"
-
-extension Trait where Self == ConditionTrait {
-  static var long: Self { .enabled(if: isLongRun, "a load test. Run it with --suite cluster") }
-}

@@ -1,10 +1,11 @@
 import Foundation
+import ReeveTestSupport
 import Testing
 
 extension ClusterTests.ParallelTests {
   @Suite("Examples", .timeLimit(.minutes(3))) struct ExampleTests {
     @Test func `the mandelbrot example finds the expected number of points`() async throws {
-      let examples = Example.root.appending(path: "Examples")
+      let examples = Repository.file("Examples")
       try await TemporaryCluster.run(nodes: 2, cpus: 2) { cluster in
         let out = "\(cluster.directory)/picture"
         try FileManager.default.createDirectory(atPath: out, withIntermediateDirectories: true)

@@ -3,6 +3,7 @@ import Glibc
 import ReeveAPI
 import ReeveClient
 import ReeveFramework
+import ReeveTestSupport
 import SwiftProtobuf
 import Testing
 
@@ -223,7 +224,7 @@ extension ClusterTests {
       let make = try await Example.command(
         "make",
         [
-          "-s", "-C", Example.root.appending(path: "Sources/Clients/libreeve").path, "check",
+          "-s", "-C", Repository.file("Sources/Clients/libreeve").path, "check",
           "WERROR=-Werror",
         ]
       )
@@ -231,14 +232,14 @@ extension ClusterTests {
     }
 
     @Test func `the C library survives arbitrary input`() async throws {
-      let folder = Example.root.appending(path: "Sources/Clients/libreeve").path
+      let folder = Repository.file("Sources/Clients/libreeve").path
       let make = try await Example.command("make", ["-s", "-C", folder, "fuzz", "FUZZ_SECONDS=10"])
       #expect(make.status == 0, "\(make)")
     }
 
     @Test func `the Python package passes its own checks`() async throws {
       let check = try await Example.command(
-        Example.root.appending(path: "Sources/Clients/reeve-python/check").path,
+        Repository.file("Sources/Clients/reeve-python/check").path,
         []
       )
       #expect(check.status == 0, "\(check)")
@@ -252,9 +253,6 @@ enum Example: String, CaseIterable, Sendable {
   case c
   case python
 
-  static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-    .deletingLastPathComponent()
-
   /// Arguments for a run of a few seconds. The framework keeps its state in `directory`.
   func arguments(role: String, id: String, directory: String) -> [String] {
     switch self {
@@ -266,7 +264,7 @@ enum Example: String, CaseIterable, Sendable {
 
   /// Enough text to count words for a second or two.
   private static var texts: [String] {
-    let sources = root.appending(path: "Sources")
+    let sources = Repository.file("Sources")
     let all =
       FileManager.default.enumerator(at: sources, includingPropertiesForKeys: nil)?.compactMap { $0 as? URL }
       ?? []
@@ -301,7 +299,7 @@ extension TemporaryCluster {
     // With this `python3`, the example installs nothing.
     let path = try PythonTools.adapters.directory() + ":/usr/local/bin:/usr/bin:/bin"
     return try program(
-      Example.root.appending(path: "Examples/framework-\(example.rawValue)/run").path,
+      Repository.file("Examples/framework-\(example.rawValue)/run").path,
       example.arguments(role: role, id: id, directory: directory),
       // A killed framework can't remove its temporary files.
       environment: ["REEVE_WORDS": words, "TMPDIR": directory, "PATH": path]

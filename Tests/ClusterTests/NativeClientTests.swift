@@ -3,11 +3,12 @@ import GRPCCore
 import ReeveAPI
 import ReeveClient
 import ReeveCommandClient
+import ReeveTestSupport
 import SwiftProtobuf
 import Synchronization
 import Testing
 
-private let pages = Example.root.appending(path: "Sources/Manual/programs")
+private let pages = Repository.file("Sources/Manual/programs")
 
 extension ClusterTests.ParallelTests {
   @Suite("The client for Swift", .timeLimit(.minutes(3))) struct SwiftClientTests {
@@ -186,10 +187,10 @@ extension ClusterTests {
   /// This test builds in a directory that the examples also use.
   @Suite("The client for C", .timeLimit(.minutes(10))) struct CClientTests {
     @Test func `the example and the checks pass under the address sanitizer`() async throws {
-      let folder = Example.root.appending(path: "Sources/Clients/libreeve").path
+      let folder = Repository.file("Sources/Clients/libreeve").path
       let make = try await Example.command("make", ["-s", "-j2", "-C", folder, "clients", "WERROR=-Werror"])
       try #require(make.status == 0, "\(make)")
-      let build = Example.root.appending(path: ".build/libreeve").path
+      let build = Repository.file(".build/libreeve").path
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let example = try await cluster.shell("'\(build)/example-client'")
         #expect(example.status == 0 && example.stdout.hasSuffix("exit code 1:\npart 3\n"), "\(example)")
@@ -204,7 +205,7 @@ extension ClusterTests {
         #expect(ended.status == 0, "\(ended)")
       }
       let source = try String(
-        contentsOf: Example.root.appending(path: "Examples/api/with_libreeve.c"),
+        contentsOf: Repository.file("Examples/api/with_libreeve.c"),
         encoding: .utf8
       )
       let page = try String(contentsOf: pages.appending(path: "c.md"), encoding: .utf8)

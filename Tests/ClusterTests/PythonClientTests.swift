@@ -1,4 +1,5 @@
 import Foundation
+import ReeveTestSupport
 import Testing
 
 extension ClusterTests.ParallelTests {
@@ -6,7 +7,7 @@ extension ClusterTests.ParallelTests {
     /// The tests are in `Sources/Clients/reeve-python/tests/cluster`. The last one kills the leader.
     @Test func `the Python client passes its tests on a cluster with two masters`() async throws {
       let programs = try PythonTools.adapters.directory()
-      let tests = Example.root.appending(path: "Sources/Clients/reeve-python/tests/cluster").path
+      let tests = Repository.file("Sources/Clients/reeve-python/tests/cluster").path
       try await TemporaryCluster.prepare(nodes: 2, cpus: 4) { cluster in
         try await cluster.start("--masters", "2")
         let ended = try await cluster.shell(

@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import ReeveTestSupport
 import Testing
 
 extension ClusterTests {

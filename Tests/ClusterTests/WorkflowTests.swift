@@ -1,15 +1,9 @@
 import Foundation
+import ReeveTestSupport
 import Testing
 
 /// Directory of the recorded workflows. `nil`: missing on this machine.
-let recordedWorkflows: URL? = {
-  let package = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-    .deletingLastPathComponent()
-  let named = ProcessInfo.processInfo.environment["REEVE_SHARED_DATA"].map { URL(filePath: $0) }
-  let data = named ?? package.deletingLastPathComponent().appending(path: "shared/data")
-  let workflows = data.appending(path: "workflows")
-  return FileManager.default.fileExists(atPath: workflows.path) ? workflows : nil
-}()
+let recordedWorkflows = Repository.sharedData("workflows")
 
 extension ClusterTests.ParallelTests {
   @Suite(

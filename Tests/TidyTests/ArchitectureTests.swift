@@ -1,4 +1,5 @@
 import Foundation
+import ReeveTestSupport
 import Testing
 
 /// Rules that `Sources/README.md` explains.
@@ -29,7 +30,7 @@ import Testing
   }
 
   @Test func `the table of targets lists each target with its imports`() throws {
-    let page = try String(contentsOf: SourceTree.root.appending(path: "Sources/README.md"), encoding: .utf8)
+    let page = try String(contentsOf: Repository.file("Sources/README.md"), encoding: .utf8)
     let rows = page.split(separator: "\n").map { $0.split(separator: "|") }.filter { $0.count == 3 }
     let files = try SourceTree.files().filter { !$0.isTest }
     for (target, files) in Dictionary(grouping: files, by: \.target) {
@@ -43,7 +44,7 @@ import Testing
   }
 
   @Test func `the client libraries depend on few targets, and not on the cores`() throws {
-    let manifest = try String(contentsOf: SourceTree.root.appending(path: "Package.swift"), encoding: .utf8)
+    let manifest = try String(contentsOf: Repository.file("Package.swift"), encoding: .utf8)
     var direct: [Substring: [Substring]] = [:]
     for target in manifest.matches(of: /(?s)\.target\(\s*name: "(\w+)",(.*?)Settings:/) {
       direct[target.1] = target.2.matches(of: /"(Reeve\w+)"/).map(\.1)

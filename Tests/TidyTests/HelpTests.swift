@@ -1,9 +1,10 @@
 import Foundation
+import ReeveTestSupport
 import Testing
 
 /// Compares the help of each command with its recorded text. REEVE_RECORD=1 records it again: read the diff.
 @Suite("Help") struct HelpTests {
-  private static let folder = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Help")
+  private static let folder = Repository.file("Tests/TidyTests/Help")
 
   @Test(arguments: DescribedCommand.all)
   func `each command prints its recorded help`(command: DescribedCommand) throws {
@@ -72,9 +73,7 @@ import Testing
   }
 
   @Test func `the topic exit-codes has the codes of the manual`() throws {
-    let manual = Self.folder.appending(
-      path: "../../../Sources/Manual/reference/exit-codes.md"
-    )
+    let manual = Repository.file("Sources/Manual/reference/exit-codes.md")
     let listed = try String(contentsOf: manual, encoding: .utf8).matches(of: /\n\| `?(\d+)`?\s/).map(\.1)
     let help = try Program.run(["help", "exit-codes"]).output
     #expect(listed.count >= 10 && listed.filter { !help.contains("\n  \($0) ") } == [])

@@ -1,10 +1,11 @@
 import Foundation
+import ReeveTestSupport
 import Testing
 
 @Suite("Variables that tasks inherit") struct InheritedVariablesTests {
   /// The names in the first part of a file that starts and ends with these texts.
   private func names(in path: String, from start: String, to end: String) throws -> Set<Substring> {
-    let text = try String(contentsOf: SourceTree.root.appending(path: "Sources/\(path)"), encoding: .utf8)
+    let text = try String(contentsOf: Repository.file("Sources/\(path)"), encoding: .utf8)
     let rest = text[try #require(text.firstRange(of: start)).upperBound...]
     let part = rest[..<(try #require(rest.firstRange(of: end)).lowerBound)]
     return Set(part.matches(of: /["`]([A-Z_]+)[=*]?["`]/).map(\.1))

@@ -2,6 +2,7 @@ import Foundation
 import ReeveJobFile
 import ReeveRuntime
 import ReeveModel
+import ReeveTestSupport
 import Testing
 
 /// Checks that the manual describes everything that users can encounter.
@@ -74,7 +75,7 @@ import Testing
   }
 
   @Test func `every command is listed`() throws {
-    let help = SourceTree.root.appending(path: "Tests/TidyTests/Help").path
+    let help = Repository.file("Tests/TidyTests/Help").path
     let names = try FileManager.default.contentsOfDirectory(atPath: help).map {
       String($0.prefix { $0 != "." })
     }

@@ -1,4 +1,5 @@
 import Foundation
+import ReeveTestSupport
 
 /// A Markdown file of the project.
 struct MarkdownPage {
@@ -20,13 +21,13 @@ struct MarkdownPage {
   private static let found = Result { try read() }
 
   private static func read() throws -> [MarkdownPage] {
-    var paths = try FileManager.default.contentsOfDirectory(atPath: SourceTree.root.path)
+    var paths = try FileManager.default.contentsOfDirectory(atPath: Repository.root.path)
     for top in ["Examples", "Scripts", "Sources", "Tests", "proto"] {
-      let folder = SourceTree.root.appending(path: top).path
+      let folder = Repository.file(top).path
       paths += try FileManager.default.subpathsOfDirectory(atPath: folder).map { "\(top)/\($0)" }
     }
     return try paths.filter { $0.hasSuffix(".md") && !$0.contains("/.") }.sorted().map { path in
-      let file = SourceTree.root.appending(path: path)
+      let file = Repository.file(path)
       return MarkdownPage(path: path, text: try String(contentsOf: file, encoding: .utf8))
     }
   }

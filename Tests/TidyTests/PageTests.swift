@@ -1,4 +1,5 @@
 import Foundation
+import ReeveTestSupport
 import Testing
 
 @Suite("Manual: links and language") struct PageTests {
@@ -7,7 +8,7 @@ import Testing
     let anchors = Dictionary(uniqueKeysWithValues: pages.map { ($0.path, $0.anchors) })
     for page in pages {
       for link in page.links {
-        let exists = FileManager.default.fileExists(atPath: SourceTree.root.appending(path: link.path).path)
+        let exists = FileManager.default.fileExists(atPath: Repository.file(link.path).path)
         #expect(exists, "\(page.path): \(link.path) not found")
         guard exists, let anchor = link.anchor else { continue }
         let hasHeading = anchors[link.path]?.contains(anchor) ?? false

@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import ReeveTestSupport
 import Testing
 
 /// Runs the built programs as users do.
@@ -14,10 +15,7 @@ enum Program {
 
   /// The directory of the built programs.
   static var directory: URL {
-    get throws {
-      let bundle = try #require(CommandLine.arguments.first { $0.hasSuffix(".xctest") })
-      return URL(filePath: bundle).deletingLastPathComponent()
-    }
+    get throws { URL(filePath: try builtProgram("reeve")).deletingLastPathComponent() }
   }
 
   /// Runs `reeve` without a reachable cluster. The terminal width is always 100.

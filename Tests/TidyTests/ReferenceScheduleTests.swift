@@ -1,16 +1,14 @@
 import Foundation
+import ReeveTestSupport
 import Testing
 
 /// Directory of the job logs and the reference scheduler. `nil`: missing on this machine.
-private let data: URL? = {
-  let named = ProcessInfo.processInfo.environment["REEVE_SHARED_DATA"].map { URL(filePath: $0) }
-  let data = named ?? SourceTree.root.deletingLastPathComponent().appending(path: "shared/data")
-  return FileManager.default.fileExists(atPath: data.appending(path: "bounds.py").path) ? data : nil
-}()
+private let data = Repository.sharedData("bounds.py")?.deletingLastPathComponent()
 
 /// Compares schedules of recorded workloads with those of an independent reference scheduler.
 @Suite(
   "Reference schedules",
+  .optimised,
   .enabled(if: data != nil, "REEVE_SHARED_DATA has no bounds.py and traces"),
   .timeLimit(.minutes(10))
 )
@@ -63,13 +61,7 @@ struct ReferenceScheduleTests {
     #expect(times.count == 3 && times.allSatisfy { $0 <= 1.03 * reference }, "\(times), not \(reference)")
   }
 
-  @Test(
-    .enabled(
-      if: ProcessInfo.processInfo.environment["REEVE_LONG_TESTS"] == "1",
-      "it fills a thousand nodes six times. Run it with --suite style"
-    ),
-    arguments: [(["--whole-gpus"], 0.98), ([], 0.93)]
-  )
+  @Test(.long, arguments: [(["--whole-gpus"], 0.98), ([], 0.93)])
   func `recorded pods fill the GPUs with any number of racks`(options: [String], target: Double) throws {
     let inventory = ["--inventory", "inventory/nodes-1000.csv", "--racks", "1,4,25"]
     let uses = try Self.simulate("traces/openb_pod_list_gpuspec33.csv", inventory + options)

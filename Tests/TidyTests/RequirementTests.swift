@@ -1,4 +1,5 @@
 import Foundation
+import ReeveTestSupport
 import Testing
 
 /// `Scripts/python-tools` installs only the listed packages, and fails if one of them needs another.
@@ -6,7 +7,7 @@ import Testing
   @Test func `each package has a pinned version`() throws {
     var count = 0
     for top in ["Examples", "Scripts", "Sources/Clients", "Tests"] {
-      let folder = SourceTree.root.appending(path: top).path
+      let folder = Repository.file(top).path
       for name in try FileManager.default.subpathsOfDirectory(atPath: folder) {
         guard name.hasSuffix(".txt"), name.contains("requirements") else { continue }
         let text = try String(contentsOfFile: "\(folder)/\(name)", encoding: .utf8)

@@ -1,4 +1,5 @@
 import Foundation
+import ReeveTestSupport
 
 /// The project's handwritten source files.
 enum SourceTree {
@@ -59,9 +60,6 @@ enum SourceTree {
 
   struct Missing: Error { var what: String }
 
-  static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-    .deletingLastPathComponent()
-
   static let allExtensions: Set = ["swift", "c", "h"]
 
   /// Finds all handwritten files with these extensions.
@@ -81,7 +79,7 @@ enum SourceTree {
   private static func read() throws -> [File] {
     var files: [File] = []
     for top in ["Sources", "Tests"] {
-      let folder = root.appending(path: top).path
+      let folder = Repository.file(top).path
       guard let found = FileManager.default.enumerator(atPath: folder) else { throw Missing(what: folder) }
       for case let name as String in found where !name.contains("/Generated/") {
         guard allExtensions.contains(URL(filePath: name).pathExtension) else { continue }
@@ -90,7 +88,9 @@ enum SourceTree {
         files.append(File(path: "\(top)/\(name)", lines: lines.last == "" ? lines.dropLast() : lines))
       }
     }
-    guard files.count > 50 else { throw Missing(what: "\(root.path) has only \(files.count) files") }
+    guard files.count > 50 else {
+      throw Missing(what: "\(Repository.root.path) has only \(files.count) files")
+    }
     return files.sorted { $0.path < $1.path }
   }
 }

@@ -1,8 +1,9 @@
+import ReeveTestSupport
 import Testing
 
 @Suite("Simulation: traces") struct TraceTests {
   /// Two processes have different hash seeds and addresses. The trace must not depend on them.
-  @Test func `one seed gives the same trace in two processes`() throws {
+  @Test(.optimised) func `one seed gives the same trace in two processes`() throws {
     let arguments = ["simulate", "--seed", "1", "--seeds", "8", "--trace"]
     let lines = try [0, 1].map { _ in
       let run = try Program.run(arguments)

@@ -1,6 +1,7 @@
 import Foundation
 import Glibc
 import ReeveProcess
+import ReeveTestSupport
 
 /// Gives roles their own wall clocks, with a preloaded library.
 ///
@@ -8,8 +9,7 @@ import ReeveProcess
 struct WallClocks {
   private let directory: String
 
-  private static let source = URL(filePath: #filePath).deletingLastPathComponent()
-    .appending(path: "../../Integration/clock_offset.c").path
+  private static let source = Repository.file("Tests/Integration/clock_offset.c").path
 
   /// Compiles the library.
   init(in directory: String) throws {

@@ -1,4 +1,5 @@
 import Foundation
+import ReeveTestSupport
 import Testing
 
 extension ClusterTests.ParallelTests {
@@ -30,7 +31,7 @@ extension ClusterTests.ParallelTests {
         let ended = try await cluster.shell(
           """
           cd '\(cluster.directory)'
-          export PYTHONPATH='\(Example.root.path)/Tests/ClusterTests/HTTP' PYTHONDONTWRITEBYTECODE=1
+          export PYTHONPATH='\(Repository.root.path)/Tests/ClusterTests/HTTP' PYTHONDONTWRITEBYTECODE=1
           SCHEMATHESIS_HOOKS=existing_jobs '\(tools)/schemathesis' run 'http://\(web.address)/v1/openapi.json' \\
             --header 'Authorization: Bearer \(web.token)' --phases fuzzing --max-examples 15 --seed 1 --no-color \\
             --exclude-path /v1/topics:watch --exclude-checks positive_data_acceptance,negative_data_rejection \\

@@ -1,4 +1,5 @@
 import Foundation
+import ReeveTestSupport
 import Testing
 
 extension ClusterTests.ParallelTests {
@@ -7,7 +8,7 @@ extension ClusterTests.ParallelTests {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let web = try await Web(cluster)
         let master = try cluster.pid("master")
-        let script = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "strangers.py").path
+        let script = Repository.file("Tests/ClusterTests/HTTP/strangers.py").path
         let ended = try await cluster.program(
           "/usr/bin/python3",
           [script, web.address, web.token],

@@ -35,7 +35,7 @@ extension ClusterTests.ParallelTests {
         """
         set -e
         cd ..
-        install -m 755 '\(Example.root.appending(path: "Examples/pools/local").path)' local
+        install -m 755 '\(Repository.file("Examples/pools/local").path)' local
         install -D packed reeve-0.1.0/bin/reeve
         tar -czf reeve.tar.gz reeve-0.1.0
         size='cpus: 2, memory: 1GiB'

@@ -1,4 +1,5 @@
 import Foundation
+import ReeveTestSupport
 import Testing
 
 /// A page of the manual, or the README, with examples that a test runs.
@@ -21,15 +22,14 @@ struct ManualPage: Sendable, CustomTestStringConvertible {
 
   var testDescription: String { name }
 
-  private static let root = URL(filePath: #filePath + "/../../../..").standardized
-  private static let catalog = root.appending(path: "Sources/Manual")
+  private static let catalog = Repository.file("Sources/Manual")
 
   /// All pages, or those whose name contains one of the comma-separated texts in `REEVE_PAGES`.
   static let all: [ManualPage] = {
     let names = (try? FileManager.default.subpathsOfDirectory(atPath: catalog.path)) ?? []
     let pages =
       names.filter { $0.hasSuffix(".md") }.sorted().map { ManualPage($0, in: catalog) }
-      + [ManualPage("README.md", in: root)]
+      + [ManualPage("README.md", in: Repository.root)]
     precondition(pages.count > 20, "the manual wasn't found in \(catalog.path)")
     guard let wanted = ProcessInfo.processInfo.environment["REEVE_PAGES"] else { return pages }
     let selected = pages.filter { page in wanted.split(separator: ",").contains { page.name.contains($0) } }

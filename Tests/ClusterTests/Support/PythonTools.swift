@@ -1,4 +1,5 @@
 import Foundation
+import ReeveTestSupport
 
 /// A virtual environment that `Scripts/setup` installs.
 enum PythonTools: String {
@@ -10,7 +11,7 @@ enum PythonTools: String {
 
   /// Returns the directory with `python3` and the other programs.
   func directory() throws -> String {
-    let path = "\(Example.root.path)/.build/\(rawValue)-tools/bin"
+    let path = "\(Repository.root.path)/.build/\(rawValue)-tools/bin"
     guard access("\(path)/python3", X_OK) == 0 else {
       throw TestFailure("\(path) is missing: run Scripts/setup with the name of the suite")
     }

@@ -82,7 +82,7 @@ import Testing
     #expect(spans() == ["300000 500000", "50000 50100", "later later"])
   }
 
-  @Test func `a run that stops early gives no end to a million tasks`() {
+  @Test(.slow) func `a run that stops early gives no end to a million tasks`() {
     submit("many", limit: 100, count: 1_000_000)
     #expect(spans() == ["0 later"])
   }
@@ -94,7 +94,7 @@ import Testing
     #expect(spans(Forecaster(cluster.snapshot, basis: .likely)) == ["-5 task4", "task3 task3"])
   }
 
-  @Test func `exact run times predict each start of gangs and GPUs in four racks`() throws {
+  @Test(.slow) func `exact run times predict each start of gangs and GPUs in four racks`() throws {
     let accuracy = try ForecastAccuracy(of: ShareCell.matrix[31])
     #expect(accuracy.waits.count > 50 && accuracy.exactCount == accuracy.waits.count)
   }

@@ -3,6 +3,7 @@ import ReeveAPI
 import ReeveJobFile
 import ReeveMaster
 import ReeveModel
+import ReeveTestSupport
 import SwiftProtobuf
 import Testing
 
@@ -131,8 +132,7 @@ import Testing
   }
 
   @Test func `the full message has every field of job.proto`() throws {
-    let proto = URL(filePath: #filePath).deletingLastPathComponent()
-      .appending(path: "../../../proto/reeve/api/v1/job.proto")
+    let proto = Repository.file("proto/reeve/api/v1/job.proto")
     let text = try String(contentsOf: proto, encoding: .utf8)
     let end = try #require(text.firstRange(of: "\nmessage Job {")).lowerBound
     let fields = text[..<end].matches(of: /\n  [^\/\n]+ ([a-z_]+) = \d+;/).map(\.1)

@@ -16,7 +16,7 @@ import Testing
     return batch
   }
 
-  @Test func `holds never accepts a job that overflows a batch, and rejects few that fit`() {
+  @Test(.slow) func `holds never accepts a job that overflows a batch, and rejects few that fit`() {
     var (held, kept) = (0, 0)
     let letters = [UInt8](repeating: 120, count: 300_000)
     for seed in 1...300 as ClosedRange<UInt64> {

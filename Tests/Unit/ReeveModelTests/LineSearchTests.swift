@@ -1,4 +1,5 @@
 import ReeveModel
+import ReeveTestSupport
 import Testing
 
 @Suite("Search for the last lines") struct LineSearchTests {
@@ -22,7 +23,7 @@ import Testing
     #expect(start(ofLast: 100, in: bytes) == 0)
   }
 
-  @Test func `long output is searched in parts, and discarded parts are skipped`() {
+  @Test(.slow) func `long output is searched in parts, and discarded parts are skipped`() {
     let line = Array("0123456789abcde\n".utf8)
     let text = Array(repeatElement(line, count: 40_000).joined())
     #expect(start(ofLast: 30_000, in: text) == 10_000 * line.count)

@@ -16,7 +16,7 @@ import Testing
     return ranges.isEmpty ? [0..<1] : ranges
   }
 
-  @Test(arguments: 0..<20)
+  @Test(.slow, arguments: 0..<20)
   func `each index has the value set last, and runs are maximal and ascending`(_ seed: UInt64) throws {
     var dice = SeededRandom(seed)
     let end = 60
@@ -50,7 +50,7 @@ import Testing
     #expect(RunLengthMap([RunLengthMap<Int>.ValueRun(first: .max, count: .max, 7)], end: 9) == nil)
   }
 
-  @Test func `a hundred thousand scattered changes take less than 5 s`() {
+  @Test(.optimised) func `a hundred thousand scattered changes take less than 5 s`() {
     var map = RunLengthMap<Int>()
     let odd = stride(from: 1, to: 200_000, by: 2).map { $0..<$0 + 1 }
     let time = cpuTime {

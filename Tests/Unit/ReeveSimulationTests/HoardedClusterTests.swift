@@ -1,9 +1,11 @@
 import ReeveModel
 import ReeveSimulation
+import ReeveTestSupport
 import Testing
 
 @Suite("Sharing with a framework that keeps its offers") struct HoardedClusterTests {
   @Test(
+    .slow,
     arguments: [
       RunTimes.always(.seconds(2)), .exponential(mean: .seconds(5)), .uniform(.seconds(1) ... .seconds(20)),
     ]
@@ -15,7 +17,7 @@ import Testing
     #expect(cluster.hoarded >= 10)
   }
 
-  @Test func `one other framework keeps 90 % against the longest time to answer`() {
+  @Test(.slow) func `one other framework keeps 90 % against the longest time to answer`() {
     var cluster = HoardedCluster(
       workers: 1,
       taskTimes: .always(.seconds(2)),
@@ -25,7 +27,7 @@ import Testing
     #expect(cluster.utilization(after: .zero) >= 0.9)
   }
 
-  @Test func `one other framework keeps 90 % against 256 demands`() {
+  @Test(.slow) func `one other framework keeps 90 % against 256 demands`() {
     var cluster = HoardedCluster(workers: 1, taskTimes: .always(.milliseconds(500)), hoardedDemands: 256)
     cluster.run(for: .seconds(21))
     #expect(cluster.utilization(after: .zero) >= 0.9)

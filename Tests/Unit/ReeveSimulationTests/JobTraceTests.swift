@@ -1,6 +1,7 @@
 import ReeveJobFile
 import ReeveModel
 import ReeveSimulation
+import ReeveTestSupport
 import Testing
 
 @Suite("Job logs") struct JobTraceTests {
@@ -71,7 +72,7 @@ import Testing
   }
 
   /// Uses two nodes with four cores each. By the sum of their cores, all jobs would fit.
-  @Test func `the members of a job must fit on nodes, by cores and by memory`() throws {
+  @Test(.slow) func `the members of a job must fit on nodes, by cores and by memory`() throws {
     func waits(nodes: Int, memory: Int64? = nil, _ jobs: (cores: Int, memory: Int64)...) throws -> [Int] {
       var trace = JobTrace()
       for (i, job) in jobs.enumerated() {
@@ -99,7 +100,7 @@ import Testing
     #expect(try waits(nodes: 2, memory: 6 << 30, (8, 2 << 30), (1, 0)) == [0])
   }
 
-  @Test(arguments: 1...5 as ClosedRange<UInt64>)
+  @Test(.slow, arguments: 1...5 as ClosedRange<UInt64>)
   func `gangs on whole nodes start like jobs on one large node`(seed: UInt64) throws {
     var (trace, random) = (JobTrace(), SeededRandom(seed))
     for i in 0..<60 {

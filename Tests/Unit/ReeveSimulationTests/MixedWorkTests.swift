@@ -22,7 +22,9 @@ import Testing
     Resources(cpuMillis: count * 1_000, memory: .max, disk: .max)
   }
 
-  @Test(arguments: [1, 2]) func `idle GPUs keep CPUs only while a task could use them`(racks: Int) throws {
+  @Test(.slow, arguments: [1, 2]) func `idle GPUs keep CPUs only while a task could use them`(racks: Int)
+    throws
+  {
     let cluster = try cluster(NodeBlueprint(cpus: 8, gpus: 4) * 2, racks: racks)
     for user in ["a", "b", "c"] { cluster.start(user, count: 999) }
     cluster.start("train", count: 999, gpuMillis: 1_000)
@@ -34,7 +36,7 @@ import Testing
     #expect(cluster.count("train") == 2 && cluster.running.count == 16)
   }
 
-  @Test func `a busy master collects events, and still plans gangs`() throws {
+  @Test(.slow) func `a busy master collects events, and still plans gangs`() throws {
     let cluster = try cluster(NodeBlueprint(cpus: 2) * 104, racks: 4)
     let small = TaskTemplate.sleeping(.milliseconds(200), cpus: 1)
     for user in 0..<120 { cluster.submit(JobSpec("u\(user)", user: "u\(user)", count: 15, of: small)) }
@@ -53,7 +55,7 @@ import Testing
     #expect(cluster.now < .milliseconds(2_500))
   }
 
-  @Test func `a large cluster fills up in several turns, and no lane is left behind`() throws {
+  @Test(.slow) func `a large cluster fills up in several turns, and no lane is left behind`() throws {
     let cluster = try cluster(NodeBlueprint(cpus: 8) * 104, racks: 4)
     for index in 0..<1_200 {
       var template = TaskTemplate.sleeping(.milliseconds(200), cpus: 1)
@@ -71,7 +73,7 @@ import Testing
     #expect(cluster.now < .seconds(2))
   }
 
-  @Test func `many blocked lanes give a framework no lead over jobs`() throws {
+  @Test(.slow) func `many blocked lanes give a framework no lead over jobs`() throws {
     let cluster = try cluster(NodeBlueprint(cpus: 8) * 2)
     let task = TaskTemplate.sleeping(.seconds(99))
     for index in 1...200 {
@@ -88,7 +90,7 @@ import Testing
     #expect(["a", "b"].map(cluster.count) == [8, 8])
   }
 
-  @Test func `a tiny fraction of a GPU keeps no whole node`() throws {
+  @Test(.slow) func `a tiny fraction of a GPU keeps no whole node`() throws {
     let cluster = try cluster(NodeBlueprint(cpus: 8, gpus: 4) * 4)
     cluster.start("greedy", count: 999, cpus: 8, gpuMillis: 10)
     cluster.start("other", count: 999)
@@ -124,7 +126,9 @@ import Testing
     #expect(["train", "small", "urgent"].map(cluster.count) == [1, 7, 1])
   }
 
-  @Test(arguments: [false, true]) func `a gang that waits for GPUs leaves others their plans`(preempts: Bool)
+  @Test(.slow, arguments: [false, true]) func `a gang that waits for GPUs leaves others their plans`(
+    preempts: Bool
+  )
     throws
   {
     let nodes = NodeBlueprint(cpus: 4) * 4 + NodeBlueprint(cpus: 1, gpus: 1) * 2
@@ -178,7 +182,7 @@ import Testing
     #expect(cluster.racks(of: "gang") == [rack])
   }
 
-  @Test func `teams share by their weights, whatever their sizes`() throws {
+  @Test(.slow) func `teams share by their weights, whatever their sizes`() throws {
     let cluster = try cluster(NodeBlueprint(cpus: 4) * 4)
     cluster.execute(.role(RoleChange(name: "lab", weight: 3)))
     for user in ["a", "b"] { cluster.start(user, count: 999) }
@@ -251,7 +255,7 @@ import Testing
     #expect(cluster.count("team") == 1)
   }
 
-  @Test func `a team's GPUs don't cost its other users their CPUs`() throws {
+  @Test(.slow) func `a team's GPUs don't cost its other users their CPUs`() throws {
     let cluster = try cluster(NodeBlueprint(cpus: 4) * 4 + NodeBlueprint(cpus: 2, gpus: 2) * 2)
     cluster.execute(.role(RoleChange(name: "lab", weight: 1)))
     for user in ["train", "late"] {
@@ -272,7 +276,7 @@ import Testing
   }
 
   /// Each user gets tasks of a random kind. The longest take 15 seconds. The single seeds have starved a user.
-  @Test(arguments: Array(1...UInt64(12)) + [28, 30, 62, 70, 164, 170, 265, 294])
+  @Test(.slow, arguments: Array(1...UInt64(12)) + [28, 30, 62, 70, 164, 170, 265, 294])
   func `no user is passed for ever, with gangs, frameworks and limits`(
     seed: UInt64
   ) throws {

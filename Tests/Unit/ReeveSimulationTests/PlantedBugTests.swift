@@ -1,16 +1,16 @@
 import Foundation
 import ReeveSimulation
+import ReeveTestSupport
 import Testing
 
 /// Tests the checkers, because a checker without findings may check nothing.
 ///
 /// The search for each bug begins at the seed that found it last. A change of the simulator or of a core can give that seed
 /// another world, and then the search continues. With `REEVE_RECORD=1`, the test records the new seeds.
-@Suite("Simulator: planted bugs") struct PlantedBugTests {
-  private static let file = URL(filePath: #filePath).deletingLastPathComponent()
-    .appending(path: "PlantedBugSeeds.json")
+@Suite("Simulator: planted bugs", .optimised) struct PlantedBugTests {
+  private static let file = Repository.file("Tests/Unit/ReeveSimulationTests/PlantedBugSeeds.json")
 
-  @Test(.enabled(if: SimulationTests.isFull, "a quick run leaves it out"))
+  @Test(.enabled(if: SimulationTests.isFull, "it needs at least 900 seeds"))
   func `each planted bug is found`() throws {
     let recordedSeeds = try JSONDecoder().decode([String: UInt64].self, from: Data(contentsOf: Self.file))
     var seeds: [String: UInt64] = [:]

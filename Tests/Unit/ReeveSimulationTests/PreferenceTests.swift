@@ -1,6 +1,7 @@
 import ReeveCore
 import ReeveModel
 import ReeveSimulation
+import ReeveTestSupport
 import Testing
 
 @Suite("Preferred nodes") struct PreferenceTests {
@@ -54,7 +55,7 @@ import Testing
     #expect(try starts(preferring: "node=node-5", nodes: 2) == [4: 0, 5: 0])
   }
 
-  @Test func `tasks with three nodes each start on them, and keep the CPUs busy`() throws {
+  @Test(.slow) func `tasks with three nodes each start on them, and keep the CPUs busy`() throws {
     var workload = BlockWorkload(blocks: 2_000)
     (workload.nodes, workload.replicas, workload.usesPreferences) = (25, 3, true)
     let result = try workload.run(racks: 4, policy: .ofNewCluster)

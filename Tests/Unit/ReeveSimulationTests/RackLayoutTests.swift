@@ -7,14 +7,16 @@ import Testing
 private let rackCounts = [1, 2, 4]
 
 @Suite("Several racks decide like one") struct RackLayoutTests {
-  @Test(arguments: rackCounts) func `many sizes that wait for a GPU block no other task`(racks: Int) throws {
+  @Test(.slow, arguments: rackCounts) func `many sizes that wait for a GPU block no other task`(racks: Int)
+    throws
+  {
     let cluster = try makeCluster([NodeBlueprint(cpus: 8, gpus: 1)] + NodeBlueprint(cpus: 8) * 3, racks)
     cluster.submit(gpuJob(sizes: 400))
     cluster.add("small")
     #expect(cluster.starts("train").count == 1 && cluster.starts("small").count == 1)
   }
 
-  @Test(arguments: rackCounts) func `64 sizes start on 64 idle GPUs at once`(racks: Int) throws {
+  @Test(.slow, arguments: rackCounts) func `64 sizes start on 64 idle GPUs at once`(racks: Int) throws {
     let cluster = try makeCluster(NodeBlueprint(cpus: 96, gpus: 8) * 8, racks)
     cluster.submit(gpuJob(sizes: 64))
     cluster.run(for: .milliseconds(10))
@@ -57,7 +59,8 @@ private let rackCounts = [1, 2, 4]
     #expect(cluster.victims == ["low", "low", "low"] && cluster.starts("urgent").count == 1)
   }
 
-  @Test(arguments: rackCounts) func `a large task doesn't starve behind a GPU task`(racks: Int) throws {
+  @Test(.slow, arguments: rackCounts) func `a large task doesn't starve behind a GPU task`(racks: Int) throws
+  {
     let cluster = try makeCluster([NodeBlueprint(cpus: 1, gpus: 1)] + NodeBlueprint(cpus: 8) * 3, racks)
     cluster.add("train", count: 2, gpus: 1, priority: 10)
     cluster.addSmallTasks()
@@ -76,7 +79,7 @@ private let rackCounts = [1, 2, 4]
     #expect(["large", "later"].map { cluster.starts($0).count } == [1, 3])
   }
 
-  @Test(arguments: rackCounts) func `a large task doesn't wait for an endless one`(racks: Int) throws {
+  @Test(.slow, arguments: rackCounts) func `a large task doesn't wait for an endless one`(racks: Int) throws {
     let cluster = try makeCluster(NodeBlueprint(cpus: 8) * 4, racks)
     cluster.add("endless", count: 3, cpus: 5)
     cluster.addSmallTasks()
@@ -85,7 +88,7 @@ private let rackCounts = [1, 2, 4]
     #expect(cluster.starts("large").count == 1)
   }
 
-  @Test(arguments: rackCounts) func `no small task passes many urgent large ones`(racks: Int) throws {
+  @Test(.slow, arguments: rackCounts) func `no small task passes many urgent large ones`(racks: Int) throws {
     let cluster = try makeCluster(NodeBlueprint(cpus: 8) * 20, racks)
     cluster.addSmallTasks()
     // Launches in transit still start.

@@ -1,6 +1,7 @@
 import ReeveJobFile
 import ReeveModel
 import ReeveSimulation
+import ReeveTestSupport
 import Testing
 
 /// Checks generated workloads. `ReferenceScheduleTests` checks recorded ones.
@@ -9,7 +10,7 @@ import Testing
     try [1, 4, 25].map { try workload.run(racks: $0, policy: .ofNewCluster) }
   }
 
-  @Test(arguments: [(1, 0.92), (3, 0.98)])
+  @Test(.slow, arguments: [(1, 0.92), (3, 0.98)])
   func `tasks run next to their blocks and keep the CPUs busy`(replicas: Int, target: Double) throws {
     var workload = BlockWorkload(blocks: 2_000)
     (workload.nodes, workload.replicas) = (25, replicas)
@@ -21,7 +22,7 @@ import Testing
   }
 
   /// The chain is last in the job. In the job's order, the workflow would take 70 s.
-  @Test(arguments: [true, false]) func `the longest chain starts first`(areTimesKnown: Bool) throws {
+  @Test(.slow, arguments: [true, false]) func `the longest chain starts first`(areTimesKnown: Bool) throws {
     let tasks = (0..<100).map {
       Workflow.Task(id: "\($0)", name: "t", runtime: 10, parents: $0 > 96 ? [$0 - 1] : [])
     }
@@ -31,7 +32,7 @@ import Testing
     #expect(times.allSatisfy { (40...41.2).contains($0) }, "\(times)")
   }
 
-  @Test func `pods without GPUs strand no GPUs`() throws {
+  @Test(.slow) func `pods without GPUs strand no GPUs`() throws {
     let list = "cpu_milli,memory_mib,num_gpu,gpu_milli,gpu_spec\n1000,1024,1,500,\n2000,1024,0,0,\n"
     let nodes = NodeBlueprint(cpus: 8, gpus: 4) * 10 + NodeBlueprint(cpus: 16) * 15
     let workload = PodWorkload(try [TaskTemplate](pods: Array(list.utf8)), on: nodes)

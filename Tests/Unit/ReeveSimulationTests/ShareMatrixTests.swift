@@ -1,16 +1,17 @@
 import ReeveModel
 import ReeveSimulation
+import ReeveTestSupport
 import Testing
 
 /// Checks the judge, and a few cells. The suite `quality` runs all cells.
 @Suite("The matrix of shares") struct ShareMatrixTests {
-  @Test(arguments: [2, 3, 21, 37, 40]) func `a cell meets all targets`(number: Int) throws {
+  @Test(.slow, arguments: [2, 3, 21, 37, 40]) func `a cell meets all targets`(number: Int) throws {
     let matrix = try ShareMatrix(running: "\(number)")
     #expect(matrix.rows.map(\.result.misses) == [[]], "\(matrix.lines)")
   }
 
   /// With run times as weights, the cores act like a scheduler that gives each user the same number of starts.
-  @Test func `a planted bug that favours long tasks is found`() throws {
+  @Test(.slow) func `a planted bug that favours long tasks is found`() throws {
     let cell = ShareCell.matrix[38]
     var planted = cell
     for i in cell.users.indices { planted.users[i].weight = cell.users[i].meanRunTime.seconds }

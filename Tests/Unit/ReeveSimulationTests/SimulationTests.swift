@@ -3,7 +3,7 @@ import ReeveSimulation
 import Testing
 
 /// `REEVE_SIMULATION_SEEDS` is the number of seeds for worlds of any size. Other worlds scale with it.
-@Suite("Simulator: invariants") struct SimulationTests {
+@Suite("Simulator: invariants", .optimised) struct SimulationTests {
   private static let usualCount = 900
   private static let seedCount: Int = {
     let text = ProcessInfo.processInfo.environment["REEVE_SIMULATION_SEEDS"]

@@ -5,7 +5,7 @@ import ReeveTestSupport
 import Testing
 
 @Suite("Stories: recorded failures") struct StoryTests {
-  private static let folder = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Stories")
+  private static let folder = Repository.file("Tests/Unit/ReeveSimulationTests/Stories")
 
   static let names: [String] = {
     let files = (try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? []

@@ -1,10 +1,12 @@
 import ReeveCore
 import ReeveModel
 import ReeveSimulation
+import ReeveTestSupport
 import Testing
 
 @Suite("Cluster in virtual time") struct VirtualClusterTests {
   @Test(
+    .slow,
     arguments: [TimeSpan.milliseconds(5), .milliseconds(50), .milliseconds(100)],
     [
       RunTimes.always(.seconds(1)), .uniform(.milliseconds(500) ... .milliseconds(1_500)),

@@ -16,11 +16,9 @@ package struct S3Server: Sendable {
     }
   }
 
-  private static let root = URL(filePath: #filePath + "/../../../..").standardized.path
-
   /// Whether `Scripts/test` has installed SeaweedFS. Use it as the condition of a suite.
   package static var isInstalled: Bool {
-    FileManager.default.fileExists(atPath: "\(root)/.build/tools/seaweedfs/bin/weed")
+    FileManager.default.fileExists(atPath: Repository.file(".build/tools/seaweedfs/bin/weed").path)
   }
 
   /// The one server of this process, because a start takes seconds. Each test must use its own prefix.
@@ -31,7 +29,7 @@ package struct S3Server: Sendable {
     let (process, input, output) = (Process(), Pipe(), Pipe())
     // Otherwise other children would keep the pipe open.
     _ = fcntl(input.fileHandleForWriting.fileDescriptor, F_SETFD, FD_CLOEXEC)
-    process.executableURL = URL(filePath: "\(root)/Tests/Integration/storage/weed.py")
+    process.executableURL = Repository.file("Tests/Integration/storage/weed.py")
     (process.arguments, process.standardInput, process.standardOutput) = ([bucket], input, output)
     try process.run()
     // Waits on another thread, because tests share a few threads that must not block.

@@ -11,7 +11,9 @@ import Testing
 /// Later masters must be able to read and use all values that a master accepts.
 @Suite("Wire: extreme values")
 struct ExtremeValueTests {
-  @Test func `jobs, commands, roles and policies at their limits survive the journal and snapshots`() throws {
+  @Test(.slow) func `jobs, commands, roles and policies at their limits survive the journal and snapshots`()
+    throws
+  {
     for seed in 1...40 as ClosedRange<UInt64> {
       var values = ExtremeValues(seed: seed)
       var story = MasterStory()
@@ -39,7 +41,7 @@ struct ExtremeValueTests {
     }
   }
 
-  @Test func `sums over millions of tasks of the largest size don't overflow`() throws {
+  @Test(.slow) func `sums over millions of tasks of the largest size don't overflow`() throws {
     var story = MasterStory()
     story.connect()
     for number in 0..<12 {

@@ -6,7 +6,7 @@ import Testing
 
 @Suite("Wire: invalid bytes")
 struct HostileInputTests {
-  @Test(arguments: Form.all)
+  @Test(.slow, arguments: Form.all)
   func `a damaged message is refused or read, and never traps`(_ form: Form) throws {
     for seed in 1...1_000 as ClosedRange<UInt64> {
       var random = RandomValues(seed: seed)
@@ -15,7 +15,7 @@ struct HostileInputTests {
     }
   }
 
-  @Test func `a damaged journal group is refused or read`() throws {
+  @Test(.slow) func `a damaged journal group is refused or read`() throws {
     for seed in 1...1_000 as ClosedRange<UInt64> {
       var random = RandomValues(seed: seed)
       let entries = RandomValues.factKinds.map { random.fact($0) }

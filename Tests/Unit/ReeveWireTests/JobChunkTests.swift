@@ -6,7 +6,7 @@ import Testing
 
 @Suite("Wire: jobs in chunks")
 struct JobChunkTests {
-  @Test(arguments: 1...40 as ClosedRange<UInt64>)
+  @Test(.slow, arguments: 1...40 as ClosedRange<UInt64>)
   func `no chunk of tasks exceeds the limit, and together they give the same job`(_ seed: UInt64) throws {
     var random = RandomValues(seed: seed)
     let spec = random.jobSpec(tasks: 0...2_000)
@@ -19,7 +19,7 @@ struct JobChunkTests {
     #expect(try stage(chunks) == spec)
   }
 
-  @Test func `chunks are filled nearly to the limit`() throws {
+  @Test(.slow) func `chunks are filled nearly to the limit`() throws {
     var random = RandomValues(seed: 7)
     let spec = random.jobSpec(tasks: 20_000...20_000)
     let whole: [UInt8] = try Reeve_V1_JobSpec(spec).serializedBytes()
@@ -100,7 +100,7 @@ struct JobChunkTests {
     #expect(refusal([head, tasks, commit]) == "tasks.dependencies: index 1 is out of range for 1 entries")
   }
 
-  @Test(arguments: 1...300 as ClosedRange<UInt64>)
+  @Test(.slow, arguments: 1...300 as ClosedRange<UInt64>)
   func `damaged chunks are refused or read`(_ seed: UInt64) throws {
     var random = RandomValues(seed: seed)
     var staging = JobStaging()

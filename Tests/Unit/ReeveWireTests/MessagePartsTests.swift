@@ -1,4 +1,5 @@
 import ReeveModel
+import ReeveTestSupport
 import ReeveWire
 import SwiftProtobuf
 import Testing
@@ -36,7 +37,7 @@ import Testing
     #expect(parts.join(Model()) == Model())
   }
 
-  @Test func `large reports arrive whole through small messages`() throws {
+  @Test(.slow) func `large reports arrive whole through small messages`() throws {
     var (node, rack) = (NodeReport(ends: ends), RackReport())
     node.data.stored = names.map { DataItem(name: $0, size: 1, checksum: .zero) }
     node.data.dropped = [names[0]]
@@ -45,7 +46,7 @@ import Testing
     try checkTransfer(of: rack, encode: { Reeve_V1_RackReport($0) }, decode: RackReport.init(wire:))
   }
 
-  @Test func `large commands arrive whole through small messages`() throws {
+  @Test(.slow) func `large commands arrive whole through small messages`() throws {
     var (node, rack) = (NodeCommands(), RackCommands())
     (node.data.superseded, rack.data.withdrawn) = (names, names)
     try checkTransfer(of: node, encode: { Reeve_V1_NodeOrders($0) }, decode: NodeCommands.init(wire:))

@@ -14,7 +14,7 @@ struct RoundTripTests {
     ".status.writes", ".shapes[].shape.sameRack",
   ]
 
-  @Test(arguments: Form.all)
+  @Test(.slow, arguments: Form.all)
   func `every field of a full value survives`(_ form: Form) throws {
     for seed in 1...20 as ClosedRange<UInt64> {
       var random = RandomValues(seed: seed, isFull: true)
@@ -23,7 +23,7 @@ struct RoundTripTests {
     }
   }
 
-  @Test(arguments: Form.all)
+  @Test(.slow, arguments: Form.all)
   func `any value survives, even with empty and extreme fields`(_ form: Form) throws {
     for seed in 1...300 as ClosedRange<UInt64> {
       var random = RandomValues(seed: seed)
@@ -43,7 +43,7 @@ struct RoundTripTests {
     #expect(AttemptMetadata(bytes: []) == nil && AttemptMetadata(bytes: [7, 1, 2]) == nil)
   }
 
-  @Test func `a journal group keeps its time and the order of its entries`() throws {
+  @Test(.slow) func `a journal group keeps its time and the order of its entries`() throws {
     for seed in 1...50 as ClosedRange<UInt64> {
       var random = RandomValues(seed: seed)
       let entries = random.list(0...30) { $0.fact($0.one(of: Array(RandomValues.factKinds))) }
@@ -54,7 +54,7 @@ struct RoundTripTests {
     }
   }
 
-  @Test func `a job is at most as large as estimated, and not much smaller`() throws {
+  @Test(.slow) func `a job is at most as large as estimated, and not much smaller`() throws {
     func length(_ spec: JobSpec) throws -> Int {
       let job = SubmittedJob(
         number: JobNumber(.max),

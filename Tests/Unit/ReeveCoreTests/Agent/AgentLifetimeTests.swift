@@ -4,7 +4,7 @@ import ReeveTestSupport
 import Testing
 
 @Suite("Agent core: a node that ends at a known time") struct AgentLifetimeTests {
-  @Test func `time-left never promises more than the node has, and reaches zero`() throws {
+  @Test(.slow) func `time-left never promises more than the node has, and reaches zero`() throws {
     var settings = AgentSettings.ofStories
     settings.workEnd = Now.ms(36_000_000).boot
     var story = AgentStory.welcomed(settings: settings)

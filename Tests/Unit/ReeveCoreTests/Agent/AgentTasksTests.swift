@@ -239,7 +239,7 @@ import Testing
     #expect(table.free == .cores(1))
   }
 
-  @Test(arguments: 1...20) func `limits expire in order, and only for live attempts`(seed: UInt64) {
+  @Test(.slow, arguments: 1...20) func `limits expire in order, and only for live attempts`(seed: UInt64) {
     var random = SeededRandom(seed)
     var table = AttemptTable(total: .cores(1_000))
     var due: [AttemptID: Int64] = [:]

@@ -30,7 +30,7 @@ import Testing
     #expect(counts == [1_000, 500, 0, 1_000])
   }
 
-  @Test mutating func `a launch waits while its user has too many inputs on the node`() {
+  @Test(.slow) mutating func `a launch waits while its user has too many inputs on the node`() {
     story.at(1, .stored(paths(40).map { HeldData(.file($0), isCopy: false) }))
     launch([1, 2, 3], of: "eve", paths(10_000), at: 2)
     story.at(1_000)

@@ -29,7 +29,7 @@ import Testing
     return added.sorted { $0.position < $1.position }
   }
 
-  @Test(arguments: 1...30 as ClosedRange<UInt64>)
+  @Test(.slow, arguments: 1...30 as ClosedRange<UInt64>)
   func `tasks leave in the order of their positions, whatever their shapes`(seed: UInt64) {
     var dice = SeededRandom(seed)
     var queue = ReadyQueue()
@@ -43,7 +43,7 @@ import Testing
     #expect(expected.isEmpty)
   }
 
-  @Test(arguments: 1...30 as ClosedRange<UInt64>)
+  @Test(.slow, arguments: 1...30 as ClosedRange<UInt64>)
   func `shapes that were passed over return in the next round`(seed: UInt64) {
     var dice = SeededRandom(seed)
     var queue = ReadyQueue()

@@ -59,7 +59,7 @@ import Testing
     #expect(UsageReport(of: ledger, days: 0..<99_999, by: .userAndRole).rows.map(\.value.seconds) == [600])
   }
 
-  @Test func `a label that numbers jobs is bounded, and displaces no other label`() throws {
+  @Test(.slow) func `a label that numbers jobs is bounded, and displaces no other label`() throws {
     var ledger = UsageLedger()
     for job in 0..<12_000 {
       addSecond(on: job / 150, labels: ["run": "\(job)", "team": "\(job % 2)"], to: &ledger)

@@ -215,7 +215,7 @@ import Testing
     #expect(refusal.contains("reuses its results"))
   }
 
-  @Test mutating func `racks drop old templates, and get those that are still needed again`() {
+  @Test(.slow) mutating func `racks drop old templates, and get those that are still needed again`() {
     master.connect()
     _ = master.place("n")
     var spec = JobSpec.of(2_050)

@@ -31,14 +31,14 @@ import Testing
     return others.reduce(0) { $0 + cluster.ended(JobID("late\($1)")) }
   }
 
-  @Test func `few later tasks overtake a task that needs a whole node`() {
+  @Test(.slow) func `few later tasks overtake a task that needs a whole node`() {
     #expect(overtaken() < 10)
     #expect(overtaken(sand: [1, 2]) < 20)
     #expect(overtaken(sand: [1, 2, 3]) < 30)
     #expect(overtaken(racks: 3, nodes: 2) < 100)
   }
 
-  @Test func `few later tasks overtake a task that waits for its role's limit`() {
+  @Test(.slow) func `few later tasks overtake a task that waits for its role's limit`() {
     let limit = Resources(cpuMillis: 4_000, memory: .max, disk: .max)
     let late = overtaken(nodes: 4) {
       $0.order(.role(RoleChange(name: Role.batchName, limit: .amounts(limit))))

@@ -8,7 +8,7 @@ import Testing
 
   init() { master.connect() }
 
-  @Test(arguments: QueueOrder.allCases)
+  @Test(.slow, arguments: QueueOrder.allCases)
   mutating func `costly launches pause their user, but not others`(order: QueueOrder) {
     master.order(.policy(PolicySetting(order, backfills: true)))
     var (costly, cheap) = (JobSpec.of(6, id: "costly"), JobSpec.of(2, id: "cheap"))
@@ -26,7 +26,7 @@ import Testing
     #expect(master.core.violations().isEmpty)
   }
 
-  @Test(arguments: [("xxxxxxxx", 3), ("%{job}..", 1)])
+  @Test(.slow, arguments: [("xxxxxxxx", 3), ("%{job}..", 1)])
   mutating func `a long command pauses its user after a few launches`(text: String, count: Int) {
     var spec = JobSpec.of(0)
     let words = Array(repeating: String(repeating: text, count: 12_500), count: 15)

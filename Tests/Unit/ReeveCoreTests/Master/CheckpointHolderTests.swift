@@ -82,7 +82,7 @@ import Testing
     #expect(names(1, for: "n0-0") == ["n0-1"] && addresses(1, for: "n0-0") == ["n0-1:1"])
   }
 
-  @Test mutating func `copies are spread over nodes, and few move when a node is lost or added`() {
+  @Test(.slow) mutating func `copies are spread over nodes, and few move when a node is lost or added`() {
     begin(1, 20, 20)
     func targets() -> [String] {
       var story = self

@@ -65,7 +65,7 @@ import Testing
   }
 
   /// All messages have arrived and the allocator has run, so each queued task must have a reason to wait.
-  @Test(arguments: 1...60 as ClosedRange<UInt64>)
+  @Test(.slow, arguments: 1...60 as ClosedRange<UInt64>)
   func `every queued task has a reason to wait`(_ seed: UInt64) {
     var chance = SeededRandom(seed)
     var cluster = LivingCluster(

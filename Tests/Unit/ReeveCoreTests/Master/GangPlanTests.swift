@@ -117,7 +117,7 @@ import Testing
     #expect(starts("g", within: 3) == true)
   }
 
-  @Test mutating func `a gang gets its nodes between the short tasks of another user`() {
+  @Test(.slow) mutating func `a gang gets its nodes between the short tasks of another user`() {
     var spec = JobSpec.of(5_000, id: "short")
     spec.user = "other"
     cluster.submit(spec, for: [.milliseconds(70), .milliseconds(110), .milliseconds(130)])
@@ -126,7 +126,7 @@ import Testing
     #expect(starts("g", within: 1) == true)
   }
 
-  @Test(arguments: [1, 4], [false, true])
+  @Test(.slow, arguments: [1, 4], [false, true])
   mutating func `a gang behind its user's workflow doesn't starve another user`(nodes: Int, preempts: Bool) {
     cluster.order(.policy(PolicySetting(.priority, backfills: true, preempts: preempts)))
     let chain = JobSpec.of(30, id: "chain", edges: [[]] + (0..<29).map { [$0] })
@@ -146,6 +146,7 @@ import Testing
   }
 
   @Test(
+    .slow,
     arguments: [[4, 4, 4], [3, 3, 3], [2, 2, 4], [4, 4, 1], [1, 1, 4], [2, 3, 4], [4, 2, 2]],
     2...3
   )
@@ -163,7 +164,7 @@ import Testing
     #expect(nodeTurns.count { $0 >= 80 / userCount } == userCount, "\(nodeTurns)")
   }
 
-  @Test(arguments: [[1, 4], [2, 4], [3, 4], [4, 4]], [false, true])
+  @Test(.slow, arguments: [[1, 4], [2, 4], [3, 4], [4, 4]], [false, true])
   mutating func `long and large tasks get no more than half beside short ones`(size: [Int], isChain: Bool) {
     cluster.submit(
       JobSpec.of(700, id: "short", cores: 2),
@@ -184,7 +185,7 @@ import Testing
     #expect((0.7 * attainable...0.58).contains(share))
   }
 
-  @Test mutating func `a large backlog of short tasks doesn't end their turn`() {
+  @Test(.slow) mutating func `a large backlog of short tasks doesn't end their turn`() {
     // Tasks that end together fill the backlogs.
     cluster.submit(JobSpec.of(700, id: "short", cores: 2), for: [.seconds(1)])
     submit("long", count: 20, nodes: 4, for: 6, hasLimit: false, user: "other")
@@ -208,7 +209,7 @@ import Testing
     #expect(sentence("g").contains(#"service/t0 on node "n-1" has no time limit and may never end"#))
   }
 
-  @Test mutating func `a gang outlasts long tasks without limits`() {
+  @Test(.slow) mutating func `a gang outlasts long tasks without limits`() {
     submit("a", for: 100, hasLimit: false)
     submit("g", nodes: 4)
     submit("later", count: 99, for: 150, hasLimit: false)
@@ -297,7 +298,7 @@ import Testing
     #expect(cluster.used("f").cpuMillis == 8_000 && cluster.master.state.retryStates.count == 2)
   }
 
-  @Test(arguments: [1, 2], [3, 4])
+  @Test(.slow, arguments: [1, 2], [3, 4])
   mutating func `a reclaim spares a gang that its role needs for its guarantee`(nodes: Int, cores: Int) {
     submit("wide", nodes: 4, cores: cores, for: 999)
     guarantee(cores: 8, to: Role.batchName)

@@ -222,7 +222,7 @@ import Testing
     #expect(master.core.violations().isEmpty && master.replayed == master.core.state)
   }
 
-  @Test mutating func `a failure ends all its dependents with one journal entry`() {
+  @Test(.optimised) mutating func `a failure ends all its dependents with one journal entry`() {
     let count = 100_000
     begin(.of(count, edges: (0..<count).map { $0 == 0 ? [] : [UInt32($0 - 1)] }))
     let time = cpuTime { end(1, .exitCode) }
@@ -270,7 +270,7 @@ import Testing
     #expect(master.core.violations().isEmpty && master.replayed == master.core.state)
   }
 
-  @Test mutating func `20,000 dependencies on one job are resolved within 5 s`() {
+  @Test(.optimised) mutating func `20,000 dependencies on one job are resolved within 5 s`() {
     var first = JobSpec.of(2, id: "first")
     first.arrays = [TaskArray(entry: 0, runs: [.init(first: 0, count: 20_000)])]
     begin(first, room: 0)

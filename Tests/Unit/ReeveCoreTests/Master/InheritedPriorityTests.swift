@@ -156,14 +156,15 @@ import Testing
   }
 
   /// Every other task is urgent, so each is queued by itself.
-  @Test(.timeLimit(.minutes(1))) mutating func `neighbours of different urgency are queued in linear time`() {
+  @Test(.slow, .timeLimit(.minutes(1)))
+  mutating func `neighbours of different urgency are queued in linear time`() {
     master.submit(Self.pairs(300_000, id: "pairs"))
     for _ in 0..<30 { master.turn() }
     #expect(queue.prefix(2) == ["pairs/t0", "pairs/t2"])
   }
 
   /// A priority change visits each of the 10,000 tasks of a graph once, and no tasks without dependents.
-  @Test(.timeLimit(.minutes(1))) mutating func `priorities in large graphs are inherited quickly`() {
+  @Test(.slow, .timeLimit(.minutes(1))) mutating func `priorities in large graphs are inherited quickly`() {
     var edges: [[UInt32]] = [[]]
     for i in 1..<10_000 as Range<UInt32> { edges.append(Array(Set([i - 1, i / 2, i / 3])).sorted()) }
     master.submit(.of(10_000, id: "graph", edges: edges))

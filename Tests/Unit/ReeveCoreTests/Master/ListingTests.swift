@@ -119,7 +119,7 @@ import Testing
     #expect(views.map(\.name) == (99_999..<100_009).map { "t0.\($0)" })
   }
 
-  @Test mutating func `a page ends early if its tasks are large`() {
+  @Test(.slow) mutating func `a page ends early if its tasks are large`() {
     var spec = JobSpec.of(0)
     let names = (0..<250).map { "\($0)-" + String(repeating: "x", count: 4_000) }
     spec.templates = (0..<10).map { TaskTemplate(command: ["run"], inputs: ["\($0)"] + names) }

@@ -44,7 +44,7 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
     #expect(records.count <= 8)
   }
 
-  @Test mutating func `long command lines are sent in several messages, and charged until the last`() {
+  @Test(.slow) mutating func `long command lines are sent in several messages, and charged until the last`() {
     master.connect()
     var spec = JobSpec.of(0)
     let word = String(repeating: "x", count: 100_000)
@@ -67,7 +67,7 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
     #expect(master.launches.count == 102)
   }
 
-  @Test mutating func `launches that don't fit beside a large template go in the next message`() {
+  @Test(.slow) mutating func `launches that don't fit beside a large template go in the next message`() {
     master.connect()
     var spec = JobSpec.of(0)
     let value = String(repeating: "x", count: 128 << 10)
@@ -175,7 +175,7 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
     #expect((master.launches.count > 8) == (areShort && rivalCores == 2))
   }
 
-  @Test func `long tasks get half of a cluster that is full of short ones`() throws {
+  @Test(.slow) func `long tasks get half of a cluster that is full of short ones`() throws {
     var cluster = LivingCluster(racks: 2, nodes: 2, .cores(4))
     cluster.submit(JobSpec.of(2_000, id: "short"), for: [.milliseconds(100)])
     cluster.run(for: .seconds(2))

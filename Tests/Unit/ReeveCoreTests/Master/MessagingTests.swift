@@ -58,7 +58,7 @@ import Testing
     #expect(ids.count == 8 && Set(ids).count == 1)
   }
 
-  @Test mutating func `a flood of one user is bounded, and leaves room for others`() {
+  @Test(.slow) mutating func `a flood of one user is bounded, and leaves room for others`() {
     let users = Array(repeating: "eve", count: 11_100) + ["ada"]
     master.turn(
       users.map { .ordered(RequestNumber(1), .channel(.test(NotifyRule(channel: "chat"), user: $0)), []) }

@@ -318,7 +318,7 @@ import Testing
     #expect(explanation.sentence == #"Waiting for node "n1" to connect to its rack scheduler."#)
   }
 
-  @Test(.timeLimit(.minutes(1))) mutating func `10,000 attempts wait for 1,000 nodes without delay`() {
+  @Test(.slow, .timeLimit(.minutes(1))) mutating func `10,000 attempts wait for 1,000 nodes without delay`() {
     let nodes = 1...1_000 as ClosedRange<UInt32>
     func all(_ nodes: ClosedRange<UInt32>, _ state: NodeStatus.Liveness) -> [NodeStatus] {
       nodes.map { NodeStatus(number: NodeNumber($0), name: "n\($0)", state: state) }

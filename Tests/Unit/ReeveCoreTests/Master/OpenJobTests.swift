@@ -278,7 +278,7 @@ import Testing
     #expect(progress().reason == .exitCode && progress().status == 7)
   }
 
-  @Test mutating func `thousands of additions and names take less than 8 s`() {
+  @Test(.optimised) mutating func `thousands of additions and names take less than 8 s`() {
     begin(Self.open(50_000), room: 0)
     let time = cpuTime {
       var more = JobSpec.of(2_000)

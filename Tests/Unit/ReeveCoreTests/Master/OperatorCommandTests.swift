@@ -239,7 +239,7 @@ import Testing
     #expect(master.core.state.jobs.jobs[0].counts.ended == 0)
   }
 
-  @Test mutating func `entries for 20,000 scattered tasks are applied within 3 s`() {
+  @Test(.optimised) mutating func `entries for 20,000 scattered tasks are applied within 3 s`() {
     let count = 40_000
     begin(.of(count), room: 0)
     let odd = stride(from: 1, to: UInt64(count), by: 2)

@@ -96,7 +96,7 @@ import Testing
     #expect(master.referred[41]?.first?.problem.contains("131071 bytes") == true)
   }
 
-  @Test mutating func `values that are too long for a command line are reported as a problem`() {
+  @Test(.slow) mutating func `values that are too long for a command line are reported as a problem`() {
     let keys = (0..<30).map { "k\($0)" }
     begin(job(array: 1_000, ("part", [], []), ("all", keys.map { "%{part.\($0)}" }, [0])))
     let values = keys.map { TaskTemplate.Variable(name: $0, value: String(repeating: "x", count: 100)) }

@@ -58,7 +58,7 @@ import Testing
     return .racks([])
   }
 
-  @Test mutating func `racks are spread evenly over processes that join one after the other`() {
+  @Test(.slow) mutating func `racks are spread evenly over processes that join one after the other`() {
     join("a")
     for i in 0..<40 { place("n\(i)", rack: "r\(i)") }
     #expect(loads == ["a": 40])

@@ -57,7 +57,7 @@ import Testing
     #expect(give(.release, key: 1, by: "bob", fingerprint: 1) == .success(4))
   }
 
-  @Test mutating func `a user displaces only its own receipts`() {
+  @Test(.slow) mutating func `a user displaces only its own receipts`() {
     give(.hold, key: 0, by: "eve")
     give(.release, key: 0)
     give(.hold, key: 1)

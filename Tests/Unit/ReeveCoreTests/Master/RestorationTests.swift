@@ -10,7 +10,7 @@ import Testing
     return try restoration.finish().state
   }
 
-  @Test(arguments: 1...40 as ClosedRange<UInt64>)
+  @Test(.slow, arguments: 1...40 as ClosedRange<UInt64>)
   func `a restored state is equal, and stays equal after more entries`(seed: UInt64) throws {
     var history = RandomHistory(seed: seed)
     history.live(60)
@@ -26,7 +26,7 @@ import Testing
     #expect(history.story.core.violations().isEmpty)
   }
 
-  @Test func `the random histories cover all states and most features`() throws {
+  @Test(.slow) func `the random histories cover all states and most features`() throws {
     var states: Set<TaskState> = []
     var (ordered, losses, retries, held, blocked, awaiting, forgotten, unstartedEnds) = (
       0, 0, 0, 0, 0, 0, 0, 0
@@ -62,7 +62,7 @@ import Testing
     #expect(rare.count { $0 > 2 } >= 5, "\(rare)")
   }
 
-  @Test func `a master from a snapshot decides like one that replayed the journal`() throws {
+  @Test(.slow) func `a master from a snapshot decides like one that replayed the journal`() throws {
     var history = RandomHistory(seed: 5)
     history.live(80)
     var replaying = MasterCore(settings: .prompt)
@@ -86,7 +86,7 @@ import Testing
     #expect(replaying.state == restored.state)
   }
 
-  @Test func `missing, repeated and swapped parts cause an error and no crash`() throws {
+  @Test(.slow) func `missing, repeated and swapped parts cause an error and no crash`() throws {
     var history = RandomHistory(seed: 3)
     history.live(200)
     let parts = history.story.core.state.parts()
@@ -114,7 +114,7 @@ import Testing
     if state == history.story.core.state, parts != whole { throw Differs() }
   }
 
-  @Test func `invalid values in parts cause an error and no crash`() throws {
+  @Test(.slow) func `invalid values in parts cause an error and no crash`() throws {
     let histories = (1...40 as ClosedRange<UInt64>).lazy.map { seed in
       var history = RandomHistory(seed: seed)
       history.live(60)

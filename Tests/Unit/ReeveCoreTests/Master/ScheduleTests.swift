@@ -14,7 +14,7 @@ import Testing
     )
   }
 
-  @Test mutating func `runs start on time in bounded turns, and users take turns`() throws {
+  @Test(.slow) mutating func `runs start on time in bounded turns, and users take turns`() throws {
     for i in 0..<300 { try set("s\(i)", of: "ada") }
     try set("s", of: "zoe")
     // The story begins 20 seconds after a full minute.

@@ -16,7 +16,7 @@ import Testing
     return cluster
   }
 
-  @Test(arguments: [[2, 1], [1, 2], [1, 1, 1], [3], [1, 1, 1, 1, 1], [8, 1, 1], [40, 2]])
+  @Test(.slow, arguments: [[2, 1], [1, 2], [1, 1, 1], [3], [1, 1, 1, 1, 1], [8, 1, 1], [40, 2]])
   func `each task gets its own node if there are enough`(_ nodes: [Int]) {
     let all = nodes.reduce(0, +)
     for count in Set([1, 3, all]) where count <= all {

@@ -54,7 +54,7 @@ import Testing
   }
 
   /// The node has three free cores at the end, and no other task waits.
-  @Test(arguments: 1...40 as ClosedRange<UInt64>)
+  @Test(.slow, arguments: 1...40 as ClosedRange<UInt64>)
   func `a task that fits starts, whatever was cancelled, held or moved before`(seed: UInt64) {
     var chance = SeededRandom(seed)
     var cluster = LivingCluster(racks: 1, nodes: 1, .cores(4))

@@ -4,7 +4,8 @@ import ReeveTestSupport
 import Testing
 
 @Suite("Backlog") struct BacklogTests {
-  @Test(arguments: 1...40) func `a backlog behaves like a plain list in order of arrival`(seed: UInt64) {
+  @Test(.slow, arguments: 1...40) func `a backlog behaves like a plain list in order of arrival`(seed: UInt64)
+  {
     var world = Worlds(seed)
     for _ in 0..<400 { world.step() }
     #expect(world.backlog.violations() == [])

@@ -59,7 +59,7 @@ import Testing
     #expect(nodes == [2, 1, 0, 2, 1, 0])
   }
 
-  @Test func `the choice equals a full comparison, for all clusters of three small nodes`() {
+  @Test(.slow) func `the choice equals a full comparison, for all clusters of three small nodes`() {
     let sizes = (0...2).flatMap { c in (0...2).map { Resources.cores(c, memory: $0, disk: 1) } }
     for a in sizes {
       for b in sizes {
@@ -76,7 +76,7 @@ import Testing
     }
   }
 
-  @Test(arguments: 1...20) func `the best node stays the best until it is full`(
+  @Test(.slow, arguments: 1...20) func `the best node stays the best until it is full`(
     seed: UInt64
   ) {
     var random = SeededRandom(seed)

@@ -56,7 +56,7 @@ import Testing
     }
   }
 
-  @Test(arguments: 1...60) func `the index chooses the same node as a full comparison`(seed: UInt64) {
+  @Test(.slow, arguments: 1...60) func `the index chooses the same node as a full comparison`(seed: UInt64) {
     var racks = TwoRacks(random: SeededRandom(seed))
     var found = 0
     for step in 0..<1_500 {
@@ -74,7 +74,7 @@ import Testing
     #expect(found > 300)
   }
 
-  @Test(arguments: 1...20) func `the choice is also the same among some of the nodes`(seed: UInt64) {
+  @Test(.slow, arguments: 1...20) func `the choice is also the same among some of the nodes`(seed: UInt64) {
     var racks = TwoRacks(random: SeededRandom(seed))
     for _ in 0..<100 { racks.add() }
     for step in 0..<400 {

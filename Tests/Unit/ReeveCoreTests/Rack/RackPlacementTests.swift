@@ -99,7 +99,7 @@ import Testing
     #expect(story.report.lost.map(\.name) == [AttemptID(1).named, AttemptID(2).named])
   }
 
-  @Test mutating func `long command lines are sent to a node in several messages`() {
+  @Test(.slow) mutating func `long command lines are sent to a node in several messages`() {
     story = .rack([1], .cores(64))
     var batch = LaunchBatch()
     batch.carry(oneCore)

@@ -4,7 +4,8 @@ import ReeveTestSupport
 import Testing
 
 @Suite("A rack and its agents under faults") struct RackWorldTests {
-  @Test(arguments: 1...30) func `each task ends once the faults are over, and no attempt is spawned twice`(
+  @Test(.slow, arguments: 1...30)
+  func `each task ends once the faults are over, and no attempt is spawned twice`(
     seed: UInt64
   ) {
     var world = RackWorld(seed: seed, nodes: 4, tasks: 200)
@@ -18,7 +19,7 @@ import Testing
     )
   }
 
-  @Test func `the simulated faults lose and return enough attempts`() {
+  @Test(.slow) func `the simulated faults lose and return enough attempts`() {
     var (lost, returned) = (0, 0)
     for seed in 1...10 as ClosedRange<UInt64> {
       var world = RackWorld(seed: seed, nodes: 4, tasks: 200)
@@ -30,7 +31,7 @@ import Testing
     #expect(returned > 10)
   }
 
-  @Test func `the same seed gives the same effects`() {
+  @Test(.slow) func `the same seed gives the same effects`() {
     var worlds = (0..<2).map { _ in RackWorld(seed: 81_423, nodes: 5, tasks: 100) }
     for i in worlds.indices { worlds[i].run(faultsFor: 300, atMost: 3_000) }
     let hashes = worlds.map { "\($0.trace)".hashValue }

@@ -24,7 +24,7 @@ import Testing
     )
   }
 
-  @Test mutating func `queued machines outlast joinWithin and a take-over, and use no hours`() {
+  @Test(.slow) mutating func `queued machines outlast joinWithin and a take-over, and use no hours`() {
     scaler.wait(1_000)
     #expect(scaler.effects == [])
     scaler.takeOver()
@@ -33,7 +33,7 @@ import Testing
     #expect(scaler.view?.sentence == "2 machines of pool \"a\" wait in the provider's queue: Priority.")
   }
 
-  @Test mutating func `joinWithin starts for each machine when it leaves the queue`() {
+  @Test(.slow) mutating func `joinWithin starts for each machine when it leaves the queue`() {
     scaler.wait(1_000)
     list(.active, .queued)
     scaler.wait(599)

@@ -1,5 +1,6 @@
 import ReeveJobFile
 import ReeveModel
+import ReeveTestSupport
 import Testing
 
 @Suite("JSON parser") struct JSONParserTests {
@@ -157,7 +158,7 @@ import Testing
     }
   }
 
-  @Test func `a repeated key is refused, even if it is escaped or one of thousands`() throws {
+  @Test(.slow) func `a repeated key is refused, even if it is escaped or one of thousands`() throws {
     #expect(throws: Refusal(.duplicate, "line 2, column 1: duplicate key \"ab\"", hint: "remove one of them"))
     {
       try JSONParser.parse(Array("{\"ab\":1,\n\"\\u0061b\":2}".utf8))

@@ -21,17 +21,12 @@ import Testing
   }
 
   /// Takes 0.3 s for 18.7 MB on a fast machine.
-  @Test func `a hundred thousand tasks are read within 10 s`() throws {
+  @Test(.optimised) func `a hundred thousand tasks are read within 10 s`() throws {
     let bytes = Self.file(tasks: 100_000)
     var job = JobSpec(id: JobID(""))
     let time = try cpuTime { job = try readJobFile(bytes, id: nil, user: "ann") }
     #expect(job.count == 100_000 && job.templates.count == 4 && job.dependencies.count == 199_996)
     #expect(job.command(7) == ["render.py", "--tile", "7", "--output=/data/out/tile-7.png"])
-    #if DEBUG
-      let bar = Duration.seconds(60)
-    #else
-      let bar = Duration.seconds(10)
-    #endif
-    #expect(time < bar)
+    #expect(time < .seconds(10))
   }
 }

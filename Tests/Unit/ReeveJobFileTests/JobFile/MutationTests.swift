@@ -1,5 +1,6 @@
 import ReeveJobFile
 import ReeveModel
+import ReeveTestSupport
 import Testing
 
 @Suite("Job files: damaged files") struct MutationTests {
@@ -28,7 +29,9 @@ import Testing
     }
   }
 
-  @Test func `ten thousand damaged files are read or refused with a position, and none crashes`() throws {
+  @Test(.slow) func `ten thousand damaged files are read or refused with a position, and none crashes`()
+    throws
+  {
     var dice = SeededRandom(81_423)
     var refused = 0
     for _ in 0..<10_000 {

@@ -1,5 +1,6 @@
 import ReeveJobFile
 import ReeveModel
+import ReeveTestSupport
 import Testing
 
 @Suite("Schema of job files") struct JobFileSchemaTests {
@@ -55,6 +56,7 @@ import Testing
   func `both accept a valid file`(text: String) throws { #expect(try verdicts(text) == (true, true)) }
 
   @Test(
+    .slow,
     arguments: [
       "[]", "x", "{}", "tasks:", "tasks: []", "tasks: {}", "tasks: [x]", "tasks: [{}]",
       "tasks: [{command: []}]",
@@ -102,7 +104,7 @@ import Testing
       """
   }
 
-  @Test(arguments: TaskKey.allCases)
+  @Test(.slow, arguments: TaskKey.allCases)
   func `the schema accepts every value that the reader accepts`(key: TaskKey) throws {
     var taken = 0
     for value in Self.values {
@@ -114,7 +116,7 @@ import Testing
     #expect(taken > 0)
   }
 
-  @Test func `a job file can set every field of a template`() throws {
+  @Test(.slow) func `a job file can set every field of a template`() throws {
     func fields(_ file: String) throws -> [String: String] {
       let template = try #require(try readJobFile(Array(file.utf8), id: nil, user: "ann").templates.last)
       let children = Mirror(reflecting: template).children

@@ -1,10 +1,11 @@
 import Foundation
 import ReeveJobFile
 import ReeveModel
+import ReeveTestSupport
 import Testing
 
 /// The options of real scripts. `nil`: missing on this machine.
-private let options = sharedData("sbatch-options.tsv")
+private let options = Repository.sharedData("sbatch-options.tsv")
 
 @Suite(
   "Real scripts for Slurm",
@@ -14,7 +15,7 @@ struct RealScriptTests {
   /// The others have mistakes, or placeholders where names were removed.
   private static let accepted = 830
 
-  @Test func `most scripts from the guides of computing centres are accepted`() throws {
+  @Test(.slow) func `most scripts from the guides of computing centres are accepted`() throws {
     let rows = try String(contentsOf: #require(options), encoding: .utf8).split(separator: "\n").filter {
       $0.first != "#"
     }

@@ -1,5 +1,6 @@
 import ReeveJobFile
 import ReeveModel
+import ReeveTestSupport
 import Testing
 
 @Suite("Scripts: options in comments") struct ScriptDirectivesTests {
@@ -240,7 +241,7 @@ import Testing
     #expect(try refusal("--dependency=\(text)").hasPrefix("line 2: #SBATCH --dependency: "))
   }
 
-  @Test func `five thousand damaged scripts are read or refused, and none crashes`() throws {
+  @Test(.slow) func `five thousand damaged scripts are read or refused, and none crashes`() throws {
     let script = """
       #!/bin/bash -e
       #SBATCH -c 4 --mem=4G -t 1-12:00:00 --array=0-9,20-40:7%4 --nice=-5

@@ -1,10 +1,11 @@
 import Foundation
 import ReeveJobFile
 import ReeveModel
+import ReeveTestSupport
 import Testing
 
 /// Directory of the recorded workflows. `nil`: missing on this machine.
-private let recorded = sharedData("workflows")
+private let recorded = Repository.sharedData("workflows")
 
 /// A recorded run, with the figures that its collection publishes.
 struct RecordedWorkflow: Sendable, CustomTestStringConvertible {
@@ -148,7 +149,7 @@ struct RecordedWorkflowTests {
     return Array(try Data(contentsOf: folder.appending(path: file)))
   }
 
-  @Test(arguments: RecordedWorkflow.all)
+  @Test(.slow, arguments: RecordedWorkflow.all)
   func `each workflow has the tasks, edges, work and critical path of its collection`(run: RecordedWorkflow)
     throws
   {
@@ -166,7 +167,7 @@ struct RecordedWorkflowTests {
     }
   }
 
-  @Test(arguments: RecordedWorkflow.all)
+  @Test(.slow, arguments: RecordedWorkflow.all)
   func `each workflow becomes a valid job`(run: RecordedWorkflow) throws {
     let workflow = try readWorkflow(bytes(run.file))
     let options = WorkflowOptions(timeScale: 0.01, dataScale: 0.5, burner: ["reeve", "workflow", "task"])

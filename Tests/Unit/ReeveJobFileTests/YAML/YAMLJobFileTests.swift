@@ -97,7 +97,9 @@ import Testing
     #expect(refusal.field == path && refusal.text.hasPrefix(message), "\(refusal)")
   }
 
-  @Test func `ten thousand damaged files are read or refused with a position, and none crashes`() throws {
+  @Test(.slow) func `ten thousand damaged files are read or refused with a position, and none crashes`()
+    throws
+  {
     var dice = SeededRandom(4_711)
     var refused = 0
     for _ in 0..<10_000 {
@@ -116,7 +118,7 @@ import Testing
     #expect(refused > 2_000 && refused < 10_000)
   }
 
-  @Test func `a file cut off anywhere is read or refused with a position`() throws {
+  @Test(.slow) func `a file cut off anywhere is read or refused with a position`() throws {
     let bytes = Array(Self.yaml.utf8)
     for end in 0..<bytes.count {
       do throws(Refusal) {
@@ -126,7 +128,7 @@ import Testing
   }
 
   /// Takes 0.6 s of CPU time for 8 MB on a fast machine.
-  @Test func `a hundred thousand tasks are read within 10 s`() throws {
+  @Test(.optimised) func `a hundred thousand tasks are read within 10 s`() throws {
     var text = "defaults: {cpus: 1, memory: 512MiB}\ntasks:\n"
     for i in 0..<100_000 {
       text +=
@@ -136,8 +138,6 @@ import Testing
     var count = 0
     let time = try cpuTime { count = try readJobFile(bytes, id: nil, user: "ann").count }
     #expect(count == 100_000)
-    #if !DEBUG
-      #expect(time < .seconds(10))
-    #endif
+    #expect(time < .seconds(10))
   }
 }

@@ -1,5 +1,6 @@
 import ReeveJobFile
 import ReeveModel
+import ReeveTestSupport
 import Testing
 
 @Suite("YAML errors") struct YAMLRefusalTests {
@@ -73,7 +74,7 @@ import Testing
     #expect(refusal.code == .syntax && refusal.description == message)
   }
 
-  @Test func `a repeated key is refused at its second occurrence`() throws {
+  @Test(.slow) func `a repeated key is refused at its second occurrence`() throws {
     let twice = Refusal(.duplicate, "line 3, column 1: duplicate key \"a\"", hint: "remove one of them")
     #expect(try refusal(Array("a: 1\nb: 2\n'a': 3\n".utf8)) == twice)
     let many = (0..<100_000).map { "key\($0): 1\n" }.joined() + "key7: 2\n"
@@ -124,7 +125,7 @@ import Testing
     )
   }
 
-  @Test(arguments: [("[", "]"), ("{a: ", "}"), ("- ", ""), ("? ", "")])
+  @Test(.slow, arguments: [("[", "]"), ("{a: ", "}"), ("- ", ""), ("? ", "")])
   func `more than 100 levels of nesting are refused`(open: String, close: String) throws {
     func text(_ levels: Int) -> [UInt8] {
       Array((String(repeating: open, count: levels) + "x" + String(repeating: close, count: levels)).utf8)

@@ -1,9 +1,10 @@
 import Glibc
 import ReeveModel
+import ReeveTestSupport
 import Testing
 
 @Suite("Path patterns") struct PathPatternTests {
-  @Test func `a pattern matches the same paths as in the C library, which finds the outputs`() {
+  @Test(.slow) func `a pattern matches the same paths as in the C library, which finds the outputs`() {
     func texts(_ parts: [String]) -> [String] {
       (0..<3).reduce([""]) { starts, _ in [""] + starts.flatMap { start in parts.map { start + $0 } } }
     }

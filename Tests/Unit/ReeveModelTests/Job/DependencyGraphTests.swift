@@ -50,7 +50,7 @@ import Testing
     ) { try DependencyGraph(of: spec).validate() }
   }
 
-  @Test func `a long cycle is shortened in the middle`() throws {
+  @Test(.slow) func `a long cycle is shortened in the middle`() throws {
     let count = 100_000
     let spec = job((0..<count).map { [UInt32(($0 + 1) % count)] })
     let refusal = try #require(throws: Refusal.self) { try DependencyGraph(of: spec).validate() }
@@ -58,7 +58,7 @@ import Testing
     #expect(refusal.text.contains("t9 → (99989 more) → t99999 → t0;"))
   }
 
-  @Test func `for every graph of four tasks, a cycle is found if its transitive closure has one`() {
+  @Test(.slow) func `for every graph of four tasks, a cycle is found if its transitive closure has one`() {
     for bits in 0..<(1 << 12) {
       var edges: [[UInt32]] = [[], [], [], []]
       var bit = 0

@@ -198,7 +198,7 @@ import Testing
     )
   }
 
-  @Test func `a task's own arguments and those of its template together fit into a command`() throws {
+  @Test(.slow) func `a task's own arguments and those of its template together fit into a command`() throws {
     let word = String(repeating: "x", count: 100_000)
     var job = JobSpec(id: JobID("long"))
     job.templates = [TaskTemplate(command: ["tool"] + Array(repeating: word, count: 5))]
@@ -244,7 +244,7 @@ import Testing
   }
 
   /// Measured alone: 9 ms. The limit is higher because other tests run at the same time.
-  @Test func `validating 100,000 tasks takes milliseconds, whichever way edges point`() throws {
+  @Test(.optimised) func `validating 100,000 tasks takes milliseconds, whichever way edges point`() throws {
     var job = JobSpec(id: JobID("large"))
     job.templates = [TaskTemplate(command: ["render.py"])]
     for i in 0..<100_000 {
@@ -263,12 +263,7 @@ import Testing
     job.dependencies = job.dependencies.reversed().map { last - $0 }
     job.dependencyEnds = job.dependencyEnds.dropLast().reversed().map { total - $0 } + [total]
     let forwards = try quickest { try job.validate() }
-    #if DEBUG
-      let bar = Duration.seconds(60)
-    #else
-      let bar = Duration.milliseconds(500)
-    #endif
-    #expect(max(backwards, forwards) < bar)
+    #expect(max(backwards, forwards) < .milliseconds(500))
   }
 
   private func quickest(_ work: () throws -> Void) rethrows -> Duration {

@@ -52,7 +52,7 @@ import Testing
     return fixed.map { $0 ?? 0 }
   }
 
-  @Test(arguments: 0..<50) func `fair shares are the same by filling and by bisection`(seed: UInt64) {
+  @Test(.slow, arguments: 0..<50) func `fair shares are the same by filling and by bisection`(seed: UInt64) {
     var dice = SeededRandom(seed)
     let total = Resources(cpuMillis: 1_000_000, memory: 4_000 << 30, disk: seed % 3 == 0 ? 0 : 1 << 44)
     let claims = (0..<Int.random(in: 1...40, using: &dice)).map { _ in
@@ -72,7 +72,8 @@ import Testing
   }
 
   /// Each framework answers every offer with tasks. In the end, each role must have its fair share.
-  @Test(arguments: 0..<3) func `200 frameworks on 40 racks end up with their fair shares`(seed: UInt64) {
+  @Test(.slow, arguments: 0..<3) func `200 frameworks on 40 racks end up with their fair shares`(seed: UInt64)
+  {
     var dice = SeededRandom(seed)
     let world = SharedCluster(racks: 40, frameworks: 200, dice: &dice)
     let claims = world.claims

@@ -56,7 +56,7 @@ import Testing
     #expect(master.core.violations() == [])
   }
 
-  @Test mutating func `an accept that needs several messages to the rack is refused`() {
+  @Test(.slow) mutating func `an accept that needs several messages to the rack is refused`() {
     pinned(2)
     hold(on: [1, 2], [1, 2])
     let offers = master.offered(on: one).map(\.id)

@@ -7,7 +7,7 @@ import Testing
   /// Run times of 1 to 10 s, so that cores become free one by one.
   private let staggered = (0..<37).map { TimeSpan.milliseconds(1_000 + $0 * 9_000 / 36) }
 
-  @Test func `large tasks start within two minutes beside many small ones`() {
+  @Test(.slow) func `large tasks start within two minutes beside many small ones`() {
     var cluster = LivingCluster(racks: 2, nodes: 4, .cores(16))
     for i in 0..<4 { cluster.join("small\(i)", wants: 1_000_000, of: .cores(1), for: staggered) }
     cluster.run(for: .seconds(20))
@@ -21,7 +21,7 @@ import Testing
     #expect((0..<4).reduce(0) { $0 + cluster.used("small\($1)").cpuMillis } >= 64_000)
   }
 
-  @Test func `a role reclaims its guarantee from roles above their share`() {
+  @Test(.slow) func `a role reclaims its guarantee from roles above their share`() {
     var cluster = LivingCluster(racks: 2, nodes: 4, .cores(16))
     let half = Resources(cpuMillis: 64_000, memory: .max, disk: .max)
     cluster.order(.role(RoleChange(name: "gold", guarantee: .amounts(half))))
@@ -39,7 +39,7 @@ import Testing
     #expect(cluster.master.state.retryStates.count == preempted)
   }
 
-  @Test
+  @Test(.slow)
   func `with backfilling, the first task starts as planned and short tasks run meanwhile`() {
     var cluster = LivingCluster(racks: 1, nodes: 2, .cores(8))
     cluster.order(.policy(PolicySetting(.fcfs, backfills: true)))
