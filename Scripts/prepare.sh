@@ -5,6 +5,8 @@ node_programs=(reeve-spawn reeve-driver reeve-step reeve-pmix reeve-relay)
 
 default_suites=(style unit parsers simulator cluster chaos etcd api libraries browser manual bubblewrap pools scripts steps hostile workflows)
 optional_suites=(docker podman apptainer charliecloud kubernetes slurm s3 aws arm go packages machine quality frameworks genomics network screens mpi fuzz sanitizers upgrade)
+# These search through seeds, test the packages, or are benchmarks.
+optimised_suites=(simulator packages machine quality)
 
 check_suite() { # NAME
   local name
@@ -13,6 +15,7 @@ check_suite() { # NAME
   exit 2
 }
 
+# The compilers are faster with this allocator.
 mimalloc=/usr/lib/$HOSTTYPE-linux-gnu/libmimalloc.so.2
 
 reeve_missing=() reeve_problems=()
@@ -47,7 +50,9 @@ need_space() {
 need_build_tools() {
   need_swift
   need git git
+  need python3 python3
   need pkg-config pkg-config
+  need "$mimalloc" libmimalloc2.0
   need /usr/include/zstd.h libzstd-dev
   need /usr/include/zlib.h zlib1g-dev
   need /usr/include/yaml.h libyaml-dev
@@ -107,75 +112,7 @@ prepare_build() {
   install_missing
 }
 
-# Line tables suffice for backtraces and profiles. Full debug information is several times as large as the code.
-build_directory=$PWD/.build
-build_options=(-debug-info-format none -Xswiftc -gline-tables-only -Xcc -gline-tables-only)
-
-# Lets later builds skip optimisation and debug information. They get their own directory, and keep the release build valid.
-# Release mode compiles each module in one piece, which takes less time than the single files of debug mode.
-use_unoptimised_build() {
-  build_directory=$PWD/.build/unoptimised
-  build_options=(--scratch-path "$build_directory" -Xswiftc -Onone -Xcc -O0 -debug-info-format none)
-}
-
-# build PRODUCT...: builds products of Reeve or of a dependency in release mode. All scripts use the same options, so they
-# share their build results. Only products are built, because a full build would compile protoc from source.
+# build [--unoptimised] PRODUCT...: builds products of Reeve or of a dependency into .build/release or .build/unoptimised.
 build() {
-  local product checks
-  # Huge pages, a faster allocator and the omitted self-check of LLVM save a sixth of the time. They don't change the results.
-  local faster_compiler=("GLIBC_TUNABLES=${GLIBC_TUNABLES-glibc.malloc.hugetlb=1}")
-  faster_compiler+=("ADDITIONAL_SWIFT_DRIVER_FLAGS=-Xfrontend -disable-llvm-verify")
-  [ ! -e "$mimalloc" ] || faster_compiler+=("LD_PRELOAD=$mimalloc" MIMALLOC_LARGE_OS_PAGES=1)
-  for product; do
-    # This check finds imports of targets that aren't declared as dependencies. It is slow, and scans all targets in each call.
-    checks=()
-    [ "$product" != reevePackageTests ] || checks=(--explicit-target-dependency-import-check error)
-    # With random hashing, SwiftPM passes the traits of swift-protobuf in any order, and then compiles it again.
-    env REEVE_PIN_DEPENDENCIES=1 SWIFT_DETERMINISTIC_HASHING=1 "${faster_compiler[@]}" \
-      swift build -c release "${checks[@]}" "${build_options[@]}" --product "$product" || return
-  done
-}
-
-# Prints a checksum of the names, sizes and times of the sources. Files that git ignores don't count, such as Python's caches.
-# Fails outside of a repository, and if a deleted file is still in its index.
-sources_checksum() {
-  git ls-files -z --cached --others --exclude-standard Package.swift Scripts/prepare.sh Sources Examples 2>/dev/null |
-    xargs -0 stat -c '%n %s %y' 2>/dev/null | cksum
-}
-
-# Builds products, and shows only the progress. Skips a program if no source file has changed since its last build.
-build_programs() { # PRODUCT...
-  local product log=$build_directory/build.log stamp checksum start=$SECONDS
-  mkdir -p "$build_directory"
-  checksum=$(set -o pipefail; sources_checksum) || checksum=
-  for product; do
-    stamp=$build_directory/$product.built
-    if [[ -e $build_directory/release/$product && -e $stamp && -n $checksum && $(<"$stamp") = "$checksum" ]]; then continue; fi
-    rm -f "$stamp"
-    if ! build "$product" 2>&1 | tee "$log" | show_progress "building $product" "$start"; then
-      grep -m 20 error: "$log" >&2 || tail -n 20 "$log" >&2
-      echo "$product can't be built. All messages of the build are in $log" >&2
-      return 1
-    fi
-    echo "$checksum" >"$stamp"
-  done
-}
-
-# Prints the modules whose compilers run now. The output of `swift build` names a module only after its end.
-current_modules() {
-  grep -lsF -- "$build_directory/" /proc/[0-9]*/cmdline | xargs -r cat 2>/dev/null | tr '\0' '\n' |
-    sed -nE '/^-module-name$/{n;p}; /^-o$/{n;s,.*/([^/]+)\.build/.*\.o$,\1,p}' | sort -u | head -n 2 | paste -sd ' ' || true
-}
-
-# Shows the elapsed time and the current modules until its input ends. A terminal has one line, and a log one per minute.
-show_progress() { # LABEL START
-  local interval=60 format='%s  %d:%02d  %s\n' next=$SECONDS elapsed
-  if [ -t 1 ]; then interval=1 format='\r\033[K%s  %d:%02d  %s'; fi
-  # A timeout of `read` has a status above 128.
-  while read -r -t 1 _ || (($? > 128)); do
-    ((SECONDS >= next)) || continue
-    next=$((SECONDS + interval)) elapsed=$((SECONDS - $2))
-    printf "$format" "$1" $((elapsed / 60)) $((elapsed % 60)) "$(current_modules)"
-  done
-  if [ -t 1 ]; then printf '\r\033[K'; fi
+  python3 -B Scripts/runners/build.py "$@"
 }

@@ -17,6 +17,10 @@ PR_SET_PDEATHSIG, PR_SET_CHILD_SUBREAPER = 1, 36
 libc = ctypes.CDLL(None)
 
 
+def minutes(seconds):
+    return f"{int(seconds) // 60}:{int(seconds) % 60:02}"
+
+
 def descendants(ancestor):
     """Returns the IDs of the living processes below a process."""
     children = {}
@@ -57,6 +61,18 @@ def continue_in_own_session():
     os.setsid()
 
 
+def exit_on_signals():
+    """The first signal raises `SystemExit`. Further ones would interrupt the clean-up, so they are ignored."""
+
+    def stop(received, _):
+        for number in STOP_SIGNALS:
+            signal.signal(number, signal.SIG_IGN)
+        sys.exit(128 + received)
+
+    for number in STOP_SIGNALS:
+        signal.signal(number, stop)
+
+
 class Workspace:
     """A context with a directory `path`. Its end stops all descendants of this process, unless `is_kept` is set."""
 
@@ -64,8 +80,7 @@ class Workspace:
         continue_in_own_session()
         # Supervisors and tasks outlive their parents. They then become children of this process.
         libc.prctl(PR_SET_CHILD_SUBREAPER, 1)
-        for number in STOP_SIGNALS:
-            signal.signal(number, lambda number, _: sys.exit(128 + number))
+        exit_on_signals()
         # The path of a socket has at most 107 bytes, so TMPDIR may be too long.
         self.path = Path(tempfile.mkdtemp(prefix="reeve-", dir="/tmp"))
         self.is_kept = False

@@ -62,7 +62,10 @@ def pytest_runtestloop(session):
     groups = collections.defaultdict(list)
     for item in session.items:
         needs = [name for mark in item.iter_markers("needs") for name in mark.args]
-        if reason := support.skip_reason(needs, bool(item.get_closest_marker("isolated"))):
+        reason = support.skip_reason(needs, bool(item.get_closest_marker("isolated")))
+        if item.get_closest_marker("optimised") and not support.IS_OPTIMISED:
+            reason = "left to --optimised"
+        if reason:
             item.add_marker(pytest.mark.skip(reason=reason))
             item.ihook.pytest_runtest_protocol(item=item, nextitem=None)
         else:

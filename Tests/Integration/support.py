@@ -22,11 +22,15 @@ from pathlib import Path
 REPOSITORY = Path(__file__).resolve().parents[2]
 BUILD = REPOSITORY / ".build"
 PROGRAMS, TOOLS = Path(os.environ.get("REEVE_PROGRAMS", BUILD / "release")), BUILD / "tools"
+# `Scripts/test` sets both variables. Without it, the programs are those in .build/release.
+IS_OPTIMISED = "REEVE_PROGRAMS" not in os.environ or os.environ.get("REEVE_OPTIMISED") == "1"
 # Recorded workloads, which aren't part of the repository.
 SHARED_DATA = Path(os.environ.get("REEVE_SHARED_DATA", REPOSITORY.parent / "shared/data")).resolve()
 # The private files of an isolated sandbox. Its folder `bin` has the programs, because containers have their own /tmp.
 BASE = Path("/run/tests")
 SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/bin"
+# It is outside of SYSTEM_PATH.
+SWIFT = Path(os.environ.get("REEVE_SWIFT") or shutil.which("swift") or "swift")
 # Only a failing test waits this long.
 PATIENCE_SECONDS = 180
 
@@ -234,7 +238,7 @@ class Sandbox:
             os.chmod(self.directory, 0o1777)
         variables = {"HOME": self.directory, "TMPDIR": self.directory, "PYTHONPYCACHEPREFIX": BUILD / "python-cache"}
         variables.update(PATH=f"{BASE / 'bin' if is_isolated else PROGRAMS}:{SYSTEM_PATH}", LANG="C.UTF-8")
-        variables.update(REEVE_SHARED_DATA=SHARED_DATA, REEVE_PROGRAMS=PROGRAMS)
+        variables.update(REEVE_SHARED_DATA=SHARED_DATA, REEVE_PROGRAMS=PROGRAMS, REEVE_SWIFT=SWIFT)
         passed_prefixes = ("REEVE_WORKFLOWS_", "REEVE_RECORD", "REEVE_UPGRADE_FROM")
         variables.update({name: value for name, value in os.environ.items() if name.startswith(passed_prefixes)})
         command = [*(UNSHARE if is_isolated else []), sys.executable, Path(__file__).resolve(), name, *command]

@@ -10,7 +10,7 @@ import pytest
 
 import support
 
-pytestmark = [pytest.mark.scripts, pytest.mark.needs("valgrind", "objcopy")]
+pytestmark = [pytest.mark.scripts, pytest.mark.optimised, pytest.mark.needs("valgrind", "objcopy")]
 
 RECORD = Path(__file__).with_name("core_cost.json")
 TOLERANCE = 0.05

@@ -4,7 +4,7 @@ import pytest
 
 import support
 
-pytestmark = [pytest.mark.etcd, pytest.mark.long, pytest.mark.needs("etcd")]
+pytestmark = [pytest.mark.etcd, pytest.mark.long, pytest.mark.optimised, pytest.mark.needs("etcd")]
 
 
 def test_all_kinds_of_work_complete_together():

@@ -1,0 +1,97 @@
+"""A kept build gives the same program as a new one. A tiny package takes the place of Reeve, and SwiftPM builds it."""
+
+import fcntl
+import os
+import shutil
+import subprocess
+import sys
+
+import pytest
+import support
+from support import REPOSITORY, SWIFT
+
+pytestmark = [pytest.mark.scripts, pytest.mark.needs(SWIFT)]
+
+MANIFEST = """// swift-tools-version: 6.3
+import PackageDescription
+let package = Package(
+  name: "reeve",
+  targets: [.executableTarget(name: "reeve"), .target(name: "SelectedPrograms", dependencies: ["reeve"])]
+)
+"""
+BUILD = [sys.executable, "-B", "Scripts/runners/build.py", "--unoptimised", "reeve"]
+
+
+class Clone:
+    def __init__(self, root, kept, **sources):
+        variables = {"PATH": f"{SWIFT.parent}:{os.environ['PATH']}", "REEVE_BUILD_DIRECTORY": str(kept)}
+        self.root = root
+        self.options = {"cwd": root, "env": os.environ | variables}
+        shutil.copytree(REPOSITORY / "Scripts/runners", root / "Scripts/runners")
+        files = {"Package.swift": MANIFEST, "Sources/SelectedPrograms/Empty.swift": ""}
+        files.update({f"Sources/reeve/{name}.swift": text for name, text in sources.items()})
+        for name, text in files.items():
+            (root / name).parent.mkdir(parents=True, exist_ok=True)
+            (root / name).write_text(text)
+            # All clones have the same times, so only the contents show a change.
+            os.utime(root / name, (0, 0))
+
+    def build(self):
+        return support.run(*BUILD, **self.options)
+
+    def output(self):
+        support.checked_output(self.build())
+        return support.output_of(self.root / ".build/unoptimised/reeve")
+
+
+@pytest.fixture(scope="module")
+def kept(tmp_path_factory):
+    return tmp_path_factory.mktemp("kept")
+
+
+@pytest.fixture
+def first(tmp_path, kept):
+    clone = Clone(tmp_path / "first", kept, main="print(word())", Word='func word() -> String { "old" }')
+    assert clone.output() == "old\n"
+    return clone
+
+
+def test_a_new_clone_with_the_same_sources_compiles_nothing(first, kept, tmp_path):
+    second = Clone(tmp_path / "second", kept, main="print(word())", Word='func word() -> String { "old" }')
+    assert second.output() == "old\n"
+    assert (second.root / ".build/unoptimised/build.log").read_text() == ""
+
+
+def test_a_change_of_the_same_size_and_time_is_built_and_leaves_other_clones_alone(first, kept, tmp_path):
+    second = Clone(tmp_path / "second", kept, main="print(word())", Word='func word() -> String { "new" }')
+    assert second.output() == "new\n"
+    assert support.output_of(first.root / ".build/unoptimised/reeve") == "old\n"
+
+
+def test_a_deleted_file_fails_the_build_and_the_error_names_the_clone(first):
+    (first.root / "Sources/reeve/Word.swift").unlink()
+    ended = first.build()
+    assert ended.returncode == 1 and f"{first.root}/Sources/reeve/main.swift:1:7: error:" in ended.stderr
+    assert not (first.root / ".build/unoptimised/reeve").exists()
+
+
+def test_damage_is_found_although_size_and_time_stay(first, kept):
+    program = kept / "unoptimised/reeve/.build/release/reeve"
+    before = program.stat()
+    program.write_bytes(program.read_bytes().replace(b"old", b"bad"))
+    os.utime(program, ns=(before.st_atime_ns, before.st_mtime_ns))
+    assert first.output() == "old\n"
+
+
+def test_a_build_waits_for_the_lock(first, kept):
+    with open(kept / "unoptimised.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        build = subprocess.Popen(BUILD, stdout=subprocess.PIPE, text=True, **first.options)
+        assert "Waiting for another build" in build.stdout.readline()
+    build.communicate()
+    assert build.returncode == 0
+
+
+def test_an_unusable_directory_is_replaced_by_one_in_the_clone(tmp_path):
+    (tmp_path / "file").touch()
+    assert Clone(tmp_path / "clone", tmp_path / "file", main='print("own")').output() == "own\n"
