@@ -82,12 +82,13 @@ def describe_files(directory):
     return {name: f"{file.st_size} {file.st_mtime_ns} {file.st_ctime_ns}" for name, file in files.items()}
 
 
-def checksum(paths, base):
+def checksum(directory, names):
     """Returns a checksum of the names and contents of files."""
     result = hashlib.sha256()
-    for path in sorted(paths):
-        with contextlib.suppress(FileNotFoundError):
-            result.update(f"{path.relative_to(base)} {path.stat().st_size}".encode() + path.read_bytes())
+    for name in sorted(names):
+        if (directory / name).is_file():
+            content = (directory / name).read_bytes()
+            result.update(os.fsencode(f"{name} {len(content)} ") + content)
     return result.hexdigest()
 
 
@@ -111,7 +112,7 @@ def lock(path, seconds):
         time.sleep(0.2)
 
 
-def claim_directory(name, seconds=LOCK_SECONDS_MAX):
+def claim_directory(name):
     """Returns the directory of a build, and its locked file."""
     # A run of the tests keeps its claim, and some of its tests build, too.
     if (claimed := Path(os.environ.get("REEVE_CLAIMED_BUILD", ""))).name == name:
@@ -119,9 +120,13 @@ def claim_directory(name, seconds=LOCK_SECONDS_MAX):
     if kept := os.environ.get("REEVE_BUILD_DIRECTORY"):
         directory = (ROOT / kept).resolve() / name
         try:
-            if file := lock(directory.with_suffix(".lock"), seconds):
+            # `intact` would delete it.
+            if os.path.lexists(directory) and not directory.with_suffix(".json").exists():
+                reason = f"no build has made {directory}"
+            elif file := lock(directory.with_suffix(".lock"), LOCK_SECONDS_MAX):
                 return directory, file
-            reason = "another build doesn't end"
+            else:
+                reason = "another build doesn't end"
         except OSError as error:
             reason = error.strerror
         print(f"Building in this clone, because REEVE_BUILD_DIRECTORY={kept} can't be used: {reason}.", flush=True)
@@ -140,6 +145,7 @@ def intact(directory):
     if not is_intact and os.path.lexists(directory):
         print(f"Building from the start, because {directory} or the compiler has changed since the last build.", flush=True)
         subprocess.run(["rm", "-rf", directory], check=True)
+    record.write_text("")
     directory.mkdir(exist_ok=True)
     try:
         yield
@@ -255,13 +261,16 @@ class Build:
 
     def expected_stamps(self, names):
         """Returns the text that the stamp of each product has if it was built from the current sources."""
-        files = [path for name in SOURCES for path in (self.package / name).rglob("*") if path.suffix not in (".md", ".py")]
-        files = [path for path in files if path.is_file()]
-        tests = {path for path in files if path.is_relative_to(self.package / "Tests")}
-        programs = checksum([self.package / "Package.swift", *set(files) - tests], self.package) + checksum([ROOT / "Scripts/runners/build.py"], ROOT)
+
+        def describe(folder):
+            directory = self.package / folder
+            return checksum(directory, [name for name in list_files(directory) if not name.endswith((".md", ".py"))])
+
+        options = checksum(self.package, ["Package.swift"]) + checksum(ROOT, ["Scripts/runners/build.py"])
+        programs = options + describe("Sources") + describe("Examples")
         stamps = {name: programs for name in names if not is_test(name)}
         if targets := sorted(filter(is_test, names)):
-            stamps[TEST_PROGRAM] = " ".join([programs, checksum(tests, self.package), *targets])
+            stamps[TEST_PROGRAM] = " ".join([programs, describe("Tests"), *targets])
         return stamps
 
     def stamp(self, product):
@@ -294,7 +303,6 @@ class Build:
                 outdated.append(TEST_PROGRAM)
             for name in outdated:
                 self.stamp(name).unlink(missing_ok=True)
-                (self.programs / name).unlink(missing_ok=True)
             self.compile(outdated, names, checks_imports)
             for name in outdated:
                 self.stamp(name).write_text(stamps[name])

@@ -62,7 +62,7 @@ class PassedLanes:
 
     def __init__(self, arguments, continues, root=ROOT):
         names = list_files(root, ignored=[".build", ".git", "__pycache__"])
-        files = checksum([root / name for name in names if name != "Package.resolved"], root)
+        files = checksum(root, set(names) - {"Package.resolved"})
         variables = {name: value for name, value in os.environ.items() if name.startswith(("REEVE_", "FUZZ_"))}
         self.run = {"arguments": arguments, "variables": variables, "files": files}
         # Each tier has its own file, so that a short run doesn't replace the progress of a long one.

@@ -72,7 +72,6 @@ def test_a_deleted_file_fails_the_build_and_the_error_names_the_clone(first):
     (first.root / "Sources/reeve/Word.swift").unlink()
     ended = first.build()
     assert ended.returncode == 1 and f"{first.root}/Sources/reeve/main.swift:1:7: error:" in ended.stderr
-    assert not (first.root / ".build/unoptimised/reeve").exists()
 
 
 def test_damage_is_found_although_size_and_time_stay(first, kept):
@@ -92,6 +91,9 @@ def test_a_build_waits_for_the_lock(first, kept):
     assert build.returncode == 0
 
 
-def test_an_unusable_directory_is_replaced_by_one_in_the_clone(tmp_path):
-    (tmp_path / "file").touch()
-    assert Clone(tmp_path / "clone", tmp_path / "file", main='print("own")').output() == "own\n"
+@pytest.mark.parametrize("obstacle", ["kept", "kept/unoptimised/notes"])
+def test_a_directory_with_other_files_stays_and_the_clone_has_the_build(tmp_path, obstacle):
+    (tmp_path / obstacle).parent.mkdir(parents=True, exist_ok=True)
+    (tmp_path / obstacle).write_text("mine")
+    assert Clone(tmp_path / "clone", tmp_path / "kept", main='print("own")').output() == "own\n"
+    assert (tmp_path / obstacle).read_text() == "mine"
