@@ -397,7 +397,9 @@ let package = Package(
     ),
     .testTarget(
       name: "ReeveReplicationTests",
-      dependencies: ["ReeveModel", "ReeveReplication", "ReeveRuntime", "ReeveEtcd", "ReeveFaults"],
+      dependencies: [
+        "ReeveModel", "ReeveReplication", "ReeveRuntime", "ReeveEtcd", "ReeveFaults", "ReeveTestSupport",
+      ],
       swiftSettings: tests
     ),
     .testTarget(

@@ -33,6 +33,9 @@ LOCK_SECONDS_MAX = 600
 # Each of the 500 C++ files of BoringSSL parses these. Precompiling them saves three CPU minutes, and gives the same objects.
 STANDARD_HEADERS = "algorithm array atomic iterator limits memory optional string_view type_traits utility".split()
 ERRORS_SHOWN = 20
+# The programs contain these libraries of the system.
+STATIC_LIBRARIES = "c expat jansson mbedcrypto mbedtls mbedx509 sqlite3 yaml z zstd".split()
+SYSTEM_STAMP = "system.built"
 
 
 def is_test(name):
@@ -96,6 +99,13 @@ def describe_compiler():
     return subprocess.run(["swiftc", "--version"], capture_output=True, text=True).stdout
 
 
+def describe_system():
+    """Describes the inputs whose changes SwiftPM misses: headers of system libraries, their archives and linker scripts."""
+    archives = [Path(f"/usr/lib/{platform.machine()}-linux-gnu/lib{name}.a") for name in STATIC_LIBRARIES]
+    times = [str(archive.stat().st_mtime_ns) for archive in archives if archive.exists()]
+    return " ".join([checksum(ROOT / "Sources/System", list_files(ROOT / "Sources/System")), *times])
+
+
 def lock(path, seconds):
     """Returns the locked file, or `None` if the lock stays taken for this time."""
     path.parent.mkdir(parents=True, exist_ok=True)
@@ -121,7 +131,7 @@ def claim_directory(name):
         directory = (ROOT / kept).resolve() / name
         try:
             # `intact` would delete it.
-            if os.path.lexists(directory) and not directory.with_suffix(".json").exists():
+            if os.path.lexists(directory) and not any(map(Path.exists, [directory.with_suffix(".json"), directory / SYSTEM_STAMP])):
                 reason = f"no build has made {directory}"
             elif file := lock(directory.with_suffix(".lock"), LOCK_SECONDS_MAX):
                 return directory, file
@@ -183,6 +193,12 @@ class Build:
         self.locked_file.close()
 
     def copy_sources(self):
+        stamp, system = self.directory / SYSTEM_STAMP, describe_system()
+        if not stamp.exists() or stamp.read_text() != system:
+            # All copies get a new time, so they are compiled and linked again.
+            for name in [*SOURCES, ".build/release/ModuleCache"]:
+                shutil.rmtree(self.package / name, ignore_errors=True)
+            stamp.write_text(system)
         copy_if_different(ROOT / "Package.swift", self.package / "Package.swift")
         for name in SOURCES:
             mirror(ROOT / name, self.package / name)
@@ -267,7 +283,7 @@ class Build:
             return checksum(directory, [name for name in list_files(directory) if not name.endswith((".md", ".py"))])
 
         options = checksum(self.package, ["Package.swift"]) + checksum(ROOT, ["Scripts/runners/build.py"])
-        programs = options + describe("Sources") + describe("Examples")
+        programs = options + describe_system() + describe("Sources") + describe("Examples")
         stamps = {name: programs for name in names if not is_test(name)}
         if targets := sorted(filter(is_test, names)):
             stamps[TEST_PROGRAM] = " ".join([programs, describe("Tests"), *targets])

@@ -3,6 +3,7 @@
 import os
 
 from lanes import ALL_PROGRAMS, CLUSTER_PROGRAMS, pytest_lane, shell_lane, swift_lane
+from swift_tests import all_tests
 
 # The needs of the suites that run only on request.
 OPTIONAL = {
@@ -57,8 +58,13 @@ OWN_SESSION = ["setsid", "--wait"]
 # The session needs the lowest priority, too.
 WHEN_IDLE = [*OWN_SESSION, "sh", "-c", 'echo 19 >/proc/self/autogroup; exec chrt --idle 0 "$@"', "sh"]
 QUICK_TARGETS = r"Reeve(Model|Core|JobFile|Simulation)Tests\."
-# The lanes of the default suites that only CI and larger runs have.
-CI_LANES = set()
+# Unoptimised programs need several times the CPU time, so plain `Scripts/test` has a part of each area. CI has the rest.
+CI_LANES = {"cluster-alone", "etcd-cluster", "hostile", "libraries-adapters", "manual-rendered", "pools", "scripts", "simulator"}
+MAIN_CLUSTER_SUITES = (
+    "Constraint Data Dependency Drain Framework GPUFraction HTTP Join Limit Masters Metrics NodeLoss Output Pool Preemption "
+    "Resize Run Script SwiftClient TaskUser TLS Up"
+).split()
+MAIN_API_MODULES = ["test_examples.py", "test_http.py", "test_options.py", "test_schedules.py", "test_task_fields.py"]
 
 
 class Plan:
@@ -75,6 +81,13 @@ class Plan:
     def pytest(self, name, *options, jobs=4, marker=None, needs=CLUSTER_PROGRAMS):
         marker = marker or name.partition("-")[0] + ("" if self.is_long else " and not long")
         return pytest_lane(name, marker, [f"--jobs={jobs}", *options], needs)
+
+    def cluster(self):
+        main = f"{SWIFT_PATTERNS['cluster']}/({'|'.join(MAIN_CLUSTER_SUITES)})Tests/"
+        return self.swift("cluster", main if self.mode == "default" else None)
+
+    def api(self):
+        return self.pytest("api", *(["-k", " or ".join(MAIN_API_MODULES)] if self.mode == "default" else []), jobs=2)
 
     def chaos(self):
         """Returns the lanes of a short run, and the tracks of a long one."""
@@ -109,7 +122,7 @@ class Plan:
                 + [swift(name) for name in ("unit-files", "unit-calls", "etcd")],
                 [
                     shell("style-format", "swift format lint --strict -r Package.swift Sources Tests"),
-                    shell("style-warnings", f"Scripts/runners/check-warnings {package}", ALL_PROGRAMS),
+                    shell("style-warnings", f"Scripts/runners/check-warnings {package}", [*ALL_PROGRAMS, *all_tests()]),
                     shell("style-hardening", f"Scripts/runners/check-hardening {package}", ALL_PROGRAMS),
                     shell("style-foundation", f"Scripts/runners/check-foundation {package}", ALL_PROGRAMS),
                     shell("style-proto", "Scripts/generate --check && Scripts/check-api"),
@@ -119,17 +132,18 @@ class Plan:
                 ],
             ],
             [
-                [swift("cluster")],
+                [self.cluster()],
                 [*chaos, pytest("etcd-cluster", jobs=1, needs=ALL_PROGRAMS), pytest("steps", jobs=2), pytest("hostile", "-rA", jobs=1)],
                 [
                     # A page runs a benchmark whose racks have the lowest priority. In one session, the other lanes can starve them.
                     swift("manual", width=2).wrapped(*OWN_SESSION),
-                    pytest("api", jobs=2),
+                    self.api(),
                     pytest("bubblewrap", jobs=2),
                     pytest("pools"),
                     pytest("libraries-adapters", jobs=2),
                     shell("manual-rendered", "Scripts/docs && Tests/Integration/manual/run"),
                     pytest("scripts", needs=[*ALL_PROGRAMS, "ReeveModelTests"]),
+                    *([] if self.is_optimised else [shell("scripts-demo", "Scripts/demo", ALL_PROGRAMS)]),
                 ],
                 *([] if self.is_long else workflows),
             ],

@@ -206,7 +206,8 @@ def main():
     sys.stdout.reconfigure(line_buffering=True)
     os.chdir(ROOT)
     options, times = parse_options(), CPUTimes()
-    passed = PassedLanes([options.mode, options.suites, options.filter, options.optimised], options.continues)
+    kind = "filter" if options.filter else options.mode
+    passed = PassedLanes([kind, options.mode, options.suites, options.filter, options.optimised], options.continues)
     lanes = suites.select_lanes(options.mode, options.filter, options.suites, options.optimised)
     if options.filter and not lanes[0].needs:
         sys.exit(f'test: no test matches "{options.filter}"\nhint: give a part of its target, suite, function or file')

@@ -24,7 +24,7 @@ import Testing
     let seed = Self.setting("REEVE_CHAOS_SEED", Self.seed)
     let faults = Self.setting("REEVE_CHAOS_FAULTS", Self.faults)
     let again =
-      "REEVE_CHAOS_SEED=\(seed) REEVE_CHAOS_FAULTS=\(faults) REEVE_CHAOS_STORE=\(store) Scripts/test --filter ChaosTests"
+      "REEVE_CHAOS_SEED=\(seed) REEVE_CHAOS_FAULTS=\(faults) REEVE_CHAOS_STORE=\(store) Scripts/test --optimised --filter ChaosTests"
     print("chaos: \(again)")
     try await ChaosCluster.run(store) { cluster in
       let run = try ChaosRun(seed: seed, faults: faults, on: cluster)

@@ -16,7 +16,11 @@ MANIFEST = """// swift-tools-version: 6.3
 import PackageDescription
 let package = Package(
   name: "reeve",
-  targets: [.executableTarget(name: "reeve"), .target(name: "SelectedPrograms", dependencies: ["reeve"])]
+  targets: [
+    .executableTarget(name: "reeve", dependencies: ["CShim"]),
+    .systemLibrary(name: "CShim", path: "Sources/System/CShim"),
+    .target(name: "SelectedPrograms", dependencies: ["reeve"]),
+  ]
 )
 """
 BUILD = [sys.executable, "-B", "Scripts/runners/build.py", "--unoptimised", "reeve"]
@@ -29,6 +33,8 @@ class Clone:
         self.options = {"cwd": root, "env": os.environ | variables}
         shutil.copytree(REPOSITORY / "Scripts/runners", root / "Scripts/runners")
         files = {"Package.swift": MANIFEST, "Sources/SelectedPrograms/Empty.swift": ""}
+        files["Sources/System/CShim/module.modulemap"] = 'module CShim [system] { header "shim.h" }'
+        files["Sources/System/CShim/shim.h"] = "#define NUMBER 1"
         files.update({f"Sources/reeve/{name}.swift": text for name, text in sources.items()})
         for name, text in files.items():
             (root / name).parent.mkdir(parents=True, exist_ok=True)
@@ -66,6 +72,13 @@ def test_a_change_of_the_same_size_and_time_is_built_and_leaves_other_clones_alo
     second = Clone(tmp_path / "second", kept, main="print(word())", Word='func word() -> String { "new" }')
     assert second.output() == "new\n"
     assert support.output_of(first.root / ".build/unoptimised/reeve") == "old\n"
+
+
+def test_a_changed_header_of_a_system_library_is_built(kept, tmp_path):
+    clone = Clone(tmp_path, kept, main="import CShim\nprint(NUMBER)")
+    assert clone.output() == "1\n"
+    (tmp_path / "Sources/System/CShim/shim.h").write_text("#define NUMBER 2")
+    assert clone.output() == "2\n"
 
 
 def test_a_deleted_file_fails_the_build_and_the_error_names_the_clone(first):

@@ -28,6 +28,8 @@ def missing_line(shown, printed):
     return None
 
 
+# Without optimisation, a lane runs the demo with its own build.
+@pytest.mark.optimised
 def test_the_demo_prints_the_excerpt_of_the_readme():
     printed = support.output_of(REPOSITORY / "Scripts/demo", "--programs", PROGRAMS, timeout=500)
     missing = missing_line(excerpt(), printed)

@@ -68,7 +68,7 @@ def test_an_interrupted_run_leaves_no_process_mount_or_file(name):
 
 
 def compare_builds(other, *words):
-    return support.run(sys.executable, "-B", REPOSITORY / "Scripts/runners/against.py", REPOSITORY, "--against", other, *words)
+    return support.run(sys.executable, "-B", REPOSITORY / "Scripts/runners/against.py", PROGRAMS, "--against", other, *words)
 
 
 def test_builds_are_compared_round_by_round(monkeypatch):

@@ -12,7 +12,9 @@ private typealias Request = Reeve_Api_V1_OpenSessionRequest
 
 @Suite("Invalid bytes from a framework")
 struct HostileFrameworkTests {
-  @Test func `each message is answered or ends its stream, and other frameworks are still served`() throws {
+  @Test(.slow) func `each message is answered or ends its stream, and other frameworks are still served`()
+    throws
+  {
     var tally: [Fate: Int] = [:]
     for seed in 1...600 as ClosedRange<UInt64> {
       var master = AttackedMaster(seed: seed)
@@ -38,7 +40,7 @@ struct HostileFrameworkTests {
     #expect(refusal?.field == "tasks" && refusal?.text.contains("decline offers") == true)
   }
 
-  @Test func `a damaged subscription is refused or read`() throws {
+  @Test(.slow) func `a damaged subscription is refused or read`() throws {
     var taken = 0
     for seed in 1...2_000 as ClosedRange<UInt64> {
       var random = SeededRandom(seed)

@@ -6,7 +6,7 @@ import ReeveReplication
 import ReeveTestSupport
 import Testing
 
-@Suite("Master: snapshots and journal") struct MasterFilesTests {
+@Suite("Master: snapshots and journal", .slow) struct MasterFilesTests {
   private let data = TemporaryData()
 
   /// Continues the history and appends each new entry as a turn.

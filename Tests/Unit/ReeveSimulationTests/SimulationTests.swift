@@ -1,5 +1,6 @@
 import Foundation
 import ReeveSimulation
+import ReeveTestSupport
 import Testing
 
 /// `REEVE_SIMULATION_SEEDS` is the number of seeds for worlds of any size. Other worlds scale with it.

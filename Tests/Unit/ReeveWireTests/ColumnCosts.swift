@@ -8,7 +8,7 @@ import Testing
   import Glibc
 #endif
 
-/// Measured by hand, on an idle machine: `REEVE_MEASURE=1 Scripts/test --filter ColumnCosts`.
+/// Measured by hand, on an idle machine: `REEVE_MEASURE=1 Scripts/test --optimised --filter ColumnCosts`.
 @Suite(
   "Wire: costs of columns",
   .enabled(if: getenv("REEVE_MEASURE") != nil, "a benchmark, which needs REEVE_MEASURE=1"),

@@ -2,6 +2,7 @@ import ReeveEtcd
 import ReeveModel
 import ReeveReplication
 import ReeveRuntime
+import ReeveTestSupport
 import Testing
 
 /// Uses a real etcd.
@@ -131,7 +132,8 @@ import Testing
     }.get()
   }
 
-  @Test func `payloads of all sizes come back in order`() async throws {
+  /// Without optimisation, the largest append outlasts the lease.
+  @Test(.optimised) func `payloads of all sizes come back in order`() async throws {
     // The largest one needs more than one answer. All are created first, because that outlasts a lease.
     let payloads = [0, 1, 5_000, 3 << 20, 1 << 20, 15 << 20, 7].enumerated().map {
       payload($1, seed: UInt32($0))
