@@ -1,6 +1,7 @@
 import Foundation
 import ReeveModel
 import ReeveReplication
+import ReeveTestSupport
 import Testing
 
 @Suite("History of ended tasks") final class FileHistoryTests {
