@@ -106,7 +106,10 @@ class Plan:
 
     def simulator(self):
         """The simulator only computes. It belongs to no stage, and gets the CPU time that the other tests leave."""
-        return [self.swift(name, width=1).wrapped(*WHEN_IDLE) for name in ("simulator-cases", "simulator")]
+        lanes = [self.swift(name, width=1).wrapped(*WHEN_IDLE) for name in ("simulator", "simulator-cases")]
+        for track, lane in enumerate(lanes):
+            lane.track = track
+        return lanes
 
     def stages(self):
         """Stages run one after the other. The tracks of a stage run at the same time, and each runs its lanes in order."""
