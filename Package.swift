@@ -489,11 +489,11 @@ for target in package.targets { target.path = paths[target.name] }
 
 // Reeve's scripts configure their builds with the following variables. See Scripts/runners/build.py.
 
-// Compiles Reeve's Swift file by file, so that an edit compiles little. For dependencies, whole modules take less time.
-// Each batch parses its whole module, so the batches are large.
+// Compiles Reeve's Swift file by file, so that an edit compiles little. A whole module takes less time, which suits
+// dependencies and generated code. Each batch parses its whole module, so the batches are large.
 if Context.environment["REEVE_BUILD_INCREMENTAL"] != nil {
   let incremental = ["-no-whole-module-optimization", "-incremental", "-enable-batch-mode"]
-  for target in package.targets {
+  for target in package.targets where target.name != "ReeveAPI" {
     target.swiftSettings?.append(.unsafeFlags(incremental + ["-driver-batch-size-limit", "100"]))
   }
 }

@@ -184,6 +184,7 @@ class Build:
         self.products = self.package / ".build/release"
         self.programs = programs_directory(is_optimised)
         self.log = self.programs / "build.log"
+        self.system = describe_system()
         self.start = time.monotonic()
 
     def __enter__(self):
@@ -193,12 +194,12 @@ class Build:
         self.locked_file.close()
 
     def copy_sources(self):
-        stamp, system = self.directory / SYSTEM_STAMP, describe_system()
-        if not stamp.exists() or stamp.read_text() != system:
+        stamp = self.directory / SYSTEM_STAMP
+        if not stamp.exists() or stamp.read_text() != self.system:
             # All copies get a new time, so they are compiled and linked again.
             for name in [*SOURCES, ".build/release/ModuleCache"]:
                 shutil.rmtree(self.package / name, ignore_errors=True)
-            stamp.write_text(system)
+            stamp.write_text(self.system)
         copy_if_different(ROOT / "Package.swift", self.package / "Package.swift")
         for name in SOURCES:
             mirror(ROOT / name, self.package / name)
@@ -283,7 +284,7 @@ class Build:
             return checksum(directory, [name for name in list_files(directory) if not name.endswith((".md", ".py"))])
 
         options = checksum(self.package, ["Package.swift"]) + checksum(ROOT, ["Scripts/runners/build.py"])
-        programs = options + describe_system() + describe("Sources") + describe("Examples")
+        programs = options + self.system + describe("Sources") + describe("Examples")
         stamps = {name: programs for name in names if not is_test(name)}
         if targets := sorted(filter(is_test, names)):
             stamps[TEST_PROGRAM] = " ".join([programs, describe("Tests"), *targets])
@@ -319,7 +320,8 @@ class Build:
                 outdated.append(TEST_PROGRAM)
             for name in outdated:
                 self.stamp(name).unlink(missing_ok=True)
-            self.compile(outdated, names, checks_imports)
+            if outdated:
+                self.compile(outdated, names, checks_imports)
             for name in outdated:
                 self.stamp(name).write_text(stamps[name])
         self.install(stamps)
