@@ -8,6 +8,11 @@ optional_suites=(docker podman apptainer charliecloud kubernetes slurm s3 aws ar
 # These search through seeds, test the packages, or are benchmarks.
 optimised_suites=(simulator packages machine quality)
 
+reject() { # MESSAGE [HINT]
+  printf '%s: %s\nhint: %s\n' "${0##*/}" "$1" "${2-see \`Scripts/${0##*/} --help\`}" >&2
+  exit 2
+}
+
 check_suite() { # NAME
   local name
   for name in "${default_suites[@]}" "${optional_suites[@]}"; do [ "$name" != "$1" ] || return 0; done
@@ -36,15 +41,16 @@ need_swift() {
   fi
 }
 
-# need_space GIB: checks that .build can grow to this size. Another GiB must stay free, or nodes get no tasks.
+# need_space GIB: checks that the build can grow to this size. Another GiB must stay free, or nodes get no tasks.
 need_space() {
-  local directory=. free used=0 needed
-  if [ -d .build ]; then directory=.build/; fi
+  local build=${REEVE_BUILD_DIRECTORY:-.build} directory free used=0 needed
+  directory=$(realpath -m -- "$build")
+  while [ ! -d "$directory" ]; do directory=$(dirname "$directory"); done
   read -r _ _ _ free _ < <(df -Pm "$directory" | tail -n 1)
   ((free < ($1 + 1) * 1024)) || return 0
-  if [ -d .build ]; then read -r used _ < <(du -sm .build/ 2>/dev/null); fi
+  if [ -d "$build" ]; then read -r used _ < <(du -sm "$build/" 2>/dev/null); fi
   needed=$((1024 + (used < $1 * 1024 ? $1 * 1024 - used : 0)))
-  ((free >= needed)) || reeve_problems+=("$PWD has $free MiB of free disk space, but needs $needed MiB. Free some space.")
+  ((free >= needed)) || reeve_problems+=("$directory has $free MiB of free disk space, but needs $needed MiB. Free some space.")
 }
 
 need_build_tools() {

@@ -2,8 +2,10 @@
 
 import os
 
+from build import programs_directory
 from lanes import ALL_PROGRAMS, CLUSTER_PROGRAMS, pytest_lane, shell_lane, swift_lane
 from swift_tests import all_tests
+from workspace import ROOT
 
 # The needs of the suites that run only on request.
 OPTIONAL = {
@@ -57,7 +59,9 @@ SANITIZED = "Scripts/runners/sanitized"
 OWN_SESSION = ["setsid", "--wait"]
 # The session needs the lowest priority, too.
 WHEN_IDLE = [*OWN_SESSION, "sh", "-c", 'echo 19 >/proc/self/autogroup; exec chrt --idle 0 "$@"', "sh"]
-QUICK_TARGETS = r"Reeve(Model|Core|JobFile|Simulation)Tests\."
+# These modes include the long tests, and fail if all tests of a suite are skipped.
+THOROUGH_MODES = ("suite", "filter", "all")
+QUICK_TARGETS = r"^Reeve(Model|Core|JobFile|Simulation)Tests\."
 # Unoptimised programs need several times the CPU time, so plain `Scripts/test` has a part of each area. CI has the rest.
 CI_LANES = {"cluster-alone", "etcd-cluster", "hostile", "libraries-adapters", "manual-rendered", "pools", "scripts", "simulator"}
 MAIN_CLUSTER_SUITES = (
@@ -68,11 +72,11 @@ MAIN_API_MODULES = ["test_examples.py", "test_http.py", "test_options.py", "test
 
 
 class Plan:
-    """Makes the lanes of a run. `mode` is a tier (quick, default, ci or all), or suite."""
+    """Makes the lanes of a run. `mode` is a tier (quick, default, ci or all), suite or filter."""
 
     def __init__(self, mode, is_optimised):
         self.mode, self.is_optimised = mode, is_optimised
-        self.is_long = mode in ("suite", "all")
+        self.is_long = mode in THOROUGH_MODES
 
     def swift(self, name, pattern=None, width=4):
         earlier = [] if pattern else list(SWIFT_PATTERNS.values())[: list(SWIFT_PATTERNS).index(name)]
@@ -114,7 +118,7 @@ class Plan:
     def stages(self):
         """Stages run one after the other. The tracks of a stage run at the same time, and each runs its lanes in order."""
         swift, pytest, shell = self.swift, self.pytest, shell_lane
-        package = f".build/{'release' if self.is_optimised else 'unoptimised'}/package"
+        package = (programs_directory(self.is_optimised) / "package").relative_to(ROOT)
         # The default run mostly waits for lost files, but the long one fills the machine.
         workflows = [[pytest("workflows", "-rA", jobs=2)]]
         chaos, long_chaos = self.chaos()
@@ -200,15 +204,15 @@ def after(script):
     return ["sh", "-c", f'{script} && exec "$@"', "sh"]
 
 
-def set_sizes(mode, pattern, is_optimised):
+def set_sizes(mode, is_optimised):
     """Tells the tests how much they should do. The variables of the user take precedence."""
-    is_short = mode in ("quick", "default") and not pattern
+    is_short = mode in ("quick", "default")
     sizes = {
         "REEVE_OPTIMISED": is_optimised and "1",
         "REEVE_SKIP_SLOW_TESTS": is_short and "1",
         "REEVE_PAGES": is_short and "README.md",
-        "REEVE_LONG_TESTS": (pattern or mode in ("suite", "all")) and "1",
-        "REEVE_WORKFLOWS_COUNT": mode in ("suite", "all") and "1000",
+        "REEVE_LONG_TESTS": mode in THOROUGH_MODES and "1",
+        "REEVE_WORKFLOWS_COUNT": mode in THOROUGH_MODES and "1000",
         "REEVE_SIMULATION_SEEDS": "2000" if mode == "all" else is_short and "90",
         "REEVE_CHAOS_FAULTS": mode == "all" and "1000",
     }
@@ -218,8 +222,10 @@ def set_sizes(mode, pattern, is_optimised):
 
 
 def select_lanes(mode, pattern, suites, is_optimised):
-    set_sizes(mode, pattern, is_optimised)
+    set_sizes(mode, is_optimised)
     plan = Plan(mode, is_optimised)
     if mode == "quick":
-        return [plan.swift("quick", f"^(?={QUICK_TARGETS}).*(?:{pattern})")]
-    return [plan.swift("filter", pattern)] if pattern else plan.lanes(suites)
+        return [plan.swift("quick", QUICK_TARGETS)]
+    if mode == "filter":
+        return [plan.swift("filter", pattern)]
+    return plan.lanes(suites)

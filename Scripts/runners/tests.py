@@ -164,19 +164,19 @@ def run_once(options, lanes, passed, times):
     results = []
     for suite, ended in run_lanes(lanes, passed, times).items():
         results += ended
-        if (options.filter or options.mode in ("suite", "all")) and all(result.outcome == "skipped" for result in ended):
+        if options.mode in suites.THOROUGH_MODES and all(result.outcome == "skipped" for result in ended):
             results.append(Result("suite", suite, "failed", f"it can't run: {ended[0].reason}"))
     print_expensive_tests(results)
-    print_summary(results, suites.OPTIONAL if options.mode in ("default", "ci") and not options.filter else [])
+    print_summary(results, suites.OPTIONAL if options.mode in ("default", "ci") else [])
     return not any(result.outcome == "failed" for result in results)
 
 
 def prepare(options, build, needs, times):
     """Builds, and meanwhile installs the tools that need no password."""
-    setup = subprocess.Popen(["true"] if options.no_install else ["Scripts/setup", *options.suites], stdin=subprocess.DEVNULL)
+    setup = None if options.no_install else subprocess.Popen(["Scripts/setup", *options.suites], stdin=subprocess.DEVNULL)
     if needs:
         build.make(needs, checks_imports=options.mode in ("ci", "all"))
-    if setup.wait() != 0:
+    if setup and setup.wait() != 0:
         print("test: Scripts/setup has failed. Run it alone to see why.", file=sys.stderr)
         sys.exit(2)
     used = os.times()
@@ -206,10 +206,9 @@ def main():
     sys.stdout.reconfigure(line_buffering=True)
     os.chdir(ROOT)
     options, times = parse_options(), CPUTimes()
-    kind = "filter" if options.filter else options.mode
-    passed = PassedLanes([kind, options.mode, options.suites, options.filter, options.optimised], options.continues)
+    passed = PassedLanes([options.mode, options.suites, options.filter, options.optimised], options.continues)
     lanes = suites.select_lanes(options.mode, options.filter, options.suites, options.optimised)
-    if options.filter and not lanes[0].needs:
+    if options.mode == "filter" and not lanes[0].needs:
         sys.exit(f'test: no test matches "{options.filter}"\nhint: give a part of its target, suite, function or file')
     needs = sorted({name for lane in lanes for name in lane.needs})
     passed.write()
