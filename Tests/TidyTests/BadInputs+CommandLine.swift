@@ -13,6 +13,8 @@ extension BadInput {
     BadInput(["squeue"], 2, "unknown command \"squeue\"", "`reeve ps`"),
     BadInput(["drain", "n1"], 2, "unknown command \"drain\"", "`reeve nodes drain`"),
     BadInput(["rerun", "a"], 2, "unknown command \"rerun\"", "`reeve retry`"),
+    BadInput(["resume", "a"], 2, "unknown command \"resume\"", "`reeve retry JOB`", "--resume JOB"),
+    BadInput(["suspend", "a"], 2, "unknown command \"suspend\"", "`reeve signal STOP"),
     BadInput(["why", "a"], 2, "unknown command \"why\"", "`reeve explain`"),
     BadInput(["apply", "-f", "w.yaml"], 2, "unknown command \"apply\"", "`reeve submit -f FILE`"),
     BadInput(["down", "--data", "/nowhere"], 4, "no cluster of `reeve up` found", "--data"),

@@ -20,8 +20,8 @@ package struct Reeve: ParsableCommand {
         name: "Run jobs",
         subcommands: [
           Run.self, Submit.self, Wait.self, Cancel.self, Retry.self, Hold.self, Release.self, Priority.self,
-          Resize.self, Requeue.self, SendSignal.self, Suspend.self, Resume.self, Close.self, Delete.self,
-          Secrets.self, Schedules.self,
+          Resize.self, Requeue.self, SendSignal.self, Close.self, Delete.self, Secrets.self,
+          Schedules.self,
         ]
       ),
       CommandGroup(

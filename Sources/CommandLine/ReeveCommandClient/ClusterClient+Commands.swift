@@ -8,7 +8,7 @@ import SwiftProtobuf
 
 /// A change of selected tasks.
 package enum TaskChange: Sendable {
-  case cancel, hold, release, requeue, suspend, resume
+  case cancel, hold, release, requeue
   case signal(String, Reeve_Api_V1_SignalTarget)
   case priority(Int32)
   case retry(alsoCancelled: Bool, alsoCompleted: Bool, change: ResourceChange)
@@ -89,8 +89,6 @@ extension ClusterClient {
       case .hold: return try await tasks.holdTasks(.with { $0.selectors = messages }, options: options)
       case .release: return try await tasks.releaseTasks(.with { $0.selectors = messages }, options: options)
       case .requeue: return try await tasks.requeueTasks(.with { $0.selectors = messages }, options: options)
-      case .suspend: return try await tasks.suspendTasks(.with { $0.selectors = messages }, options: options)
-      case .resume: return try await tasks.resumeTasks(.with { $0.selectors = messages }, options: options)
       case .signal(let signal, let target):
         return try await tasks.signalTasks(
           .with { ($0.selectors, $0.signal, $0.target) = (messages, signal, target) },

@@ -342,7 +342,7 @@ extension World {
     case .resize(let attempt, let resources, _): resize(attempt, to: resources, on: agentIndex)
     case .handOver: handOver(on: agentIndex)
     case .sync(let sync): beginSync(sync, on: agentIndex)
-    case .warn, .signal, .setSuspension, .answer, .driver, .hook: break
+    case .warn, .signal, .answer, .driver, .hook: break
     case .kill(let attempt, let reason, let grace): kill(attempt, reason, grace, on: agentIndex)
     case .forget(let attempts): forget(attempts, on: agentIndex)
     case .fetch(let item, let address): fetch(item, from: address, to: agentIndex)

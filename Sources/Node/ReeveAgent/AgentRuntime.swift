@@ -98,7 +98,6 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     case .answer(let ticket, let result): tasks.answer(ticket, result)
     case .warn(let attempt, let signal): tasks.warn(attempt, signal)
     case .signal(let attempt, let signal): tasks.signal(attempt, signal)
-    case .setSuspension(let attempt, let suspension): tasks.setSuspension(of: attempt, to: suspension)
     case .kill(let attempt, let reason, let grace): tasks.kill(attempt, reason, grace: grace)
     case .forget(let attempts): tasks.forget(attempts)
     case .fetch(let item, let address): tasks.fetch(item, from: address)

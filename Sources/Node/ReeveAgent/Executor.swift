@@ -12,8 +12,6 @@ protocol Executor: Sendable {
   func warn(_ attempt: AttemptID, _ number: Int32)
   /// Sends a user's signal, whether the processes handle it or not.
   func signal(_ attempt: AttemptID, _ signal: TaskSignal)
-  /// Pauses or continues all processes of an attempt.
-  func setSuspension(of attempt: AttemptID, to suspension: Suspension)
   /// Changes the resources of an attempt.
   func resize(_ attempt: AttemptID, to resources: Resources, timeLimit: TimeSpan?)
   /// Answers the request with this ticket. The result contains the attempt's current resources, or the reason

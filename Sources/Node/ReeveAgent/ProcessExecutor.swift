@@ -33,8 +33,7 @@ final class ProcessExecutor: Executor {
     guard let limit = tag.timeLimit else { return nil }
     let lastSave: TimeSpan =
       tag.checkpoint.map { ($0.warning?.before ?? .zero) + CheckpointSchedule.lastSaveMax } ?? .zero
-    let pause: TimeSpan = tag.suspension.isSuspended ? Limits.timeLimit : tag.suspension.earlier
-    let end: TimeSpan = limit + pause + lastSave
+    let end: TimeSpan = limit + lastSave
     return (.microseconds(end.microseconds) + .seconds(1), FailureReason.timedOut.rawValue)
   }
 
@@ -222,19 +221,6 @@ final class ProcessExecutor: Executor {
 
   func signal(_ attempt: AttemptID, _ signal: TaskSignal) {
     supervisor.signal(attempt.rawValue, signal.number, target: signal.target.rawValue)
-  }
-
-  func setSuspension(of attempt: AttemptID, to suspension: Suspension) {
-    guard let tag = live.running.change(attempt, { $0.suspension = suspension }) else { return }
-    // In this order, the next agent never finds stopped processes whose tag says that they run.
-    if !suspension.isSuspended { supervisor.signal(attempt.rawValue, UInt8(SIGCONT)) }
-    supervisor.change(
-      attempt.rawValue,
-      ProcessLimits(),
-      timeLimit: Self.supervisorLimit(of: tag),
-      tag: tag.bytes
-    )
-    if suspension.isSuspended { supervisor.signal(attempt.rawValue, UInt8(SIGSTOP)) }
   }
 
   func notify(_ messages: [TaskMessage]) {

@@ -311,7 +311,6 @@ private struct Recovered {
           isExclusive: tag.isExclusive,
           antiAffinity: tag.antiAffinity,
           timeLimit: tag.timeLimit,
-          suspension: tag.suspension,
           grace: tag.grace,
           warning: tag.warning,
           checkpoint: tag.checkpoint,

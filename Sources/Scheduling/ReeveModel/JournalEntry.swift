@@ -31,8 +31,6 @@ package enum JournalEntry: Hashable, Sendable {
   case calledOff([TaskRange], FailureReason, at: WallTime)
   /// Running or assigned tasks that must be stopped for this reason.
   case endOrdered([TaskNumber], FailureReason)
-  /// An operator has suspended or resumed running tasks.
-  case suspensionsSet([TaskSuspension])
   /// The tasks don't start until they are released.
   case held([TaskRange])
   case released([TaskRange])

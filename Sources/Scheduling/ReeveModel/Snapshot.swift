@@ -17,7 +17,6 @@ package enum SnapshotPart: Hashable, Sendable {
   case awaited([NumberedTask<NodeNumber>])
   /// The starts of the current attempts that have units with IDs.
   case unitGrants([TaskStart])
-  case suspensions([TaskSuspension])
   /// Tasks whose result their framework hasn't acknowledged, in the order of their numbers.
   case unacknowledged([NumberedTask<UnacknowledgedEnd>])
   /// Outputs that other tasks may refer to, in the order of their tasks' numbers.

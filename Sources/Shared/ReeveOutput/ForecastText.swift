@@ -63,7 +63,7 @@ extension Reeve_Api_V1_ForecastTime {
     let reason =
       switch obstacle {
       case .unknownRunTime:
-        "\(blockingTask.isEmpty ? "a task" : blockingTask) has no time limit, or is suspended"
+        "\(blockingTask.isEmpty ? "a task" : blockingTask) has no time limit"
       case .needsChange: "waiting isn't enough"
       default: "the forecast doesn't reach that far"
       }

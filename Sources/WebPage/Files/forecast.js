@@ -22,7 +22,7 @@ function sentenceOf(event, { likelyTime, lateTime, notBeforeTime, obstacle, bloc
   const times = [likely, future('by', lateTime, condition)].filter(Boolean).join(', ');
   if (times) return `${event}s ${times}.`;
   const reasons = {
-    'unknown-run-time': `${blockingTask || 'a task'} has no time limit, or is suspended`,
+    'unknown-run-time': `${blockingTask || 'a task'} has no time limit`,
     'needs-change': "waiting isn't enough",
   };
   return `${event} unknown: ${reasons[obstacle] ?? "the forecast doesn't reach that far"}.`;

@@ -48,18 +48,6 @@ const orders = {
     did: 'signalling',
     ask: signalField,
   },
-  suspend: {
-    label: 'Suspend',
-    method: 'SuspendTasks',
-    consequence: 'Running tasks pause. They keep their resources, and their time limits stand still.',
-    did: 'suspending',
-  },
-  unsuspend: {
-    label: 'Resume',
-    method: 'ResumeTasks',
-    consequence: 'Suspended tasks continue.',
-    did: 'resuming',
-  },
   drain: {
     label: 'Drain',
     method: 'DrainNodes',

@@ -1,6 +1,5 @@
 // The page of the tasks of all jobs. The numbers of the overview link to it.
 
-import { isOperator } from './access.js';
 import { between, count, customTexts, size } from './amounts.js';
 import { valuesOf } from './api.js';
 import { h, link } from './dom.js';
@@ -40,22 +39,18 @@ export function taskBadge(task) {
   if (task.reusedFrom) return badge(task.state, 'reused');
   if (task.awaitsNode) return badge(task.state, 'waiting for its node');
   if (['prolog', 'epilog'].includes(task.hook)) return badge(task.state, task.hook);
-  if (task.suspended) return badge(task.state, 'suspended');
   return badge(task.state, isHeld(task) ? 'held' : phaseWords[task.pendingPhase]);
 }
 
 // The buttons that apply to at least one of the tasks.
 export function taskActions(tasks, done) {
-  const running = tasks.filter(({ state }) => state === 'running');
-  const hasActive = running.some(({ suspended }) => !suspended);
+  const isRunning = tasks.some(({ state }) => state === 'running');
   const verbs = [
     tasks.some(({ state, powerCut }) => state === 'failed' || (state === 'completed' && powerCut)) && 'retry',
     tasks.some(isHeld) && 'release',
     tasks.some((task) => task.state === 'pending' && !task.held) && 'hold',
-    hasActive && 'signal',
-    isOperator() && hasActive && 'suspend',
-    isOperator() && running.some(({ suspended }) => suspended) && 'unsuspend',
-    running.length > 0 && 'requeue',
+    isRunning && 'signal',
+    isRunning && 'requeue',
     !tasks.every(hasEnded) && 'cancel',
   ];
   return orderButtons(verbs, tasks, done);

@@ -43,7 +43,7 @@ def before_call(context, case, kwargs):
     changes_state = definition["operationId"].startswith(("Cancel", "Retry"))
     job = "completed" if is_stream or changes_state else next(jobs[case.operation.label])
     # These methods would restart or stop the task of each other job.
-    if definition["operationId"] in ("RequeueTasks", "SignalTasks", "SuspendTasks"):
+    if definition["operationId"] in ("RequeueTasks", "SignalTasks"):
         job = "pending"
     # Input for a pending task would wait for its start.
     if job is None or (job == "pending" and definition["operationId"] == "WriteStdin"):

@@ -118,7 +118,6 @@ class Recording(Roles):
         self.await_entries("lost", "node_awaited")
         agent.send_signal(signal.SIGCONT)
         self.await_entries("resumed", "node_returned")
-        self.do(f"suspend {jobs[0]}")
         rack.send_signal(signal.SIGSTOP)
         self.submit("returned", "true")
         rack.kill()

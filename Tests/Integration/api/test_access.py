@@ -73,8 +73,6 @@ CALLS = {
     "HoldTasks": (OWNER, SELECTED, ""),
     "RequeueTasks": (OWNER, {"selectors": [DONE]}, ""),
     "SignalTasks": (OWNER, {"selectors": [DONE], "signal": "USR1"}, ""),
-    "SuspendTasks": (OPERATOR, {"selectors": [DONE]}, ""),
-    "ResumeTasks": (OPERATOR, {"selectors": [DONE]}, ""),
     "ReleaseTasks": (OWNER, {"selectors": [DONE]}, ""),
     "UpdateTasks": (OWNER, {**SELECTED, "priority": 2}, ""),
     "WriteUpload": (OTHER, {"sha256": "0" * 64, "size_bytes": 1}, ""),

@@ -1,11 +1,9 @@
-"""Requeues, signals and suspends real tasks, with the commands of Reeve and of Slurm."""
+"""Requeues and signals real tasks, with the commands of Reeve and of Slurm."""
 
-import signal
-import time
 from pathlib import Path
 
 import pytest
-from support import processes, send_signal, wait_for
+from support import wait_for
 
 pytestmark = pytest.mark.api
 UP_OPTIONS = ["--nodes", "2", "--racks", "2"]
@@ -36,7 +34,7 @@ def lines(cluster, name, count):
 
 
 def await_start(cluster, job):
-    """A task can write before the master knows of its start. Until then, signals and suspensions skip it."""
+    """A task can write before the master knows of its start. Until then, signals skip it."""
     wait_for("the start", lambda: cluster.json("ps", job)[0]["phase"] == "running")
 
 
@@ -75,32 +73,29 @@ def test_srun_names_a_rank_that_has_crashed(cluster):
     assert line.startswith("srun: error: rank 1 on ") and line.endswith("died of signal 9")
 
 
-def test_a_suspended_gang_gets_its_grace_period(cluster):
+def test_a_paused_gang_gets_its_grace_period(cluster):
     job = sbatch(cluster, "srun bash listen rank gang", "-N2")
     starts = lines(cluster, "gang", 2)
     await_start(cluster, job)
-    for verb, state in ("suspend", "S"), ("resume", "R"), ("suspend", "S"):
-        cluster.output("bin/scontrol", verb, job)
-        wait_for(verb, lambda: are_stopped(starts) == {state == "S"})
-        assert cluster.output("bin/squeue", "-ho%t", "-j", job).strip() == state
-    assert cluster.run("bin/scancel", "-fsCONT", job).returncode == 1
-    assert "because it is suspended" in cluster.run("reeve", "exec", job, "--", "true").stderr
-    cluster.output("bin/scancel", "--state=S")
+    for name in "STOP", "CONT", "STOP":
+        cluster.output("bin/scancel", f"--signal={name}", job)
+        wait_for(name, lambda: are_stopped(starts) == {name == "STOP"})
+    cluster.output("bin/scancel", job)
     assert lines(cluster, "gang", 4)[2:] == ["rank TERM"] * 2
 
 
-@pytest.mark.long
-def test_a_suspension_outlasts_all_roles_and_the_time_limit(cluster):
-    options = ["--time=8s", "--warn=B:USR1@2s", "--checkpoint=state", f"--directory={cluster.directory}"]
-    cluster.reeve("submit", "--id=paused", *options, "--", "bash", "listen", "task", "paused")
-    starts, end = lines(cluster, "paused", 1), time.monotonic() + 10
+def test_a_paused_task_ends_at_its_time_limit(cluster):
+    cluster.reeve("submit", "--id=paused", "--time=8s", f"--directory={cluster.directory}", "--", "bash", "listen", "task", "paused")
+    starts = lines(cluster, "paused", 1)
     await_start(cluster, "paused")
-    cluster.reeve("suspend", "paused")
-    wait_for("the suspension", lambda: are_stopped(starts) == {True})
-    for each in processes():
-        if each.parent == cluster.server.pid and each.words[1:2] in (["master"], ["rack"], ["agent"]):
-            send_signal(each.pid, signal.SIGKILL)
-    wait_for("the old limit", lambda: time.monotonic() > end and cluster.json("show", "paused/listen")["phase"] == "suspended")
-    assert are_stopped(starts) == {True}
-    cluster.reeve("resume", "paused")
-    assert lines(cluster, "paused", 3)[1:] == ["task USR1", "task TERM"]
+    cluster.reeve("signal", "STOP", "paused", "--to=all")
+    wait_for("the pause", lambda: are_stopped(starts) == {True})
+    cluster.try_reeve("wait", "paused")
+    assert cluster.json("show", "paused/listen")["reason"] == "timed-out"
+    assert lines(cluster, "paused", 2)[1:] == ["task TERM"]
+
+
+@pytest.mark.parametrize("verb", ["suspend", "resume"])
+def test_scontrol_suspends_no_job(cluster, verb):
+    ended = cluster.run("bin/scontrol", verb, "1")
+    assert ended.returncode == 1 and "doesn't suspend jobs" in ended.stderr

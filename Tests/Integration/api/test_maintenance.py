@@ -29,11 +29,11 @@ def test_nodes_empty_themselves_without_a_leader_and_return(api_cluster):
     reeve("submit", "--id", "long", "--time", "2h", "--", "true")
     reeve("run", "--time", "30m", "--", "true")
     assert "maintenance window (new kernel)" in reeve("explain", "long") and "new kernel" in reeve("nodes")
-    names = ["running", "suspended"]
+    names = ["running", "paused"]
     for name in names:
         reeve("submit", "--id", name, "--grace", "4s", "--cpus", "0.5", "--", "bash", "-c", STUBBORN, home / name)
         wait_for("the start", lambda: (home / f"{name}.beats").exists() and " running " in reeve("ps", name))
-    reeve("suspend", "suspended")
+    reeve("signal", "STOP", "paused", "--to", "all")
     reeve("nodes", "drain", "node-1", "--reason", "bad fan")
 
     start = int(time.time()) + 9

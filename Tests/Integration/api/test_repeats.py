@@ -58,8 +58,6 @@ def commands(api):
         "RetryJob": job | retry,
         "ResizeTasks": {"selector": {"job_id": "runs"}, "change": MORE},
         "SignalTasks": {"selectors": [{"job_id": "runs"}], "signal": "WINCH"},
-        "SuspendTasks": {"selectors": [{"job_id": "runs"}]},
-        "ResumeTasks": {"selectors": [{"job_id": "runs"}]},
         "RequeueTasks": {"selectors": [{"job_id": "ended"}], "include_ended": True},
         "CloseJob": {"job_id": "open"},
         "BatchCloseJobs": {"job_ids": ["open"]},

@@ -506,7 +506,7 @@ class TestLimits(TaskTest):
         self.expect_output("survived\n")
 
     @shared_code
-    def test_a_signal_reaches_the_command_and_a_cancel_ends_a_suspension(self):
+    def test_a_signal_reaches_the_command_and_a_cancel_ends_a_pause(self):
         self.submit(f"trap 'echo got' WINCH; trap 'exit 3' TERM; ({PAUSE}) & wait; wait; wait", "--grace", "100s")
         self.await_file()
         wait_for("the report of the start", lambda: self.show()["phase"] == "running")
@@ -519,16 +519,16 @@ class TestLimits(TaskTest):
         shells = lambda: [each.pid for each in processes() if each.user == UID and each.words[:1] == ["sh"]]
         states = lambda: {state[0] for state in cluster.run("ps", "-ostat=", *map(str, shells())).stdout.split()}
 
-        def suspend():
-            assert cluster.reeve("suspend", self.job) == "suspending 1 task\n"
+        def pause():
+            cluster.reeve("signal", "STOP", self.job, "--to", "all")
             # A shell stays in the state D if its child is stopped during vfork.
-            wait_for("the suspension", lambda: states() - {"D"} == {"T"})
+            wait_for("the pause", lambda: states() - {"D"} == {"T"})
 
-        suspend()
-        assert cluster.reeve("resume", self.job) == "resuming 1 task\n"
-        wait_for("the end of the suspension", lambda: "T" not in states())
+        pause()
+        cluster.reeve("signal", "CONT", self.job, "--to", "all")
+        wait_for("the end of the pause", lambda: "T" not in states())
         signal_and_expect("got\ngot\n")
-        suspend()
+        pause()
         self.try_reeve("cancel", self.job)
         self.expect(state="cancelled", exitCode=code_after_stop(3))
 

@@ -3,8 +3,8 @@ import ReeveModel
 import ReeveTestSupport
 import Testing
 
-@Suite("Cores: requeue, signals and suspension") struct AttemptControlTests {
-  private let signal = AttemptControl.Action.signal(TaskSignal(number: 10, to: .all))
+@Suite("Cores: requeues and signals") struct AttemptControlTests {
+  private let signal = AttemptSignal(TaskSignal(number: 10, to: .all), for: 1)
 
   private func runningTask(_ choice: NodeLossChoice = .requeue) -> MasterStory {
     var (master, spec) = (MasterStory(), JobSpec.of(1))
@@ -47,49 +47,15 @@ import Testing
     #expect(master.state(1) == .running)
   }
 
-  @Test func `an attempt that returns with its lost node is still suspended`() {
-    var master = runningTask()
-    master.order(.control(.setSuspended(true)), "j")
-    master.report { [lost = master.lost(1)] in $0.lost = [lost] }
-    master.report { [start = master.start(1)] in $0.started = [start] }
-    #expect(master.controls.map(\.action) == [.setSuspended(true)])
-    master.order(.control(.setSuspended(false)), "j")
-    #expect(master.controls.map(\.action) == [.setSuspended(false)])
-  }
-
-  @Test func `a node that reconnects gets missed signals once, and the last suspension each time`() {
+  @Test func `a node that reconnects gets missed signals once`() {
     var (rack, commands) = (RackStory.rack([1]), RackCommands())
     let held = [AttemptID(1).held(on: 1, .cores(1))]
     rack.at(1, .nodeConnected(3, .node(1, .cores(2), running: held, serial: 1)), .nodeDisconnected(3, 1))
-    commands.controls = [.setSuspended(true), .setSuspended(false), signal].map { AttemptControl($0, for: 1) }
+    commands.signals = [signal, signal]
     rack.at(2, .masterOrdered(1, commands))
     rack.at(3, .nodeConnected(4, .node(1, .cores(2), running: held, serial: 2)))
-    #expect(rack.commands[1]?.controls.map(\.action) == [.setSuspended(false), signal])
+    #expect(rack.commands[1]?.signals == [signal])
     rack.at(4, .nodeConnected(5, .node(1, .cores(2), running: held, serial: 3)))
-    #expect(rack.commands[1]?.controls.map(\.action) == [.setSuspended(false)])
+    #expect(rack.commands.values.flatMap(\.signals).isEmpty)
   }
-
-  @Test func `the time limit and its warning stand still during a suspension`() {
-    var (agent, template) = (AgentStory.welcomed(), TaskTemplate.needing(.cores(1)))
-    (template.timeLimit, template.warning) = (
-      .milliseconds(100), TimeWarning(signal: 10, before: .milliseconds(50))
-    )
-    agent.at(0, .rackOrdered(1, .launch(.of([1], as: 1, carrying: [template.numbered(1)]))))
-    agent.at(0, .started(1, .ms(0)))
-    var times: [Int64] = []
-    for time in Int64(1)...600 {
-      var commands = NodeCommands()
-      if let isSuspended = [10: true, 110: true, 210: false, 260: true, 460: false][time] {
-        commands.controls = [AttemptControl(.setSuspended(isSuspended), for: 1)]
-      }
-      agent.at(time, .rackOrdered(1, commands))
-      for case .warn in agent.effects { times.append(time) }
-      for case .kill in agent.effects { times.append(time) }
-    }
-    #expect(times == [250, 500])
-  }
-}
-
-extension MasterStory {
-  var controls: [AttemptControl] { rackCommands.flatMap(\.controls) }
 }

@@ -125,8 +125,6 @@ extension AgentCore: Narrated {
     case .resize(let attempt, let resources, _): "resize \(attempt) to \(resources)"
     case .answer(let ticket, let result): "answer \(ticket): \(result)"
     case .signal(let attempt, let signal): "signal \(attempt) \(signal.number)"
-    case .setSuspension(let attempt, let suspension):
-      "\(suspension.isSuspended ? "suspend" : "resume") \(attempt)"
     case .warn(let attempt, let signal): "warn \(attempt) \(signal)"
     case .kill(let attempt, let reason, let grace): "kill \(attempt) \(reason) within \(grace)"
     case .forget(let attempts): "forget\(list("", attempts))"

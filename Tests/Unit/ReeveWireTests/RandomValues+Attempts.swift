@@ -68,7 +68,6 @@ extension RandomValues {
     )
     metadata.hasMemoryLimit = bool()
     metadata.user = word()
-    metadata.suspension = Suspension(since: wall(), earlier: span())
     (metadata.memberRank, metadata.hasStepServer) = (some { $0.count(($0.isFull ? 1 : 0)...9) }, bool())
     metadata.image = pastAttempt().image
     metadata.userID = u32()

@@ -81,7 +81,7 @@ extension RandomValues {
     orders.promisedMemory = some { $0.list { $0.promise() } }
     orders.windows = some { $0.list { $0.window().period } }
     orders.recordedPowerCut = WriteEpoch(u32())
-    (orders.messages, orders.controls) = (messages(), controls())
+    (orders.messages, orders.signals) = (messages(), signals())
     orders.data = nodeDataOrders()
     return orders
   }
@@ -90,20 +90,9 @@ extension RandomValues {
     PromisedMemory(node: node(), bytes: Int64(u32()), ending: Set(list { $0.attempt() }))
   }
 
-  mutating func controls() -> [AttemptControl] {
+  mutating func signals() -> [AttemptSignal] {
     let signal = TaskSignal(number: UInt8(count(1...64)), to: one(of: TaskSignal.Target.allCases))
-    return [
-      AttemptControl(.signal(signal), for: attempt()), AttemptControl(.setSuspended(bool()), for: attempt()),
-    ]
-  }
-
-  mutating func suspensions() -> [TaskSuspension] {
-    list {
-      TaskSuspension(
-        Suspension(since: $0.wall(), earlier: $0.span()),
-        of: TaskAttempt(attempt: $0.attempt(), task: $0.task())
-      )
-    }
+    return [AttemptSignal(signal, for: attempt())]
   }
 
   mutating func messages() -> TaskMessages {

@@ -3,7 +3,7 @@ import ReeveModel
 extension RandomValues {
   static let snapshotPartKinds = [
     "head", "jobs", "active", "setbacks", "awaited", "unacknowledged", "outputs", "cancellations", "pools",
-    "receipts", "unitGrants", "suspensions", "schedules",
+    "receipts", "unitGrants", "schedules",
     "writes", "gang", "sharePins", "messages",
   ]
 
@@ -49,7 +49,6 @@ extension RandomValues {
           )
         }
       )
-    case "suspensions": .suspensions(suspensions())
     case "unitGrants": .unitGrants(list { $0.start() })
     case "awaited": .awaited(list { NumberedTask(task: $0.task(), value: $0.node()) })
     default:

@@ -345,7 +345,7 @@ extension RandomValues {
     orders.kills = list { $0.kill() }
     orders.acknowledged = list { $0.attempt() }
     orders.recalls = list { Recall(shape: $0.shape(), count: Int($0.u32())) }
-    (orders.messages, orders.controls) = (messages(), controls())
+    (orders.messages, orders.signals) = (messages(), signals())
     orders.arrivals = list { $0.rosterNode() }
     orders.departures = list { $0.node() }
     orders.removals = list { $0.node() }

@@ -443,12 +443,6 @@ public nonisolated struct Reeve_Api_V1_Task: @unchecked Sendable {
     set {_uniqueStorage()._held = newValue}
   }
 
-  /// True if an operator has suspended the task. Its state is still TASK_STATE_RUNNING.
-  public var suspended: Bool {
-    get {_storage._suspended}
-    set {_uniqueStorage()._suspended = newValue}
-  }
-
   /// The reason why the task failed or was cancelled. During a retry, the reason of the last failure.
   public var reason: Reeve_Api_V1_FailureReason {
     get {_storage._reason}
@@ -1444,7 +1438,7 @@ nonisolated extension Reeve_Api_V1_TaskHook: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Task"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{3}array_index\0\u{1}state\0\u{3}pending_phase\0\u{1}held\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}node\0\u{1}rack\0\u{3}attempt_id\0\u{3}attempt_count\0\u{1}priority\0\u{1}resources\0\u{1}labels\0\u{3}create_time\0\u{3}start_time\0\u{3}end_time\0\u{1}usage\0\u{1}details\0\u{3}power_cut\0\u{3}awaits_node\0\u{3}array_value_preview\0\u{4}\u{6}reused_from\0\u{3}node_count\0\u{2}'suspended\0\u{4}n\u{1}gpu_usage\0\u{1}hook\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{3}array_index\0\u{1}state\0\u{3}pending_phase\0\u{1}held\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}node\0\u{1}rack\0\u{3}attempt_id\0\u{3}attempt_count\0\u{1}priority\0\u{1}resources\0\u{1}labels\0\u{3}create_time\0\u{3}start_time\0\u{3}end_time\0\u{1}usage\0\u{1}details\0\u{3}power_cut\0\u{3}awaits_node\0\u{3}array_value_preview\0\u{4}\u{6}reused_from\0\u{3}node_count\0\u{4}U\u{2}gpu_usage\0\u{1}hook\0")
 
   fileprivate class _StorageClass {
     var _jobID: String = String()
@@ -1453,7 +1447,6 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
     var _state: Reeve_Api_V1_TaskState = .unspecified
     var _pendingPhase: Reeve_Api_V1_PendingPhase = .unspecified
     var _held: Bool = false
-    var _suspended: Bool = false
     var _reason: Reeve_Api_V1_FailureReason = .unspecified
     var _exitCode: Int32? = nil
     var _signal: Int32? = nil
@@ -1492,7 +1485,6 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
       _state = source._state
       _pendingPhase = source._pendingPhase
       _held = source._held
-      _suspended = source._suspended
       _reason = source._reason
       _exitCode = source._exitCode
       _signal = source._signal
@@ -1559,7 +1551,6 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
         case 24: try { try decoder.decodeSingularStringField(value: &_storage._arrayValuePreview) }()
         case 30: try { try decoder.decodeSingularStringField(value: &_storage._reusedFrom) }()
         case 31: try { try decoder.decodeSingularInt32Field(value: &_storage._nodeCount) }()
-        case 70: try { try decoder.decodeSingularBoolField(value: &_storage._suspended) }()
         case 180: try { try decoder.decodeSingularMessageField(value: &_storage._gpuUsage) }()
         case 181: try { try decoder.decodeSingularEnumField(value: &_storage._hook) }()
         default: break
@@ -1652,9 +1643,6 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
       if _storage._nodeCount != 0 {
         try visitor.visitSingularInt32Field(value: _storage._nodeCount, fieldNumber: 31)
       }
-      if _storage._suspended != false {
-        try visitor.visitSingularBoolField(value: _storage._suspended, fieldNumber: 70)
-      }
       try { if let v = _storage._gpuUsage {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 180)
       } }()
@@ -1676,7 +1664,6 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._state != rhs_storage._state {return false}
         if _storage._pendingPhase != rhs_storage._pendingPhase {return false}
         if _storage._held != rhs_storage._held {return false}
-        if _storage._suspended != rhs_storage._suspended {return false}
         if _storage._reason != rhs_storage._reason {return false}
         if _storage._exitCode != rhs_storage._exitCode {return false}
         if _storage._signal != rhs_storage._signal {return false}

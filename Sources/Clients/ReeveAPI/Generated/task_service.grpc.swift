@@ -202,32 +202,6 @@ public enum Reeve_Api_V1_TaskService: Sendable {
                 type: .unary
             )
         }
-        /// Namespace for "SuspendTasks" metadata.
-        public enum SuspendTasks: Sendable {
-            /// Request type for "SuspendTasks".
-            public typealias Input = Reeve_Api_V1_SuspendTasksRequest
-            /// Response type for "SuspendTasks".
-            public typealias Output = Reeve_Api_V1_ChangeTasksResponse
-            /// Descriptor for "SuspendTasks".
-            public static let descriptor = GRPCCore.MethodDescriptor(
-                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.TaskService"),
-                method: "SuspendTasks",
-                type: .unary
-            )
-        }
-        /// Namespace for "ResumeTasks" metadata.
-        public enum ResumeTasks: Sendable {
-            /// Request type for "ResumeTasks".
-            public typealias Input = Reeve_Api_V1_ResumeTasksRequest
-            /// Response type for "ResumeTasks".
-            public typealias Output = Reeve_Api_V1_ChangeTasksResponse
-            /// Descriptor for "ResumeTasks".
-            public static let descriptor = GRPCCore.MethodDescriptor(
-                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.TaskService"),
-                method: "ResumeTasks",
-                type: .unary
-            )
-        }
         /// Namespace for "UpdateTasks" metadata.
         public enum UpdateTasks: Sendable {
             /// Request type for "UpdateTasks".
@@ -257,8 +231,6 @@ public enum Reeve_Api_V1_TaskService: Sendable {
             ReleaseTasks.descriptor,
             RequeueTasks.descriptor,
             SignalTasks.descriptor,
-            SuspendTasks.descriptor,
-            ResumeTasks.descriptor,
             UpdateTasks.descriptor
         ]
     }
@@ -598,8 +570,8 @@ extension Reeve_Api_V1_TaskService {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Sends a signal to the selected tasks that are running and not suspended. It arrives at most once, and may arrive
-        /// > after the response. If the node of one task is out of reach, you get UNAVAILABLE, and no task gets the signal.
+        /// > Sends a signal to the selected tasks that are running. It arrives at most once, and may arrive after the
+        /// > response. If the node of one task is out of reach, you get UNAVAILABLE, and no task gets the signal.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_SignalTasksRequest` message.
@@ -613,53 +585,6 @@ extension Reeve_Api_V1_TaskService {
         func signalTasks<Result>(
             request: GRPCCore.ClientRequest<Reeve_Api_V1_SignalTasksRequest>,
             serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_SignalTasksRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ChangeTasksResponse>,
-            options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeTasksResponse>) async throws -> Result
-        ) async throws -> Result where Result: Sendable
-
-        /// Call the "SuspendTasks" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Pauses all processes of the selected tasks that are running. They keep their resources, and their time limits
-        /// > stand still. Only for operators.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_Api_V1_SuspendTasksRequest` message.
-        ///   - serializer: A serializer for `Reeve_Api_V1_SuspendTasksRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_Api_V1_ChangeTasksResponse` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        func suspendTasks<Result>(
-            request: GRPCCore.ClientRequest<Reeve_Api_V1_SuspendTasksRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_SuspendTasksRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ChangeTasksResponse>,
-            options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeTasksResponse>) async throws -> Result
-        ) async throws -> Result where Result: Sendable
-
-        /// Call the "ResumeTasks" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Lets the selected tasks continue if they are suspended. Only for operators.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_Api_V1_ResumeTasksRequest` message.
-        ///   - serializer: A serializer for `Reeve_Api_V1_ResumeTasksRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_Api_V1_ChangeTasksResponse` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        func resumeTasks<Result>(
-            request: GRPCCore.ClientRequest<Reeve_Api_V1_ResumeTasksRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ResumeTasksRequest>,
             deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ChangeTasksResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeTasksResponse>) async throws -> Result
@@ -1159,8 +1084,8 @@ extension Reeve_Api_V1_TaskService {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Sends a signal to the selected tasks that are running and not suspended. It arrives at most once, and may arrive
-        /// > after the response. If the node of one task is out of reach, you get UNAVAILABLE, and no task gets the signal.
+        /// > Sends a signal to the selected tasks that are running. It arrives at most once, and may arrive after the
+        /// > response. If the node of one task is out of reach, you get UNAVAILABLE, and no task gets the signal.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_SignalTasksRequest` message.
@@ -1183,75 +1108,6 @@ extension Reeve_Api_V1_TaskService {
             try await self.client.unary(
                 request: request,
                 descriptor: Reeve_Api_V1_TaskService.Method.SignalTasks.descriptor,
-                serializer: serializer,
-                deserializer: deserializer,
-                options: options,
-                onResponse: handleResponse
-            )
-        }
-
-        /// Call the "SuspendTasks" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Pauses all processes of the selected tasks that are running. They keep their resources, and their time limits
-        /// > stand still. Only for operators.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_Api_V1_SuspendTasksRequest` message.
-        ///   - serializer: A serializer for `Reeve_Api_V1_SuspendTasksRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_Api_V1_ChangeTasksResponse` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        public func suspendTasks<Result>(
-            request: GRPCCore.ClientRequest<Reeve_Api_V1_SuspendTasksRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_SuspendTasksRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ChangeTasksResponse>,
-            options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeTasksResponse>) async throws -> Result = { response in
-                try response.message
-            }
-        ) async throws -> Result where Result: Sendable {
-            try await self.client.unary(
-                request: request,
-                descriptor: Reeve_Api_V1_TaskService.Method.SuspendTasks.descriptor,
-                serializer: serializer,
-                deserializer: deserializer,
-                options: options,
-                onResponse: handleResponse
-            )
-        }
-
-        /// Call the "ResumeTasks" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Lets the selected tasks continue if they are suspended. Only for operators.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_Api_V1_ResumeTasksRequest` message.
-        ///   - serializer: A serializer for `Reeve_Api_V1_ResumeTasksRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_Api_V1_ChangeTasksResponse` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        public func resumeTasks<Result>(
-            request: GRPCCore.ClientRequest<Reeve_Api_V1_ResumeTasksRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ResumeTasksRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ChangeTasksResponse>,
-            options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeTasksResponse>) async throws -> Result = { response in
-                try response.message
-            }
-        ) async throws -> Result where Result: Sendable {
-            try await self.client.unary(
-                request: request,
-                descriptor: Reeve_Api_V1_TaskService.Method.ResumeTasks.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -1680,8 +1536,8 @@ extension Reeve_Api_V1_TaskService.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Sends a signal to the selected tasks that are running and not suspended. It arrives at most once, and may arrive
-    /// > after the response. If the node of one task is out of reach, you get UNAVAILABLE, and no task gets the signal.
+    /// > Sends a signal to the selected tasks that are running. It arrives at most once, and may arrive after the
+    /// > response. If the node of one task is out of reach, you get UNAVAILABLE, and no task gets the signal.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_Api_V1_SignalTasksRequest` message.
@@ -1700,65 +1556,6 @@ extension Reeve_Api_V1_TaskService.ClientProtocol {
         try await self.signalTasks(
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_SignalTasksRequest>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ChangeTasksResponse>(),
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "SuspendTasks" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Pauses all processes of the selected tasks that are running. They keep their resources, and their time limits
-    /// > stand still. Only for operators.
-    ///
-    /// - Parameters:
-    ///   - request: A request containing a single `Reeve_Api_V1_SuspendTasksRequest` message.
-    ///   - options: Options to apply to this RPC.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    public func suspendTasks<Result>(
-        request: GRPCCore.ClientRequest<Reeve_Api_V1_SuspendTasksRequest>,
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeTasksResponse>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        try await self.suspendTasks(
-            request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_SuspendTasksRequest>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ChangeTasksResponse>(),
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "ResumeTasks" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Lets the selected tasks continue if they are suspended. Only for operators.
-    ///
-    /// - Parameters:
-    ///   - request: A request containing a single `Reeve_Api_V1_ResumeTasksRequest` message.
-    ///   - options: Options to apply to this RPC.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    public func resumeTasks<Result>(
-        request: GRPCCore.ClientRequest<Reeve_Api_V1_ResumeTasksRequest>,
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeTasksResponse>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        try await self.resumeTasks(
-            request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ResumeTasksRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ChangeTasksResponse>(),
             options: options,
             onResponse: handleResponse
@@ -2232,8 +2029,8 @@ extension Reeve_Api_V1_TaskService.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Sends a signal to the selected tasks that are running and not suspended. It arrives at most once, and may arrive
-    /// > after the response. If the node of one task is out of reach, you get UNAVAILABLE, and no task gets the signal.
+    /// > Sends a signal to the selected tasks that are running. It arrives at most once, and may arrive after the
+    /// > response. If the node of one task is out of reach, you get UNAVAILABLE, and no task gets the signal.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -2256,73 +2053,6 @@ extension Reeve_Api_V1_TaskService.ClientProtocol {
             metadata: metadata
         )
         return try await self.signalTasks(
-            request: request,
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "SuspendTasks" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Pauses all processes of the selected tasks that are running. They keep their resources, and their time limits
-    /// > stand still. Only for operators.
-    ///
-    /// - Parameters:
-    ///   - message: request message to send.
-    ///   - metadata: Additional metadata to send, defaults to empty.
-    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    public func suspendTasks<Result>(
-        _ message: Reeve_Api_V1_SuspendTasksRequest,
-        metadata: GRPCCore.Metadata = [:],
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeTasksResponse>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Reeve_Api_V1_SuspendTasksRequest>(
-            message: message,
-            metadata: metadata
-        )
-        return try await self.suspendTasks(
-            request: request,
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "ResumeTasks" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Lets the selected tasks continue if they are suspended. Only for operators.
-    ///
-    /// - Parameters:
-    ///   - message: request message to send.
-    ///   - metadata: Additional metadata to send, defaults to empty.
-    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    public func resumeTasks<Result>(
-        _ message: Reeve_Api_V1_ResumeTasksRequest,
-        metadata: GRPCCore.Metadata = [:],
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeTasksResponse>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Reeve_Api_V1_ResumeTasksRequest>(
-            message: message,
-            metadata: metadata
-        )
-        return try await self.resumeTasks(
             request: request,
             options: options,
             onResponse: handleResponse

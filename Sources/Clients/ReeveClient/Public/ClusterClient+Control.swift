@@ -27,22 +27,6 @@ extension ClusterClient {
     return Int(try await call { try await $0.tasks.signalTasks(request, options: $0.options) }.changedCount)
   }
 
-  /// Pauses running tasks. They keep their resources, and their time limits stand still.
-  /// - Throws: `not-found` for an unknown job or task, or `denied` if you aren't an operator.
-  @discardableResult
-  @concurrent public func suspend(_ job: String, task: String = "") async throws -> Int {
-    let request = Reeve_Api_V1_SuspendTasksRequest.with { $0.selectors = Self.selectors(job, task) }
-    return Int(try await call { try await $0.tasks.suspendTasks(request, options: $0.options) }.changedCount)
-  }
-
-  /// Lets suspended tasks continue.
-  /// - Throws: `not-found` for an unknown job or task, or `denied` if you aren't an operator.
-  @discardableResult
-  @concurrent public func resume(_ job: String, task: String = "") async throws -> Int {
-    let request = Reeve_Api_V1_ResumeTasksRequest.with { $0.selectors = Self.selectors(job, task) }
-    return Int(try await call { try await $0.tasks.resumeTasks(request, options: $0.options) }.changedCount)
-  }
-
   private static func selectors(_ job: String, _ task: String) -> [Reeve_Api_V1_TaskSelector] {
     [.with { ($0.jobID, $0.taskID) = (job, task) }]
   }

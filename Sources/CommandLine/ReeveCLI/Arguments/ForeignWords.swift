@@ -17,7 +17,13 @@ enum ForeignWords {
 
   /// The next step for a command of another program, such as `nodes cordon`. `nil`: the command isn't known.
   static func hint(forCommand words: String) -> String? {
-    commands[words].map { "use `\($0)`" }
+    switch words {
+    case "resume":
+      "continue a failed job with `reeve retry JOB`, or a changed one with `reeve submit --resume JOB`"
+    case "suspend":
+      "free a task's resources with `reeve requeue JOB`, or pause it with `reeve signal STOP JOB --to all`"
+    default: commands[words].map { "use `\($0)`" }
+    }
   }
 
   /// The next step for an option that users expect a command to have. `nil`: the option isn't one of these.

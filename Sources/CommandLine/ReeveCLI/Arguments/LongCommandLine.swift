@@ -9,8 +9,8 @@ enum LongCommandLine {
 
   /// The verbs that unpack their list of words.
   private static let listCommands: Set<String> = [
-    "cancel", "close", "delete", "hold", "nodes", "priority", "release", "requeue", "resume", "retry",
-    "signal", "suspend", "wait",
+    "cancel", "close", "delete", "hold", "nodes", "priority", "release", "requeue", "retry", "signal",
+    "wait",
   ]
   /// Words before a list that have a meaning of their own, such as the name of a subcommand.
   private static let ownWordsMax = 4

@@ -11,7 +11,7 @@ struct SendSignal: Command {
         reeve signal USR1 training          Signal the command of each task
         reeve signal HUP training --to all  Signal all their processes
 
-      A process without a handler dies of most signals. Suspended tasks get no signal.
+      A process without a handler dies of most signals. STOP doesn't stop the time limit.
       """
   )
 

@@ -20,7 +20,6 @@ struct JobGroup: Sendable {
     switch (jobs.first { !$0.state.hasEnded } ?? jobs.first)?.state {
     case nil: "Invalid job id specified"
     case .pending: "Job is pending execution"
-    case .suspended: "Job is current suspended, requested operation disabled"
     case .running, .completing: "Job/step already completing or completed"
     default: "Job has already finished"
     }

@@ -7,13 +7,12 @@ import SwiftProtobuf
 
 /// A change of jobs by `scontrol`.
 enum ScontrolChange: Hashable, Sendable {
-  case hold, release, requeue, suspend, resume
+  case hold, release, requeue
   case priority(Int32)
   case resize(Reeve_Api_V1_ResourceChange)
 
   private static let byVerb: [String: ScontrolChange] = [
-    "hold": .hold, "uhold": .hold, "release": .release, "requeue": .requeue, "suspend": .suspend,
-    "resume": .resume,
+    "hold": .hold, "uhold": .hold, "release": .release, "requeue": .requeue,
   ]
   static let verbs = byVerb.keys.sorted() + ["update"]
 
@@ -108,7 +107,7 @@ enum ScontrolChange: Hashable, Sendable {
       return "Job is no longer pending execution"
     }
     if count > 0 || self == .hold || self == .release { return nil }
-    return self == .resume ? "Job is not suspended" : group.obstacle
+    return group.obstacle
   }
 
   /// - Returns: the number of changed tasks.
@@ -121,10 +120,6 @@ enum ScontrolChange: Hashable, Sendable {
       return try await tasks.holdTasks(.with { $0.selectors = selectors }, options: options).changedCount
     case .release:
       return try await tasks.releaseTasks(.with { $0.selectors = selectors }, options: options).changedCount
-    case .suspend:
-      return try await tasks.suspendTasks(.with { $0.selectors = selectors }, options: options).changedCount
-    case .resume:
-      return try await tasks.resumeTasks(.with { $0.selectors = selectors }, options: options).changedCount
     case .requeue:
       let request = Reeve_Api_V1_RequeueTasksRequest.with {
         ($0.selectors, $0.includeEnded) = (selectors, true)

@@ -124,7 +124,7 @@ struct SlurmJob: Sendable {
   /// The microseconds for which the job has run.
   func elapsed(at now: Int64) -> Int64 {
     guard task.startMicros > 0 else { return 0 }
-    return max(0, (state.hasEnded ? task.endMicros : now) - task.startMicros - task.suspendedMicros)
+    return max(0, (state.hasEnded ? task.endMicros : now) - task.startMicros)
   }
 
   /// Replaces the placeholders in the name of an output file, as far as their values are known.

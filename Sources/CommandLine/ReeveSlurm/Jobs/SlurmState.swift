@@ -5,14 +5,13 @@ enum SlurmState: String, CaseIterable, Sendable {
   case cancelled = "CANCELLED CA", completed = "COMPLETED CD", completing = "COMPLETING CG"
   case failed = "FAILED F"
   case nodeFail = "NODE_FAIL NF", outOfMemory = "OUT_OF_MEMORY OOM", pending = "PENDING PD"
-  case running = "RUNNING R"
-  case suspended = "SUSPENDED S", timeout = "TIMEOUT TO"
+  case running = "RUNNING R", timeout = "TIMEOUT TO"
   case bootFail = "BOOT_FAIL BF", configuring = "CONFIGURING CF", deadline = "DEADLINE DL"
   case preempted = "PREEMPTED PR"
   case requeued = "REQUEUED RQ", requeueFed = "REQUEUE_FED RF", requeueHold = "REQUEUE_HOLD RH"
   case reservationHold = "RESV_DEL_HOLD RD", resizing = "RESIZING RS", revoked = "REVOKED RV"
   case signaling = "SIGNALING SI", specialExit = "SPECIAL_EXIT SE", stageOut = "STAGE_OUT SO"
-  case stopped = "STOPPED ST"
+  case stopped = "STOPPED ST", suspended = "SUSPENDED S"
 
   private static let names = Dictionary(
     uniqueKeysWithValues: allCases.map { ($0, $0.rawValue.split(separator: " ").map(String.init)) }
@@ -39,8 +38,7 @@ enum SlurmState: String, CaseIterable, Sendable {
   init(_ task: Reeve_Api_V1_TaskRecord) {
     self =
       switch (task.state, task.reason) {
-      case (.running, _):
-        task.phase == .stopping ? .completing : task.phase == .suspended ? .suspended : .running
+      case (.running, _): task.phase == .stopping ? .completing : .running
       case (.completed, _): .completed
       case (.cancelled, _), (.failed, .dependencyFailed): .cancelled
       case (.failed, .timedOut): .timeout

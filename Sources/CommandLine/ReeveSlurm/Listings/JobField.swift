@@ -121,7 +121,7 @@ struct JobField: Sendable {
       }
       guard job.state == .running, style.command != .sacct else { return style.time(task.endMicros) }
       guard limit > 0 else { return style.command == .squeue ? "NONE" : "Unknown" }
-      return style.time(task.startMicros + task.suspendedMicros + limit)
+      return style.time(task.startMicros + limit)
     },
     Self("TIME M TimeUsed", "Elapsed") { $1.duration($0.elapsed(at: $1.now)) },
     Self("", "ElapsedRaw") { String($0.elapsed(at: $1.now) / 1_000_000) },

@@ -23,6 +23,11 @@ enum Scontrol: SlurmCommand {
 
   static func run(_ arguments: GetoptArguments<Option>, on cluster: SlurmCluster) async throws -> Int32 {
     let (word, words) = (arguments.operands.first ?? "", Array(arguments.operands.dropFirst()))
+    guard !["suspend", "resume"].contains(word.lowercased()) else {
+      throw SlurmError(
+        "Reeve doesn't suspend jobs. Use `scontrol requeue`, or `scancel --full` with --signal=STOP or CONT"
+      )
+    }
     switch try keyword(word, among: verbs, or: "invalid keyword: \(word)") {
     case "show": try await show(words, isOneLine: arguments.has(.oneLiner), on: cluster)
     case "version": StandardOutput.line("slurm \(SlurmProgram.version)")

@@ -39,7 +39,7 @@ struct Attempts: Checker {
     case .jobClosed: return []
     case .nodeAwaited(let attempts):
       return attempts.flatMap { mustBeCurrent($0.name.attempt, of: $0.name.task, "awaited", ledger) }
-    case .endOrdered, .held, .released, .prioritySet, .roundBegan, .resized, .suspensionsSet, .repeatsCounted,
+    case .endOrdered, .held, .released, .prioritySet, .roundBegan, .resized, .repeatsCounted,
       .policySet,
       .rackGranted, .nodePlaced,
       .nodeMarked, .nodeReturned, .nodeDrained, .nodeResumed, .windowsSet, .filesDeleted, .filesRecorded,

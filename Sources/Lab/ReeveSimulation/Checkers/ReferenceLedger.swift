@@ -189,7 +189,7 @@ struct ReferenceLedger: Sendable {
       .filesRecorded, .sharesPinned, .jobsArchived, .jobUnarchived, .jobsForgotten, .nodeKept, .versionSet,
       .frameworkRemoved, .endsAcknowledged, .roleSet, .roleForgotten, .accessChanged,
       .commanded, .receiptIssued, .poolChanged, .messagesChanged, .scheduleChanged, .writesSettled,
-      .suspensionsSet, .repeatsCounted:
+      .repeatsCounted:
       break
     }
   }

@@ -153,7 +153,7 @@ extension InvariantChecks {
     case .lost(let attempts, _): tally[.lost] += attempts.count
     case .rackGranted: tally[.generations] += 1
     case .endOrdered(let tasks, .cancelled): for task in tasks { countCancel(of: task) }
-    case .endOrdered, .suspensionsSet: break
+    case .endOrdered: break
     case .ended(let ends): for end in ends { count(end) }
     case .calledOff(let runs, let reason, _):
       for task in ledger.tasks(in: runs) { count(task, calledOffFor: reason) }

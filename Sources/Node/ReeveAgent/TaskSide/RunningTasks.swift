@@ -70,12 +70,7 @@ struct RunningTasks: Sendable {
       copiedTo: copies,
       directory: options.data,
       running: running.filter { $0.value.ownCheckpoint != nil },
-      signal: { attempt, number in
-        // The end of a copy must not resume a suspended attempt. The lock keeps both signals in order.
-        _ = tags.change(attempt) {
-          if !$0.suspension.isSuspended { supervisor.signal(attempt.rawValue, UInt8(clamping: number)) }
-        }
-      },
+      signal: { attempt, number in supervisor.signal(attempt.rawValue, UInt8(clamping: number)) },
       log: log
     )
     interruptions = InterruptionWatch(

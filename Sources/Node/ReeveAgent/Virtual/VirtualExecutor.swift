@@ -39,7 +39,6 @@ final class VirtualExecutor: Sendable {
     }
     func warn(_ attempt: AttemptID, _ number: Int32) {}
     func signal(_ attempt: AttemptID, _ signal: TaskSignal) {}
-    func setSuspension(of attempt: AttemptID, to suspension: Suspension) {}
     func resize(_ attempt: AttemptID, to resources: Resources, timeLimit: TimeSpan?) {}
     func answer(_ ticket: UInt64, _ result: Result<Resources, Refusal>) {}
     func save(_ attempt: AttemptID) {

@@ -91,7 +91,9 @@ package struct AgentCore: Core {
     case .rackOrdered(let session, let commands):
       guard session == rack.session, rack.isWelcomed else { return }
       apply(commands, at: now)
-      for control in commands.controls { apply(control, at: now, into: &effects) }
+      for sent in commands.signals where attempts[sent.attempt] != nil {
+        effects.append(.signal(sent.attempt, sent.signal))
+      }
     case .rackDisconnected(let session):
       if session == rack.session { rack.close() }
     case .started(let attempt, let wall): recordStart(attempt, wall, at: now.boot)

@@ -78,8 +78,6 @@ package enum AgentEffect: Equatable, Sendable {
   /// Sends a signal to an attempt before its time limit or before a save.
   case warn(AttemptID, signal: Int32)
   case signal(AttemptID, TaskSignal)
-  /// Pauses or continues all processes of an attempt, and stores the suspension for the next agent.
-  case setSuspension(AttemptID, Suspension)
   /// Changes the resources of a running attempt.
   /// Without `timeLimit`, that limit stays as it is.
   case resize(AttemptID, Resources, timeLimit: TimeSpan? = nil)

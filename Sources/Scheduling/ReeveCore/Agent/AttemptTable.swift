@@ -17,8 +17,6 @@ package struct AttemptTable: Sendable {
   private var timeLimitDeadlines = AttemptDeadlines()
   /// The times at which started attempts get a warning.
   private var warningDeadlines = AttemptDeadlines()
-  /// The suspended attempts, which have no deadlines.
-  private var pauses: [AttemptID: (since: Instant, runTime: TimeSpan)] = [:]
 
   package struct Attempt: Hashable, Sendable {
     package var task: TaskNumber
@@ -26,7 +24,6 @@ package struct AttemptTable: Sendable {
     /// The memory to which the attempt may grow, in bytes. `nil`: no more than requested.
     package var memoryMax: Int64?
     package var timeLimit: TimeSpan?
-    var suspension = Suspension()
     package var grace: TimeSpan
     package var warning: TimeWarning?
     package var checkpoint: CheckpointRule?
@@ -45,7 +42,7 @@ package struct AttemptTable: Sendable {
     fileprivate var mayRunOn: Bool { kill == .none }
 
     fileprivate func runTime(at now: WallTime) -> TimeSpan {
-      .microseconds(max(0, now.microseconds - started.microseconds - suspension.total(at: now).microseconds))
+      .microseconds(max(0, now.microseconds - started.microseconds))
     }
 
     /// Marks the attempt as started.
@@ -152,17 +149,12 @@ package struct AttemptTable: Sendable {
       started: recovered.start.started
     )
     row.isStarted = true
-    (row.kill, row.suspension) = (recovered.kill, recovered.suspension)
+    row.kill = recovered.kill
     (row.isExclusive, row.antiAffinity) = (recovered.isExclusive, recovered.antiAffinity)
     hold(recovered.start.attempt, row)
     if let rank = recovered.memberRank { markMember(recovered.start.attempt, rank: rank) }
     units.recover(recovered.units, of: recovered.start.attempt)
-    let elapsed = row.runTime(at: now.wall)
-    if row.suspension.isSuspended {
-      let since = now.boot - row.suspension.total(at: now.wall) + row.suspension.earlier
-      pauses[recovered.start.attempt] = (since, elapsed)
-    }
-    scheduleTimeLimit(recovered.start.attempt, row, from: now.boot - elapsed)
+    scheduleTimeLimit(recovered.start.attempt, row, from: now.boot - row.runTime(at: now.wall))
   }
 
   /// Marks an attempt as started.
@@ -193,10 +185,9 @@ package struct AttemptTable: Sendable {
     rows[attempt]?.resources = resources
   }
 
-  /// The time that an attempt has run while not suspended. Without a time limit, only the wall clock tells.
+  /// The time that an attempt has run. Without a time limit, only the wall clock tells.
   func runTime(of attempt: AttemptID, at now: Now) -> TimeSpan {
     guard let row = rows[attempt] else { return .zero }
-    if let pause = pauses[attempt] { return pause.runTime }
     if let limit = row.timeLimit, let end = timeLimitDeadlines.deadline(of: attempt) {
       return now.boot - (end - limit)
     }
@@ -210,29 +201,6 @@ package struct AttemptTable: Sendable {
     warningDeadlines.remove(attempt)
     rows[attempt]?.timeLimit = limit
     if let row = rows[attempt] { scheduleTimeLimit(attempt, row, from: start) }
-  }
-
-  /// Stops the clock of an attempt, unless it stands already. `nil`: the attempt is unknown, or is being stopped.
-  mutating func suspend(_ attempt: AttemptID, at now: Now) -> Suspension? {
-    guard rows[attempt]?.mayRunOn == true else { return nil }
-    if pauses[attempt] == nil {
-      pauses[attempt] = (now.boot, runTime(of: attempt, at: now))
-      rows[attempt]?.suspension.since = now.wall
-      timeLimitDeadlines.remove(attempt)
-      warningDeadlines.remove(attempt)
-    }
-    return rows[attempt]?.suspension
-  }
-
-  /// Lets the clock of an attempt continue. `nil`: the attempt isn't suspended.
-  mutating func resume(_ attempt: AttemptID, at now: Instant) -> Suspension? {
-    guard let pause = pauses.removeValue(forKey: attempt), var row = rows[attempt] else { return nil }
-    row.suspension = Suspension(earlier: row.suspension.earlier + (now - pause.since))
-    rows[attempt] = row
-    if row.isStarted { scheduleTimeLimit(attempt, row, from: now - pause.runTime) }
-    // This warning was sent before the suspension.
-    if let due = warningDeadlines.deadline(of: attempt), due < now { warningDeadlines.remove(attempt) }
-    return row.suspension
   }
 
   /// Lets an attempt without processes keep its resources. Limits and kill commands no longer apply to it.
@@ -249,7 +217,6 @@ package struct AttemptTable: Sendable {
     if row.isExclusive { exclusiveCount -= 1 }
     units.release(attempt)
     if !retiredFractions.isEmpty { retiredFractions.remove(attempt) }
-    if row.suspension.isSuspended { pauses[attempt] = nil }
     timeLimitDeadlines.prune(rows.count) { rows[$0] != nil }
     warningDeadlines.prune(rows.count) { rows[$0] != nil }
     return true
@@ -299,7 +266,7 @@ package struct AttemptTable: Sendable {
   }
 
   private mutating func scheduleTimeLimit(_ attempt: AttemptID, _ row: Attempt, from start: Instant) {
-    guard let limit = row.timeLimit, !row.suspension.isSuspended else { return }
+    guard let limit = row.timeLimit else { return }
     timeLimitDeadlines.insert(attempt, at: start + limit)
     guard let warning = row.warning else { return }
     let warningDelay = TimeSpan(microseconds: max(0, limit.microseconds - warning.before.microseconds))
@@ -315,7 +282,7 @@ package struct AttemptTable: Sendable {
     violations += units.violations()
     let attemptsWithDeadline = timeLimitDeadlines.attempts
     for (attempt, row) in rows.sorted(by: { $0.key < $1.key })
-    where row.isStarted && row.timeLimit != nil && row.kill == .none && !row.suspension.isSuspended
+    where row.isStarted && row.timeLimit != nil && row.kill == .none
       && !attemptsWithDeadline.contains(attempt)
     {
       violations.append("attempt \(attempt) has a time limit that nobody watches")

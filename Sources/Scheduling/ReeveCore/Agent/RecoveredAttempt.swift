@@ -12,7 +12,6 @@ package struct RecoveredAttempt: Hashable, Sendable {
   /// Attempts with the same name are kept apart.
   package var antiAffinity: String
   package var timeLimit: TimeSpan?
-  package var suspension = Suspension()
   package var grace: TimeSpan
   package var warning: TimeWarning?
   package var checkpoint: CheckpointRule?
@@ -32,7 +31,6 @@ package struct RecoveredAttempt: Hashable, Sendable {
     isExclusive: Bool = false,
     antiAffinity: String = "",
     timeLimit: TimeSpan? = nil,
-    suspension: Suspension = Suspension(),
     grace: TimeSpan = TaskTemplate.defaultGrace,
     warning: TimeWarning? = nil,
     checkpoint: CheckpointRule? = nil,
@@ -47,7 +45,6 @@ package struct RecoveredAttempt: Hashable, Sendable {
     self.isExclusive = isExclusive
     self.antiAffinity = antiAffinity
     self.timeLimit = timeLimit
-    self.suspension = suspension
     self.grace = grace
     self.warning = warning
     self.checkpoint = checkpoint

@@ -84,7 +84,6 @@ package struct ForecastSnapshot: Sendable {
         isExclusive: template.placement.isExclusive,
         antiAffinity: template.placement.antiAffinity,
         timeLimit: (rank ?? 0) == 0 ? state.templates[state.template(of: task).index].timeLimit : nil,
-        suspension: state.suspension(of: task) ?? Suspension(),
         grace: template.grace
       )
     }

@@ -119,17 +119,13 @@ package final class Forecaster {
     var attempts = recovered
     for (i, attempt) in recovered.enumerated() {
       let (start, now) = (attempt.start, snapshot.now)
-      let age = max(
-        .zero,
-        now.boot - attempt.suspension.total(at: now.wall) - start.estimatedInstant(at: now)
-      )
+      let age = max(.zero, now.boot - start.estimatedInstant(at: now))
       // An overdue attempt succeeds, too.
       if attempt.timeLimit != nil {
         attempts[i].timeLimit = longestRunTime(of: start.task, age: age).map { max($0, age + Self.tick) }
       }
       recordStart(of: start.task, at: start.started)
-      let ends = (attempt.memberRank ?? 0) == 0 && !attempt.suspension.isSuspended
-      let span = ends ? planEnd(of: start.task, age: age) : nil
+      let span = (attempt.memberRank ?? 0) == 0 ? planEnd(of: start.task, age: age) : nil
       loop.run(start.attempt, of: start.task, on: nodes.count, since: start.started, for: span)
     }
     let rack = snapshot.state.registry[node.number].rack.index - 1

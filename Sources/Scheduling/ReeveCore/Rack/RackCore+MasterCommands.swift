@@ -80,7 +80,7 @@ extension RackCore {
     for suggestion in commands.suggestions { followSuggestion(suggestion, at: now, into: &effects) }
     for recall in commands.recalls { apply(recall) }
     for message in commands.messages.all { pass(message) }
-    for control in commands.controls { pass(control) }
+    for signal in commands.signals { pass(signal) }
     if !commands.data.isEmpty { apply(commands.data) }
   }
 
@@ -245,11 +245,10 @@ extension RackCore {
     if nodes[node].isConnected { outbox.send(message, on: node) }
   }
 
-  private mutating func pass(_ control: AttemptControl) {
-    guard let index = attempts.index(of: control.attempt), attempts[index].holds else { return }
+  private mutating func pass(_ signal: AttemptSignal) {
+    guard let index = attempts.index(of: signal.attempt), attempts[index].holds else { return }
     let node = attempts[index].node
-    if nodes[node].isConnected { outbox.send(control, on: node) }
-    if !nodes[node].isConnected || !control.action.isSignal { attempts.keep(control) }
+    if nodes[node].isConnected { outbox.send(signal, on: node) } else { attempts.keep(signal) }
   }
 
   /// Drains a node or returns it to service. A drained node returns its unstarted launches and keeps its

@@ -54,9 +54,7 @@ extension RackCore {
     let windows = nodes.windows(of: node)
     if registration.knowsWindows || !windows.isEmpty { outbox.send(windows: windows, on: node) }
     for reportedAttempt in registration.running {
-      for control in attempts.takeControls(of: reportedAttempt.start.attempt) {
-        outbox.send(control, on: node)
-      }
+      for signal in attempts.takeSignals(of: reportedAttempt.start.attempt) { outbox.send(signal, on: node) }
     }
     welcome(node, into: &effects)
   }

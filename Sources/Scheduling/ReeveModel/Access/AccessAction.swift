@@ -104,12 +104,10 @@ extension OperatorCommand {
   package var action: AccessAction {
     switch self {
     case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget,
-      .removeFramework, .requeue, .control(.signal):
+      .removeFramework, .requeue, .signal:
       .manageJob
     case .policy, .policyChange, .role, .forgetRole, .user, .drain, .windows, .resume, .moveRack, .moveNodes,
-      .confirmUpgrade,
-      .pools,
-      .control(.setSuspended):
+      .confirmUpgrade, .pools:
       .manageCluster
     case .removeNode: .manageAccess
     case .channel(.test): .submit
@@ -127,8 +125,7 @@ extension OperatorCommand {
     case .release: ("release", tasks)
     case .priority: ("set-priority", tasks)
     case .retry: ("retry", tasks)
-    case .requeue, .control(.signal): (journalName, tasks)
-    case .control(.setSuspended): ("\(journalName)-tasks", tasks)
+    case .requeue, .signal: (journalName, tasks)
     case .resize: ("resize", tasks)
     case .timeLimit: ("set-time-limit", tasks)
     case .close: ("close", tasks)

@@ -164,7 +164,7 @@ package struct NodeCommands: Hashable, Sendable {
   /// Launches that the node must return if they haven't started.
   package var recalled: [AttemptID] = []
   package var messages: TaskMessages
-  package var controls: [AttemptControl] = []
+  package var signals: [AttemptSignal] = []
   package var data = NodeDataCommands()
   /// The last lost epoch of a power cut that the master has journaled. `.none`: no news.
   package var recordedPowerCut = WriteEpoch.none
@@ -184,7 +184,7 @@ package struct NodeCommands: Hashable, Sendable {
 
   package var isEmpty: Bool {
     launches.isEmpty && kills.isEmpty && acknowledged.isEmpty && recalled.isEmpty && messages.isEmpty
-      && data.isEmpty && recordedPowerCut == .none && !confirmsDrain && controls.isEmpty && windows == nil
+      && data.isEmpty && recordedPowerCut == .none && !confirmsDrain && signals.isEmpty && windows == nil
       && promisedMemory == nil
   }
 }

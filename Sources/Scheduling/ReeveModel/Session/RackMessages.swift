@@ -265,7 +265,7 @@ package struct RackCommands: Hashable, Sendable {
   /// New placement rule for tasks that don't set one. `nil`: unchanged.
   package var placement: PlacementRule?
   package var messages: TaskMessages
-  package var controls: [AttemptControl] = []
+  package var signals: [AttemptSignal] = []
   package var data = DataExchange()
 
   package init() {
@@ -294,7 +294,7 @@ package struct RackCommands: Hashable, Sendable {
       && attemptFacts.isEmpty && services.isEmpty && arrivals.isEmpty && departures.isEmpty
       && placement == nil && promisedMemory == nil
       && messages.isEmpty && reservationClaims.isEmpty && data.isEmpty && removals.isEmpty
-      && recordedPowerCuts.isEmpty && droppedShapes.isEmpty && controls.isEmpty
+      && recordedPowerCuts.isEmpty && droppedShapes.isEmpty && signals.isEmpty
   }
 }
 

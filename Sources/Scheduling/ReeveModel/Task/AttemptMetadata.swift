@@ -15,7 +15,6 @@ package struct AttemptMetadata: Equatable, Sendable {
   /// The anti-affinity group. Attempts of one group run on different nodes.
   package var antiAffinity: String
   package var timeLimit: TimeSpan?
-  package var suspension = Suspension()
   package var grace: TimeSpan
   package var warning: TimeWarning?
   /// Whether the task reads or writes data. The attempt's manifest lists the files.

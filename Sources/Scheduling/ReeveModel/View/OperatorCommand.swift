@@ -10,8 +10,8 @@ package enum OperatorCommand: Hashable, Sendable {
   case retry(alsoCancelled: Bool, alsoCompleted: Bool = false, change: ResourceChange = ResourceChange())
   /// Stops the attempts of tasks, and queues them again. Optionally, ended tasks start a new round.
   case requeue(alsoEnded: Bool)
-  /// Signals, suspends or resumes running tasks.
-  case control(AttemptControl.Action)
+  /// Sends a signal to running tasks.
+  case signal(TaskSignal)
   /// Changes the request of pending tasks.
   case resize(ResourceChange)
   /// Records the time limit that the nodes of running tasks have accepted.
@@ -63,7 +63,7 @@ package enum OperatorCommand: Hashable, Sendable {
       .removeNode, .pools, .channel, .confirmUpgrade:
       true
     case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget,
-      .requeue, .control:
+      .requeue, .signal:
       false
     }
   }

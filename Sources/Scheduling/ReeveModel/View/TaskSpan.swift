@@ -4,7 +4,7 @@
 package struct TaskSpan: Hashable, Sendable {
   /// The raw values are those of `RecordPhase` in the public API.
   package enum Phase: Int, Sendable {
-    case plain, queued, held, heldByOperator, blocked, delayed, throttled, unschedulable, suspended, stopping
+    case plain, queued, held, heldByOperator, blocked, delayed, throttled, unschedulable, stopping
   }
 
   /// The values that the tasks share with other spans of their entry.
@@ -49,7 +49,6 @@ package struct TaskSpan: Hashable, Sendable {
   /// The nodes of a running task, separated by commas.
   package var nodes = ""
   package var started = WallTime.none
-  package var suspended = TimeSpan.zero
   /// The end of tasks that never ran.
   package var unstartedEnd: UnstartedEnd?
   /// The number under which the history has the first result. `nil`: the tasks have none.

@@ -42,7 +42,6 @@ package struct TaskView: Hashable, Sendable {
   /// Whether the task waits for a lost node to return.
   package var awaitsNode = false
   package var isHeld = false
-  package var isSuspended = false
   /// Whether the task failed and waits for its next retry.
   package var isInBackOff = false
   /// Whether the task waits on a node for its image.

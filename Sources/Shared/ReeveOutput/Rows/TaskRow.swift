@@ -161,7 +161,6 @@ package struct TaskRow: Row {
   var phase: String {
     if task.awaitsNode { return "waiting for its node" }
     if task.hook != .unspecified { return task.hook == .prolog ? "prolog" : "epilog" }
-    if task.suspended { return "suspended" }
     if task.held, task.state == .pending, !task.isAssigned { return "held" }
     if task.state == .completed { return "succeeded" }
     if task.reason == .notNeeded { return "skipped" }
@@ -198,7 +197,7 @@ package struct TaskRow: Row {
       task.usage.cpuTime.span == .zero ? "-" : Amounts.span(task.usage.cpuTime.span),
       task.usage.peakMemoryBytes == 0 ? "-" : Amounts.size(task.usage.peakMemoryBytes),
       // The reason of a running task belongs to an earlier attempt.
-      task.pendingPhase == .fetchingImage || task.suspended || task.hook != .unspecified
+      task.pendingPhase == .fetchingImage || task.hook != .unspecified
         ? phase : Cell.word(task.state == .running ? "" : task.failure.code),
     ]
   }

@@ -25,7 +25,6 @@ extension Reeve_V1_AttemptMetadata {
     if let imageUse = metadata.image { image = Reeve_V1_ImageUse(imageUse) }
     if let counts = metadata.locality { locality = Reeve_V1_LocalityCounts(counts) }
     userID = metadata.userID
-    if metadata.suspension != Suspension() { suspension = Reeve_V1_Suspension(metadata.suspension) }
   }
 }
 
@@ -54,7 +53,6 @@ extension AttemptMetadata {
     if wire.hasImage { image = ImageUse(wire: wire.image) }
     if wire.hasLocality { locality = try LocalityCounts("locality", wire: wire.locality) }
     userID = wire.userID
-    if wire.hasSuspension { suspension = try Suspension(wire: wire.suspension) }
   }
 
   /// The bytes that the supervisor stores. Encoding fails only for a message of more than 2 GiB.

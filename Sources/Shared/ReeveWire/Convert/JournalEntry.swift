@@ -24,7 +24,6 @@ extension Reeve_V1_Fact {
       (calledOff.reason, calledOff.wallMicros) = (UInt32(reason.rawValue), wall.microseconds)
     case .endOrdered(let tasks, let reason):
       (endOrdered.tasks, endOrdered.reason) = (tasks.map { $0.rawValue }, UInt32(reason.rawValue))
-    case .suspensionsSet(let rows): suspensionsSet = Reeve_V1_TaskSuspensions(rows)
     case .held(let runs): held = Reeve_V1_TaskRuns(runs)
     case .released(let runs): released = Reeve_V1_TaskRuns(runs)
     case .prioritySet(let runs, let priority):
@@ -93,8 +92,6 @@ extension JournalEntry {
     case .retried(let columns): self = .retried(try [TaskEnd]("retried", wire: columns))
     case .calledOff(let unstartedEnds): self = try JournalEntry(calledOff: unstartedEnds)
     case .endOrdered(let ordered): self = try JournalEntry(ordered: ordered)
-    case .suspensionsSet(let set):
-      self = .suspensionsSet(try parts("suspensions_set", set.rows, TaskSuspension.init(wire:)))
     case .held(let runs): self = .held(try [TaskRange]("held", wire: runs))
     case .released(let runs): self = .released(try [TaskRange]("released", wire: runs))
     case .prioritySet(let set):

@@ -105,7 +105,7 @@ extension Reeve_V1_NodeOrders {
     confirmsDrain = commands.confirmsDrain
     if let periods = commands.windows { windows.periods = periods.map { Reeve_V1_WallPeriod($0) } }
     if let promises = commands.promisedMemory { promisedMemory.promises = promises.map { .init($0) } }
-    controls = commands.controls.map { Reeve_V1_AttemptControl($0) }
+    signals = commands.signals.map { Reeve_V1_AttemptSignal($0) }
     if !commands.messages.isEmpty { messages = Reeve_V1_MessageColumns(commands.messages) }
     if !commands.data.isEmpty { data = Reeve_V1_NodeDataOrders(commands.data) }
   }
@@ -122,7 +122,7 @@ extension NodeCommands {
     confirmsDrain = wire.confirmsDrain
     if wire.hasWindows { windows = try parts("windows", wire.windows.periods, Range<WallTime>.init(period:)) }
     if wire.hasPromisedMemory { promisedMemory = wire.promisedMemory.promises.map { .init(wire: $0) } }
-    controls = try parts("controls", wire.controls, AttemptControl.init(wire:))
+    signals = try parts("signals", wire.signals, AttemptSignal.init(wire:))
     if wire.hasMessages { messages = try TaskMessages("messages", wire: wire.messages) }
     if wire.hasData { data = try NodeDataCommands("data", wire: wire.data) }
   }

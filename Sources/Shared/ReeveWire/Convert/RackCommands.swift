@@ -28,7 +28,7 @@ extension Reeve_V1_RackOrders {
     }
     placement = commands.placement.number
     if let promises = commands.promisedMemory { promisedMemory.promises = promises.map { .init($0) } }
-    controls = commands.controls.map { Reeve_V1_AttemptControl($0) }
+    signals = commands.signals.map { Reeve_V1_AttemptSignal($0) }
     if !commands.messages.isEmpty { messages = Reeve_V1_MessageColumns(commands.messages) }
     if !commands.data.isEmpty { data = Reeve_V1_DataExchange(commands.data) }
   }
@@ -59,7 +59,7 @@ extension RackCommands {
     }
     placement = try PlacementRule.numbered("placement", wire.placement)
     if wire.hasPromisedMemory { promisedMemory = wire.promisedMemory.promises.map { .init(wire: $0) } }
-    controls = try parts("controls", wire.controls, AttemptControl.init(wire:))
+    signals = try parts("signals", wire.signals, AttemptSignal.init(wire:))
     if wire.hasMessages { messages = try TaskMessages("messages", wire: wire.messages) }
     if wire.hasData { data = try DataExchange("data", wire: wire.data) }
     shapes = try parts("shapes", wire.shapes, NumberedShape.init(wire:))

@@ -11,7 +11,7 @@ extension JournalEntry {
     switch self {
     case .assigned, .returned, .lost, .nodeAwaited, .nodeReturned, .started, .resumed, .ended, .retried,
       .calledOff, .filesRecorded, .sharesPinned, .jobsArchived, .jobUnarchived, .jobsForgotten,
-      .endOrdered, .suspensionsSet, .gangAssigned, .membersStarted, .membersEnded,
+      .endOrdered, .gangAssigned, .membersStarted, .membersEnded,
       .held, .released, .prioritySet, .roundBegan, .endsAcknowledged, .jobSubmitted, .commanded:
       break
     case .termBegan, .policySet, .frameworkSubscribed, .frameworkRemoved, .roleSet, .roleForgotten,

@@ -20,7 +20,6 @@ extension Reeve_V1_SnapshotPart {
     case .active(let rows): active = Reeve_V1_SnapshotActive(rows)
     case .gang(let task, let record): gang = Reeve_V1_SnapshotGang(record, of: task)
     case .setbacks(let rows): setbacks = Reeve_V1_SnapshotSetbacks(rows)
-    case .suspensions(let rows): suspensions = Reeve_V1_TaskSuspensions(rows)
     case .unitGrants(let starts): unitGrants = Reeve_V1_StartColumns(starts)
     case .awaited(let rows): awaited = Reeve_V1_SnapshotAwaited(rows)
     case .unacknowledged(let rows): unacknowledged = Reeve_V1_SnapshotUnacknowledged(rows)
@@ -52,8 +51,6 @@ extension SnapshotPart {
       self = .setbacks(
         try part("setbacks") { () throws(WireError) in try [NumberedTask<RetryState>](wire: rows) }
       )
-    case .suspensions(let set):
-      self = .suspensions(try parts("suspensions", set.rows, TaskSuspension.init(wire:)))
     case .unitGrants(let rows): self = .unitGrants(try [TaskStart]("unit_grants", wire: rows))
     case .awaited(let rows):
       self = .awaited(

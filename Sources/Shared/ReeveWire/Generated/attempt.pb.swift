@@ -176,16 +176,6 @@ package nonisolated struct Reeve_V1_AttemptMetadata: @unchecked Sendable {
   /// Clears the value of `locality`. Subsequent reads from it will return its default value.
   package mutating func clearLocality() {_uniqueStorage()._locality = nil}
 
-  /// absent: never suspended
-  package var suspension: Reeve_V1_Suspension {
-    get {_storage._suspension ?? Reeve_V1_Suspension()}
-    set {_uniqueStorage()._suspension = newValue}
-  }
-  /// Returns true if `suspension` has been explicitly set.
-  package var hasSuspension: Bool {_storage._suspension != nil}
-  /// Clears the value of `suspension`. Subsequent reads from it will return its default value.
-  package mutating func clearSuspension() {_uniqueStorage()._suspension = nil}
-
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -199,7 +189,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AttemptMetadata"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}node\0\u{1}name\0\u{1}resources\0\u{3}memory_max\0\u{3}limits_memory\0\u{1}units\0\u{1}exclusive\0\u{3}anti_affinity\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}warning\0\u{3}uses_data\0\u{1}checkpoint\0\u{3}output_files\0\u{1}user\0\u{1}image\0\u{3}user_id\0\u{1}locality\0\u{4}\u{b}member_rank\0\u{3}uses_step_server\0\u{2}'suspension\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}node\0\u{1}name\0\u{1}resources\0\u{3}memory_max\0\u{3}limits_memory\0\u{1}units\0\u{1}exclusive\0\u{3}anti_affinity\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}warning\0\u{3}uses_data\0\u{1}checkpoint\0\u{3}output_files\0\u{1}user\0\u{1}image\0\u{3}user_id\0\u{1}locality\0\u{4}\u{b}member_rank\0\u{3}uses_step_server\0")
 
   fileprivate class _StorageClass {
     var _task: UInt64 = 0
@@ -223,7 +213,6 @@ nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProt
     var _image: Reeve_V1_ImageUse? = nil
     var _userID: UInt32 = 0
     var _locality: Reeve_V1_LocalityCounts? = nil
-    var _suspension: Reeve_V1_Suspension? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -255,7 +244,6 @@ nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProt
       _image = source._image
       _userID = source._userID
       _locality = source._locality
-      _suspension = source._suspension
     }
   }
 
@@ -295,7 +283,6 @@ nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProt
         case 19: try { try decoder.decodeSingularMessageField(value: &_storage._locality) }()
         case 30: try { try decoder.decodeSingularUInt32Field(value: &_storage._memberRank) }()
         case 31: try { try decoder.decodeSingularBoolField(value: &_storage._usesStepServer) }()
-        case 70: try { try decoder.decodeSingularMessageField(value: &_storage._suspension) }()
         default: break
         }
       }
@@ -371,9 +358,6 @@ nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProt
       if _storage._usesStepServer != false {
         try visitor.visitSingularBoolField(value: _storage._usesStepServer, fieldNumber: 31)
       }
-      try { if let v = _storage._suspension {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
-      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -404,7 +388,6 @@ nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProt
         if _storage._image != rhs_storage._image {return false}
         if _storage._userID != rhs_storage._userID {return false}
         if _storage._locality != rhs_storage._locality {return false}
-        if _storage._suspension != rhs_storage._suspension {return false}
         return true
       }
       if !storagesAreEqual {return false}

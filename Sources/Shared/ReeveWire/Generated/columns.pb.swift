@@ -1010,76 +1010,19 @@ package nonisolated struct Reeve_V1_NodeWrites: Sendable {
   fileprivate var _lost: Reeve_V1_EpochRange? = nil
 }
 
-/// A signal for a running attempt, or whether it must be suspended.
-package nonisolated struct Reeve_V1_AttemptControl: Sendable {
+/// A user's signal for a running attempt.
+package nonisolated struct Reeve_V1_AttemptSignal: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   package var attempt: UInt64 = 0
 
-  /// 0: `suspended` applies
   package var signal: UInt32 = 0
 
   package var target: UInt32 = 0
 
-  package var suspended: Bool = false
-
   package var unknownFields = SwiftProtobuf.UnknownStorage()
-
-  package init() {}
-}
-
-/// The time for which an attempt was suspended.
-package nonisolated struct Reeve_V1_Suspension: Sendable {
-  // SwiftProtobuf.Message conformance is added in an extension below. See the
-  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-  // methods supported on all messages.
-
-  /// 0: it runs
-  package var sinceMicros: Int64 = 0
-
-  /// the sum of the suspensions that have ended
-  package var earlierMicros: Int64 = 0
-
-  package var unknownFields = SwiftProtobuf.UnknownStorage()
-
-  package init() {}
-}
-
-package nonisolated struct Reeve_V1_TaskSuspensions: Sendable {
-  // SwiftProtobuf.Message conformance is added in an extension below. See the
-  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-  // methods supported on all messages.
-
-  package var rows: [Reeve_V1_TaskSuspensions.Row] = []
-
-  package var unknownFields = SwiftProtobuf.UnknownStorage()
-
-  package nonisolated struct Row: Sendable {
-    // SwiftProtobuf.Message conformance is added in an extension below. See the
-    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-    // methods supported on all messages.
-
-    package var task: UInt64 = 0
-
-    package var attempt: UInt64 = 0
-
-    package var suspension: Reeve_V1_Suspension {
-      get {_suspension ?? Reeve_V1_Suspension()}
-      set {_suspension = newValue}
-    }
-    /// Returns true if `suspension` has been explicitly set.
-    package var hasSuspension: Bool {self._suspension != nil}
-    /// Clears the value of `suspension`. Subsequent reads from it will return its default value.
-    package mutating func clearSuspension() {self._suspension = nil}
-
-    package var unknownFields = SwiftProtobuf.UnknownStorage()
-
-    package init() {}
-
-    fileprivate var _suspension: Reeve_V1_Suspension? = nil
-  }
 
   package init() {}
 }
@@ -2778,9 +2721,9 @@ nonisolated extension Reeve_V1_NodeWrites: SwiftProtobuf.Message, SwiftProtobuf.
   }
 }
 
-nonisolated extension Reeve_V1_AttemptControl: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".AttemptControl"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{1}signal\0\u{1}target\0\u{1}suspended\0")
+nonisolated extension Reeve_V1_AttemptSignal: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AttemptSignal"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{1}signal\0\u{1}target\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2791,7 +2734,6 @@ nonisolated extension Reeve_V1_AttemptControl: SwiftProtobuf.Message, SwiftProto
       case 1: try { try decoder.decodeSingularFixed64Field(value: &self.attempt) }()
       case 2: try { try decoder.decodeSingularUInt32Field(value: &self.signal) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.target) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.suspended) }()
       default: break
       }
     }
@@ -2807,126 +2749,13 @@ nonisolated extension Reeve_V1_AttemptControl: SwiftProtobuf.Message, SwiftProto
     if self.target != 0 {
       try visitor.visitSingularUInt32Field(value: self.target, fieldNumber: 3)
     }
-    if self.suspended != false {
-      try visitor.visitSingularBoolField(value: self.suspended, fieldNumber: 4)
-    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Reeve_V1_AttemptControl, rhs: Reeve_V1_AttemptControl) -> Bool {
+  package static func ==(lhs: Reeve_V1_AttemptSignal, rhs: Reeve_V1_AttemptSignal) -> Bool {
     if lhs.attempt != rhs.attempt {return false}
     if lhs.signal != rhs.signal {return false}
     if lhs.target != rhs.target {return false}
-    if lhs.suspended != rhs.suspended {return false}
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension Reeve_V1_Suspension: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".Suspension"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}since_micros\0\u{3}earlier_micros\0")
-
-  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularInt64Field(value: &self.sinceMicros) }()
-      case 2: try { try decoder.decodeSingularInt64Field(value: &self.earlierMicros) }()
-      default: break
-      }
-    }
-  }
-
-  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if self.sinceMicros != 0 {
-      try visitor.visitSingularInt64Field(value: self.sinceMicros, fieldNumber: 1)
-    }
-    if self.earlierMicros != 0 {
-      try visitor.visitSingularInt64Field(value: self.earlierMicros, fieldNumber: 2)
-    }
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  package static func ==(lhs: Reeve_V1_Suspension, rhs: Reeve_V1_Suspension) -> Bool {
-    if lhs.sinceMicros != rhs.sinceMicros {return false}
-    if lhs.earlierMicros != rhs.earlierMicros {return false}
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension Reeve_V1_TaskSuspensions: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".TaskSuspensions"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}rows\0")
-
-  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.rows) }()
-      default: break
-      }
-    }
-  }
-
-  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if !self.rows.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.rows, fieldNumber: 1)
-    }
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  package static func ==(lhs: Reeve_V1_TaskSuspensions, rhs: Reeve_V1_TaskSuspensions) -> Bool {
-    if lhs.rows != rhs.rows {return false}
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension Reeve_V1_TaskSuspensions.Row: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = Reeve_V1_TaskSuspensions.protoMessageName + ".Row"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}attempt\0\u{1}suspension\0")
-
-  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
-      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.attempt) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._suspension) }()
-      default: break
-      }
-    }
-  }
-
-  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.task != 0 {
-      try visitor.visitSingularUInt64Field(value: self.task, fieldNumber: 1)
-    }
-    if self.attempt != 0 {
-      try visitor.visitSingularFixed64Field(value: self.attempt, fieldNumber: 2)
-    }
-    try { if let v = self._suspension {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  package static func ==(lhs: Reeve_V1_TaskSuspensions.Row, rhs: Reeve_V1_TaskSuspensions.Row) -> Bool {
-    if lhs.task != rhs.task {return false}
-    if lhs.attempt != rhs.attempt {return false}
-    if lhs._suspension != rhs._suspension {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -111,14 +111,6 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     set {fact = .endOrdered(newValue)}
   }
 
-  package var suspensionsSet: Reeve_V1_TaskSuspensions {
-    get {
-      if case .suspensionsSet(let v)? = fact {return v}
-      return Reeve_V1_TaskSuspensions()
-    }
-    set {fact = .suspensionsSet(newValue)}
-  }
-
   package var rackGranted: Reeve_V1_RackGranted {
     get {
       if case .rackGranted(let v)? = fact {return v}
@@ -485,7 +477,6 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     case started(Reeve_V1_StartColumns)
     case ended(Reeve_V1_EndColumns)
     case endOrdered(Reeve_V1_EndOrdered)
-    case suspensionsSet(Reeve_V1_TaskSuspensions)
     case rackGranted(Reeve_V1_RackGranted)
     case nodePlaced(Reeve_V1_NodePlaced)
     case nodeMarked(Reeve_V1_NodeMarked)
@@ -1867,7 +1858,7 @@ nonisolated extension Reeve_V1_JournalGroup: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Fact"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}round_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0\u{3}gang_assigned\0\u{3}members_started\0\u{3}members_ended\0\u{2}\u{c}resized\0\u{3}repeats_counted\0\u{3}files_recorded\0\u{4}\u{5}shares_pinned\0\u{4}\u{d}files_deleted\0\u{3}limit_changed\0\u{4}\u{8}suspensions_set\0\u{4})jobs_archived\0\u{3}job_unarchived\0\u{3}jobs_forgotten\0\u{3}receipt_issued\0\u{4}\u{1b}schedule_changed\0\u{4}\u{a}messages_changed\0\u{4}\u{a}windows_set\0\u{4}(version_set\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}round_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0\u{3}gang_assigned\0\u{3}members_started\0\u{3}members_ended\0\u{2}\u{c}resized\0\u{3}repeats_counted\0\u{3}files_recorded\0\u{4}\u{5}shares_pinned\0\u{4}\u{d}files_deleted\0\u{3}limit_changed\0\u{4}1jobs_archived\0\u{3}job_unarchived\0\u{3}jobs_forgotten\0\u{3}receipt_issued\0\u{4}\u{1b}schedule_changed\0\u{4}\u{a}messages_changed\0\u{4}\u{a}windows_set\0\u{4}(version_set\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2442,19 +2433,6 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
           self.fact = .limitChanged(v)
         }
       }()
-      case 79: try {
-        var v: Reeve_V1_TaskSuspensions?
-        var hadOneofValue = false
-        if let current = self.fact {
-          hadOneofValue = true
-          if case .suspensionsSet(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.fact = .suspensionsSet(v)
-        }
-      }()
       case 120: try {
         var v: Reeve_V1_JobList?
         var hadOneofValue = false
@@ -2735,10 +2713,6 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
     case .limitChanged?: try {
       guard case .limitChanged(let v)? = self.fact else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 71)
-    }()
-    case .suspensionsSet?: try {
-      guard case .suspensionsSet(let v)? = self.fact else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 79)
     }()
     case .jobsArchived?: try {
       guard case .jobsArchived(let v)? = self.fact else { preconditionFailure() }

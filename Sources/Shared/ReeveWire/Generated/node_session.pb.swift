@@ -696,9 +696,9 @@ package nonisolated struct Reeve_V1_NodeOrders: @unchecked Sendable {
   /// Clears the value of `messages`. Subsequent reads from it will return its default value.
   package mutating func clearMessages() {_uniqueStorage()._messages = nil}
 
-  package var controls: [Reeve_V1_AttemptControl] {
-    get {_storage._controls}
-    set {_uniqueStorage()._controls = newValue}
+  package var signals: [Reeve_V1_AttemptSignal] {
+    get {_storage._signals}
+    set {_uniqueStorage()._signals = newValue}
   }
 
   package var data: Reeve_V1_NodeDataOrders {
@@ -2462,7 +2462,7 @@ nonisolated extension Reeve_V1_NodeWelcome: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeOrders"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalled\0\u{2}\u{b}messages\0\u{2}\u{5}data\0\u{3}recorded_power_cut\0\u{2}1controls\0\u{2}d\u{1}windows\0\u{4}\u{a}confirms_drain\0\u{4}\u{1e}promised_memory\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalled\0\u{2}\u{b}messages\0\u{2}\u{5}data\0\u{3}recorded_power_cut\0\u{2}1signals\0\u{2}d\u{1}windows\0\u{4}\u{a}confirms_drain\0\u{4}\u{1e}promised_memory\0")
 
   fileprivate class _StorageClass {
     var _launches: Reeve_V1_LaunchColumns? = nil
@@ -2470,7 +2470,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
     var _acknowledged: [UInt64] = []
     var _recalled: [UInt64] = []
     var _messages: Reeve_V1_MessageColumns? = nil
-    var _controls: [Reeve_V1_AttemptControl] = []
+    var _signals: [Reeve_V1_AttemptSignal] = []
     var _data: Reeve_V1_NodeDataOrders? = nil
     var _recordedPowerCut: UInt32 = 0
     var _confirmsDrain: Bool = false
@@ -2491,7 +2491,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
       _acknowledged = source._acknowledged
       _recalled = source._recalled
       _messages = source._messages
-      _controls = source._controls
+      _signals = source._signals
       _data = source._data
       _recordedPowerCut = source._recordedPowerCut
       _confirmsDrain = source._confirmsDrain
@@ -2522,7 +2522,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._messages) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._data) }()
         case 21: try { try decoder.decodeSingularUInt32Field(value: &_storage._recordedPowerCut) }()
-        case 70: try { try decoder.decodeRepeatedMessageField(value: &_storage._controls) }()
+        case 70: try { try decoder.decodeRepeatedMessageField(value: &_storage._signals) }()
         case 170: try { try decoder.decodeSingularMessageField(value: &_storage._windows) }()
         case 180: try { try decoder.decodeSingularBoolField(value: &_storage._confirmsDrain) }()
         case 210: try { try decoder.decodeSingularMessageField(value: &_storage._promisedMemory) }()
@@ -2559,8 +2559,8 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
       if _storage._recordedPowerCut != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._recordedPowerCut, fieldNumber: 21)
       }
-      if !_storage._controls.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._controls, fieldNumber: 70)
+      if !_storage._signals.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._signals, fieldNumber: 70)
       }
       try { if let v = _storage._windows {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 170)
@@ -2585,7 +2585,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._acknowledged != rhs_storage._acknowledged {return false}
         if _storage._recalled != rhs_storage._recalled {return false}
         if _storage._messages != rhs_storage._messages {return false}
-        if _storage._controls != rhs_storage._controls {return false}
+        if _storage._signals != rhs_storage._signals {return false}
         if _storage._data != rhs_storage._data {return false}
         if _storage._recordedPowerCut != rhs_storage._recordedPowerCut {return false}
         if _storage._confirmsDrain != rhs_storage._confirmsDrain {return false}

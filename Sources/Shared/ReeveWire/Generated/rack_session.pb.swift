@@ -839,9 +839,9 @@ package nonisolated struct Reeve_V1_RackOrders: @unchecked Sendable {
   /// Clears the value of `messages`. Subsequent reads from it will return its default value.
   package mutating func clearMessages() {_uniqueStorage()._messages = nil}
 
-  package var controls: [Reeve_V1_AttemptControl] {
-    get {_storage._controls}
-    set {_uniqueStorage()._controls = newValue}
+  package var signals: [Reeve_V1_AttemptSignal] {
+    get {_storage._signals}
+    set {_uniqueStorage()._signals = newValue}
   }
 
   /// absent: unchanged
@@ -2341,7 +2341,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RackOrders"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalls\0\u{1}shapes\0\u{1}holds\0\u{1}uses\0\u{1}releases\0\u{1}known\0\u{1}services\0\u{1}arrivals\0\u{1}departures\0\u{1}placement\0\u{1}messages\0\u{1}reserved\0\u{1}suggestions\0\u{2}\u{3}data\0\u{2}\u{a}removals\0\u{3}recorded_power_cuts\0\u{2}'controls\0\u{4}2drops_templates\0\u{3}dropped_shapes\0\u{4}Y\u{1}promised_memory\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalls\0\u{1}shapes\0\u{1}holds\0\u{1}uses\0\u{1}releases\0\u{1}known\0\u{1}services\0\u{1}arrivals\0\u{1}departures\0\u{1}placement\0\u{1}messages\0\u{1}reserved\0\u{1}suggestions\0\u{2}\u{3}data\0\u{2}\u{a}removals\0\u{3}recorded_power_cuts\0\u{2}'signals\0\u{4}2drops_templates\0\u{3}dropped_shapes\0\u{4}Y\u{1}promised_memory\0")
 
   fileprivate class _StorageClass {
     var _dropsTemplates: Bool = false
@@ -2361,7 +2361,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
     var _departures: [UInt32] = []
     var _placement: UInt32 = 0
     var _messages: Reeve_V1_MessageColumns? = nil
-    var _controls: [Reeve_V1_AttemptControl] = []
+    var _signals: [Reeve_V1_AttemptSignal] = []
     var _reserved: Reeve_V1_ReservedNodes? = nil
     var _promisedMemory: Reeve_V1_MemoryPromises? = nil
     var _suggestions: Reeve_V1_SuggestionColumns? = nil
@@ -2395,7 +2395,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
       _departures = source._departures
       _placement = source._placement
       _messages = source._messages
-      _controls = source._controls
+      _signals = source._signals
       _reserved = source._reserved
       _promisedMemory = source._promisedMemory
       _suggestions = source._suggestions
@@ -2440,7 +2440,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._data) }()
         case 30: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._removals) }()
         case 31: try { try decoder.decodeRepeatedMessageField(value: &_storage._recordedPowerCuts) }()
-        case 70: try { try decoder.decodeRepeatedMessageField(value: &_storage._controls) }()
+        case 70: try { try decoder.decodeRepeatedMessageField(value: &_storage._signals) }()
         case 120: try { try decoder.decodeSingularBoolField(value: &_storage._dropsTemplates) }()
         case 121: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._droppedShapes) }()
         case 210: try { try decoder.decodeSingularMessageField(value: &_storage._promisedMemory) }()
@@ -2516,8 +2516,8 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._recordedPowerCuts.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._recordedPowerCuts, fieldNumber: 31)
       }
-      if !_storage._controls.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._controls, fieldNumber: 70)
+      if !_storage._signals.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._signals, fieldNumber: 70)
       }
       if _storage._dropsTemplates != false {
         try visitor.visitSingularBoolField(value: _storage._dropsTemplates, fieldNumber: 120)
@@ -2554,7 +2554,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._departures != rhs_storage._departures {return false}
         if _storage._placement != rhs_storage._placement {return false}
         if _storage._messages != rhs_storage._messages {return false}
-        if _storage._controls != rhs_storage._controls {return false}
+        if _storage._signals != rhs_storage._signals {return false}
         if _storage._reserved != rhs_storage._reserved {return false}
         if _storage._promisedMemory != rhs_storage._promisedMemory {return false}
         if _storage._suggestions != rhs_storage._suggestions {return false}

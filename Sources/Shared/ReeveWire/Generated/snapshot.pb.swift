@@ -154,14 +154,6 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     set {part = .unitGrants(newValue)}
   }
 
-  package var suspensions: Reeve_V1_TaskSuspensions {
-    get {
-      if case .suspensions(let v)? = part {return v}
-      return Reeve_V1_TaskSuspensions()
-    }
-    set {part = .suspensions(newValue)}
-  }
-
   package var sharePins: Reeve_V1_SharePins {
     get {
       if case .sharePins(let v)? = part {return v}
@@ -189,7 +181,6 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     case receipts(Reeve_V1_SnapshotReceipts)
     case schedules(Reeve_V1_SnapshotSchedules)
     case unitGrants(Reeve_V1_StartColumns)
-    case suspensions(Reeve_V1_TaskSuspensions)
     case sharePins(Reeve_V1_SharePins)
 
   }
@@ -1144,7 +1135,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotPart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0\u{1}gang\0\u{1}receipts\0\u{4}\u{3}unit_grants\0\u{4}\u{2}share_pins\0\u{2}5suspensions\0\u{2}P\u{1}schedules\0\u{2}\u{a}messages\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0\u{1}gang\0\u{1}receipts\0\u{4}\u{3}unit_grants\0\u{4}\u{2}share_pins\0\u{2}E\u{2}schedules\0\u{2}\u{a}messages\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1334,19 +1325,6 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
           self.part = .sharePins(v)
         }
       }()
-      case 70: try {
-        var v: Reeve_V1_TaskSuspensions?
-        var hadOneofValue = false
-        if let current = self.part {
-          hadOneofValue = true
-          if case .suspensions(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.part = .suspensions(v)
-        }
-      }()
       case 150: try {
         var v: Reeve_V1_SnapshotSchedules?
         var hadOneofValue = false
@@ -1439,10 +1417,6 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
     case .sharePins?: try {
       guard case .sharePins(let v)? = self.part else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
-    }()
-    case .suspensions?: try {
-      guard case .suspensions(let v)? = self.part else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
     }()
     case .schedules?: try {
       guard case .schedules(let v)? = self.part else { preconditionFailure() }

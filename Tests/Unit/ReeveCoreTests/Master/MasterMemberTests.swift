@@ -91,14 +91,10 @@ import Testing
     return nil
   }
 
-  @Test mutating func `a new leader repeats the suspension and the requeue of a gang`() {
+  @Test mutating func `a new leader repeats the requeue of a gang`() {
     run()
-    master.order(.control(.setSuspended(true)), "j")
-    #expect(master.controls.map(\.attempt) == (0..<3).map { name($0).attempt })
-    start(2)
     master = MasterStory(after: master.entries)
     register(2, running: [2])
-    #expect(master.controls == [AttemptControl(.setSuspended(true), for: name(2).attempt)])
     master.order(.requeue(alsoEnded: false), "j")
     register(1, running: [0, 1])
     #expect(master.kills == kills([0], .requeued))
@@ -106,25 +102,6 @@ import Testing
     #expect(master.kills == kills([1, 2], .gangStopped))
     for rank in 1...2 { end(rank, .gangStopped) }
     #expect(master.state(1) == .queued)
-  }
-
-  /// A snapshot with the suspension of a forgotten task would be unreadable.
-  @Test(arguments: [false, true])
-  mutating func `the end of a running or requeued task removes its suspension`(isRequeued: Bool) {
-    run()
-    master.order(.control(.setSuspended(true)), "j")
-    #expect(hasSuspensions)
-    master.order(isRequeued ? .requeue(alsoEnded: false) : .cancel, "j")
-    end(0, isRequeued ? .requeued : .cancelled)
-    for rank in 1...2 { end(rank, .gangStopped) }
-    if isRequeued { master.order(.cancel, "j") }
-    #expect(master.state(1) == .cancelled && !hasSuspensions)
-  }
-
-  private var hasSuspensions: Bool {
-    var found = false
-    master.core.state.forEachPart(at: .ms(0)) { if case .suspensions = $0 { found = true } }
-    return found
   }
 
   @Test mutating func `a gang runs when all members have started, and its share counts them all`() {

@@ -185,7 +185,7 @@ import Testing
 extension SnapshotPart {
   fileprivate var isUncounted: Bool {
     switch self {
-    case .setbacks, .unitGrants, .suspensions, .awaited, .unacknowledged, .outputs: true
+    case .setbacks, .unitGrants, .awaited, .unacknowledged, .outputs: true
     default: false
     }
   }

@@ -256,7 +256,7 @@ struct RackWorld {
       for i in processes[agent].indices where processes[agent][i].attempt == attempt {
         processes[agent][i].kill = reason
       }
-    case .forget, .obey, .notify, .warn, .signal, .setSuspension, .save, .resize, .answer, .fetch,
+    case .forget, .obey, .notify, .warn, .signal, .save, .resize, .answer, .fetch,
       .findObjects, .findShared,
       .searchStorage,
       .dropData, .driver, .hook, .handOver, .sync:

@@ -129,13 +129,6 @@ extension UserCall {
         hint: "see why with `reeve explain \(name.shellWord)`"
       )
     }
-    // A new command would run while the time limit stands still.
-    if task.isSuspended, !start.attach {
-      throw Self.conflict(
-        "can't enter \(name), because it is suspended",
-        hint: "ask an operator to resume it"
-      )
-    }
     guard expected == .none || expected == task.attempt else {
       throw Self.conflict("attempt \(expected) of \(name) isn't running", hint: "use attempt \(task.attempt)")
     }

@@ -99,27 +99,14 @@ extension PublicMethod {
         try await call.changeTasks(request.selectors, .requeue(alsoEnded: request.includeEnded))
       },
       .unary(TaskRPC.SignalTasks.descriptor, .manageJob) { (request: Reeve_Api_V1_SignalTasksRequest, call) in
-        try await call.controlTasks(request.selectors, .signal(try TaskSignal(request)))
-      },
-      .unary(TaskRPC.SuspendTasks.descriptor, .manageCluster) {
-        (request: Reeve_Api_V1_SuspendTasksRequest, call) in
-        try await call.controlTasks(request.selectors, .setSuspended(true))
-      },
-      .unary(TaskRPC.ResumeTasks.descriptor, .manageCluster) {
-        (request: Reeve_Api_V1_ResumeTasksRequest, call) in
-        try await call.changeTasks(request.selectors, .control(.setSuspended(false)))
+        let signal = try TaskSignal(request)
+        // A caller can see a task run before its start is reported. The command reports wrong selectors.
+        if request.selectors.count == 1 {
+          _ = try? await call.activeTasks(TaskSelector(request.selectors[0]))
+        }
+        return try await call.changeTasks(request.selectors, .signal(signal))
       },
     ]
-  }
-}
-
-extension UserCall {
-  fileprivate func controlTasks(_ selectors: [Reeve_Api_V1_TaskSelector], _ action: AttemptControl.Action)
-    async throws(Refusal) -> Reeve_Api_V1_ChangeTasksResponse
-  {
-    // A caller can see a task run before its start is reported. The command reports wrong selectors.
-    if selectors.count == 1 { _ = try? await activeTasks(TaskSelector(selectors[0])) }
-    return try await changeTasks(selectors, .control(action))
   }
 }
 

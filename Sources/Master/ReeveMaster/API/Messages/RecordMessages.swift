@@ -77,7 +77,6 @@ extension Reeve_Api_V1_TaskRecord {
     phase = Reeve_Api_V1_RecordPhase(rawValue: span.phase.rawValue) ?? .unspecified
     nodes = span.nodes
     startMicros = span.started.microseconds
-    suspendedMicros = span.suspended.microseconds
     if let end = span.unstartedEnd {
       (reason, endMicros) = (Reeve_Api_V1_FailureReason(end.reason), end.at.microseconds)
     }

@@ -14,7 +14,6 @@ extension Reeve_Api_V1_Task {
     state = Reeve_Api_V1_TaskState(view.state)
     pendingPhase = Reeve_Api_V1_PendingPhase(view)
     held = view.isHeld
-    if view.isSuspended { suspended = true }
     reusedFrom = view.originName
     powerCut = view.isHitByPowerCut
     awaitsNode = view.awaitsNode

@@ -2,14 +2,12 @@ import ReeveModel
 
 extension AgentCore {
   mutating func scheduleCheckpoints(of attempt: AttemptID, at now: Instant) {
-    guard let rule = attempts[attempt]?.checkpoint, let row = attempts[attempt], !row.suspension.isSuspended
-    else { return }
+    guard let rule = attempts[attempt]?.checkpoint, let row = attempts[attempt] else { return }
     checkpoints.start(attempt, rule, isSavedElsewhere: row.isSavedElsewhere, at: now)
   }
 
   /// Stops an attempt. If its task continues elsewhere, a last checkpoint is saved first.
   mutating func end(_ command: KillCommand, at now: Instant, into effects: inout [AgentEffect]) {
-    resume(command.attempt, at: now, into: &effects)
     let shouldContinue = command.reason.leavesUnfinished
     guard let grace = attempts.kill(command.attempt, command.reason) else {
       // The task won't continue, so that its state isn't needed.
@@ -39,6 +37,14 @@ extension AgentCore {
       case .end: end(attempt, for: attempts[attempt]?.kill ?? .none, at: now, &effects)
       }
     }
+  }
+
+  /// The effect for the signal of an attempt's time limit or checkpoint.
+  func warn(_ attempt: AttemptID, with signal: Int32) -> AgentEffect {
+    let warnings = [attempts[attempt]?.warning, attempts[attempt]?.checkpoint?.warning]
+    return warnings.contains { $0?.signal == signal && $0?.isForCommand == true }
+      ? .signal(attempt, TaskSignal(number: UInt8(clamping: signal), to: .command))
+      : .warn(attempt, signal: signal)
   }
 
   /// Sends a delayed kill command.

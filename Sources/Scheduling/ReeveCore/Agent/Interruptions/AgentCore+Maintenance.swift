@@ -43,7 +43,7 @@ extension AgentCore {
     }
   }
 
-  /// Stops each attempt as late as possible. Its limit is read each time, since it can rise or stand still.
+  /// Stops each attempt as late as possible. Its limit is read each time, since it can rise.
   private mutating func stopAttempts(before start: Instant, at now: Now) {
     for attempt in attempts.names {
       guard let row = attempts[attempt], row.kill == .none else { continue }
@@ -53,9 +53,7 @@ extension AgentCore {
         continue
       }
       let runTime = row.isStarted ? attempts.runTime(of: attempt, at: now) : .zero
-      if let limit = row.timeLimit, !row.suspension.isSuspended, now.boot + limit - runTime < start {
-        continue
-      }
+      if let limit = row.timeLimit, now.boot + limit - runTime < start { continue }
       kill(KillCommand(attempt: attempt, reason: .preempted), at: now)
       stopUnwantedFetches()
     }

@@ -26,8 +26,8 @@ extension RackSessions {
     self[rack].commands.attemptFacts.append(facts)
   }
 
-  mutating func send(_ control: AttemptControl, to rack: RackNumber) {
-    self[rack].commands.controls.append(control)
+  mutating func send(_ signal: AttemptSignal, to rack: RackNumber) {
+    self[rack].commands.signals.append(signal)
   }
 
   /// Sends a message of a framework to its task.

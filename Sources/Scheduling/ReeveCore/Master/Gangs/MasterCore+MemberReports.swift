@@ -103,7 +103,6 @@ extension MasterCore {
       membership.unreportedMembers.removeValue(forKey: member.attempt) != nil
     else { return }
     cluster.racks.send(facts(of: task, active, attempt: member.attempt), to: rack)
-    cluster.repeatSuspension(of: task, member.attempt, on: rack)
     let reasons = stopReasons(of: task)
     kill(member, member.attempt == active.attempt ? reasons.first : reasons.others)
     if member.attempt == active.attempt { evictGangIfDrained(task) }

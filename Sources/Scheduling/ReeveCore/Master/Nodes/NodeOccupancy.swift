@@ -107,11 +107,7 @@ struct NodeOccupancy: Sendable {
     return false
   }
 
-  mutating func noteChange(on node: NodeNumber) {
-    if node.index < nodes.count { nodes[node.index].revision += 1 }
-  }
-
-  /// Grows when an attempt on the node is added, suspended or resumed.
+  /// Grows when an attempt is added to the node.
   func revision(of node: NodeNumber) -> UInt64 { node.index < nodes.count ? nodes[node.index].revision : 0 }
 
   private mutating func prune(_ node: NodeNumber, _ state: borrowing ClusterState) {
@@ -154,9 +150,7 @@ struct NodeOccupancy: Sendable {
       }
       // A user can change the time limit of a running attempt.
       let current = state.jobs[active.job].resized.isEmpty ? template : state.template(of: entry.name.task)
-      let suspension = state.suspension(of: entry.name.task) ?? Suspension()
-      let limit = suspension.isSuspended ? nil : state.templates[current.index].timeLimit
-      let latestEnd = limit.map { entry.since + suspension.earlier + $0 }
+      let latestEnd = state.templates[current.index].timeLimit.map { entry.since + $0 }
       // An attempt about which nothing is known is expected to run as long again as it has.
       let guess =
         entry.since + expectedRunTime > now
@@ -188,7 +182,7 @@ struct NodeOccupant: Sendable {
   var needs: TaskNeeds
   var since: Instant
   var expectedEnd: Instant
-  /// The end of the time limit. `nil`: it has none, or is suspended.
+  /// The end of the time limit. `nil`: it has none.
   var latestEnd: Instant?
   /// The time from which no reservation waits for the attempt. `nil`: it has a time limit.
   var endlessFrom: Instant?

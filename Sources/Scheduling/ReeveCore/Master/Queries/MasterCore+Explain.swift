@@ -34,8 +34,6 @@ extension MasterCore {
       let view = self.view(of: task, in: job, details: true)
       return Explanation(task: view, code: .ended, sentence: "The task has ended.")
     case .running where view.awaitsNode: return awaitsNode(view)
-    case .running where view.isSuspended:
-      return Explanation(task: view, code: .running, sentence: "The task waits for an operator to resume it.")
     case .running: return running(view)
     case .assigned where view.awaitsNode: return awaitsNode(view)
     case .assigned where view.hook != nil:

@@ -270,7 +270,6 @@ extension MasterCore {
     view.attempt = activeTask.attempt
     view.attempts += 1
     view.started = activeTask.started
-    view.isSuspended = cluster.state.suspension(of: view.number)?.isSuspended ?? false
     view.awaitsNode = cluster.state.awaited[view.number] != nil
     view.rack = cluster.state.registry[activeTask.rack].name
     if cluster.state.registry.has(activeTask.node) {

@@ -155,10 +155,6 @@ struct SpanScan {
       separator: ","
     )
     span.started = active.started
-    if let suspension = state.suspension(of: task) {
-      span.phase = suspension.isSuspended ? .suspended : .plain
-      span.suspended = suspension.total(at: now.wall)
-    }
     if active.killReason != .none || state.gangs[task]?.stopCause != nil { span.phase = .stopping }
   }
 

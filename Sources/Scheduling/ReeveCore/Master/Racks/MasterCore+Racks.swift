@@ -241,7 +241,6 @@ extension MasterCore {
       // The rack may lack details of this attempt, because another rack or rack scheduler launched it.
       if activeTask.hasStarted || wasAwaited || activeTask.rack != rack {
         sendKnownAttempts(start.task, activeTask, to: rack)
-        cluster.repeatSuspension(of: start.task, start.attempt, on: rack)
       }
       guard !activeTask.hasStarted, starts.count == 1 || seenTasks.insert(start.task).inserted
       else { continue }

@@ -24,31 +24,27 @@ extension Cluster {
       .filter { $0.value.killReason == .none || $0.value.killReason == .requeued }.map { $0.task }
   }
 
-  /// The selected running tasks that an action affects. Signals skip suspended tasks, because SIGCONT would resume them.
-  func tasks(for action: AttemptControl.Action, among selected: [TaskRange]) throws(Refusal) -> [TaskNumber] {
-    var tasks: [TaskNumber] = []
-    for row in ClusterState.rows(of: selected, in: state.active) where row.value.hasStarted {
-      let isSuspended = state.suspension(of: row.task)?.isSuspended ?? false
-      guard isSuspended == (action == .setSuspended(false)), action.isSignal || row.value.killReason == .none
-      else { continue }
-      for (_, node) in attempts(of: row.task) { try check(action, reaches: row.task, on: node) }
-      tasks.append(row.task)
+  /// The selected running tasks. If a signal can't reach one of them, none gets it.
+  func tasksToSignal(among selected: [TaskRange]) throws(Refusal) -> [TaskNumber] {
+    let tasks = ClusterState.rows(of: selected, in: state.active).filter { $0.value.hasStarted }.map {
+      $0.task
+    }
+    for task in tasks {
+      for (_, node) in attempts(of: task) { try checkSignal(to: task, on: node) }
     }
     return tasks
   }
 
-  private func check(_ action: AttemptControl.Action, reaches task: TaskNumber, on node: NodeNumber)
-    throws(Refusal)
-  {
-    if action != .setSuspended(false), isPod(task, on: node) {
+  private func checkSignal(to task: TaskNumber, on node: NodeNumber) throws(Refusal) {
+    if isPod(task, on: node) {
       throw Refusal(
         .conflict,
         field: "task",
-        "task \(state.fullName(of: task)) runs as a pod, which Kubernetes can neither signal nor suspend",
+        "task \(state.fullName(of: task)) runs as a pod, which Kubernetes can't signal",
         hint: "cancel or requeue it instead"
       )
     }
-    guard action.isSignal, !isUp(node) else { return }
+    guard !isUp(node) else { return }
     throw Refusal(
       .unavailable,
       "node \(state.registry[node].name.quoted) of task \(state.fullName(of: task)) is out of reach",
@@ -63,39 +59,21 @@ extension Cluster {
     return (container.driver.map { [$0] } ?? drivers) == ["kubernetes"]
   }
 
-  /// The rows for the journal if tasks are suspended or resumed now.
-  func suspensions(of tasks: [TaskNumber], isSuspended: Bool, at now: WallTime) -> [TaskSuspension] {
-    tasks.compactMap { task in
-      let earlier = state.suspension(of: task)?.total(at: now) ?? .zero
-      let suspension = Suspension(since: isSuspended ? now : .none, earlier: earlier)
-      return state.active[task].map {
-        TaskSuspension(suspension, of: TaskAttempt(attempt: $0.attempt, task: task))
-      }
-    }
-  }
-
-  mutating func send(_ action: AttemptControl.Action, to task: TaskNumber) {
-    var (action, receivers) = (action, attempts(of: task))
-    if case .signal(let signal) = action, signal.target == .command {
+  mutating func send(_ signal: TaskSignal, to task: TaskNumber) {
+    var signal = signal
+    var receivers = attempts(of: task)
+    if signal.target == .command {
       let template = state.templates[state.template(of: task).index]
       if let ranks = template.ranksPerNode, ranks * template.nodes > 1 {
         // The copies of the command are the ranks of one step.
-        action = .signal(TaskSignal(number: signal.number, to: .steps))
+        signal.target = .steps
       } else {
         receivers.removeAll { $0.attempt != state.active[task]?.attempt }
       }
     }
     for (attempt, node) in receivers {
-      racks.send(AttemptControl(action, for: attempt), to: state.registry[node].rack)
-      if !action.isSignal { occupancy.noteChange(on: node) }
+      racks.send(AttemptSignal(signal, for: attempt), to: state.registry[node].rack)
     }
-    if !action.isSignal { nodes.version += 1 }
-  }
-
-  /// Repeats the last suspension or resumption of an attempt, because its rack or its node may have missed it.
-  mutating func repeatSuspension(of task: TaskNumber, _ attempt: AttemptID, on rack: RackNumber) {
-    guard let suspension = state.suspension(of: task) else { return }
-    racks.send(AttemptControl(.setSuspended(suspension.isSuspended), for: attempt), to: rack)
   }
 
   /// The attempt of a running task, or its members that haven't ended.

@@ -75,7 +75,7 @@ extension MasterCore {
       return count
     case .forget: return try forgetJobs(selectors, at: now, into: &effects)
     case .requeue(let alsoEnded): return try requeue(selectors, alsoEnded, by: user, at: now, into: &effects)
-    case .control(let action): return try control(try runs(selectors), action, at: now.wall, into: &effects)
+    case .signal(let signal): return try send(signal, to: try runs(selectors))
     case .hold: return hold(try runs(selectors), into: &effects)
     case .release: return release(try runs(selectors), into: &effects)
     case .priority(let priority): return prioritise(try runs(selectors), priority, into: &effects)
@@ -129,25 +129,13 @@ extension MasterCore {
     let tasks = try cluster.tasksToRequeue(among: selected)
     let retry = OperatorCommand.retry(alsoCancelled: true, alsoCompleted: true)
     let endedCount = alsoEnded ? try apply(retry, selectors, by: user, at: now, into: &effects) : 0
-    // The first member of a gang may need the others to write its checkpoint.
-    _ = try control(selected, .setSuspended(false), at: now.wall, into: &effects)
     orderEnd(of: tasks, .requeued, into: &effects)
     return tasks.count + endedCount
   }
 
-  private mutating func control(
-    _ selected: [TaskRange],
-    _ action: AttemptControl.Action,
-    at wall: WallTime,
-    into effects: inout [MasterEffect]
-  ) throws(Refusal) -> Int {
-    let tasks = try cluster.tasks(for: action, among: selected)
-    if case .setSuspended(let isSuspended) = action, !tasks.isEmpty {
-      let rows = cluster.suspensions(of: tasks, isSuspended: isSuspended, at: wall)
-      commit(.suspensionsSet(rows), into: &effects)
-      for task in tasks { markChanged(task) }
-    }
-    for task in tasks { cluster.send(action, to: task) }
+  private mutating func send(_ signal: TaskSignal, to selected: [TaskRange]) throws(Refusal) -> Int {
+    let tasks = try cluster.tasksToSignal(among: selected)
+    for task in tasks { cluster.send(signal, to: task) }
     return tasks.count
   }
 

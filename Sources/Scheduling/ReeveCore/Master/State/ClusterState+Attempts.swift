@@ -185,15 +185,6 @@ extension ClusterState {
     return attempt
   }
 
-  /// `nil`: the task has no attempt that was ever suspended, or it is being stopped. Its node then resumes it.
-  func suspension(of task: TaskNumber) -> Suspension? {
-    guard let row = suspensions[task], current(task, row.name.attempt)?.killReason == FailureReason.none
-    else {
-      return nil
-    }
-    return row.suspension
-  }
-
   /// Decides the end of a task's attempt. If that was lost with its node, it can't be resumed any more.
   mutating func orderEnd(of task: TaskNumber, _ reason: FailureReason) {
     active[task]?.killReason = reason
@@ -223,7 +214,6 @@ extension ClusterState {
       }
     }
     if !retryStates.isEmpty { removeRetryState(of: end.task, in: job) }
-    if !suspensions.isEmpty { suspensions[end.task] = nil }
     if end.reason == .none,
       end.detail?.outputs.isEmpty == false || !outputs.isEmpty && outputs[end.task] != nil
     {
@@ -262,7 +252,6 @@ extension ClusterState {
     for taskIndices in ranges {
       let run = jobs[job].run(taskIndices)
       for task in retryStates.tasks(in: run) { removeRetryState(of: task, in: job) }
-      for task in suspensions.tasks(in: run) { suspensions[task] = nil }
       if jobs[job].framework != .batch {
         for task in [run].tasks {
           frameworks.noteEnd(task, UnacknowledgedEnd(reason: end.reason), of: jobs[job].framework)

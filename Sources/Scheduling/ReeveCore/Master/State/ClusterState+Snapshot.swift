@@ -40,7 +40,6 @@ extension ClusterState {
     try Self.forEachPart(of: unitGrants, size.bytes, weight: { 64 + $0.units.wireBytesMax }) {
       try body(.unitGrants($0.map { $0.value }))
     }
-    try Self.forEachPart(of: suspensions, size.tasks) { try body(.suspensions($0.map { $0.value })) }
     try Self.forEachPart(of: awaited, size.tasks) { try body(.awaited($0)) }
     try Self.forEachPart(of: frameworks.unacknowledged, size.tasks) { try body(.unacknowledged($0)) }
     try Self.forEachPart(of: outputs, size.bytes, weight: { $0.wireBytesMax }) { try body(.outputs($0)) }

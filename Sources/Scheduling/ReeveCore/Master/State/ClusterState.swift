@@ -24,8 +24,6 @@ package struct ClusterState: Equatable, Sendable {
   package internal(set) var awaited: [TaskNumber: NodeNumber] = [:]
   /// The starts of the current attempts that have units with IDs. For a gang, that of its first member.
   var unitGrants: [TaskNumber: TaskStart] = [:]
-  /// The attempts that were ever suspended. A lost attempt keeps its row, because it may return with its node.
-  var suspensions: [TaskNumber: TaskSuspension] = [:]
   /// The files of tasks, and the values that other tasks refer to or may refer to later.
   package private(set) var outputs: [TaskNumber: TaskOutputs] = [:]
   package internal(set) var templates = SparseArray<TaskTemplate>()
@@ -118,7 +116,6 @@ package struct ClusterState: Equatable, Sendable {
     case .calledOff(let runs, let reason, let wall):
       callOff(runs, UnstartedEnd(reason, at: wall), queued: &queued)
     case .endOrdered(let tasks, let reason): for task in tasks { orderEnd(of: task, reason) }
-    case .suspensionsSet(let rows): for row in rows { suspensions[row.name.task] = row }
     case .held(let runs): for run in runs { jobs.setHeld(true, run) }
     case .released(let runs): endHolds(of: runs, queued: &queued)
     case .prioritySet(let runs, let priority):

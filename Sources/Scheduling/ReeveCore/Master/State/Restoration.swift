@@ -23,7 +23,6 @@ package struct Restoration: Sendable {
   private var gangs: [TaskNumber: GangRecord] = [:]
   private var retryStates: [TaskNumber: RetryState] = [:]
   private var unitGrants: [TaskNumber: TaskStart] = [:]
-  private var suspensions: [TaskNumber: TaskSuspension] = [:]
   private var awaited: [TaskNumber: NodeNumber] = [:]
   private var outputs: [TaskNumber: TaskOutputs] = [:]
   private var frameworks = FrameworkTable()
@@ -49,7 +48,6 @@ package struct Restoration: Sendable {
     case .gang(let task, let gang): try restore(gang, of: task)
     case .setbacks(let rows): for row in rows { try restore(row) }
     case .unitGrants(let starts): for start in starts { try restore(start) }
-    case .suspensions(let rows): for row in rows { try restore(row) }
     case .awaited(let rows): for row in rows { try restore(row) }
     case .unacknowledged(let rows): for row in rows { try restore(row) }
     case .outputs(let rows): for row in rows { try restore(row) }
@@ -106,7 +104,7 @@ package struct Restoration: Sendable {
     state.receipts = receipts
     state.messages = messages
     state.gangs = gangs
-    (state.unitGrants, state.suspensions) = (unitGrants, suspensions)
+    state.unitGrants = unitGrants
     for pins in sharePins { state.pin(pins) }
     state.pools = pools
     state.writes = writes
@@ -114,14 +112,6 @@ package struct Restoration: Sendable {
     state.restoreLimits(head.limits)
     try check(state)
     return (state, head.wall)
-  }
-
-  /// The row can belong to an earlier attempt, because only the task's end removes it.
-  private mutating func restore(_ row: TaskSuspension) throws(SnapshotFlaw) {
-    guard jobs.number(of: row.name.task) != nil, suspensions.updateValue(row, forKey: row.name.task) == nil
-    else {
-      throw SnapshotFlaw("the suspended task \(row.name.task) is unknown, or listed twice")
-    }
   }
 
   private mutating func restore(_ start: TaskStart) throws(SnapshotFlaw) {

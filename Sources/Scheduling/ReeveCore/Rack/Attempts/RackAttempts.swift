@@ -80,8 +80,8 @@ package struct RackAttempts: Sendable {
   private var ends = UnacknowledgedEnds()
   /// The units with IDs of started attempts. The next registration repeats them.
   private(set) var units: [AttemptID: [CustomResourceAmount]] = [:]
-  /// The last suspension or resumption of each attempt, and the signals that wait for its node.
-  private var controls: [AttemptID: [AttemptControl.Action]] = [:]
+  /// The signals that wait for the node of each attempt.
+  private var signals: [AttemptID: [AttemptSignal]] = [:]
   package private(set) var strays: [Stray] = []
   /// Grows when the master changes a priority, because offers depend on it.
   package private(set) var prioritiesVersion: UInt64 = 0
@@ -203,16 +203,15 @@ package struct RackAttempts: Sendable {
 
   package mutating func kill(_ index: Int, _ reason: FailureReason) { rows[index].kill = reason }
 
-  /// Keeps a command for the next session of the node. Equal signals merge, as in the kernel.
-  mutating func keep(_ control: AttemptControl) {
-    controls[control.attempt]?.removeAll { $0 == control.action || !$0.isSignal && !control.action.isSignal }
-    controls[control.attempt, default: []].append(control.action)
+  /// Keeps a signal for the next session of the node. Equal signals merge, as in the kernel.
+  mutating func keep(_ signal: AttemptSignal) {
+    signals[signal.attempt]?.removeAll { $0 == signal }
+    signals[signal.attempt, default: []].append(signal)
   }
 
-  /// Returns the kept commands of an attempt, and forgets its signals.
-  mutating func takeControls(of attempt: AttemptID) -> [AttemptControl] {
-    defer { controls[attempt]?.removeAll { $0.isSignal } }
-    return controls[attempt]?.map { AttemptControl($0, for: attempt) } ?? []
+  /// Removes and returns the kept signals of an attempt.
+  mutating func takeSignals(of attempt: AttemptID) -> [AttemptSignal] {
+    signals.removeValue(forKey: attempt) ?? []
   }
 
   /// Stores an end until it is acknowledged. An unknown attempt is added.
@@ -229,7 +228,7 @@ package struct RackAttempts: Sendable {
   package mutating func remove(_ index: Int) {
     indexOf[rows[index].name.attempt] = nil
     if !units.isEmpty { units[rows[index].name.attempt] = nil }
-    if !controls.isEmpty { controls[rows[index].name.attempt] = nil }
+    if !signals.isEmpty { signals[rows[index].name.attempt] = nil }
     if rows[index].phase == .ended { ends.drop(index) }
     usageByPriority.remove(rows[index])
     rows[index].phase = .vacant

@@ -66,8 +66,8 @@ package struct NodeCommandQueue: Sendable {
     if commands[node].messages.add(message) { hasCommands[node] = true }
   }
 
-  mutating func send(_ control: AttemptControl, on node: Int) {
-    commands[node].controls.append(control)
+  mutating func send(_ signal: AttemptSignal, on node: Int) {
+    commands[node].signals.append(signal)
     hasCommands[node] = true
   }
 
@@ -135,7 +135,7 @@ package struct NodeCommandQueue: Sendable {
     guard node < commands.count, hasCommands[node] else { return nil }
     if commands[node].launches.isEmpty, commands[node].kills.isEmpty, commands[node].messages.isEmpty,
       commands[node].data.isEmpty, commands[node].recalled.isEmpty, commands[node].recordedPowerCut == .none,
-      commands[node].controls.isEmpty, commands[node].windows == nil, !commands[node].confirmsDrain,
+      commands[node].signals.isEmpty, commands[node].windows == nil, !commands[node].confirmsDrain,
       commands[node].promisedMemory == nil, commands[node].acknowledged.count < Self.acknowledgementsMax
     {
       let last = acknowledgementDeadlines[node] ?? now + acknowledgeWithin

@@ -169,7 +169,7 @@ class RankTerm(_message.Message):
     def __init__(self, name: _Optional[str] = ..., value: _Optional[float] = ..., weight: _Optional[float] = ...) -> None: ...
 
 class Task(_message.Message):
-    __slots__ = ["array_index", "array_value_preview", "attempt_count", "attempt_id", "awaits_node", "create_time", "details", "end_time", "exit_code", "gpu_usage", "held", "hook", "job_id", "labels", "node", "node_count", "pending_phase", "power_cut", "priority", "rack", "reason", "resources", "reused_from", "signal", "start_time", "state", "suspended", "task_id", "usage"]
+    __slots__ = ["array_index", "array_value_preview", "attempt_count", "attempt_id", "awaits_node", "create_time", "details", "end_time", "exit_code", "gpu_usage", "held", "hook", "job_id", "labels", "node", "node_count", "pending_phase", "power_cut", "priority", "rack", "reason", "resources", "reused_from", "signal", "start_time", "state", "task_id", "usage"]
     class LabelsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -203,7 +203,6 @@ class Task(_message.Message):
     SIGNAL_FIELD_NUMBER: _ClassVar[int]
     START_TIME_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
-    SUSPENDED_FIELD_NUMBER: _ClassVar[int]
     TASK_ID_FIELD_NUMBER: _ClassVar[int]
     USAGE_FIELD_NUMBER: _ClassVar[int]
     array_index: int
@@ -232,10 +231,9 @@ class Task(_message.Message):
     signal: int
     start_time: _timestamp_pb2.Timestamp
     state: TaskState
-    suspended: bool
     task_id: str
     usage: TaskUsage
-    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., array_index: _Optional[int] = ..., state: _Optional[_Union[TaskState, str]] = ..., pending_phase: _Optional[_Union[PendingPhase, str]] = ..., held: bool = ..., suspended: bool = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., node: _Optional[str] = ..., rack: _Optional[str] = ..., attempt_id: _Optional[str] = ..., attempt_count: _Optional[int] = ..., priority: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., start_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., usage: _Optional[_Union[TaskUsage, _Mapping]] = ..., details: _Optional[_Union[TaskDetails, _Mapping]] = ..., power_cut: bool = ..., awaits_node: bool = ..., array_value_preview: _Optional[str] = ..., reused_from: _Optional[str] = ..., node_count: _Optional[int] = ..., gpu_usage: _Optional[_Union[_common_pb2.GpuUsage, _Mapping]] = ..., hook: _Optional[_Union[TaskHook, str]] = ...) -> None: ...
+    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., array_index: _Optional[int] = ..., state: _Optional[_Union[TaskState, str]] = ..., pending_phase: _Optional[_Union[PendingPhase, str]] = ..., held: bool = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., node: _Optional[str] = ..., rack: _Optional[str] = ..., attempt_id: _Optional[str] = ..., attempt_count: _Optional[int] = ..., priority: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., start_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., usage: _Optional[_Union[TaskUsage, _Mapping]] = ..., details: _Optional[_Union[TaskDetails, _Mapping]] = ..., power_cut: bool = ..., awaits_node: bool = ..., array_value_preview: _Optional[str] = ..., reused_from: _Optional[str] = ..., node_count: _Optional[int] = ..., gpu_usage: _Optional[_Union[_common_pb2.GpuUsage, _Mapping]] = ..., hook: _Optional[_Union[TaskHook, str]] = ...) -> None: ...
 
 class TaskDetails(_message.Message):
     __slots__ = ["apart", "apart_by", "append_output", "array_value", "attempts", "begin_time", "cancelling_user", "checkpoint", "command", "comment", "commit_time", "constraints", "custom_resources", "dependencies", "driver", "env", "exclusive", "failure_hint", "gpus", "image", "inherited_priority", "inputs", "job_number", "live_usage", "max_memory_bytes", "members", "message", "mounts", "network", "outputs", "parameters", "per_node", "placement", "power_cut_message", "prefer", "priority_source", "progress", "progress_message", "pull", "queue_time", "redacted", "rerun_message", "resource_ids", "results", "same_rack", "script_path", "secrets", "settings_only", "stderr_path", "stderr_tail", "stdout_path", "stdout_tail", "submit_directory", "time_limit"]

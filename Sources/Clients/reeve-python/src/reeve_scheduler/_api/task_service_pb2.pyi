@@ -20,7 +20,6 @@ RECORD_PHASE_HELD: RecordPhase
 RECORD_PHASE_HELD_BY_OPERATOR: RecordPhase
 RECORD_PHASE_QUEUED: RecordPhase
 RECORD_PHASE_STOPPING: RecordPhase
-RECORD_PHASE_SUSPENDED: RecordPhase
 RECORD_PHASE_THROTTLED: RecordPhase
 RECORD_PHASE_UNSCHEDULABLE: RecordPhase
 RECORD_PHASE_UNSPECIFIED: RecordPhase
@@ -199,12 +198,6 @@ class ResizeTasksResponse(_message.Message):
     time_limit: _duration_pb2.Duration
     def __init__(self, changed_count: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ...) -> None: ...
 
-class ResumeTasksRequest(_message.Message):
-    __slots__ = ["selectors"]
-    SELECTORS_FIELD_NUMBER: _ClassVar[int]
-    selectors: _containers.RepeatedCompositeFieldContainer[TaskSelector]
-    def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ...) -> None: ...
-
 class RetryTasksRequest(_message.Message):
     __slots__ = ["change", "include_cancelled", "include_completed", "request_id", "selectors"]
     CHANGE_FIELD_NUMBER: _ClassVar[int]
@@ -289,14 +282,8 @@ class StreamRecordsResponse(_message.Message):
     records: _containers.RepeatedCompositeFieldContainer[JobRecord]
     def __init__(self, records: _Optional[_Iterable[_Union[JobRecord, _Mapping]]] = ...) -> None: ...
 
-class SuspendTasksRequest(_message.Message):
-    __slots__ = ["selectors"]
-    SELECTORS_FIELD_NUMBER: _ClassVar[int]
-    selectors: _containers.RepeatedCompositeFieldContainer[TaskSelector]
-    def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ...) -> None: ...
-
 class TaskRecord(_message.Message):
-    __slots__ = ["array_index", "array_step", "count", "cpu_micros", "end_micros", "nodes", "number", "peak_memory_bytes", "phase", "position", "priority", "reason", "restart_count", "start_micros", "state", "status", "suspended_micros"]
+    __slots__ = ["array_index", "array_step", "count", "cpu_micros", "end_micros", "nodes", "number", "peak_memory_bytes", "phase", "position", "priority", "reason", "restart_count", "start_micros", "state", "status"]
     ARRAY_INDEX_FIELD_NUMBER: _ClassVar[int]
     ARRAY_STEP_FIELD_NUMBER: _ClassVar[int]
     COUNT_FIELD_NUMBER: _ClassVar[int]
@@ -313,7 +300,6 @@ class TaskRecord(_message.Message):
     START_MICROS_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     STATUS_FIELD_NUMBER: _ClassVar[int]
-    SUSPENDED_MICROS_FIELD_NUMBER: _ClassVar[int]
     array_index: int
     array_step: int
     count: int
@@ -330,8 +316,7 @@ class TaskRecord(_message.Message):
     start_micros: int
     state: _task_pb2.TaskState
     status: int
-    suspended_micros: int
-    def __init__(self, position: _Optional[int] = ..., count: _Optional[int] = ..., array_index: _Optional[int] = ..., array_step: _Optional[int] = ..., number: _Optional[int] = ..., state: _Optional[_Union[_task_pb2.TaskState, str]] = ..., phase: _Optional[_Union[RecordPhase, str]] = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., status: _Optional[int] = ..., nodes: _Optional[str] = ..., start_micros: _Optional[int] = ..., end_micros: _Optional[int] = ..., cpu_micros: _Optional[int] = ..., peak_memory_bytes: _Optional[int] = ..., priority: _Optional[int] = ..., restart_count: _Optional[int] = ..., suspended_micros: _Optional[int] = ...) -> None: ...
+    def __init__(self, position: _Optional[int] = ..., count: _Optional[int] = ..., array_index: _Optional[int] = ..., array_step: _Optional[int] = ..., number: _Optional[int] = ..., state: _Optional[_Union[_task_pb2.TaskState, str]] = ..., phase: _Optional[_Union[RecordPhase, str]] = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., status: _Optional[int] = ..., nodes: _Optional[str] = ..., start_micros: _Optional[int] = ..., end_micros: _Optional[int] = ..., cpu_micros: _Optional[int] = ..., peak_memory_bytes: _Optional[int] = ..., priority: _Optional[int] = ..., restart_count: _Optional[int] = ...) -> None: ...
 
 class TaskSelector(_message.Message):
     __slots__ = ["job_id", "label", "state", "task_id", "user"]

@@ -126,8 +126,6 @@ class AsyncClient:
     signal = _awaitable(Client.signal)
     drain_nodes = _awaitable(Client.drain_nodes)
     resume_nodes = _awaitable(Client.resume_nodes)
-    suspend = _awaitable(Client.suspend)
-    resume = _awaitable(Client.resume)
     resize = _awaitable(Client.resize)
     set_priority = _awaitable(Client.set_priority)
     delete = _awaitable(Client.delete)

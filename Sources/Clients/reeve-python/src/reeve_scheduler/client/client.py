@@ -457,14 +457,6 @@ class Client:
         request = tasks_pb.SignalTasksRequest(signal=str(signal), target=encode_word(tasks_pb.SignalTarget, to, "to"))
         return self._change("SignalTasks", request, targets)
 
-    def suspend(self, *targets: Target) -> int:
-        """Pauses running tasks and their time limits, and returns their number. Only for operators."""
-        return self._change("SuspendTasks", tasks_pb.SuspendTasksRequest(), targets)
-
-    def resume(self, *targets: Target) -> int:
-        """Lets suspended tasks continue, and returns their number. Only for operators."""
-        return self._change("ResumeTasks", tasks_pb.ResumeTasksRequest(), targets)
-
     def set_priority(self, *targets: Target, priority: int) -> int:
         """Changes the priority of tasks that haven't ended, and returns their number."""
         return self._change("UpdateTasks", tasks_pb.UpdateTasksRequest(priority=priority), targets)

@@ -189,7 +189,6 @@ class TaskStatus:
     """The index in its array. `None`: it isn't in one."""
     state: TaskState
     held: bool
-    suspended: bool
     reason: FailureReason | None
     exit_code: int | None
     """`None`: the command hasn't exited by itself."""
@@ -347,7 +346,6 @@ def decode_task(task: task_pb2.Task) -> TaskStatus:
         index=task.array_index if has("array_index") else None,
         state=decode_word(task_pb2.TaskState, TaskState, task.state),
         held=task.held,
-        suspended=task.suspended,
         reason=decode_word(common_pb2.FailureReason, FailureReason, task.reason) if task.reason else None,
         exit_code=task.exit_code if has("exit_code") else None,
         signal=task.signal if has("signal") else None,
