@@ -9,9 +9,9 @@ extension ClusterTests.ParallelTests {
       try await TemporaryCluster.run(nodes: 4, racks: 2, virtual: zones) { cluster in
         let nodes = try await cluster.reeve("nodes", "-o", "jsonl").stdout
         #expect(nodes.contains(#""name":"node-0002","rack":"rack-1","state":"up""#), "\(nodes)")
-        #expect(nodes.contains(#""attributes":{"disk":"ssd","simulated":"yes","zone":"b"}"#), "\(nodes)")
+        #expect(nodes.contains(#""attributes":{"disk":"ssd","zone":"b"}"#), "\(nodes)")
         #expect(
-          try await cluster.reeve("nodes", "-o", "wide").stdout.contains("disk=ssd,simulated=yes,zone=a")
+          try await cluster.reeve("nodes", "-o", "wide").stdout.contains("disk=ssd,zone=a")
         )
 
         let asked = [

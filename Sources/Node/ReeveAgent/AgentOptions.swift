@@ -17,6 +17,8 @@ package struct AgentMembership: Sendable {
   package var attributes: [TaskTemplate.Variable]
   /// Custom resources, sorted by name, without duplicates.
   package var units: [CustomResourceAmount]
+  /// Whether the node only simulates its tasks.
+  let isVirtual: Bool
   let dialer: AgentDialer
   let directory: MasterDirectory
   /// The address for other agents. `nil`: the agent doesn't listen yet.
@@ -29,7 +31,8 @@ package struct AgentMembership: Sendable {
     certificate: ProcessCertificate,
     resources: Resources,
     attributes: [TaskTemplate.Variable],
-    units: [CustomResourceAmount]
+    units: [CustomResourceAmount],
+    isVirtual: Bool = false
   ) {
     self.node = node
     self.rack = rack
@@ -38,6 +41,7 @@ package struct AgentMembership: Sendable {
     self.resources = resources
     self.attributes = attributes
     self.units = units
+    self.isVirtual = isVirtual
     dialer = AgentDialer(masters, as: certificate, log: Logger(label: "reeve.agent.\(node)"))
     directory = MasterDirectory(masters, credentials: Credentials(certificate))
   }

@@ -1,4 +1,5 @@
 import GRPCCore
+import Glibc
 import Logging
 import ReeveCore
 import ReeveModel
@@ -17,6 +18,9 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
 
   /// The silence after which the rack scheduler counts as disconnected.
   private static var heartbeatTimeout: TimeSpan { .seconds(3) }
+
+  /// The exit code of all commands for a rejected request.
+  private static var refusedStatus: Int32 { 3 }
 
   private var masters: MasterEndpoints { runtime.membership.masters }
 
@@ -115,6 +119,7 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
     var request = complaint
     request.node = runtime.membership.node
     request.rack = runtime.membership.rack ?? ""
+    request.isVirtual = runtime.membership.isVirtual
     request.cluster = .init(runtime.fence.cluster?.bytes ?? [])
     return try await masters.withChannel(credentials: runtime.membership.credentials, within: timeout) {
       [request] channel in
@@ -126,8 +131,18 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
         return try await Reeve_V1_Directory.Client(wrapping: channel).locate(request, options: options)
       } catch let error as RPCError where error.code == .deadlineExceeded {
         throw PeerTimeout(span: limit, mayBeBusy: true)
+      } catch let error as RPCError {
+        exitIfOfOtherKind(error)
+        throw error
       }
     }
+  }
+
+  /// Ends the process if the cluster is for the other kind of nodes, because that never changes.
+  private func exitIfOfOtherKind(_ error: RPCError) {
+    guard let refusal = Refusal(status: error), refusal.field == "virtual" else { return }
+    log.critical("node rejected, exiting", metadata: ["reason": "\(refusal.text)"])
+    _exit(Self.refusedStatus)
   }
 
   @concurrent private func open(

@@ -1,4 +1,4 @@
-"""Virtual nodes have a useful size, and don't disturb real ones."""
+"""Virtual nodes have a useful size, and never share a cluster with real ones."""
 import re
 
 import pytest
@@ -7,16 +7,29 @@ from support import REPOSITORY, Cluster, free_address, wait_for
 pytestmark = pytest.mark.api
 
 
-def test_real_nodes_keep_the_uploads(api_cluster):
-    agent = api_cluster.start("virtual", api_cluster.program, "agent", "--virtual=20", "--name=sim", "--address=127.0.0.1:0")
-    wait_for("the nodes are up", lambda: len(re.findall("(?m)^sim.* up ", api_cluster.reeve("nodes"))) == 20)
-    api_cluster.reeve("submit", "--wait", "--cpus=16", "--memory=64GiB", "--", "true")
-    for name in "abc":
-        folder = api_cluster.directory / name
-        folder.mkdir()
-        (folder / "file").write_text(name)
-        assert api_cluster.reeve("run", "--upload", folder, "--constraint=simulated!=yes", "--", "cat", "file") == name
-    agent.terminate()
+@pytest.mark.parametrize(("first", "second"), [("--nodes=1", "--virtual=1"), ("--virtual=1", "--nodes=1")])
+def test_a_data_directory_keeps_its_kind_of_nodes(first, second):
+    cluster = Cluster()
+    cluster.up(first)
+    cluster.stop()
+    ended = cluster.try_reeve("up", second)
+    assert ended.returncode == 3 and "can't join a cluster for" in ended.stderr
+    cluster.up(first)
+    assert len(cluster.json("nodes")) == 1
+    cluster.close()
+
+
+def test_a_virtual_agent_beside_real_nodes_exits(api_cluster):
+    ended = api_cluster.try_reeve("agent", "--virtual=20", "--name=sim", "--address=127.0.0.1:0")
+    assert ended.returncode == 3 and "can't join a cluster for real nodes" in ended.stderr
+    assert "sim-" not in api_cluster.reeve("nodes")
+
+
+def test_a_virtual_node_has_room_for_a_large_task():
+    cluster = Cluster()
+    cluster.up("--virtual=1")
+    cluster.reeve("submit", "--wait", "--cpus=16", "--memory=64GiB", "--", "true")
+    cluster.close()
 
 
 @pytest.mark.long

@@ -204,7 +204,7 @@ extension RandomValues {
       },
       nodes: list {
         SnapshotNode(
-          node: $0.rosterNode(),
+          node: $0.placedNode(),
           rack: $0.rack(),
           isLost: $0.bool(),
           lostBefore: $0.attempt(),

@@ -63,7 +63,7 @@ extension RandomValues {
           isSetByOperator: bool()
         )
       )
-    case 9: .nodePlaced(rosterNode(), rack())
+    case 9: .nodePlaced(placedNode(), rack())
     case 10: .nodeMarked(node(), lost: bool())
     case 11: .nodeAwaited(list { LostAttempt($0.taskAttempt(), on: $0.node()) })
     case 12: .nodeReturned(list { $0.task() })

@@ -20,7 +20,7 @@ struct AgentRole: Command {
       certificate in the data directory, so later starts don't need --join.
 
       With --virtual N, one process simulates N nodes, called NAME-0001 and so on. When the process ends, \
-      their tasks are lost.
+      their tasks are lost. Virtual and real nodes can't share a cluster.
       """
   )
 
@@ -198,8 +198,9 @@ struct AgentRole: Command {
           masters: masters,
           certificate: ProcessCertificate(ProcessName(.node, names[i]), issuedBy: authority),
           resources: resources,
-          attributes: (attributes[i] + [.virtualMark]).normalisedAttributes,
-          units: units
+          attributes: attributes[i].normalisedAttributes,
+          units: units,
+          isVirtual: true
         )
       },
       reach: agentReach,

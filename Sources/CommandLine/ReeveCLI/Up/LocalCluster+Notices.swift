@@ -30,6 +30,7 @@ extension LocalCluster {
           if isDetached { try BackgroundStart.finish(loggingTo: "\(directory.logs)/up.log") }
           return Readiness.report()
         }
+        try checkFirstAgent(roles)
         notice.announce(
           "\(nodes - seenNodes.count) of \(Amounts.count(nodes, "node"))\(reason(besides: seenNodes))"
         )
@@ -37,6 +38,14 @@ extension LocalCluster {
         try await Task.sleep(for: .milliseconds(20 + seenNodes.count / 2))
       }
     }
+  }
+
+  /// Ends the start if the first agent is rejected again and again. The others have the same options.
+  private func checkFirstAgent(_ roles: RoleSupervisor) throws(Refusal) {
+    let name = virtual == nil ? "node-0" : "nodes"
+    guard roles.refusals(of: name) >= Self.startsMax else { return }
+    let line = directory.tail(ofLog: name).split(separator: "\n").last ?? ""
+    throw Refusal(.conflict, "the agent doesn't start; its log ends with:\n\(line)")
   }
 
   /// The last line in the log of the first missing node.

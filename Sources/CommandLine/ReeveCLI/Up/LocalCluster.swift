@@ -42,7 +42,7 @@ struct LocalCluster: Sendable {
   /// Larger machines run up to one per processor. Further racks share these processes.
   private static let schedulers = 4
 
-  /// The start of the cluster fails if a master dies this often before it listens.
+  /// The start of the cluster fails if a master dies this often before it listens, or an agent is rejected.
   static let startsMax = 3
 
   /// Runs the cluster until a signal ends it.

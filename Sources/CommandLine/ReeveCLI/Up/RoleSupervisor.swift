@@ -78,6 +78,10 @@ final class RoleSupervisor: Sendable {
     state.withLock { state in state.roles.first { $0.name == name }?.deaths ?? 0 }
   }
 
+  func refusals(of name: String) -> Int {
+    state.withLock { state in state.roles.first { $0.name == name }?.refusals ?? 0 }
+  }
+
   /// Waits until a role has started properly, or until all roles must end.
   /// - Returns: `false` if the role has rejected its options or files `triesMax` times before that.
   func waitForStart(of name: String, triesMax: Int) async throws -> Bool {

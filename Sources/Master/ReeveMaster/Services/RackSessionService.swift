@@ -136,7 +136,7 @@ struct DirectoryService: Reeve_V1_Directory.SimpleServiceProtocol {
       runtime.post(.rackUnreachable(node: request.node, at: request.unreachable, reached: request.reached))
     }
     let reply = runtime.ask(runtime.locations) {
-      .nodeLocated($0, node: request.node, rack: rack, credential: credential)
+      .nodeLocated($0, node: request.node, rack: rack, credential: credential, isVirtual: request.isVirtual)
     }
     switch await reply.value {
     case .failure(let refusal): throw refusal

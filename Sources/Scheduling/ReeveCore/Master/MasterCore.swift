@@ -123,8 +123,16 @@ package struct MasterCore: Core {
       queue.powerCuts.needsReview = true
     case .rackUnreachable(let node, let address, let reached):
       noteUnreachable(address, from: node, reached: reached, at: now, into: &effects)
-    case .nodeLocated(let request, let node, let rack, let credential):
-      locate(node, rack: rack, credential: credential, for: request, at: now, into: &effects)
+    case .nodeLocated(let request, let node, let rack, let credential, let isVirtual):
+      locate(
+        node,
+        rack: rack,
+        credential: credential,
+        isVirtual: isVirtual,
+        for: request,
+        at: now,
+        into: &effects
+      )
     case .holdersSought(let request, let task, let node):
       effects.append(.holdersFound(request, holders(of: task, for: node)))
     case .callerSeen(let caller): noteLevel(of: caller, at: now, into: &effects)

@@ -11,7 +11,13 @@ package enum MasterEvent: Sendable {
   case rackDisconnected(SessionNumber, silentFor: TimeSpan = .zero)
   /// A request for the rack scheduler of a node. `rack` is `nil`: the master chooses the rack.
   /// `credential` is the ID in the agent's certificate. 0: the agent has the cluster token.
-  case nodeLocated(RequestNumber, node: String, rack: String?, credential: UInt64 = 0)
+  case nodeLocated(
+    RequestNumber,
+    node: String,
+    rack: String?,
+    credential: UInt64 = 0,
+    isVirtual: Bool = false
+  )
   /// A node can't reach its rack scheduler, but has reached another one. Both are named by their addresses.
   case rackUnreachable(node: String, at: String, reached: String)
   /// A node's request for the nodes that have, or will get, checkpoints of a task.

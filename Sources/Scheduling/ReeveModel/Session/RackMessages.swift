@@ -74,11 +74,19 @@ package struct RegisteredNode: Hashable, Sendable {
   ///
   /// Its agent may have obeyed the other rack's generation, and never obeys a lower one.
   package var lowestGeneration: Generation
+  /// Whether the node only simulates its tasks. Its first placement decides that, and racks aren't told.
+  package var isVirtual: Bool
 
-  package init(number: NodeNumber, name: String, lowestGeneration: Generation = .none) {
+  package init(
+    number: NodeNumber,
+    name: String,
+    lowestGeneration: Generation = .none,
+    isVirtual: Bool = false
+  ) {
     self.number = number
     self.name = name
     self.lowestGeneration = lowestGeneration
+    self.isVirtual = isVirtual
   }
 }
 

@@ -135,11 +135,6 @@ package struct NodeAttributes: Hashable, Sendable {
   fileprivate static func isImplied(_ name: String) -> Bool { name == "node" || name == "rack" }
 }
 
-extension TaskTemplate.Variable {
-  /// The attribute of each virtual node. Operators may use the name `virtual` for virtual machines.
-  package static let virtualMark = Self(name: "simulated", value: "yes")
-}
-
 extension [TaskTemplate.Variable] {
   /// Rejects attributes that no node can have.
   package func validateAttributes(field: String) throws(Refusal) {

@@ -307,6 +307,7 @@ extension Reeve_V1_NodePlaced {
     self.init()
     (node, name, self.rack) = (placed.number.rawValue, placed.name, rack.rawValue)
     if placed.lowestGeneration != .none { since = Reeve_V1_Generation(placed.lowestGeneration) }
+    isVirtual = placed.isVirtual
   }
 }
 
@@ -315,7 +316,8 @@ extension RegisteredNode {
     self.init(
       number: NodeNumber(wire.node),
       name: wire.name,
-      lowestGeneration: wire.hasSince ? try Generation("since", wire: wire.since) : .none
+      lowestGeneration: wire.hasSince ? try Generation("since", wire: wire.since) : .none,
+      isVirtual: wire.isVirtual
     )
   }
 }

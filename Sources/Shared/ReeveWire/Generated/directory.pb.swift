@@ -44,6 +44,9 @@ package nonisolated struct Reeve_V1_LocateRequest: Sendable {
   /// the alternative that the node has reached instead
   package var reached: String = String()
 
+  /// the node only simulates its tasks
+  package var isVirtual: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -364,7 +367,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_LocateRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LocateRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}rack\0\u{1}cluster\0\u{1}unreachable\0\u{1}reached\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}rack\0\u{1}cluster\0\u{1}unreachable\0\u{1}reached\0\u{3}is_virtual\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -377,6 +380,7 @@ nonisolated extension Reeve_V1_LocateRequest: SwiftProtobuf.Message, SwiftProtob
       case 3: try { try decoder.decodeSingularBytesField(value: &self.cluster) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.unreachable) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.reached) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.isVirtual) }()
       default: break
       }
     }
@@ -398,6 +402,9 @@ nonisolated extension Reeve_V1_LocateRequest: SwiftProtobuf.Message, SwiftProtob
     if !self.reached.isEmpty {
       try visitor.visitSingularStringField(value: self.reached, fieldNumber: 5)
     }
+    if self.isVirtual != false {
+      try visitor.visitSingularBoolField(value: self.isVirtual, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -407,6 +414,7 @@ nonisolated extension Reeve_V1_LocateRequest: SwiftProtobuf.Message, SwiftProtob
     if lhs.cluster != rhs.cluster {return false}
     if lhs.unreachable != rhs.unreachable {return false}
     if lhs.reached != rhs.reached {return false}
+    if lhs.isVirtual != rhs.isVirtual {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

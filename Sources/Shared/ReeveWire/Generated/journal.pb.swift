@@ -1587,6 +1587,8 @@ package nonisolated struct Reeve_V1_NodePlaced: Sendable {
   /// Clears the value of `since`. Subsequent reads from it will return its default value.
   package mutating func clearSince() {self._since = nil}
 
+  package var isVirtual: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -4686,7 +4688,7 @@ nonisolated extension Reeve_V1_RackGranted: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NodePlaced: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodePlaced"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}name\0\u{1}rack\0\u{1}since\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}name\0\u{1}rack\0\u{1}since\0\u{3}is_virtual\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4698,6 +4700,7 @@ nonisolated extension Reeve_V1_NodePlaced: SwiftProtobuf.Message, SwiftProtobuf.
       case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.rack) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._since) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.isVirtual) }()
       default: break
       }
     }
@@ -4720,6 +4723,9 @@ nonisolated extension Reeve_V1_NodePlaced: SwiftProtobuf.Message, SwiftProtobuf.
     try { if let v = self._since {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
+    if self.isVirtual != false {
+      try visitor.visitSingularBoolField(value: self.isVirtual, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4728,6 +4734,7 @@ nonisolated extension Reeve_V1_NodePlaced: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.name != rhs.name {return false}
     if lhs.rack != rhs.rack {return false}
     if lhs._since != rhs._since {return false}
+    if lhs.isVirtual != rhs.isVirtual {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

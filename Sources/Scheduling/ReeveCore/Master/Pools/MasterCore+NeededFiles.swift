@@ -24,7 +24,6 @@ extension MasterCore {
         && times[nodes[$0].status.name] != nil
     }
     let keepers = nodes.filter { $0.staysInCluster && times[$0.status.name] == nil }.map(\.status)
-      .filter { !$0.attributes.contains(.virtualMark) }
     membership.observer.saves.review(idle.map { nodes[$0].status }, keepers: Set(keepers.map(\.number)))
     guard !idle.isEmpty else { return }
     let (inputs, checkpoints) = (state.inputSets(), checkpointsOfWaitingTasks(at: now.wall))

@@ -45,6 +45,7 @@ extension MasterCore {
   }
 
   private func check(_ pools: [MachinePool]) throws(Refusal) {
+    try cluster.state.checkPoolsAreAllowed()
     let table = cluster.state.pools.table
     let count = table.records.count + pools.count { table[$0.name] == nil }
     guard count <= Limits.pools else {

@@ -11,6 +11,7 @@ extension MasterCore {
         dueLookup.node,
         rack: dueLookup.label,
         credential: dueLookup.credential,
+        isVirtual: dueLookup.isVirtual,
         for: dueLookup.request,
         mayWait: false,
         at: now,
@@ -24,13 +25,14 @@ extension MasterCore {
     _ name: String,
     rack label: String?,
     credential: UInt64,
+    isVirtual: Bool,
     for request: RequestNumber,
     mayWait: Bool = true,
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
     if let refusal = cluster.state.credentials.rejection(ofNode: name, credential: credential)
-      ?? rejection(ofStopping: name)
+      ?? rejection(ofStopping: name) ?? cluster.state.rejection(ofNode: name, isVirtual: isVirtual)
     {
       return effects.append(.located(request, .failure(refusal)))
     }
@@ -48,6 +50,7 @@ extension MasterCore {
             node: name,
             label: label,
             credential: credential,
+            isVirtual: isVirtual,
             rack: rack,
             until: until
           )
@@ -66,7 +69,10 @@ extension MasterCore {
     } else if registeredNode.map({ cluster.state.registry[$0].isLostForGood }) ?? true {
       // From now on the lost node is expected again. Its rack can start tasks there before the master hears
       // that it is up.
-      commit(.nodePlaced(RegisteredNode(number: node, name: name), rack), into: &effects)
+      commit(
+        .nodePlaced(RegisteredNode(number: node, name: name, isVirtual: isVirtual), rack),
+        into: &effects
+      )
       if cluster.state.registry.service(of: node) != .init(node: node, isDrained: false) {
         sendService(of: node)
       }

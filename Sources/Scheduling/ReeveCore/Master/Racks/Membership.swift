@@ -28,6 +28,7 @@ struct PendingNodeLookup: Sendable {
   var node: String
   var label: String?
   var credential: UInt64
+  var isVirtual: Bool
   var rack: RackNumber
   /// The lookup is answered by then in any case.
   var until: Instant

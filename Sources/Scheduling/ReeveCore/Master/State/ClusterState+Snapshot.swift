@@ -78,7 +78,8 @@ extension ClusterState {
           node: RegisteredNode(
             number: NodeNumber(UInt32(i) + 1),
             name: node.name,
-            lowestGeneration: node.lowestGeneration
+            lowestGeneration: node.lowestGeneration,
+            isVirtual: node.isVirtual
           ),
           rack: node.rack,
           isLost: node.isLost,

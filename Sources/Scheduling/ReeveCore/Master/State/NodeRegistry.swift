@@ -67,6 +67,7 @@ package struct NodeRegistry: Equatable, Sendable {
     package var rack: RackNumber
     /// Lowest generation that may command the node. Set when a node changes its rack.
     package var lowestGeneration = Generation.none
+    package var isVirtual = false
     /// The node stays in its rack, even if its agent asks for another one.
     package var isKept = false
     package var isLost = false
@@ -123,7 +124,14 @@ package struct NodeRegistry: Equatable, Sendable {
 
   package mutating func place(_ node: RegisteredNode, in rack: RackNumber) {
     if node.number == nextNode {
-      nodes.append(NodeEntry(name: node.name, rack: rack, lowestGeneration: node.lowestGeneration))
+      nodes.append(
+        NodeEntry(
+          name: node.name,
+          rack: rack,
+          lowestGeneration: node.lowestGeneration,
+          isVirtual: node.isVirtual
+        )
+      )
       nodeNumbers[node.name] = node.number
     } else {
       self[nodes[node.number.index - 1].rack].nodeCount -= 1
