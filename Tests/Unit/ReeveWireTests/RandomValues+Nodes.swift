@@ -90,6 +90,12 @@ extension RandomValues {
     PromisedMemory(node: node(), bytes: Int64(u32()), ending: Set(list { $0.attempt() }))
   }
 
+  mutating func placedNode() -> RegisteredNode {
+    var node = rosterNode()
+    node.isVirtual = bool()
+    return node
+  }
+
   mutating func signals() -> [AttemptSignal] {
     let signal = TaskSignal(number: UInt8(count(1...64)), to: one(of: TaskSignal.Target.allCases))
     return [AttemptSignal(signal, for: attempt())]

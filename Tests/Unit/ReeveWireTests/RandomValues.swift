@@ -267,12 +267,6 @@ extension RandomValues {
     return end
   }
 
-  mutating func placedNode() -> RegisteredNode {
-    var node = rosterNode()
-    node.isVirtual = bool()
-    return node
-  }
-
   mutating func rosterNode() -> RegisteredNode {
     RegisteredNode(number: node(), name: word(), lowestGeneration: bool() ? generation() : .none)
   }
