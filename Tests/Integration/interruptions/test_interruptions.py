@@ -99,7 +99,7 @@ class InterruptionTests(unittest.TestCase):
         self.start_agent("holder", runs_tasks=False, state=None)
         agent = self.start_agent("spot", *options, service=service)
         self.wait_for_state("holder", "up")
-        self.submit("--on-node-loss", "fail", **task)
+        self.submit(**task)
         return agent
 
     def follow_notice(self, cloud):

@@ -60,8 +60,7 @@ struct InteractiveJob: ForegroundJob {
   }
 
   func submit() async throws -> (id: JobID, isDuplicate: Bool, output: JobUpdates?) {
-    // Under preemption, each call would warn about `onNodeLoss`, which the user hasn't chosen.
-    let job = try await cluster.submit(spec, warns: spec.hasNotify)
+    let job = try await cluster.submit(spec)
     watchdog.watch(job.jobID)
     return (JobID(job.jobID), false, nil)
   }

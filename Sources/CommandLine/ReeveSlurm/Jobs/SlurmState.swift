@@ -5,9 +5,8 @@ enum SlurmState: String, CaseIterable, Sendable {
   case cancelled = "CANCELLED CA", completed = "COMPLETED CD", completing = "COMPLETING CG"
   case failed = "FAILED F"
   case nodeFail = "NODE_FAIL NF", outOfMemory = "OUT_OF_MEMORY OOM", pending = "PENDING PD"
-  case running = "RUNNING R", timeout = "TIMEOUT TO"
+  case preempted = "PREEMPTED PR", running = "RUNNING R", timeout = "TIMEOUT TO"
   case bootFail = "BOOT_FAIL BF", configuring = "CONFIGURING CF", deadline = "DEADLINE DL"
-  case preempted = "PREEMPTED PR"
   case requeued = "REQUEUED RQ", requeueFed = "REQUEUE_FED RF", requeueHold = "REQUEUE_HOLD RH"
   case reservationHold = "RESV_DEL_HOLD RD", resizing = "RESIZING RS", revoked = "REVOKED RV"
   case signaling = "SIGNALING SI", specialExit = "SPECIAL_EXIT SE", stageOut = "STAGE_OUT SO"
@@ -22,7 +21,7 @@ enum SlurmState: String, CaseIterable, Sendable {
 
   var hasEnded: Bool {
     switch self {
-    case .cancelled, .completed, .failed, .nodeFail, .outOfMemory, .timeout: true
+    case .cancelled, .completed, .failed, .nodeFail, .outOfMemory, .preempted, .timeout: true
     default: false
     }
   }
@@ -43,7 +42,8 @@ enum SlurmState: String, CaseIterable, Sendable {
       case (.cancelled, _), (.failed, .dependencyFailed): .cancelled
       case (.failed, .timedOut): .timeout
       case (.failed, .outOfMemory): .outOfMemory
-      case (.failed, .nodeLost): .nodeFail
+      case (.failed, .nodeLost), (.failed, .exitUnknown), (.failed, .interrupted): .nodeFail
+      case (.failed, .preempted): .preempted
       case (.failed, _): .failed
       default: .pending
       }

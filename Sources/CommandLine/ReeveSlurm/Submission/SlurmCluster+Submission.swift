@@ -7,10 +7,10 @@ import SwiftProtobuf
 
 extension SlurmCluster {
   /// Returns when the job is on disk. All tries have the same request ID, so they create one job.
-  func submit(_ spec: Reeve_Api_V1_JobSpec, warns: Bool = true) async throws -> Reeve_Api_V1_Job {
+  func submit(_ spec: Reeve_Api_V1_JobSpec) async throws -> Reeve_Api_V1_Job {
     do {
       let job = try await call { try await $0.jobs.createJob(.with { $0.spec = spec }, options: $0.options) }
-      for text in job.optionWarnings where warns { SlurmProgram.notice("warning: \(text)") }
+      for text in job.optionWarnings { SlurmProgram.notice("warning: \(text)") }
       return job
     } catch let refusal as Refusal {
       throw SlurmError(submission: refusal)

@@ -348,7 +348,7 @@ struct ReferenceLedger: Sendable {
     task.round > 0
       && tasks.contains {
         $0.job == task.job && $0.attempt != task.attempt
-          && $0.template.onNodeLoss != .requeue
+          && $0.template.onNodeLoss == .fail
       }
   }
 

@@ -40,7 +40,7 @@ struct RemadeOutputs: Checker {
     let task = ledger.tasks[producer - 1]
     let count = repeats(of: producer, upTo: task.round - 1) + 1
     repeatsByProducer[producer] = (count, task.round)
-    if task.template.onNodeLoss != .requeue { return "task \(producer) is repeated, and must not run twice" }
+    if task.template.onNodeLoss == .fail { return "task \(producer) is repeated, and must not run twice" }
     if count > RepeatRecord.lossesMax { return "task \(producer) is repeated \(count) times" }
     let isOwn = ledger.selector(at: producer - 1)?.task.map { "\($0).out" } == path
     let isNeeded = task.dependents.contains { missingByReader[$0]?.contains(path) == true }
@@ -56,7 +56,7 @@ struct RemadeOutputs: Checker {
     return !producers.isEmpty
       && producers.allSatisfy { number in
         let producer = ledger.tasks[number - 1]
-        return producer.state == .succeeded && producer.template.onNodeLoss == .requeue
+        return producer.state == .succeeded && producer.template.onNodeLoss != .fail
           && repeats(of: number, upTo: producer.round) < RepeatRecord.lossesMax
       }
   }

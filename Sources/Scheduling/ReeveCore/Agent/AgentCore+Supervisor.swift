@@ -26,8 +26,8 @@ extension AgentCore {
       files.images.distrust(imageUse)
     }
     var end = end.on(identity.node ?? end.node)
-    // The supervisor has ended the attempt for the shutdown, which is part of the interruption.
-    if end.reason == .nodeLost, record.interruption != nil { end.reason = .interrupted }
+    // The shutdown has ended the attempt or its supervisor, which is part of the interruption.
+    if end.reason.isNodeLoss, record.interruption != nil { end.reason = .interrupted }
     end.epoch = files.writes?.noteEnd(of: end.attempt, at: now.boot) ?? .none
     outbox.end(end, at: now.boot)
     startWaiting(at: now)

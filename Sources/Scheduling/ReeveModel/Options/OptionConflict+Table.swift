@@ -22,7 +22,7 @@ extension OptionConflict {
     terminal("retries", "retries") { $0.retry.limit > 0 },
     terminal("checkpoint", "a checkpoint") { $0.checkpoint != nil },
     terminal("perNode", "ranks") { $0.ranksPerNode != nil },
-    terminal("onNodeLoss", "another attempt after the loss of its node") { $0.onNodeLoss != .fail },
+    terminal("onNodeLoss", "another attempt after the loss of its node") { $0.mayRunAgain },
     terminal("stdin", "other standard input") { $0.standardInput != .empty },
     terminal("stdout", "an output file") { $0.outputFiles.stdout != nil },
     terminal("stderr", "an output file") { $0.outputFiles.stderr != nil },
@@ -57,9 +57,9 @@ extension OptionConflict {
     },
     OptionConflict(
       "retries",
-      "retrying on \"preempted\" has no effect, because a preempted task is always requeued",
+      "retrying on \"preempted\" or \"interrupted\" has no effect, because the task is requeued anyway",
       hint: "leave out this reason"
-    ) { $0.retry.reasons.contains(.preempted) },
+    ) { $0.mayRunAgain && $0.retry.reasons.contains { $0.isEviction } },
     OptionConflict("retries", hint: "set a time limit") { task, context in
       guard task.retry.reasons.contains(.timedOut), task.timeLimit == nil, !context.hasDefaultTime else {
         return nil
@@ -81,9 +81,9 @@ extension OptionConflict {
     },
     OptionConflict(
       "memory.max",
-      "a task with a terminal isn't restarted with more memory, so it can fail below its memory maximum",
+      "a task that must not run twice isn't restarted with more memory, so it can fail below its maximum",
       hint: "request all the memory that it needs"
-    ) { $0.hasTerminal && $0.memoryMax != nil },
+    ) { !$0.mayRunAgain && $0.memoryMax != nil },
     OptionConflict(
       "warning",
       "the driver \"kubernetes\" can send only the signal TERM",
@@ -151,10 +151,6 @@ extension OptionConflict {
         begin.microseconds >= submitted.microseconds + deadline.microseconds
       else { return nil }
       return "the deadline of \(Quantity.text(deadline)) passes before the begin time"
-    },
-    OptionConflict("onNodeLoss", hint: "make sure that the task can run twice") { task, context in
-      guard context.preempts, task.onNodeLoss == .fail, !task.hasTerminal else { return nil }
-      return "the task fails if its node is lost, but is requeued if it is preempted"
     },
     OptionConflict("memory", hint: "request the memory that the task needs") { task, context in
       guard let bytes = context.defaultMemory, task.memoryLimit == nil,

@@ -21,7 +21,6 @@ package struct OptionContext: Sendable {
   package var policyName = ""
   package var looksAtPriorities = true
   package var looksAtDeadlines = true
-  package var preempts = false
   package var priorityMax = Int32.max
   package var hasDefaultTime = false
   /// The memory of tasks without a limit, in bytes. `nil`: they stay unlimited.

@@ -60,9 +60,9 @@ package struct TaskEnd: Hashable, Sendable {
     }
   }
 
-  /// Whether the attempt was lost with its node, and its task is requeued without using a retry.
-  package func isFreeLoss(under choice: NodeLossChoice) -> Bool {
-    reason.isNodeLoss && choice != .fail && !exceedsLosses
+  /// Whether the attempt was evicted or lost with its node, and its task is requeued without using a retry.
+  package func isRequeued(under template: TaskTemplate) -> Bool {
+    template.mayRunAgain && (reason.isEviction || reason.isNodeLoss && !exceedsLosses)
   }
 
   /// Replaces the result by the reason of an earlier kill command. Outputs are dropped.

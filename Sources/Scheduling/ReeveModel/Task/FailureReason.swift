@@ -16,9 +16,9 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
   case jobStopped = 11
   /// The task depended on a failure that didn't happen.
   case notNeeded = 12
-  /// The attempt was stopped to make room for another task. Its task is requeued and uses no retry.
+  /// The attempt was stopped to make room for another task, or for a drain.
   case preempted = 13
-  /// The attempt was stopped because its machine was taken away. Its task is requeued and uses no retry.
+  /// The attempt was stopped because its machine was taken away.
   case interrupted = 14
   /// The member of a gang was stopped because another one ended. No task has this reason.
   case gangStopped = 15
@@ -70,15 +70,14 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
     self = reason
   }
 
-  /// Whether a retry can help. False for cancelled and skipped tasks, and for those that never ran. Interrupted
-  /// attempts need none.
+  /// Whether a retry can help. False for cancelled and skipped tasks, and for those that never ran.
   package var mayBeRetried: Bool {
     switch self {
-    case .none, .dependencyFailed, .cancelled, .jobStopped, .notNeeded, .interrupted, .gangStopped,
-      .inputChanged, .requeued:
+    case .none, .dependencyFailed, .cancelled, .jobStopped, .notNeeded, .gangStopped, .inputChanged,
+      .requeued:
       false
     case .exitCode, .signal, .timedOut, .outOfMemory, .outOfDisk, .couldNotStart, .nodeLost, .exitUnknown,
-      .preempted, .dataMissing, .dataUnavailable, .imageMissing, .driverFailed:
+      .preempted, .interrupted, .dataMissing, .dataUnavailable, .imageMissing, .driverFailed:
       true
     }
   }
@@ -97,7 +96,7 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
   /// a task for that, no command is sent and its state may be inconsistent.
   package var leavesUnfinished: Bool { isEviction || self == .timedOut || self == .outOfMemory }
 
-  /// Whether the attempt had to leave its node without a fault of its own. Its task is always requeued.
+  /// Whether the attempt had to leave its node without a fault of its own.
   package var isEviction: Bool { self == .preempted || self == .interrupted || self == .requeued }
 
   /// Whether the master has stopped the attempt in order to run its task again. A cancel replaces this reason.

@@ -4,7 +4,7 @@ package enum NodeLossChoice: UInt8, Sendable, CaseIterable {
   case requeue
   /// Wait until the node returns or is removed. Two attempts never overlap.
   case wait
-  /// Fail the task.
+  /// Fail the task, also after an eviction. See `TaskTemplate.mayRunAgain`.
   case fail
 
   /// The name in files and options.

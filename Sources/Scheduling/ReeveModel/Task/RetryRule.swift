@@ -6,7 +6,8 @@ package struct RetryRule: Hashable, Sendable {
   package var delay: TimeSpan
   /// Exit codes that are retried. Empty: all.
   package var exitCodes: [UInt8]
-  /// Reasons that are retried. Empty: all that a retry may fix. `nodeLost` includes `exitUnknown`.
+  /// Reasons that are retried. Empty: all that a retry may fix. `nodeLost` includes `exitUnknown` and
+  /// `interrupted`.
   package var reasons: [FailureReason]
 
   package static let defaultDelay = TimeSpan.seconds(1)
@@ -27,7 +28,8 @@ package struct RetryRule: Hashable, Sendable {
   package func allows(_ reason: FailureReason, status: Int32, after retries: UInt16) -> Bool {
     guard retries < limit, reason.mayBeRetried else { return false }
     if exitCodes.isEmpty && reasons.isEmpty { return true }
-    if reasons.contains(reason) || reason.isNodeLoss && reasons.contains(.nodeLost) { return true }
+    if reasons.contains(reason) { return true }
+    if reason.isNodeLoss || reason == .interrupted { return reasons.contains(.nodeLost) }
     // Users know a signal by the exit code of a shell, such as 137.
     if reason == .signal { return exitCodes.contains { Int($0) == 128 - Int(status) } }
     return reason == .exitCode && UInt8(exactly: status).map(exitCodes.contains) ?? false

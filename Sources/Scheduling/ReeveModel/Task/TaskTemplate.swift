@@ -66,6 +66,11 @@ package struct TaskTemplate: Hashable, Sendable {
   /// The container that the command runs in. `nil`: it runs directly on the node.
   package var container: ContainerSpec?
 
+  /// Whether Reeve may start the command again by itself, after it may have run.
+  ///
+  /// Otherwise an eviction or a lost node is a failure. Only the task's `retry` or a user then repeats it.
+  package var mayRunAgain: Bool { onNodeLoss != .fail }
+
   package struct Variable: Hashable, Sendable {
     package var name: String
     package var value: String

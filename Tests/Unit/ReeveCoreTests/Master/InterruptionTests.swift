@@ -6,12 +6,13 @@ import Testing
 @Suite("Master core: interrupted nodes") struct InterruptionTests {
   private var master = MasterStory()
 
-  /// Starts a task without retries on node 1.
-  private mutating func run(_ choice: NodeLossChoice = .requeue) {
+  /// Starts a task on node 1.
+  private mutating func run(_ choice: NodeLossChoice = .requeue, retry: RetryRule = RetryRule()) {
     master.connect()
     _ = master.place("n1")
     var spec = JobSpec.of(1, id: "j")
     spec.templates[0].onNodeLoss = choice
+    spec.templates[0].retry = retry
     master.submit(spec)
     say(.up, nil)
     master.offer(.cores(1))
@@ -26,9 +27,9 @@ import Testing
     master.report { ($0.nodes, $0.lost) = ([status], lost) }
   }
 
-  private mutating func endAttempt() {
+  private mutating func endAttempt(_ reason: FailureReason = .interrupted) {
     master.report { [end = master.attempt(1)] in
-      $0.ends = [TaskEnd(attempt: end, task: 1, node: 1, reason: .interrupted, ended: .ms(0))]
+      $0.ends = [TaskEnd(attempt: end, task: 1, node: 1, reason: reason, ended: .ms(0))]
     }
   }
 
@@ -40,7 +41,7 @@ import Testing
       && retryState?.losses == 0
   }
 
-  @Test(arguments: NodeLossChoice.allCases)
+  @Test(arguments: [NodeLossChoice.requeue, .wait])
   mutating func `an interrupted task is requeued without a retry, and explain says why`(
     choice: NodeLossChoice
   ) {
@@ -53,6 +54,27 @@ import Testing
     guard case .answered(_, .explained(let why))? = master.sent.first else { return #expect(Bool(false)) }
     #expect(why.sentence.contains("Node \"n1\" is interrupted.") && !why.sentence.contains("resume"))
     #expect(why.sentence.contains("requeued because its node \"n1\" was interrupted"))
+  }
+
+  @Test(arguments: [FailureReason.preempted, .interrupted])
+  mutating func `a task that may not run again fails with the reason of its eviction`(reason: FailureReason) {
+    run(.fail)
+    endAttempt(reason)
+    #expect(master.state(1) == .failed && master.core.state.jobs.jobs[0].lastEnd.reason == reason)
+  }
+
+  @Test(arguments: [FailureReason.preempted, .interrupted])
+  mutating func `the eviction of a task that may not run again uses a retry`(reason: FailureReason) {
+    run(.fail, retry: RetryRule(limit: 1, reasons: [.preempted, .nodeLost]))
+    endAttempt(reason)
+    #expect(master.state(1) == .queued && master.core.state.retryStates[1]?.retries == 1)
+    #expect(master.replayed == master.core.state)
+  }
+
+  @Test mutating func `a task that may not run again is interrupted by a machine that ends early`() {
+    run(.fail)
+    say(.lost, .draining, losing: true)
+    #expect(master.state(1) == .failed && master.core.state.jobs.jobs[0].lastEnd.reason == .interrupted)
   }
 
   @Test mutating func `a machine that ends early is no loss, also if a new rack scheduler reports it`() {

@@ -64,6 +64,22 @@ import Testing
     #expect(next(&master) == [])
   }
 
+  enum Doubt: CaseIterable { case none, lostNode, powerCut }
+
+  @Test(arguments: Doubt.allCases)
+  mutating func `a task that may not run again is placed again only if it can't have started`(doubt: Doubt) {
+    run(.fail, started: false)
+    var registration = RackReport()
+    registration.nodes = [NodeStatus(number: 1, name: "n1", state: doubt == .lostNode ? .lost : .up)]
+    if doubt == .powerCut {
+      let epoch = WriteEpoch(1)
+      registration.nodes[0].writes = NodeWrites(unsynced: epoch.next...epoch.next.next, lost: epoch...epoch)
+    }
+    master.turn(.rackConnected(SessionNumber(9), RackHello(rack: "r", address: "r", incarnation: 9)))
+    master.turn(.rackRegistered(SessionNumber(9), registration))
+    #expect(master.state(1) == (doubt == .none ? .queued : .failed))
+  }
+
   @Test mutating func `by default, the task is queued again`() {
     run(.requeue)
     loseNode()

@@ -86,11 +86,11 @@ import Testing
     }
   }
 
-  @Test(arguments: [NodeLossChoice.wait, .fail])
-  mutating func `a task that must not run twice isn't repeated`(choice: NodeLossChoice) {
+  @Test(arguments: NodeLossChoice.allCases)
+  mutating func `a task is repeated only if it may run again`(choice: NodeLossChoice) {
     begin { $0.onNodeLoss = choice }
     end(4, lacking: ["c"])
-    #expect(states == [.succeeded, .succeeded, .succeeded, .failed])
+    #expect((states == [.succeeded, .succeeded, .succeeded, .failed]) == (choice == .fail))
   }
 
   @Test mutating func `nothing is repeated if one input has no producer`() {

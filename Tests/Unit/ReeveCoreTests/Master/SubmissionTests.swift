@@ -31,14 +31,14 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
 
   @Test mutating func `the answer names the options that the policy overrules`() throws {
     var spec = JobSpec.of(1, priority: 5)
-    (spec.templates[0].deadline, spec.templates[0].onNodeLoss) = (.seconds(60), .fail)
+    spec.templates[0].deadline = .seconds(60)
     master.order(.policy(PolicySetting(.fcfs)))
     let first = try #require(submit(spec)).get()
     #expect(first.warnings.map(\.field) == ["tasks[0].priority", "tasks[0].deadline"])
     let criteria = PriorityCriteria(terms: [.init(.priority), .init(.deadline)])
     master.order(.policy(PolicySetting(.priority, preempts: true, criteria: criteria)))
     let second = try #require(submit(spec)).get()
-    #expect(second.warnings.map(\.field) == ["tasks[0].onNodeLoss"])
+    #expect(second.warnings.isEmpty)
   }
 
   @Test mutating func `a repeated submission is recognised`() throws {

@@ -55,7 +55,6 @@ import Testing
     "container=pod": { $0.task.container = ContainerSpec(image: "debian", driver: "kubernetes") },
     "looksAtPriorities": { $0.cluster.looksAtPriorities = false },
     "looksAtDeadlines": { $0.cluster.looksAtDeadlines = false },
-    "preempts": { $0.cluster.preempts = true },
     "priorityMax": { $0.cluster.priorityMax = 0 },
     "hasDefaultTime": { $0.cluster.hasDefaultTime = true },
     "defaultMemory": { $0.cluster.defaultMemory = 1 << 30 },
@@ -95,11 +94,11 @@ import Testing
       "checkpoint rejects hasTerminal", "hasTerminal rejects limit", "hasTerminal rejects outputFiles",
       "hasTerminal rejects ranksPerNode", "hasTerminal rejects standardInput", "antiAffinity rejects nodes",
       "container=offline rejects nodes", "container=pod rejects nodes", "memoryMax rejects nodes",
-      "nodes rejects onNodeLoss=wait", "checkpoint warns timeLimit", "hasTerminal warns memoryMax",
+      "nodes rejects onNodeLoss=wait", "checkpoint warns timeLimit",
       "container=pod warns warning", "checkpoint warns container=pod", "nodes warns rule=spread",
       "inputs warns rule=pack", "inputs warns rule=spread", "looksAtPriorities warns priority",
       "priority warns priorityMax", "deadline warns looksAtDeadlines", "beginTime warns deadline",
-      "onNodeLoss=fail warns preempts", "defaultMemory warns resources", "defaultMemory warns isExclusive",
+      "memoryMax warns onNodeLoss=fail", "defaultMemory warns resources", "defaultMemory warns isExclusive",
     ]
     // The first option doesn't act without the second.
     let knownNeeds = [
@@ -107,6 +106,7 @@ import Testing
       "sameRack nodes",
       "warning timeLimit", "delay limit", "exitCodes limit", "reasons limit", "reasons timeLimit",
       "reasons hasDefaultTime", "reasons container=offline", "reasons container=pod",
+      "reasons onNodeLoss=fail",
     ]
     #expect(conflicts.symmetricDifference(knownConflicts) == [])
     #expect(needs.symmetricDifference(knownNeeds) == [])

@@ -111,10 +111,10 @@ extension MasterCore {
     guard let active = cluster.state.active[result.task] else { return }
     var end = result
     (end.reason, end.status) = (.nodeLost, 0)
-    if cluster.state.templates[active.template.index].onNodeLoss == .fail {
-      finish([end], at: now, into: &effects)
-    } else if membership.interruptedNodes(in: cluster.state).contains(node) {
+    if membership.interruptedNodes(in: cluster.state).contains(node) {
       end.reason = .interrupted
+      finish([end], at: now, into: &effects)
+    } else if !cluster.state.templates[active.template.index].mayRunAgain {
       finish([end], at: now, into: &effects)
     } else if active.hasStarted, hasNoLossLeft(end.task) {
       end.exceedsLosses = true

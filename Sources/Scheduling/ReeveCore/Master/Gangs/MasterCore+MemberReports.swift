@@ -136,13 +136,16 @@ extension MasterCore {
   /// The ends of the expected members whose nodes have registered without them, or are lost.
   private func missingMembers(on nodes: [NodeStatus], of rack: RackNumber) -> [TaskEnd] {
     guard !membership.unreportedMembers.isEmpty else { return [] }
-    let states = Dictionary(nodes.map { ($0.number, $0.state) }) { $1 }
+    let statuses = Dictionary(nodes.map { ($0.number, $0) }) { $1 }
     let ends: [TaskEnd] = membership.unreportedMembers.compactMap { attempt, task in
       guard let member = cluster.state.member(task, attempt), cluster.state.registry[member.node].rack == rack
       else { return nil }
       let isLost = cluster.state.registry[member.node].isLostForGood
-      guard isLost || states[member.node] == .up else { return nil }
-      let reason: FailureReason = isLost || member.hasStarted ? .nodeLost : .couldNotStart
+      guard isLost || statuses[member.node]?.state == .up else { return nil }
+      // A power cut can destroy the node's record of the start.
+      let mayRunAgain = cluster.state.templates[cluster.state.template(of: task).index].mayRunAgain
+      let isInDoubt = !mayRunAgain && statuses[member.node]?.writes?.lost != nil
+      let reason: FailureReason = isLost || member.hasStarted || isInDoubt ? .nodeLost : .couldNotStart
       return TaskEnd(attempt: attempt, task: task, node: member.node, reason: reason)
     }
     return ends.sorted { $0.attempt < $1.attempt }

@@ -220,8 +220,7 @@ struct OutdatedTasks {
   private static func obstacle(to template: TemplateNumber, of job: JobNumber, in state: ClusterState)
     -> String?
   {
-    let choice = state.templates[template.index].onNodeLoss
-    if choice != .requeue { return "must not run twice (onNodeLoss: \(choice.word))" }
+    guard state.templates[template.index].mayRunAgain else { return "must not run twice (onNodeLoss: fail)" }
     return state.jobs[job].framework == .batch ? nil : "belongs to a framework"
   }
 }

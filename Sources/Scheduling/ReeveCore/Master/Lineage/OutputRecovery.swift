@@ -78,8 +78,9 @@ struct OutputRecovery {
     guard state.state(of: producer) == .succeeded else {
       return sentence("it didn't complete", "cancelled")
     }
-    let choice = state.templates[state.template(of: producer).index].onNodeLoss
-    guard choice == .requeue else { return sentence("it has onNodeLoss: \(choice.word)") }
+    guard state.templates[state.template(of: producer).index].mayRunAgain else {
+      return sentence("it has onNodeLoss: fail")
+    }
     guard let repeats = state.repeats[producer]?.losses, repeats >= RepeatRecord.lossesMax else { return nil }
     return sentence("it was already repeated \(Amounts.count(Int(repeats), "time"))")
   }

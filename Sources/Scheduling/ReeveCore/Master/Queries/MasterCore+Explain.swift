@@ -253,6 +253,8 @@ extension MasterCore {
     }
     explanation = withPools(explanation, for: view.shape, at: now)
     switch cluster.state.retryStates[view.number] {
+    case .some where !cluster.state.templates[cluster.state.template(of: view.number).index].mayRunAgain:
+      break
     case .some(let retryState) where retryState.reason == .preempted:
       explanation.sentence += " " + preempted(retryState)
     case .some(let retryState) where retryState.reason == .interrupted:

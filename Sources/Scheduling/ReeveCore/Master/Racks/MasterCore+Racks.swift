@@ -148,8 +148,7 @@ extension MasterCore {
     cluster.racks[rack].forgetImages()
     apply(registration, of: rack, at: now, into: &effects)
     handle(members: members, on: rack, at: now, into: &effects)
-    let unheard = Set(registration.nodes.lazy.filter { $0.state == .unknown }.map(\.number))
-    abandon(missingAttempts, of: rack, unheard: unheard, at: now, into: &effects)
+    abandon(missingAttempts, of: rack, nodes: registration.nodes, at: now, into: &effects)
     repeatCancels(registration, on: rack)
     repeatEvictions(on: rack)
   }
@@ -311,50 +310,6 @@ extension MasterCore {
       $0.value.rack == rack && !reported.contains($0.key) && !cluster.state.isActiveGang($0.key)
     }
     .mapValues(\.attempt)
-  }
-
-  /// Ends the attempts that a registration lacks. They are lost if they had started, and returned otherwise.
-  ///
-  /// If the rack scheduler hasn't heard all of its nodes yet, attempts on the others may still run. Their
-  /// tasks wait until these nodes are up or lost.
-  private mutating func abandon(
-    _ missingAttempts: [TaskNumber: AttemptID],
-    of rack: RackNumber,
-    unheard: Set<NodeNumber>,
-    at now: Now,
-    into effects: inout [MasterEffect]
-  ) {
-    var unstarted: [TaskAttempt] = []
-    var started: [LostAttempt] = []
-    var awaitedAttempts: [LostAttempt] = []
-    let movingBefore = movingBefore
-    for (task, attempt) in missingAttempts.sorted(by: { $0.key < $1.key })
-    where cluster.state.awaited[task] == nil {
-      // The rest of the registration may have ended the attempt.
-      guard let activeTask = cluster.state.current(task, attempt) else { continue }
-      let name = TaskAttempt(attempt: attempt, task: task)
-      if activeTask.hasStarted, unheard.contains(activeTask.node) {
-        awaitedAttempts.append(LostAttempt(name, on: activeTask.node))
-      } else if activeTask.hasStarted {
-        started.append(LostAttempt(name, on: activeTask.node))
-      } else if !unheard.isEmpty || attempt < movingBefore {
-        // The attempt may have started on a node that no rack scheduler has heard yet.
-        awaitedAttempts.append(LostAttempt(name, on: NodeNumber(0)))
-      } else if cluster.state.registry.mayBeOnLostNode(attempt, of: rack),
-        cluster.state.templates[activeTask.template.index].onNodeLoss == .wait
-      {
-        // The attempt may have started on a node that was lost while the rack had no master.
-        started.append(LostAttempt(name, on: NodeNumber(0)))
-      } else {
-        unstarted.append(name)
-      }
-    }
-    if !awaitedAttempts.isEmpty {
-      commit(.nodeAwaited(awaitedAttempts), into: &effects)
-      for attempt in awaitedAttempts { markChanged(attempt.name.task) }
-    }
-    takeBack(unstarted, at: now, into: &effects)
-    lose(started, at: now, into: &effects)
   }
 
   /// Repeats journaled cancels, because the older session may not have received them.

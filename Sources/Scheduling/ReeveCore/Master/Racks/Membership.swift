@@ -148,7 +148,9 @@ extension Membership {
   ) -> Bool {
     if evictedNodes.contains(activeTask.node) { return true }
     let template = cluster.state.templates[activeTask.template.index]
-    guard cluster.state.registry.drains[activeTask.node] != nil, template.checkpoint != nil else {
+    guard cluster.state.registry.drains[activeTask.node] != nil, template.checkpoint != nil,
+      template.mayRunAgain
+    else {
       return false
     }
     // The scaler resumes its node if a task has started there after all.

@@ -9,7 +9,7 @@ extension Cluster {
       let obstacles = [
         (state.jobs[job].framework != .batch, "belongs to a framework"),
         (template.hasTerminal, "has a terminal"),
-        (template.onNodeLoss == .fail, "was submitted with --no-requeue or --on-node-loss fail"),
+        (!template.mayRunAgain, "was submitted with --no-requeue or --on-node-loss fail"),
       ]
       guard let obstacle = obstacles.first(where: { $0.0 }) else { continue }
       let name = state.fullName(of: state.jobs[job].task(taskIndices.lowerBound))

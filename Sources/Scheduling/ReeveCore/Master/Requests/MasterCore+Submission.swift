@@ -52,7 +52,7 @@ extension MasterCore {
   private func optionContext(of user: String, at now: Now) -> OptionContext {
     let (policy, limits) = (cluster.state.policy, cluster.state.limits)
     var context = OptionContext()
-    (context.policyName, context.preempts) = (policy.order.word, policy.preempts)
+    context.policyName = policy.order.word
     (context.looksAtPriorities, context.looksAtDeadlines) = (policy.uses(.priority), policy.uses(.deadline))
     context.submitted = now.machineWall
     guard !limits.records.isEmpty else { return context }

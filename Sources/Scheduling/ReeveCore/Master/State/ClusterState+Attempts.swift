@@ -153,12 +153,10 @@ extension ClusterState {
       // The task needs more memory, so this doesn't count as a retry.
       let change = templates[attempt.template.index].change(forMemoryStep: end.memoryStep)
       resize([TaskRange(first: end.task, count: 1)], by: change)
-    } else if end.reason.isEviction {
-      // An eviction doesn't use a retry. Only preemptions by another task count towards the limit, not those
-      // by a drain or a role.
+    } else if end.isRequeued(under: templates[attempt.template.index]) {
+      // Only preemptions by another task count towards the limit, not those by a drain or a role.
       if end.preemptor != TaskNumber(0), retryState.preemptions < .max { retryState.preemptions += 1 }
-      retryState.preemptor = end.preemptor
-    } else if end.isFreeLoss(under: templates[attempt.template.index].onNodeLoss) {
+      if end.reason.isEviction { retryState.preemptor = end.preemptor }
       // An orderly shutdown of the node doesn't count as a loss.
       if end.reason == .exitUnknown {
         if retryState.losses < .max { retryState.losses += 1 }

@@ -36,16 +36,17 @@ extension MasterCore {
       guard let activeTask = cluster.state.current(a.name.task, a.name.attempt),
         seenTasks.insert(a.name.task).inserted
       else { continue }
-      let choice = cluster.state.templates[activeTask.template.index].onNodeLoss
-      if choice == .wait, activeTask.reasonOnNode != .cancelled, mayReturn(a) {
+      let template = cluster.state.templates[activeTask.template.index]
+      let mayBeRepeated = activeTask.killReason == .none || activeTask.killReason.isRestart
+      if template.onNodeLoss == .wait, mayBeRepeated, mayReturn(a) {
         if cluster.state.awaited[a.name.task] != a.node { awaitedAttempts.append(a) }
       } else if activeTask.killReason != .none {
         finalEnds.append(end(of: a.name, activeTask, at: now.wall, activeTask.killReason))
-      } else if choice == .fail {
-        finalEnds.append(end(of: a.name, activeTask, at: now.wall, .nodeLost))
       } else if activeTask.hasStarted, interrupted.contains(activeTask.node) {
         // The machine has ended before its agent could report. The task isn't the cause.
         finalEnds.append(end(of: a.name, activeTask, at: now.wall, .interrupted))
+      } else if !template.mayRunAgain {
+        finalEnds.append(end(of: a.name, activeTask, at: now.wall, .nodeLost))
       } else if activeTask.hasStarted, hasNoLossLeft(a.name.task) {
         var failure = end(of: a.name, activeTask, at: now.wall, .nodeLost)
         failure.exceedsLosses = true
@@ -60,6 +61,54 @@ extension MasterCore {
     }
     requeue(requeued, lostAt: now.wall, into: &effects)
     finish(finalEnds, at: now, into: &effects)
+  }
+
+  /// Ends the attempts that a registration lacks. They are lost if they had started, and returned otherwise.
+  ///
+  /// If the rack scheduler hasn't heard all of its nodes yet, attempts on the others may still run. Their
+  /// tasks wait until these nodes are up or lost.
+  mutating func abandon(
+    _ missingAttempts: [TaskNumber: AttemptID],
+    of rack: RackNumber,
+    nodes: [NodeStatus],
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
+    let unheard = Set(nodes.lazy.filter { $0.state == .unknown }.map(\.number))
+    let hasPowerCut = nodes.contains { $0.writes?.lost != nil }
+    var unstarted: [TaskAttempt] = []
+    var started: [LostAttempt] = []
+    var awaitedAttempts: [LostAttempt] = []
+    let movingBefore = movingBefore
+    for (task, attempt) in missingAttempts.sorted(by: { $0.key < $1.key })
+    where cluster.state.awaited[task] == nil {
+      // The rest of the registration may have ended the attempt.
+      guard let activeTask = cluster.state.current(task, attempt) else { continue }
+      let name = TaskAttempt(attempt: attempt, task: task)
+      let template = cluster.state.templates[activeTask.template.index]
+      if activeTask.hasStarted, unheard.contains(activeTask.node) {
+        awaitedAttempts.append(LostAttempt(name, on: activeTask.node))
+      } else if activeTask.hasStarted {
+        started.append(LostAttempt(name, on: activeTask.node))
+      } else if !unheard.isEmpty || attempt < movingBefore {
+        // The attempt may have started on a node that no rack scheduler has heard yet.
+        awaitedAttempts.append(LostAttempt(name, on: NodeNumber(0)))
+      } else if template.onNodeLoss != .requeue, cluster.state.registry.mayBeOnLostNode(attempt, of: rack) {
+        // The attempt may have started on a node that was lost while the rack had no master.
+        started.append(LostAttempt(name, on: NodeNumber(0)))
+      } else if !template.mayRunAgain, hasPowerCut {
+        // A power cut can destroy the node's record of the start.
+        started.append(LostAttempt(name, on: NodeNumber(0)))
+      } else {
+        unstarted.append(name)
+      }
+    }
+    if !awaitedAttempts.isEmpty {
+      commit(.nodeAwaited(awaitedAttempts), into: &effects)
+      for attempt in awaitedAttempts { markChanged(attempt.name.task) }
+    }
+    takeBack(unstarted, at: now, into: &effects)
+    lose(started, at: now, into: &effects)
   }
 
   /// Whether the next loss of a node is a failure of the task, to which its retries apply.

@@ -27,6 +27,7 @@ extension MasterCore {
         cluster.state.retryStates[ends[i].task]?.addAttempts(to: &ends[i])
       }
     }
+    usage.noteWasted(ends, in: cluster.state)
     if !cluster.state.limits.surcharges.isEmpty { chargeExclusiveNodes(of: ends, into: &effects) }
     if !retriedEnds.isEmpty {
       let retriedTasks = Set(retriedEnds.map { $0.task })
@@ -71,7 +72,7 @@ extension MasterCore {
   /// Next memory step for a task that ran out of memory. 0: no retry with more memory.
   private func memoryStep(after end: TaskEnd) -> UInt8 {
     guard end.reason == .outOfMemory, let activeTask = cluster.state.active[end.task],
-      activeTask.killReason == .none, !cluster.state.templates[activeTask.template.index].hasTerminal
+      activeTask.killReason == .none, cluster.state.templates[activeTask.template.index].mayRunAgain
     else {
       return 0
     }
@@ -82,11 +83,9 @@ extension MasterCore {
     guard let activeTask = cluster.state.active[end.task], activeTask.killReason == .none else {
       return false
     }
-    if end.awaitsInputs { return true }
-    if end.reason.isEviction || end.memoryStep > 0 {
-      return !cluster.state.templates[activeTask.template.index].hasTerminal
-    }
-    return end.isFreeLoss(under: cluster.state.templates[activeTask.template.index].onNodeLoss)
+    // An attempt that lacked its inputs hasn't started the command.
+    if end.awaitsInputs || end.memoryStep > 0 { return true }
+    return end.isRequeued(under: cluster.state.templates[activeTask.template.index])
       || allowsRetry(after: end, of: activeTask)
   }
 
@@ -111,7 +110,6 @@ extension MasterCore {
 
   private mutating func retry(_ ends: [TaskEnd], at now: Now, into effects: inout [MasterEffect]) {
     guard !ends.isEmpty else { return }
-    usage.noteWasted(ends, in: cluster.state)
     // The master's clock is used, because the back-off is computed from it.
     let ends = ends.map { end in
       var end = end
@@ -121,7 +119,7 @@ extension MasterCore {
     commit(.retried(ends), into: &effects)
     for end in ends {
       markChanged(end.task)
-      guard !end.reason.isEviction, end.reason != .inputChanged, end.memoryStep == 0, !end.awaitsInputs,
+      guard end.reason != .inputChanged, end.memoryStep == 0, !end.awaitsInputs,
         let retryState = cluster.state.retryStates[end.task], retryState.retriedAt == end.ended
       else { continue }
       queue.suspicion.recordRetryState(retryState)

@@ -28,7 +28,8 @@ struct UsageRecorder: Sendable {
 
   /// Adds preempted attempts to the wasted work of their roles.
   mutating func noteWasted(_ ends: [TaskEnd], in state: ClusterState) {
-    for end in ends where end.reason == .preempted {
+    for i in ends.indices where ends[i].reason == .preempted {
+      let end = ends[i]
       guard let activeTask = state.active[end.task] else { continue }
       let role = state.role(ofJob: activeTask.job)
       let cores = state.holdings[activeTask.template.index].resources.standard.cpuMillis
