@@ -53,6 +53,19 @@ def test_a_script_requeues_itself_and_keeps_its_output(cluster):
 
 
 @pytest.mark.parametrize("nodes", [1, 2])
+def test_a_drain_fails_a_script_with_no_requeue_even_if_it_exits_with_0(cluster, nodes):
+    log = f"booked{nodes}"
+    job = sbatch(cluster, f"trap 'exit 0' TERM; echo $REEVE_NODE >>{log}; sleep 600 & wait", "--no-requeue", f"-N{nodes}")
+    [node] = lines(cluster, log, 1)
+    cluster.reeve("nodes", "drain", node, "--deadline", "1s")
+    try:
+        wait_for("the end", lambda: cluster.output("bin/sacct", "-nXj", job, "-oState").strip() == "PREEMPTED")
+    finally:
+        cluster.reeve("nodes", "resume", node)
+    assert lines(cluster, log, 1) == [node]
+
+
+@pytest.mark.parametrize("nodes", [1, 2])
 def test_each_target_gets_its_signal_once(cluster, nodes):
     log = f"targets{nodes}"
     job = sbatch(cluster, f"srun bash listen rank {log} & bash listen child {log} & . ./listen shell {log}", f"-N{nodes}")

@@ -148,6 +148,26 @@ def test_a_time_out_drains_the_node_and_neither_program_counts_towards_the_time_
     site.close()
 
 
+@pytest.mark.long
+def test_a_task_keeps_its_result_if_its_node_is_lost_during_the_epilog():
+    site = start()
+    site.submit("done", *ON_FIRST, marks=["epilog.wait"])
+    site.await_phase("done", "epilog")
+    agents = [each.pid for each in processes() if each.parent == site.server.pid and each.words[1:2] == ["agent"]]
+    for pid in agents:
+        send_signal(pid, signal.SIGSTOP)
+    try:
+        site.await_phase("done", "completed")
+    finally:
+        for pid in agents:
+            send_signal(pid, signal.SIGCONT)
+    site.release("done.epilog")
+    site.submit("next", *ON_FIRST)
+    site.reeve("wait", "next")
+    assert site.calls("done") == ["prolog", "task", "epilog completed 0"]
+    site.close()
+
+
 def test_usage_shows_idle_gpus_although_the_program_hangs_later(site):
     script = f"until [ -e {site.directory}/nvidia-smi.hangs ]; do sleep 0.05; done"
     for mark in site.directory.glob("*.answered.*"):

@@ -115,6 +115,7 @@ extension RandomValues {
     var detail = TaskEnd.Detail(message: name(), stdoutTail: bytes(), stderrTail: bytes(), outputs: outputs())
     detail.image = some { ImageUse(driver: "driver-\($0.bits(8))", digest: "sha256:\($0.bits(32))") }
     detail.inputDigest = bits(64)
+    detail.awaitsEpilog = bool()
     (detail.members, detail.isDisconnected) = (list(0...2) { $0.memberResult() }, bool())
     detail.exceedsLosses = bool()
     detail.gpuUse = some { GPUUse(loadMillis: 250, peakMebibytes: $0.u32()) }

@@ -971,7 +971,7 @@ public nonisolated struct Reeve_Api_V1_RetryPolicy: Sendable {
   public var exitCodes: [Int32] = []
 
   /// Reasons to retry. Cancelled tasks and tasks that never ran can't be retried automatically.
-  /// NODE_LOST includes EXIT_UNKNOWN. The first losses use no retry, unless `on_node_loss` is FAIL.
+  /// NODE_LOST includes EXIT_UNKNOWN and INTERRUPTED. The first losses use no retry, unless `on_node_loss` is FAIL.
   public var reasons: [Reeve_Api_V1_FailureReason] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()

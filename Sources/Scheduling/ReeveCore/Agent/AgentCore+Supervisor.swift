@@ -13,11 +13,15 @@ extension AgentCore {
 
   /// Keeps the result of an attempt. Results of unknown attempts are kept, too, because there may be no other
   /// trace of them.
-  mutating func recordEnd(_ end: TaskEnd, at now: Now) {
+  mutating func recordEnd(_ reportedEnd: TaskEnd, at now: Now) {
+    var end = reportedEnd.on(identity.node ?? reportedEnd.node)
     guard !outbox.has(end.attempt) else { return }
     endLinking(end.attempt)
     checkpoints.end(end.attempt)
     files.cleanUps.end(end.attempt)
+    // The shutdown has ended the attempt or its supervisor, which is part of the interruption.
+    if end.reason.isNodeLoss, record.interruption != nil { end.reason = .interrupted }
+    end.epoch = files.writes?.noteEnd(of: end.attempt, at: now.boot) ?? .none
     if awaitsEpilog(end, at: now.boot) { return }
     _ = attempts.end(end.attempt)
     files.disk.end(end.attempt)
@@ -25,10 +29,6 @@ extension AgentCore {
     if end.reason == .imageMissing || end.reason == .driverFailed, let imageUse = end.detail?.image {
       files.images.distrust(imageUse)
     }
-    var end = end.on(identity.node ?? end.node)
-    // The shutdown has ended the attempt or its supervisor, which is part of the interruption.
-    if end.reason.isNodeLoss, record.interruption != nil { end.reason = .interrupted }
-    end.epoch = files.writes?.noteEnd(of: end.attempt, at: now.boot) ?? .none
     outbox.end(end, at: now.boot)
     startWaiting(at: now)
   }

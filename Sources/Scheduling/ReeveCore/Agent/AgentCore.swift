@@ -227,6 +227,7 @@ extension AgentCore {
     registration.writes = files.writes?.record.writes
     omitWithdrawn(from: &registration)
     effects.append(.state(session, registration))
+    for end in hooks?.ends ?? [] where attempts[end.attempt] != nil { outbox.announce(end, at: now.boot) }
     if attempts.usableDisk != attempts.total.disk { outbox.enqueue(usableDisk: attempts.usableDisk) }
   }
 

@@ -64,6 +64,15 @@ package struct StatusUpdateQueue: Sendable {
     endedAt = endedAt ?? now
   }
 
+  /// Adds a copy of a result that waits for its epilog, so that it survives the loss of the node.
+  mutating func announce(_ end: TaskEnd, at now: Instant) {
+    var (copy, detail) = (end, end.detail ?? TaskEnd.Detail())
+    detail.awaitsEpilog = true
+    copy.detail = detail
+    report.ends.append(copy)
+    endedAt = endedAt ?? now
+  }
+
   /// Removes a result that the master has stored.
   /// - Returns: whether the result was known.
   package mutating func acknowledge(_ attempt: AttemptID) -> Bool { ends.removeValue(forKey: attempt) != nil }

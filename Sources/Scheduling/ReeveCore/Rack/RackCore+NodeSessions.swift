@@ -116,6 +116,7 @@ extension RackCore {
   }
 
   private mutating func receive(_ end: TaskEnd, from node: Int, at now: Now) {
+    guard end.detail?.awaitsEpilog != true else { return attempts.keep(untilEpilog: end, on: node) }
     var end = end
     if let stray = attempts.removeStray(end.attempt, on: node) {
       nodes.unclaim(.attempt(stray.attempt, node: node), on: node)
@@ -264,7 +265,7 @@ extension RackCore {
       case .up, .suspect, .unknown:
         if silence >= master.nodeTimeout {
           let lastContact = WallTime(microseconds: now.wall.microseconds - silence.microseconds)
-          abandon(node, silentSince: nodes[node].incarnation == 0 ? .none : lastContact, into: &effects)
+          abandon(node, silentSince: nodes[node].incarnation == 0 ? .none : lastContact, at: now, into: &effects)
         } else if nodes[node].state == .up, silence >= settings.nodeSuspectAfter {
           nodes.suspect(node)
         }
@@ -272,7 +273,7 @@ extension RackCore {
     }
   }
 
-  private mutating func abandon(_ node: Int, silentSince: WallTime, into effects: inout [RackEffect]) {
+  private mutating func abandon(_ node: Int, silentSince: WallTime, at now: Now, into effects: inout [RackEffect]) {
     if nodes[node].isConnected, let session = nodes[node].session {
       // The node must register again, because its attempts have been given up.
       effects.append(
@@ -283,6 +284,7 @@ extension RackCore {
         )
       )
     }
+    for end in attempts.endsInEpilog(on: node) { receive(end, from: node, at: now) }
     nodes.lose(node, because: lossReason(node), silentSince: silentSince)
     disown(node)
   }

@@ -119,6 +119,9 @@ package struct TaskEnd: Hashable, Sendable {
     package var members: [MemberResult] = []
     /// Whether a member ended with `nodeLost` only because its connection to another member broke.
     package var isDisconnected = false
+    /// Whether the epilog still runs. The node then reports the end again, and the rack uses this one only if
+    /// it loses the node first.
+    package var awaitsEpilog = false
     /// Whether the task has lost too many nodes, so that this loss counts as a failure. Set by the master.
     package var exceedsLosses = false
     /// `nil`: no GPUs were measured.

@@ -124,6 +124,7 @@ extension Reeve_V1_EndDetail {
     inputDigest = detail.inputDigest
     members = detail.members.map { Reeve_V1_MemberResult($0) }
     disconnected = detail.isDisconnected
+    awaitsEpilog = detail.awaitsEpilog
     exceedsLosses = detail.exceedsLosses
     stdoutTail = Data(detail.stdoutTail)
     stderrTail = Data(detail.stderrTail)
@@ -149,6 +150,7 @@ extension TaskEnd.Detail {
     inputDigest = wire.inputDigest
     members = try parts("members", Array(wire.members.prefix(Limits.gangNodes)), MemberResult.init(wire:))
     isDisconnected = wire.disconnected
+    awaitsEpilog = wire.awaitsEpilog
     exceedsLosses = wire.exceedsLosses
     if wire.hasGpu { gpuUse = GPUUse(wire: wire.gpu) }
     if wire.hasImage { image = ImageUse(wire: wire.image) }

@@ -24,6 +24,18 @@ import Testing
     #expect(story.launched == [:])
   }
 
+  @Test mutating func `a result that waits for its epilog counts only when the node is lost`() {
+    var announced = AttemptID(1).end(on: 1)
+    announced.detail = TaskEnd.Detail()
+    announced.detail?.awaitsEpilog = true
+    story.at(3, .nodeReported(1, 1, NodeReport(ends: [announced])))
+    #expect(story.effects == [])
+    story.wait(until: 10_003)
+    story.at(10_003)
+    #expect(story.report.ends.map(\.attempt) == [1] && story.report.ends.first?.detail == nil)
+    #expect(story.report.lost.map(\.name) == [AttemptID(2).named])
+  }
+
   @Test mutating func `any message ends the suspicion`() {
     story.at(3_002, .masterOrdered(1, .launch(2, .of([3], as: 1))))
     story.at(3_500, .nodeReported(1, 1, NodeReport(ends: [AttemptID(1).end(on: 1)])))

@@ -42,7 +42,10 @@ extension AgentCore {
   /// - Returns: whether the result waits for it. That of an orphan can't, because a registration must have it.
   mutating func awaitsEpilog(_ end: TaskEnd, at now: Instant) -> Bool {
     guard let phase = hooks?[end.attempt] else { return false }
-    if case .prepared = phase { hooks?.beginEpilog(of: end, at: now) }
+    if case .prepared = phase {
+      hooks?.beginEpilog(of: end, at: now)
+      if attempts[end.attempt] != nil { outbox.announce(end, at: now) }
+    }
     attempts.retire(end.attempt)
     return attempts[end.attempt] != nil
   }

@@ -58,6 +58,12 @@ struct HookTable: Sendable {
     }.keys.sorted()
   }
 
+  /// The results that wait for their epilog, sorted.
+  var ends: [TaskEnd] {
+    phases.values.compactMap { if case .epilog(let end) = $0 { end } else { nil } }
+      .sorted { $0.attempt < $1.attempt }
+  }
+
   mutating func recover(_ attempt: AttemptID, isRunning: Bool) {
     phases[attempt] = .prepared
     if !isRunning { orphans.insert(attempt) }

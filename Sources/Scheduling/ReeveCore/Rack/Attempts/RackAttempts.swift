@@ -82,6 +82,8 @@ package struct RackAttempts: Sendable {
   private(set) var units: [AttemptID: [CustomResourceAmount]] = [:]
   /// The signals that wait for the node of each attempt.
   private var signals: [AttemptID: [AttemptSignal]] = [:]
+  /// The results of attempts whose epilog had not ended.
+  private var announcedEnds: [AttemptID: TaskEnd] = [:]
   package private(set) var strays: [Stray] = []
   /// Grows when the master changes a priority, because offers depend on it.
   package private(set) var prioritiesVersion: UInt64 = 0
@@ -164,6 +166,7 @@ package struct RackAttempts: Sendable {
 
   /// Marks a launch as waiting again, because it didn't arrive or was refused.
   package mutating func takeBack(_ index: Int) {
+    announcedEnds[rows[index].name.attempt] = nil
     usageByPriority.remove(rows[index])
     rows[index].phase = .waiting
     rows[index].node = -1
@@ -225,7 +228,24 @@ package struct RackAttempts: Sendable {
     ends.keep(end, of: index)
   }
 
+  /// Stores the result of an attempt that keeps its resources until its epilog has ended.
+  mutating func keep(untilEpilog announcedEnd: TaskEnd, on node: Int) {
+    guard let index = indexOf[announcedEnd.attempt], rows[index].holds, rows[index].node == node else {
+      return
+    }
+    var end = announcedEnd
+    end.detail?.awaitsEpilog = false
+    if end.detail == TaskEnd.Detail() { end.detail = nil }
+    announcedEnds[end.attempt] = end
+  }
+
+  /// The results of a node that wait for their epilog.
+  func endsInEpilog(on node: Int) -> [TaskEnd] {
+    announcedEnds.isEmpty ? [] : occupying(on: node).compactMap { announcedEnds[rows[$0].name.attempt] }
+  }
+
   package mutating func remove(_ index: Int) {
+    if !announcedEnds.isEmpty { announcedEnds[rows[index].name.attempt] = nil }
     indexOf[rows[index].name.attempt] = nil
     if !units.isEmpty { units[rows[index].name.attempt] = nil }
     if !signals.isEmpty { signals[rows[index].name.attempt] = nil }
