@@ -16,6 +16,11 @@ extension ProcessExecutor {
       case .started(let attempt, let pid, let micros):
         live.started(AttemptID(attempt), pid)
         agentEvents.append(.started(AttemptID(attempt), WallTime(microseconds: Int64(clamping: micros))))
+      case .gone(let attempt):
+        // A container can outlive its driver.
+        guard live.running[AttemptID(attempt)]?.image == nil else { break }
+        _ = live.running.change(AttemptID(attempt)) { $0.processors = [] }
+        agentEvents.append(.gone(AttemptID(attempt)))
       case .ended(let process): if let end = handleProcessEnd(process) { agentEvents.append(.ended(end)) }
       case .failed(let failure):
         if let end = handleProcessFailure(failure) { agentEvents.append(.ended(end)) }

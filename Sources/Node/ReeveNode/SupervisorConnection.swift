@@ -178,6 +178,7 @@ extension SupervisorEvent {
         pid: Int32(bitPattern: try frame.readNumber()),
         startedMicros: try frame.readNumber()
       )
+    case .gone: self = .gone(attempt: try frame.readNumber())
     case .ended: self = .ended(try ProcessEnd(from: &frame))
     case .failed: self = .failed(try ProcessFailure(from: &frame))
     case .usage: self = .measured(try [ProcessUse](from: &frame))

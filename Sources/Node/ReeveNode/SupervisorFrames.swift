@@ -5,7 +5,7 @@ enum FrameKind: UInt8 {
   case borrow = 20
   case `return`
   case welcome = 65
-  case started, ended, failed, usage, pong
+  case started, ended, failed, usage, pong, gone
   case lent = 80
 }
 

@@ -304,6 +304,8 @@ package struct ProcessUse: Equatable, Sendable {
 
 package enum SupervisorEvent: Equatable, Sendable {
   case started(attempt: UInt64, pid: Int32, startedMicros: UInt64)
+  /// The processes have ended. The result follows when no shutdown has turned out to be the cause.
+  case gone(attempt: UInt64)
   /// Must be acknowledged with `forget`, like `failed`.
   case ended(ProcessEnd)
   case failed(ProcessFailure)

@@ -36,19 +36,12 @@
 // One check can miss output that is on its way between two processes.
 #define FLUSH_IDLE_LOOKS 3
 // `reboot` and service managers send SIGTERM to all processes, and it may reach a task before the supervisor.
-// Results that this could explain are delayed until the supervisor would have received its own SIGTERM.
-// The delay is longest if the status shows a signal. In other cases it is a fraction of the run time.
-#define HELD_FOR_SIGNAL_MS 500
-#define HELD_FAILURE_PART 20
-#define HELD_SUCCESS_PART 50
-#define HELD_SUCCESS_MAX_MS 100
-// Short tasks are delayed by a larger fraction, up to HELD_SHORT_MAX_MS.
-// A sender needs that time to get from one process to the next.
-#define HELD_SHORT_PART 10
-#define HELD_SHORT_MAX_MS 10
-// Shorter tasks skip the check for signal handlers, because a tenth of their run time is too short to protect them.
-// Reading /proc would also slow them down.
-#define HANDLER_LOOK_MIN_MS 20
+// No process can tell why another one has exited. Each result therefore waits for the supervisor's own SIGTERM:
+// for a part of the run time, or for the longest time if the status shows a signal.
+#define HELD_MAX_MS 500
+#define HELD_PART 10
+// A part of a shorter run time would hardly protect the task, and the wait costs a message.
+#define HELD_FROM_RUN_MS 100
 // Further orphans are reaped in the next turn, because a fork bomb never runs out of them.
 #define ORPHANS_A_TURN 256
 
@@ -63,27 +56,10 @@ uint64_t endings_next_look(void) {
 
 // MARK: Exits caused by a shutdown
 
-/// Whether a process catches or ignores SIGTERM. Only such a process can exit normally in response to it.
-/// This also works for a zombie.
-static bool answers_term(pid_t pid) {
-  char status[4096];
-  process_read(pid, "status", status, sizeof status);
-  uint64_t term = SIGNAL_BIT(SIGTERM);
-  return status_has_signals(status, "\nSigIgn:", term) || status_has_signals(status, "\nSigCgt:", term);
-}
-
 /// Whether the supervisor has received SIGTERM and hasn't read it yet.
 static bool is_term_pending(void) {
   sigset_t pending;
   return sigpending(&pending) == 0 && sigismember(&pending, SIGTERM) == 1;
-}
-
-/// Whether exit code 0 may be a response to SIGTERM. The process must not have been reaped.
-static bool may_have_answered(const struct task *task) {
-  // Don't trust the handlers during a shutdown, because programs such as Python remove them before they exit.
-  if (tasks_shutting_down() == REASON_SHUTDOWN || is_term_pending()) return true;
-  bool is_worth_a_look = tasks_shutting_down() != 0 || boot_ms() - task->started_ms >= HANDLER_LOOK_MIN_MS;
-  return is_worth_a_look && answers_term(task->pid);
 }
 
 /// Whether an external signal ended the process or one of its children. Shells exit with 128 plus the signal's number.
@@ -95,21 +71,11 @@ static bool shows_signal(int status) {
 
 static uint64_t hold_ms(const struct task *task) {
   if (task->reason != 0 || launch_has_failed(task->launch) || tasks_shutting_down()) return 0;
-  uint64_t ran = boot_ms() - task->started_ms, part;
-  if (shows_signal(task->status)) return HELD_FOR_SIGNAL_MS;
-  if (task->status != 0) {
-    part = ran / HELD_FAILURE_PART;
-    return part < HELD_FOR_SIGNAL_MS ? part : HELD_FOR_SIGNAL_MS;
-  }
-  if (!task->answers_term) return 0;
-  part = ran / HELD_SUCCESS_PART;
-  if (part >= HELD_SHORT_MAX_MS) return part < HELD_SUCCESS_MAX_MS ? part : HELD_SUCCESS_MAX_MS;
-  part = ran / HELD_SHORT_PART + 1;
-  return part < HELD_SHORT_MAX_MS ? part : HELD_SHORT_MAX_MS;
+  uint64_t ran = boot_ms() - task->started_ms;
+  if (shows_signal(task->status) || ran / HELD_PART > HELD_MAX_MS) return HELD_MAX_MS;
+  if (ran >= HELD_FROM_RUN_MS) return ran / HELD_PART;
+  return is_term_pending() ? 1 : 0;
 }
-
-/// Whether the shutdown may have caused the task's exit.
-static bool may_be_cut_short(const struct task *task) { return task->status != 0 || task->answers_term; }
 
 void endings_signals_read(void) {
   for (struct task *task = living.first; awaiting > 0 && task != NULL; task = task->next) {
@@ -121,7 +87,7 @@ void endings_signals_read(void) {
 void endings_shut_down(uint8_t reason) {
   for (struct task *task = living.first; task != NULL; task = task->next) {
     if (task->state != TASK_DRAINING) continue;
-    if (task->reason == 0 && may_be_cut_short(task)) task->reason = reason;
+    if (task->reason == 0) task->reason = reason;
     task->tell_at_ms = 0;
   }
   if (draining > 0) next_look_ms = 0;
@@ -252,6 +218,7 @@ static void drain(struct buffer *out) {
       task->tell_at_ms = UINT64_MAX;
     }
     if (task->tell_at_ms > now) {
+      if (!task->is_reported_gone) report_gone(task, out);
       if (task->tell_at_ms < next) next = task->tell_at_ms;
       continue;
     }
@@ -269,7 +236,7 @@ static void drain(struct buffer *out) {
 
 /// Kills the other processes at the exit of the main process, unless the task is being stopped or they have its output.
 static void kill_or_spare_rest(struct task *task, bool died_of_term) {
-  // In a shutdown, SIGTERM may reach a wrapper script before the supervisor. See HELD_FOR_SIGNAL_MS.
+  // In a shutdown, SIGTERM may reach a wrapper script before the supervisor. See HELD_MAX_MS.
   task->is_spared = !task->is_stopped_by_driver && (task->kill_at_ms != 0 || task->order_waits || died_of_term);
   if (task->is_spared) return;
   bool has_unread;
@@ -287,9 +254,6 @@ static void note_exit(struct task *task, int status) {
   task->status = status;
   task->ended_us = wall_us();
   task->state = TASK_DRAINING;
-  bool is_shutdown = task->reason == REASON_SHUTDOWN || task->reason == REASON_UNKNOWN;
-  // The task succeeded before the signal arrived.
-  if (is_shutdown && !may_be_cut_short(task)) task->reason = 0;
   uint64_t hold = hold_ms(task);
   task->tell_at_ms = hold == 0 ? 0 : boot_ms() + hold;
   draining++;
@@ -309,8 +273,6 @@ static void reap(const siginfo_t *info) {
     processes_kill_guests(task);
     // This precedes the reaping, because the zombie still reserves the id of its process group.
     kill_or_spare_rest(task, info->si_code == CLD_KILLED && info->si_status == SIGTERM);
-    bool has_succeeded = info->si_code == CLD_EXITED && info->si_status == 0;
-    if (has_succeeded) task->answers_term = may_have_answered(task);
   } else {
     task = table_find_pid(getsid(pid));
   }
@@ -355,8 +317,6 @@ void endings_take_reaped(struct buffer *out) {
 
 void endings_adopt(struct task *task) {
   task->is_adopted = task->session_strays = true;
-  // Assume that the task handles SIGTERM, because the previous supervisor hasn't checked.
-  task->answers_term = true;
   adopted++;
   next_adopted_look_ms = boot_ms() + ADOPTED_LOOK_MS;
 }

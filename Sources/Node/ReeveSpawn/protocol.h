@@ -44,6 +44,7 @@
 //             IPC namespaces (16), device filter (64); u32 SUPERVISOR_REVISION.
 //   STARTED   u64 attempt, u32 pid, u64 started. The process exists. FAILED may still follow, because the process itself
 //             looks for its directory and its program. Their file system may not answer.
+//   GONE      u64 attempt. Its processes are gone, but ENDED waits because a shutdown may have caused their exit.
 //   ENDED     u64 attempt, i32 status as of wait(2), u8 reason (0: it ended by itself), u64 started, u64 ended,
 //             u64 cpu µs, u64 peak memory, u64 read, u64 written, u64 stdout size, u64 stderr size (bytes),
 //             u8 bits: the sandbox was touched (1), the slot's `tmp` has files (2); string tag, string slot,
@@ -88,6 +89,7 @@ enum frame_kind {
   FRAME_FAILED = 68,
   FRAME_USAGE = 69,
   FRAME_PONG = 70,
+  FRAME_GONE = 71,
   FRAME_LENT = 80,
 };
 

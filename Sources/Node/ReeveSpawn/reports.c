@@ -56,6 +56,13 @@ void report_all(struct buffer *out) {
   for (struct task *task = ended.first; task != NULL; task = task->next) report(task, out);
 }
 
+void report_gone(struct task *task, struct buffer *out) {
+  size_t frame = frame_begin(out, FRAME_GONE);
+  put_u64(out, task->attempt);
+  frame_end(out, frame);
+  task->is_reported_gone = true;
+}
+
 static void end(struct task *task, uint8_t frame, uint8_t record, struct buffer *out) {
   task->state = TASK_ENDED;
   task->end_kind = frame;

@@ -11,6 +11,9 @@ void report(const struct task *task, struct buffer *out);
 /// Appends WELCOME, followed by the unacknowledged results.
 void report_all(struct buffer *out);
 
+/// Appends GONE for a task without processes whose result is delayed.
+void report_gone(struct task *task, struct buffer *out);
+
 /// Marks `task` as ended, and appends its result to the exits file and to `out`. The turn flushes the file first.
 /// `killed` names a process that the OOM killer killed.
 void report_end(struct task *task, const struct slot_use *use, struct text killed, struct buffer *out);

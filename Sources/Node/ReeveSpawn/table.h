@@ -39,7 +39,7 @@ struct task {
   struct buffer sessions;        // the `pid_t` of each session that had its processes at `searched_ms`
   uint64_t searched_ms;          // 0: its sessions were never searched
   pid_t survivor;                // one of its processes at `searched_ms`; 0: none
-  bool answers_term;             // its exit code 0 may be a response to SIGTERM
+  bool is_reported_gone;         // GONE was sent
   bool gets_oom_score;           // see oom_scores.h
   uint64_t tell_at_ms;           // its result is delayed until then
   uint64_t flush_until_ms;       // its other processes may pass on output until then; 0: they may not

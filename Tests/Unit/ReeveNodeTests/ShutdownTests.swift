@@ -62,7 +62,7 @@ import Testing
     }
   }
 
-  @Test func `the success of a short task that catches SIGTERM is held back`() async throws {
+  @Test func `a success is held back, but the end of its processes is reported first`() async throws {
     try await TestNode.run { node in
       try node.makeSlots()
       let events = Events()
@@ -71,10 +71,28 @@ import Testing
         arrival.withLock { $0 = Date().timeIntervalSince1970 }
         events.add($0)
       }
-      supervisor.spawn([node.shell(1, "trap 'exit 0' TERM; sleep 0.1; exit 0")])
+      supervisor.spawn([node.shell(1, "sleep 2")])
       let end = try await events.end(of: 1)
       #expect(end.reason == 0)
-      #expect(arrival.withLock { $0 } - Double(end.endedMicros) / 1e6 >= 0.008)
+      #expect(arrival.withLock { $0 } - Double(end.endedMicros) / 1e6 >= 0.19)
+      #expect(events.all.contains(.gone(attempt: 1)))
+    }
+  }
+
+  @Test func `a task that exits with 0 before the supervisor gets its signal is cut short`() async throws {
+    try await TestNode.run { node in
+      try node.makeSlots()
+      let events = Events()
+      let (supervisor, _) = try node.connect(events)
+      // Like Python, the task removes its handler before it exits.
+      supervisor.spawn([node.shell(1, "trap 'trap - TERM; exit 0' TERM; sleep 5; echo; sleep 1000 & wait")])
+      let (task, own) = (try await events.pid(of: 1), try #require(node.supervisorPID))
+      try await waitUntil("it has run for a while") { node.text("slots/1/stdout") == "\n" }
+      kill(task, SIGTERM)
+      try await waitUntil("it has exited") { events.all.contains(.gone(attempt: 1)) }
+      kill(own, SIGTERM)
+      #expect(try await events.end(of: 1).reason == ProcessEnd.shutdown)
+      try await waitUntil("the supervisor is gone") { events.all.contains(.disconnected) }
     }
   }
 

@@ -11,6 +11,15 @@ extension AgentCore {
     outbox.start(start, at: now)
   }
 
+  /// Lets other attempts use the CPUs and the memory of one whose result is delayed. An epilog would need them.
+  mutating func freeResources(of attempt: AttemptID, at now: Now) {
+    guard hooks == nil, let row = attempts[attempt] else { return }
+    let rest = Resources(cpuMillis: 0, memory: 0, disk: row.resources.disk)
+    attempts.resize(attempt, to: rest)
+    outbox.resize(ResizedAttempt(attempt: attempt, resources: rest))
+    startWaiting(at: now)
+  }
+
   /// Keeps the result of an attempt. Results of unknown attempts are kept, too, because there may be no other
   /// trace of them.
   mutating func recordEnd(_ reportedEnd: TaskEnd, at now: Now) {

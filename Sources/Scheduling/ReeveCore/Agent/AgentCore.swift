@@ -97,6 +97,7 @@ package struct AgentCore: Core {
     case .rackDisconnected(let session):
       if session == rack.session { rack.close() }
     case .started(let attempt, let wall): recordStart(attempt, wall, at: now.boot)
+    case .gone(let attempt): freeResources(of: attempt, at: now)
     case .ended(let end): recordEnd(end, at: now)
     case .stored(let data): for heldData in data { stored(heldData) }
     case .fetched(let item): fetched(item)

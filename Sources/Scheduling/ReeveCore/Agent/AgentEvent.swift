@@ -15,6 +15,8 @@ package enum AgentEvent: Sendable {
   /// The whole process tree of an attempt is gone. The reason is that of the first kill command, or follows
   /// from the exit.
   case ended(TaskEnd)
+  /// The processes of an attempt have ended, but the supervisor delays its result.
+  case gone(AttemptID)
   /// New files are in the node's store. This event comes before the end of the task that wrote them.
   case stored([HeldData])
   /// A file has been fetched and verified.

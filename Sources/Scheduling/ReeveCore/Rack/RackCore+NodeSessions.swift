@@ -88,7 +88,7 @@ extension RackCore {
     if !report.data.isEmpty { receive(report.data, from: node) }
     for grant in report.sharedGPUs { nodes.confirmSharedGPU(grant, on: node) }
     for start in report.starts { receive(start, from: node, at: now) }
-    for resized in report.resized { receive(resized, from: node) }
+    for resized in report.resized { receive(resized, from: node, at: now.boot) }
     for end in report.ends { receive(end, from: node, at: now) }
     for name in report.refused { takeRefusal(of: name, from: node, at: now.boot) }
   }
@@ -106,11 +106,13 @@ extension RackCore {
     attempts.run(index, on: node, since: start.started, holding: attempts[index].resources)
   }
 
-  private mutating func receive(_ resized: ResizedAttempt, from node: Int) {
+  private mutating func receive(_ resized: ResizedAttempt, from node: Int, at now: Instant) {
     guard let index = attempts.index(of: resized.attempt), attempts[index].node == node,
       attempts[index].phase == .running
     else { return }
     nodes.release(attempts[index].resources, on: node)
+    // Only an attempt whose result is delayed has no CPUs.
+    if resized.resources.cpuMillis == 0 { recordRelease(of: attempts[index].resources, on: node, at: now) }
     attempts.run(index, on: node, since: attempts[index].started, holding: resized.resources)
     nodes.hold(resized.resources, on: node)
   }
@@ -133,10 +135,7 @@ extension RackCore {
           reservations.spend(preemptible(index, at: now).taskResources, of: row.role)
         }
         free(index)
-        // Repeated failures don't count as throughput. Otherwise a node that fails fast would get more
-        // launches in advance.
-        if nodes.failures.streak(on: node) < 2 { nodes.ended(on: node, freeing: row.resources, at: now.boot) }
-        locality.releaseRates.ended(on: node, at: now.boot)
+        if row.resources.cpuMillis > 0 { recordRelease(of: row.resources, on: node, at: now.boot) }
         recordOutcome(from: end, of: row, on: node, at: now.boot)
         // The start may be unreported. The end then carries the placement reason.
         end.placement = attempts.placementReason(of: index, started: end.started, at: now)
@@ -145,6 +144,13 @@ extension RackCore {
     }
     attempts.end(end, on: node)
     master.ended(end)
+  }
+
+  private mutating func recordRelease(of resources: Resources, on node: Int, at now: Instant) {
+    // Repeated failures don't count as throughput. Otherwise a node that fails fast would get more launches in
+    // advance.
+    if nodes.failures.streak(on: node) < 2 { nodes.ended(on: node, freeing: resources, at: now) }
+    locality.releaseRates.ended(on: node, at: now)
   }
 
   private mutating func takeRefusal(of name: TaskAttempt, from node: Int, at now: Instant) {
@@ -265,7 +271,12 @@ extension RackCore {
       case .up, .suspect, .unknown:
         if silence >= master.nodeTimeout {
           let lastContact = WallTime(microseconds: now.wall.microseconds - silence.microseconds)
-          abandon(node, silentSince: nodes[node].incarnation == 0 ? .none : lastContact, at: now, into: &effects)
+          abandon(
+            node,
+            silentSince: nodes[node].incarnation == 0 ? .none : lastContact,
+            at: now,
+            into: &effects
+          )
         } else if nodes[node].state == .up, silence >= settings.nodeSuspectAfter {
           nodes.suspect(node)
         }
@@ -273,7 +284,12 @@ extension RackCore {
     }
   }
 
-  private mutating func abandon(_ node: Int, silentSince: WallTime, at now: Now, into effects: inout [RackEffect]) {
+  private mutating func abandon(
+    _ node: Int,
+    silentSince: WallTime,
+    at now: Now,
+    into effects: inout [RackEffect]
+  ) {
     if nodes[node].isConnected, let session = nodes[node].session {
       // The node must register again, because its attempts have been given up.
       effects.append(

@@ -31,6 +31,14 @@ import Testing
     story.effects.filter { if case .report = $0 { false } else { true } }
   }
 
+  @Test mutating func `an attempt whose result is delayed frees its memory, and grows no more`() {
+    run()
+    story.at(3, .gone(1))
+    #expect(story.reported.resized == [ResizedAttempt(attempt: 1, resources: .zero)] && changes == [])
+    use(820)
+    #expect(story.effects == [])
+  }
+
   @Test mutating func `a nearly full attempt grows by half, up to its maximum`() {
     run()
     use(800)

@@ -7,7 +7,8 @@ extension AgentCore {
   /// If the node has none left, an attempt with a checkpoint is stopped, so that its task continues on
   /// another node. Without a checkpoint it keeps running with its current memory.
   mutating func growMemory(to attempt: AttemptID, using bytes: Int64, into effects: inout [AgentEffect]) {
-    guard let row = attempts[attempt], row.isStarted, row.kill == .none, let memoryLimit = row.memoryMax
+    guard let row = attempts[attempt], row.isStarted, row.kill == .none, row.resources.memory > 0,
+      let memoryLimit = row.memoryMax
     else {
       return
     }
