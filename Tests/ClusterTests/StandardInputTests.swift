@@ -46,6 +46,7 @@ extension ClusterTests.ParallelTests {
           "(echo a; sleep 0.3; echo b) | reeve run --retries 1 --retry-delay 10ms -- sh -c '\(script)'; echo $?"
         )
         #expect(ended.stdout == "a\nb\na\nb\n0\n", "\(ended)")
+        #expect(ended.stderr.contains("starts over") && ended.stderr.contains("took 2 attempts"), "\(ended)")
       }
     }
 

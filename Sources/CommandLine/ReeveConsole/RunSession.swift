@@ -65,6 +65,8 @@ package struct RunSession: Sendable {
   private let events = Outbox<Event>()
   /// Whether the node has discarded output before it was read.
   private let isCut = LatestValue<Bool>()
+  /// The attempt that has written the latest output.
+  private let shownAttempt = LatestValue<String>()
 
   /// How long an interrupted process waits for the answer to its submission. The job may run already.
   private static let submissionTimeout = Duration.seconds(5)
@@ -204,6 +206,11 @@ package struct RunSession: Sendable {
     let isLost = LatestValue<Bool>()
     return try await client.logs(logRequest, after: output, outagePolicy: outagePolicy) { piece in
       guard isLost.value == nil else { return }
+      if let earlier = shownAttempt.value, earlier != piece.attempt {
+        StandardOutput.flush()
+        StandardError.write("reeve: job \(id) runs again, so its output starts over\n")
+      }
+      shownAttempt.value = piece.attempt
       if let notice = piece.cutNotice(of: id.text) {
         isCut.value = true
         StandardOutput.flush()
@@ -244,6 +251,12 @@ package struct RunSession: Sendable {
     if let interruption, interruption.replaces(task) {
       interruption.report()
       return interruption.status
+    }
+    if task.attemptCount > 1 {
+      StandardError.notice(
+        "job \(task.jobID) took \(task.attemptCount) attempts",
+        hint: "see why with `reeve show \("\(task.jobID)/\(task.taskID)".shellWord)`"
+      )
     }
     await job.reportEnd(of: task)
     let status = ExitStatus.of(task: task.failure.outcome, reason: task.failure, status: task.status)

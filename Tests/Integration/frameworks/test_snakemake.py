@@ -204,6 +204,7 @@ def test_the_result_survives_a_kill_a_drain_a_new_leader_and_a_lost_node(racks, 
     # The returned node stops its old attempt, which must not delete the output of the new one.
     racks.wait_until_idle()
     assert run.read("gated") == run.read("last") == "begun\nended\n"
+    assert run.read().count("/gated-2 runs again") == 2, run.read()
 
 
 @pytest.mark.parametrize(("number", "code"), [(signal.SIGINT, 1), (signal.SIGKILL, -signal.SIGKILL)])

@@ -95,7 +95,7 @@ def test_calls_of_a_lost_worker_go_first_and_alone() -> None:
     world.keys("w0")
     world.submit(b"1", b"2", b"3")
     assert world.keys("w0") == [b"1", b"2", b"3"]
-    world.dispatcher.lose("w0", "crash", 0)
+    assert world.dispatcher.lose("w0", "crash", 0) == 3
     world.submit(b"4")
     world.join("w1")
     for key in (b"1", b"2", b"3"):

@@ -166,8 +166,12 @@ class WorkflowJob:
             self._logger.warning(f"Reeve is {reason}")
 
     def _watch_tasks(self) -> None:
+        attempts: dict[str, int] = {}
         try:
             for task in self._client.events(self._id):
+                if task.attempts > attempts.get(task.id, 1):
+                    attempts[task.id] = task.attempts
+                    self._logger.warning(f"Reeve task {task} runs again\nhint: see why with `reeve show {task}`")
                 self._statuses[str(task)] = task
         except Exception as error:
             self._watch_error = error

@@ -216,6 +216,8 @@ def test_run_never_returns_the_job_of_another_call(client: Client) -> None:
     with pytest.raises(ReeveError, match="priority"):
         client.run(["true"], priority=10**7)
     assert client.run(["false"]).state == "failed"
+    with pytest.raises(ReeveError, match="can't be requeued"):
+        client.requeue(client.run(["true"]))
 
     async def interrupt() -> None:
         async with AsyncClient() as other:

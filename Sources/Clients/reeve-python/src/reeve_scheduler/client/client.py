@@ -103,8 +103,10 @@ class Client:
         """Runs one task, and returns its ended job. It reuses an open call, which is faster than `submit` and `wait`.
 
         A failed job raises no exception, so check its `state`. If you interrupt the wait, the job continues.
+        `on_node_loss` is "fail" by default, so that your command never runs twice unnoticed.
         """
         name, task = submission.single_task(command, after)
+        settings["on_node_loss"] = settings.get("on_node_loss") or "fail"
         settings["name"] = settings.get("name") or name
         # Looking for the files that a resume compares would cost as much as the call.
         may_resume = bool(settings.get("id") or settings.get("resume"))

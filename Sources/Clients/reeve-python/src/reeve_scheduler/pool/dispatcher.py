@@ -123,11 +123,14 @@ class Dispatcher:
         """Whether a worker has run `calls_max` calls."""
         return worker.finished >= self._calls_max
 
-    def lose(self, task: str, cause: str | None, now: float) -> None:
-        """Removes an ended worker, and requeues its calls. `cause` is `None` if its end doesn't count against them."""
+    def lose(self, task: str, cause: str | None, now: float) -> int:
+        """Removes an ended worker, requeues its calls, and returns their number.
+
+        `cause` is `None` if its end doesn't count against them.
+        """
         worker = self.workers.pop(task, None)
         if not worker:
-            return
+            return 0
         self._elsewhere = {key: other for key, other in self._elsewhere.items() if other is not worker}
         for call in worker.calls.values() if cause else ():
             call.losses += 1
@@ -136,6 +139,7 @@ class Dispatcher:
                 call.fail(WorkerLost(f"attempt {call.losses} of {self._losses_max} of this call failed: {cause}"))
         self._requeue(worker.calls.values())
         self.dispatch(now)
+        return sum(key in self.calls for key in worker.calls)
 
     def _requeue(self, calls: Iterable[Call]) -> None:
         again = [call for call in calls if call.key in self.calls]

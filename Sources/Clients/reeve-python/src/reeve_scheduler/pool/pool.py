@@ -245,7 +245,8 @@ class Pool:
         if self._record:
             self._record.remove_workers([member.id])
         # If the cluster has taken the worker away, its call isn't to blame.
-        self._dispatcher.lose(member.id, cause if member.deadline is None else None, time.monotonic())
+        if count := self._dispatcher.lose(member.id, cause if member.deadline is None else None, time.monotonic()):
+            group.log.warning("calls run again count=%d cause=%r", count, cause)
         self._end_absence(member.id)
         self._scale()
 
