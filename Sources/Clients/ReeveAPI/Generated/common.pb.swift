@@ -108,10 +108,10 @@ public nonisolated enum Reeve_Api_V1_FailureReason: SwiftProtobuf.Enum, Swift.Ca
   /// The task waited for a failure that didn't happen.
   case notNeeded // = 12
 
-  /// The attempt was stopped for a more urgent task. The task is requeued and uses no retry.
+  /// The attempt was stopped for a more urgent task. The task is requeued, unless `on_node_loss` is FAIL.
   case preempted // = 13
 
-  /// The attempt was stopped because its machine was taken away. The task is requeued and uses no retry.
+  /// The machine of the attempt was taken away. The task is requeued, unless `on_node_loss` is FAIL.
   case interrupted // = 14
 
   /// The member of a task on several nodes was stopped, because another member had ended.

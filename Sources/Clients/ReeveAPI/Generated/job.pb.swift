@@ -101,7 +101,7 @@ public nonisolated enum Reeve_Api_V1_NodeLossAction: SwiftProtobuf.Enum, Swift.C
   /// Wait until the node returns or is removed, so that two attempts never overlap.
   case wait // = 2
 
-  /// Fail the task.
+  /// Fail the task, also after a preemption, a drain or a spot notice. Only its retries run it again.
   case fail // = 3
   case UNRECOGNIZED(Int)
 

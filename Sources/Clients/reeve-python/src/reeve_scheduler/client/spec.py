@@ -92,7 +92,7 @@ class Settings(TypedDict, total=False):
         begin_time: The earliest start. A `datetime` without a time zone is local time.
         priority: Larger is more urgent under the priority policy (default: 0).
         retries: The number of automatic retries, or a `Retry` (default: 0).
-        on_node_loss: The reaction if the task's node is lost (default: "requeue").
+        on_node_loss: The reaction if the task's node is lost (default: "requeue"). With "fail", it never runs twice.
         env: Environment variables. Tasks also inherit PATH, the locale and the variables of virtual environments.
         secrets: Names from `Client.set_secret`, which the task gets as variables.
         directory: The working directory (default: your current one, or the sandbox for tasks with files or checkpoints).
