@@ -80,7 +80,18 @@ def random_start(chance, zone):
     return time + timedelta(seconds=chance.randrange(-3600, 3 * 3600))
 
 
-def expected_times(line, zone, start):
+def shown_times(line, zone, start):
+    """croniter finds the local times. Skipped ones don't count, and repeated ones count twice."""
+    matches, times = croniter(line, start.astimezone(zone).replace(tzinfo=None) - 3 * HOUR, implement_cron_bug=True), set()
+    while len(times) < 5 or max(times) < sorted(times)[4] + 3 * HOUR:
+        local = matches.get_next(datetime)
+        for time in (local.replace(tzinfo=zone, fold=fold).astimezone(UTC) for fold in (0, 1)):
+            if time > start and time.astimezone(zone).replace(tzinfo=None) == local:
+                times.add(time)
+    return sorted(times)[:5]
+
+
+def reached_times(line, zone, start):
     """croniter finds the local times. Skipped ones move to the change, and repeated ones take their first meaning."""
     matches, times = croniter(line, start.astimezone(zone).replace(tzinfo=None), implement_cron_bug=True), [start]
     while len(times) <= 5:
@@ -89,7 +100,13 @@ def expected_times(line, zone, start):
             local += MINUTE
         if time > times[-1]:
             times.append(time)
-    return [time.astimezone(zone).isoformat().replace("+00:00", "Z") for time in times[1:]]
+    return times[1:]
+
+
+def expected_times(line, zone, start):
+    is_interval = any(field.startswith("*") for field in line.split()[:2])
+    times = (shown_times if is_interval else reached_times)(line, zone, start)
+    return [time.astimezone(zone).isoformat().replace("+00:00", "Z") for time in times]
 
 
 @pytest.mark.parametrize("count", [200, pytest.param(5_000, marks=pytest.mark.long)])
@@ -106,6 +123,17 @@ def test_next_times_agree_with_croniter(cluster, count):
             assert expected_times(line, zone, start) == api.SetSchedule(**request)["next_times"], request
         except CroniterBadDateError:
             assert line.split()[2] == "30", request
+
+
+@pytest.mark.parametrize("line, start, times", [
+    ("*/30 * * * *", "2027-10-31T01:45:00+02:00", "02:00+02 02:30+02 02:00+01 02:30+01 03:00+01"),
+    ("30 2,3 * * *", "2027-10-31T01:45:00+02:00", "02:30+02 03:30+01 02:30+01 03:30+01 02:30+01"),
+    ("30 * * * *", "2027-03-28T01:15:00+01:00", "01:30+01 03:30+02 04:30+02 05:30+02 06:30+02"),
+    ("30 2,3 * * *", "2027-03-28T01:15:00+01:00", "03:00+02 03:30+02 02:30+02 03:30+02 02:30+02"),
+])
+def test_summer_time_keeps_intervals_and_runs_fixed_times_once(cluster, line, start, times):
+    schedule = Client().SetSchedule(name="s", cron=line, time_zone="Europe/Berlin", job=JOB, preview_time=start)
+    assert [time[11:16] + time[19:22] for time in schedule["next_times"]] == times.split()
 
 
 def test_bad_input_is_named_and_stores_nothing(cluster):

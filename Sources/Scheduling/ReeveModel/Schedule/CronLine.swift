@@ -5,6 +5,8 @@ package struct CronLine: Hashable, Sendable {
   private var masks: [UInt64] = []
   /// As in Vixie's cron, one of both fields for days suffices, unless one starts with `*`.
   private var needsBothDays = true
+  /// Whether the minute or the hour starts with `*`. Debian's cron tells intervals from fixed times in this way.
+  private(set) var isInterval = false
 
   private typealias Column = (noun: String, values: ClosedRange<Int>, names: String)
   private static let columns: [Column] = [
@@ -37,6 +39,7 @@ package struct CronLine: Hashable, Sendable {
     }
     // Sunday is 0 or 7.
     masks[4] |= masks[4] >> 7
+    isInterval = fields[0].first == "*" || fields[1].first == "*"
     needsBothDays = fields[2].first == "*" || fields[4].first == "*"
     let longestMonth = (1...12).filter { allows(Int64($0), in: 3) }.map { Self.monthLengths[$0 - 1] }.max()
     if needsBothDays, masks[2].trailingZeroBitCount > longestMonth ?? 0 {

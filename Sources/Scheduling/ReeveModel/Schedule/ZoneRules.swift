@@ -18,17 +18,34 @@ package struct ZoneRules: Hashable, Sendable {
   }
 
   /// The first planned time after `time`.
-  ///
-  /// A match is planned for the moment at which the local clock first reaches or passes it. Therefore, a skipped
-  /// hour runs once at the change, and a repeated hour runs only the first time.
   package func next(_ line: CronLine, after time: WallTime) -> WallTime {
     let seconds = time.microseconds / 1_000_000
+    let next = line.isInterval ? nextShown(line, after: seconds) : nextReached(line, after: seconds)
+    return WallTime(microseconds: next * 1_000_000)
+  }
+
+  /// The next moment at which the local clock shows a match. A repeated hour has its matches twice.
+  private func nextShown(_ line: CronLine, after seconds: Int64) -> Int64 {
+    var start = seconds
+    var i = changes.partitioningIndex { $0 > seconds }
+    while true {
+      let match = line.next(after: start + offsets[i]) - offsets[i]
+      if i == changes.count || match < changes[i] { return match }
+      start = changes[i] - 1
+      i += 1
+    }
+  }
+
+  /// The next moment at which the local clock first reaches or passes a match.
+  ///
+  /// A skipped hour thus runs once at the change, and a repeated hour runs only the first time.
+  private func nextReached(_ line: CronLine, after seconds: Int64) -> Int64 {
     var i = changes.partitioningIndex { $0 > seconds }
     let reachedEarlier: Int64 = i == 0 ? 0 : changes[i - 1] - 1 + offsets[i - 1]
     let local = line.next(after: max(seconds + offsets[i], reachedEarlier))
     while i < changes.count, local - offsets[i] >= changes[i] { i += 1 }
     let start: Int64 = i == 0 ? 0 : changes[i - 1]
-    return WallTime(microseconds: max(start, local - offsets[i]) * 1_000_000)
+    return max(start, local - offsets[i])
   }
 
   /// The first and the last planned time after `start`, up to `end`. `nil`: none.
