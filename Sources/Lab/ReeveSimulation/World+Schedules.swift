@@ -14,6 +14,7 @@ extension World {
         TaskTemplate(command: ["work"], resources: Resources(cpuMillis: 100, memory: 1 << 20, disk: 0))
       ]
       job.templates[0].environment = [JobSchedule.variable]
+      job.label(asRunOf: job.name)
       let work = Behaviour(milliseconds: Int64(chance.within(1...3_000)), status: 0)
       job.append(name: "t", template: 0, arguments: work.arguments, after: EmptyCollection<UInt32>())
       var schedule = JobSchedule(name: job.name, cron: cron, zone: ZoneRules.utc.name, job: job)

@@ -169,6 +169,40 @@ def test_an_unfinished_run_skips_delays_or_yields_to_the_next(cluster, client):
     wait_for("the queued run", lambda: client.job(new).state == "running")
 
 
+@pytest.mark.parametrize("overlap", ["skip", "queue"])
+def test_no_command_starts_a_run_beside_another(cluster, client, overlap):
+    name = f"alone-{overlap}"
+
+    def define(*command):
+        cluster.reeve("schedules", "set", name, "--cron", "@yearly", "--overlap", overlap, "--", *command)
+
+    def run():
+        return cluster.reeve("schedules", "run", name).split()[-1]
+
+    def check_rejected(*words):
+        ended = cluster.try_reeve(*words)
+        assert ended.returncode != 0 and "overlap" in ended.stderr, ended.stderr
+
+    define("false")
+    first, second = (client.wait(run()).id for _ in range(2))
+    check_rejected("retry", first, second)
+    resumed = cluster.reeve("submit", "-q", "--id", name, "--resume", first, "--", "sleep", "600").strip()
+    cluster.reeve("schedules", "remove", name)
+    define("true")
+    check_rejected("retry", second)
+    check_rejected("submit", "--resume", second, "--", "true")
+    check_rejected("submit", "--label", f"schedule={name}", "--", "true")
+    if overlap == "skip":
+        assert "hasn't ended" in cluster.try_reeve("schedules", "run", name).stderr
+    else:
+        queued = run()
+        assert name in cluster.reeve("explain", queued)
+        client.cancel(queued)
+    client.cancel(resumed)
+    client.wait(resumed)
+    cluster.reeve("retry", second)
+
+
 def test_each_run_passes_the_checks_of_its_user(cluster, client):
     operator = Client()
     token = operator.CreateToken(user="ada", access_level="ACCESS_LEVEL_USER")

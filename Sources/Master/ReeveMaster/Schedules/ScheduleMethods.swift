@@ -101,8 +101,7 @@ extension UserCall {
       throw error.below("job")
     }
     if job.name.isEmpty { job.name = key.name }
-    let label = TaskTemplate.Variable(name: JobSchedule.label, value: key.name)
-    job.labels = (job.labels.filter { $0 != label } + [label]).sorted { $0.name < $1.name }
+    job.label(asRunOf: key.name)
     // They describe the files of today, and not those of a run.
     job.localFiles = LocalFiles()
     var schedule = JobSchedule(name: key.name, cron: cron, zone: rules.name, job: job)

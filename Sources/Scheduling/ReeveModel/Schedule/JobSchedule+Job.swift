@@ -3,7 +3,7 @@ extension JobSchedule {
   /// Each task of a schedule has this variable. It also permits the placeholders for the planned time.
   package static let variable = TaskTemplate.Variable(name: "REEVE_PLANNED_TIME", value: "%{planned}")
   /// The label of a run with the name of its schedule.
-  package static let label = "schedule"
+  static let label = "schedule"
   /// These limits bound the turn that submits a run.
   private static let jobBytesMax = 1 << 20
   private static let entriesMax = 10_000
@@ -74,6 +74,19 @@ extension JobSchedule {
     }
     try run.validate()
     try run.validatePlaceholders()
+  }
+}
+
+extension JobSpec {
+  /// The schedule that the job's label names. If that exists, the job is one of its runs.
+  package var scheduleKey: JobSchedule.Key? {
+    labels.first { $0.name == JobSchedule.label }.map { JobSchedule.Key(user: user, name: $0.value) }
+  }
+
+  /// Adds the label of a schedule, unless the job has it.
+  package mutating func label(asRunOf name: String) {
+    let label = TaskTemplate.Variable(name: JobSchedule.label, value: name)
+    labels = (labels.filter { $0 != label } + [label]).sorted { $0.name < $1.name }
   }
 }
 

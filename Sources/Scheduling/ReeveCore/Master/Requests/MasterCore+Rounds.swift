@@ -30,6 +30,7 @@ extension MasterCore {
     try check(change, of: resized)
     // Skipped tasks may be needed in the new round.
     let reopened = affected + runs(selected + unrun) { state, _ in state == .skipped }
+    try state.checkOverlap(reopening: reopened)
     try admit(resized, by: change, reopening: reopened)
     let records = try MissedChanges(before: reopened, in: cluster.state).records
     if !records.isEmpty { commit(.repeatsCounted(records), into: &effects) }

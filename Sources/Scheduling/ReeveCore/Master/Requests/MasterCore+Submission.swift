@@ -9,6 +9,7 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     do throws(Refusal) {
+      let spec = try state.checkingOverlap(of: spec)
       let submission = try submit(spec, journalHasSpace: journalHasSpace, at: now, into: &effects)
       effects.append(.submitted(request, .success(submission)))
     } catch { effects.append(.submitted(request, .failure(error))) }

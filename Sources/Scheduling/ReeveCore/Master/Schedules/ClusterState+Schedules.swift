@@ -43,8 +43,6 @@ extension JobSchedule {
 }
 
 extension ClusterState {
-  private static let unfinishedRunsMax = 10
-
   /// The submission that needs the same archived jobs as an event of a schedule. Other events stay as they are.
   func submission(in event: MasterEvent) -> MasterEvent {
     switch event {
@@ -53,18 +51,6 @@ extension ClusterState {
       schedules[key].map { MasterEvent.submitted(RequestNumber(0), $0.job) } ?? event
     default: event
     }
-  }
-
-  /// The unfinished jobs that a new run waits for.
-  /// - Throws: the reason to skip the run, with the field `overlap`.
-  func predecessors(in schedule: JobSchedule) throws(Refusal) -> [JobNumber] {
-    let runs = schedule.runs.filter { $0.isUnfinished(in: jobs) }
-    guard runs.count < (schedule.overlap == .skip ? 1 : Self.unfinishedRunsMax) else {
-      let others = runs.count > 1 ? ", nor have \(Amounts.count(runs.count - 1, "later run"))" : ""
-      let hint = "wait for it, or run `reeve cancel \(runs[0].serial)`"
-      throw Refusal(.conflict, field: "overlap", "job \(runs[0].serial) hasn't ended\(others)", hint: hint)
-    }
-    return runs.map { $0.job }
   }
 
   /// The job of a run, after the checks that precede those of the core for other submissions.
@@ -91,7 +77,9 @@ extension ClusterState {
     guard !predecessors.isEmpty else { return job }
     var kind = DependencyKind(.ended)
     (kind.isLenient, kind.isImplied) = (true, true)
-    for entry in 0..<job.entryCount where job.dependencyRange(entry).isEmpty {
+    // A task that needs the success of another one can't start first.
+    for entry in 0..<job.entryCount
+    where !job.dependencyRange(entry).contains(where: { job.dependencyKind($0).condition == .succeeded }) {
       job.externalDependencies += predecessors.map {
         ExternalDependency(entry: UInt32(entry), job: jobs[$0].spec.id, kind)
       }

@@ -82,7 +82,9 @@ extension MasterCore {
     let job = try state.job(of: schedule, plannedFor: text, after: predecessors)
     let warnings = try submit(job, at: now, into: &effects).warnings
     if schedule.overlap == .replace {
-      let tasks = predecessors.map { state.jobs[$0].run(0..<state.jobs[$0].count) }
+      for job in predecessors { _ = close(job, .cancelled, at: now.wall, into: &effects) }
+      let parts = predecessors.flatMap { state.jobs.parts(of: $0) }.filter { state.jobs[$0].count > 0 }
+      let tasks = parts.map { state.jobs[$0].run(0..<state.jobs[$0].count) }
       _ = end(tasks, .cancelled, at: now.wall, into: &effects)
     }
     var run = ScheduleRun(
@@ -103,7 +105,8 @@ extension MasterCore {
 
   func scheduleViews(from key: JobSchedule.Key, limit: Int, runs: Int) -> [ScheduleView] {
     state.schedules.page(from: key, limit: limit).map { schedule in
-      let jobs = schedule.runs.suffix(runs).filter { $0.hasJob(in: state.jobs) }.map { progress(of: $0.job) }
+      let submitted = schedule.runs.suffix(runs).filter { $0.outcome == .submitted && state.jobs.has($0.job) }
+      let jobs = submitted.map { progress(of: $0.job) }
       return ScheduleView(schedule, state.schedules.rules(of: schedule), jobs: jobs)
     }
   }

@@ -29,11 +29,11 @@ package struct ScheduleTable: Equatable, Sendable {
     keys[index(of: key)...].prefix(limit).compactMap { rows[$0] }
   }
 
-  mutating func apply(_ change: ScheduleChange, in jobs: JobTable) {
+  mutating func apply(_ change: ScheduleChange) {
     switch change {
     case .zoneSet(let rules): zones[rules.name] = rules
     case .set(let schedule):
-      apply(.removed(schedule.key), in: jobs)
+      apply(.removed(schedule.key))
       rows[schedule.key] = schedule
       keys.insert(schedule.key, at: index(of: schedule.key))
       count(schedule, times: 1)
@@ -42,7 +42,7 @@ package struct ScheduleTable: Equatable, Sendable {
       keys.remove(at: index(of: key))
       count(schedule, times: -1)
     case .paused(let key, let isPaused): rows[key]?.isPaused = isPaused
-    case .ran(let key, let run, _): rows[key]?.add(run, in: jobs)
+    case .ran(let key, let run, _): rows[key]?.add(run)
     }
   }
 
@@ -67,11 +67,11 @@ package struct ScheduleTable: Equatable, Sendable {
     if !changes.isEmpty { try body(.schedules(changes)) }
   }
 
-  mutating func restore(_ change: ScheduleChange, in jobs: JobTable) throws(SnapshotFlaw) {
+  mutating func restore(_ change: ScheduleChange) throws(SnapshotFlaw) {
     if case .set(let schedule) = change, zones[schedule.zone] == nil {
       throw SnapshotFlaw("it lacks the time zone \(schedule.zone.quoted)")
     }
-    apply(change, in: jobs)
+    apply(change)
   }
 }
 
@@ -79,17 +79,9 @@ extension JobSchedule {
   /// It includes the records of future runs.
   var storedBytes: Int { job.storedBytes + ScheduleTable.runsMax * (ScheduleRun.reasonBytesMax + 100) }
 
-  /// The records of unfinished jobs stay, because later runs must find them.
-  fileprivate mutating func add(_ run: ScheduleRun, in jobs: JobTable) {
+  fileprivate mutating func add(_ run: ScheduleRun) {
     if !run.isManual { settledUntil = max(settledUntil, run.times.upperBound) }
-    if runs.count >= ScheduleTable.runsMax {
-      runs.remove(at: runs.firstIndex { !$0.isUnfinished(in: jobs) } ?? 0)
-    }
+    if runs.count >= ScheduleTable.runsMax { runs.removeFirst() }
     runs.append(run)
   }
-}
-
-extension ScheduleRun {
-  func hasJob(in jobs: JobTable) -> Bool { outcome == .submitted && jobs.has(job) }
-  func isUnfinished(in jobs: JobTable) -> Bool { hasJob(in: jobs) && !jobs.isOver(job) }
 }

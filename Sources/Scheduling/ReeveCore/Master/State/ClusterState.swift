@@ -130,7 +130,7 @@ package struct ClusterState: Equatable, Sendable {
       frameworks.remove(number, end) { jobs[jobs.job(of: $0)].framework == number }
     case .endsAcknowledged(let tasks): for task in tasks { frameworks.acknowledge(task) }
     case .limitChanged(let change): limits.apply(change, in: jobs)
-    case .scheduleChanged(let change): schedules.apply(change, in: jobs)
+    case .scheduleChanged(let change): schedules.apply(change)
     case .roleSet(let role): frameworks.set(role)
     case .roleForgotten(let name): frameworks.forgetRole(name)
     case .jobClosed(let job, let reason, let wall):

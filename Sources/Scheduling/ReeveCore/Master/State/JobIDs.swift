@@ -11,6 +11,8 @@ package struct JobIDs: Equatable, Sendable {
   private var numbersByFileID: [JobID: JobNumber] = [:]
   /// Jobs by the key of their submission.
   private var jobsBySubmissionKey: [String: JobNumber] = [:]
+  /// Jobs by the schedule that their label names.
+  private(set) var runs: [JobSchedule.Key: Set<JobNumber>] = [:]
   /// The last serial. None is assigned twice, even if its job is deleted.
   package private(set) var last: UInt64 = 0
 
@@ -43,6 +45,7 @@ package struct JobIDs: Equatable, Sendable {
     countsByUser[spec.user, default: 0] += 1
     if let fileID = spec.files.id { numbersByFileID[fileID] = number }
     if !spec.key.isEmpty { jobsBySubmissionKey[spec.key] = number }
+    if let key = spec.scheduleKey { runs[key, default: []].insert(number) }
   }
 
   mutating func remove(_ spec: JobSpec, _ number: JobNumber) {
@@ -51,6 +54,9 @@ package struct JobIDs: Equatable, Sendable {
     countsByUser[spec.user] = countsByUser[spec.user].flatMap { $0 > 1 ? $0 - 1 : nil }
     if let fileID = spec.files.id { numbersByFileID[fileID] = nil }
     jobsBySubmissionKey[spec.key] = nil
+    guard let key = spec.scheduleKey else { return }
+    runs[key]?.remove(number)
+    if runs[key]?.isEmpty == true { runs[key] = nil }
   }
 
   private mutating func set(_ numbers: [JobNumber], for id: JobID) {

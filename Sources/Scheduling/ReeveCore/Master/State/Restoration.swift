@@ -59,7 +59,7 @@ package struct Restoration: Sendable {
         throw SnapshotFlaw("it has shared files of the unknown job \(pins.job)")
       }
       sharePins.append(pins)
-    case .schedules(let changes): for change in changes { try schedules.restore(change, in: jobs) }
+    case .schedules(let changes): for change in changes { try schedules.restore(change) }
     case .pools(let snapshot): try restore(snapshot)
     case .writes(let rows): for row in rows { try restore(row) }
     }
