@@ -41,7 +41,7 @@ export default async function show(page, name) {
 }
 
 function resultOf({ outcome, jobId, jobState }) {
-  if (!jobId) return [outcome, '–'];
+  if (!jobId) return [outcome === 'skipped' ? outcome : h('span', badge('failed'), ` (${outcome})`), '–'];
   return [states.includes(jobState) ? badge(jobState) : 'ended', link(jobId, 'jobs', jobId)];
 }
 

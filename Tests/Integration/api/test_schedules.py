@@ -209,7 +209,8 @@ def test_each_run_passes_the_checks_of_its_user(cluster, client):
     ada, bob = Client(token["secret"]), operator.login("bob", "USER")
     ada.SetSecret(name="KEY", value="x")
     task = {"command": ["true"], "secrets": ["KEY"], "inherited_env": {"KEY": "hunter2"}, "time_limit": "600s"}
-    request = {"cron": "@hourly", "job": {"spec": {"tasks": [task]}}}
+    cluster.reeve("channels", "set", "chat", "--webhook", "-", input="http://127.0.0.1:9/")
+    request = {"cron": "@hourly", "job": {"spec": {"tasks": [task], "notify": {"events": ["MESSAGE_EVENT_FAILED"]}}}}
     ada.SetSchedule(name="s", **request)
     assert "hunter2" not in str(ada.GetSchedule(name="s")) and not bob.ListSchedules()
     for api, verb in (bob, "Get"), (bob, "Pause"), (bob, "Delete"), (operator, "Run"):
@@ -226,6 +227,8 @@ def test_each_run_passes_the_checks_of_its_user(cluster, client):
         step(cluster, 1)
         (run,) = wait_for(reason, lambda: [run for run in client.schedule("ada@s").runs[:1] if reason in run.reason])
         assert run.outcome == "rejected"
+    assert "failed (rejected)" in cluster.reeve("schedules")
+    assert cluster.reeve("channels", "messages").count("Schedule s failed: run rejected") == 4
 
 
 def test_a_time_runs_once_across_clock_steps_and_a_fail_over(cluster, client):

@@ -58,7 +58,7 @@ struct MessageSender: Sendable {
     let reader = Caller(user: message.user, access: isForOwner ? .user : .viewer)
     // The job may have been forgotten meanwhile.
     let failures =
-      message.event == .failed
+      message.event == .failed && message.job > 0
       ? try? await JobAnalysis("\(message.job)", for: gate.call(as: reader)).failures() : nil
     let text = MessageText(
       message,

@@ -20,7 +20,7 @@ struct MessageText {
       let scalars = line.unicodeScalars.filter { $0.isPrintable || $0 == " " }
       return Self.prefix(Self.lineScalarsMax, of: String(scalars))
     }.joined(separator: "\n")
-    let path = message.job > 0 ? "jobs/\(message.job)" : "cluster"
+    let path = message.job > 0 ? "jobs/\(message.job)" : message.event == .failed ? "schedules" : "cluster"
     link = page + (page.hasSuffix("/") ? "" : "/") + path
   }
 

@@ -32,7 +32,7 @@ package struct ScheduleRow: Row {
 
   package func cells(at now: WallTime) -> [String] {
     let last = schedule.runs.first
-    let times: [String?] = [schedule.nextTimes.first, last?.planned, last?.result, last?.jobID]
+    let times: [String?] = [schedule.nextTimes.first, last?.planned, last?.resultCell, last?.jobID]
     return [selector, state, schedule.cron, schedule.timeZone] + times.map { Cell.word($0 ?? "") }
   }
 
@@ -64,14 +64,24 @@ package struct ScheduleRow: Row {
 
 extension Reeve_Api_V1_ScheduleRun {
   fileprivate var result: String {
-    outcome != .submitted ? "\(outcome)" : jobState == .unspecified ? "ended" : "\(jobState)"
+    switch outcome {
+    case .submitted: jobState == .unspecified ? "ended" : "\(jobState)"
+    case .missed, .rejected: "failed"
+    default: "\(outcome)"
+    }
+  }
+
+  /// The result, with the cause of a failure that has no job.
+  fileprivate var resultCell: String {
+    outcome == .missed || outcome == .rejected ? "\(result) (\(outcome))" : result
   }
 
   fileprivate var fields: [Field] {
     [
       Field("planned", .text(planned)), Field("lastPlanned", .word(lastPlanned)),
       Field("manual", .flag(manual)),
-      Field("result", .text(result)), Field("job", .word(jobID)), Field("reason", .word(reason)),
+      Field("outcome", .text("\(outcome)")), Field("result", .text(result)), Field("job", .word(jobID)),
+      Field("reason", .word(reason)),
     ]
   }
 
@@ -79,7 +89,7 @@ extension Reeve_Api_V1_ScheduleRun {
     let notes = [lastPlanned.isEmpty ? "" : "all up to \(lastPlanned)", reason]
     let time: String = manual ? "\(planned) (by hand)" : planned
     return [
-      time, result, Cell.word(jobID), Cell.word(notes.filter { !$0.isEmpty }.joined(separator: ": ")),
+      time, resultCell, Cell.word(jobID), Cell.word(notes.filter { !$0.isEmpty }.joined(separator: ": ")),
     ]
   }
 }

@@ -6,9 +6,16 @@ import Testing
 @Suite("Master: schedules") struct ScheduleTests {
   private var master = MasterStory()
 
-  private mutating func set(_ name: String, of user: String, inputs: [String] = []) throws {
+  private mutating func set(
+    _ name: String,
+    of user: String,
+    inputs: [String] = [],
+    events: [MessageEvent] = []
+  ) throws {
     var job = JobSpec.of(1, id: "")
     (job.user, job.templates[0].inputs) = (user, inputs)
+    job.notes.notify.events = events
+    job.label(asRunOf: name)
     master.order(
       .schedule(.set(JobSchedule(name: name, cron: try CronLine("* * * * *"), zone: "UTC", job: job), .utc))
     )
@@ -28,6 +35,42 @@ import Testing
     #expect(master.core.nextDeadline == Instant(microseconds: 40_000_001))
     for _ in 0..<3 { master.turn() }
     #expect(master.core.state.jobs.jobs.count == 301)
+  }
+
+  /// Moves to a planned time, counted from 0, and returns the messages of that turn.
+  private mutating func messages(atMinute minute: Int64) -> [OutboundMessage] {
+    master.time = 40_000 + 60_000 * minute
+    master.turn()
+    return master.sent.compactMap { if case .deliver(let message, _) = $0 { message } else { nil } }
+  }
+
+  @Test mutating func `missed runs and the first skip for a job are failures`() throws {
+    for (name, events) in [("own", []), ("all", [MessageEvent.failed])] {
+      var channel = MessageChannel(name: name)
+      (channel.ciphertext, channel.subscriptions) = ([1], events)
+      master.order(.channel(.set(channel)))
+    }
+    try set("s", of: "ada", events: [.failed])
+    let missed = messages(atMinute: 2)
+    #expect(missed.map(\.subject) == Array(repeating: "Schedule s failed: run missed", count: 2))
+    #expect(missed.filter { $0.text.contains("Reason") }.map(\.channel) == ["own"])
+    for message in missed { master.turn(.deliveryEnded(message, nil)) }
+    let skipped = messages(atMinute: 3)
+    #expect(skipped.count == 2 && skipped.contains { $0.text.hasSuffix("job 1 hasn't ended") })
+    for message in skipped { master.turn(.deliveryEnded(message, nil)) }
+    #expect(messages(atMinute: 4).isEmpty)
+  }
+
+  @Test mutating func `a finished run isn't requeued beside the next one`() throws {
+    try set("s", of: "ada")
+    _ = messages(atMinute: 0)
+    master.order(.cancel, "1")
+    _ = messages(atMinute: 1)
+    master.order(.requeue(alsoEnded: true), "1")
+    #expect(master.state(1) == .cancelled)
+    master.order(.cancel, "2")
+    master.order(.requeue(alsoEnded: true), "1")
+    #expect(master.state(1) == .queued)
   }
 
   @Test mutating func `a new leader keeps the uploads of a schedule until it is removed`() throws {

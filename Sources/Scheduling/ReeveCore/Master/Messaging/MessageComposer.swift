@@ -29,18 +29,45 @@ struct MessageComposer: Sendable {
   mutating func announce(_ event: MessageEvent, of job: JobProgress, in state: ClusterState, at now: Now)
     -> MessageChange
   {
-    let (rule, table, sources) = (
-      state.jobs[job.number].spec.notes.notify, state.messages, [job.number.rawValue]
-    )
+    let sources = [job.number.rawValue]
     // A job that was retried in the turn of its end will end again.
     guard event == .started || state.jobs.isOver(job.number) else {
       return .announced(event, sources: sources, [])
     }
-    var message = OutboundMessage(event, of: job)
+    let (message, spec) = (OutboundMessage(event, of: job), state.jobs[job.number].spec)
+    return .announced(event, sources: sources, address(message, about: spec, in: state.messages, at: now))
+  }
+
+  /// The messages about a planned time without a job. Only the owner's has the reason, which can name secrets and files.
+  mutating func announce(_ run: ScheduleRun, of schedule: JobSchedule, in state: ClusterState, at now: Now)
+    -> [OutboundMessage]
+  {
+    let message = OutboundMessage(run, of: schedule, state.schedules.rules(of: schedule))
+    return address(
+      message,
+      adding: "\nReason: \(run.reason)",
+      about: schedule.job,
+      in: state.messages,
+      at: now
+    )
+  }
+
+  /// Returns the message that a job requests, with `details`, and those of subscriptions.
+  private mutating func address(
+    _ message: OutboundMessage,
+    adding details: String = "",
+    about job: JobSpec,
+    in table: MessageTable,
+    at now: Now
+  ) -> [OutboundMessage] {
+    let rule = job.notes.notify
+    var message = message
     var messages = Self.copies(of: message, in: table)
     let isIgnored = rule.isLenient && (try? table.channel(for: rule)) == nil
-    if !isIgnored, rule.events.contains(event) || rule.events.contains(message.event) {
+    let isRequested = rule.events.contains { $0 == message.event || $0 == .ended && message.event == .failed }
+    if !isIgnored, isRequested {
       (message.user, message.channel) = (job.user, rule.channel)
+      message.text += details
       do throws(Refusal) {
         (message.channel, message.recipients) = try table.destination(of: rule, user: job.user)
       } catch { (message.state, message.problem) = (.failed, error.message) }
@@ -50,7 +77,7 @@ struct MessageComposer: Sendable {
       }
     }
     messages = messages.map { admit($0, of: job.user, to: table, at: now) }
-    return .announced(event, sources: sources, message.id == 0 ? messages : [message] + messages)
+    return message.id == 0 ? messages : [message] + messages
   }
 
   /// Announces the events of the cluster whose collection has ended.

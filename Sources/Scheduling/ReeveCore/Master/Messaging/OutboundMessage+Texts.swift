@@ -21,6 +21,16 @@ extension OutboundMessage {
     self.job = job.serial
   }
 
+  /// Describes planned times that got no job.
+  init(_ run: ScheduleRun, of schedule: JobSchedule, _ rules: ZoneRules) {
+    let (first, last) = (rules.text(of: run.times.lowerBound), rules.text(of: run.times.upperBound))
+    self.init(
+      .failed,
+      subject: "Schedule \(schedule.name) failed: run \(run.outcome)",
+      text: "User: \(schedule.job.user)\nPlanned: \(first == last ? first : "\(first) to \(last)")"
+    )
+  }
+
   /// Describes events of the cluster. `nil`: the nodes were removed on purpose, or their pool is shrinking.
   init?(_ event: MessageEvent, sources: [UInt32], in state: ClusterState) {
     guard event != .newLeader else {

@@ -49,7 +49,7 @@ extension MasterCore {
   ) {
     guard let schedule = state.schedules[key] else { return }
     let (missed, time) = state.schedules.due(schedule, at: now.machineWall)
-    if let missed { record(.ran(key, missed, changes: 0), into: &effects) }
+    if let missed { record(failure: missed, of: schedule, at: now, into: &effects) }
     guard let time else { return timers.update(key, in: cluster.state.schedules) }
     do throws(Refusal) {
       if let refusal { throw refusal }
@@ -65,8 +65,24 @@ extension MasterCore {
         time...time,
         reason: isSkipped ? error.message : error.text
       )
-      record(.ran(key, run, changes: 0), into: &effects)
+      // A slow job can cause many skips, but it is one problem.
+      if isSkipped, schedule.runs.last?.reason == run.reason {
+        return record(.ran(key, run, changes: 0), into: &effects)
+      }
+      record(failure: run, of: schedule, at: now, into: &effects)
     }
+  }
+
+  /// Records planned times without a job, in one frame with their messages.
+  private mutating func record(
+    failure run: ScheduleRun,
+    of schedule: JobSchedule,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
+    let messages = composer.announce(run, of: schedule, in: cluster.state, at: now)
+    if !messages.isEmpty { commit(.messagesChanged(.recorded(messages)), into: &effects) }
+    record(.ran(schedule.key, run, changes: messages.isEmpty ? 0 : 1), into: &effects)
   }
 
   /// Returns the serial of the job. Without a planned time, the run is manual.
