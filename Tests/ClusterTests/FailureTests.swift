@@ -125,7 +125,7 @@ extension ClusterTests.ParallelTests {
         ] {
           let ended = try await cluster.shell("echo a | reeve submit --hold " + words)
           #expect(ended.status == 0 && ended.stderr.contains(warning), "\(ended)")
-          #expect(!warning.hasSuffix("replaced") || ended.stderr.contains("was submitted anyway"), "\(ended)")
+          #expect(ended.stdout.hasPrefix("submitted job"), "\(ended)")
         }
         try await cluster.submit(
           JobFile([.init(id: "a", command: "sleep 600"), .init(id: "b", command: "true", after: ["a"])]),

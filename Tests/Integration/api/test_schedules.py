@@ -203,6 +203,15 @@ def test_no_command_starts_a_run_beside_another(cluster, client, overlap):
     cluster.reeve("retry", second)
 
 
+def test_a_script_keeps_texts_that_are_no_placeholders(cluster, client, tmp_path):
+    script = tmp_path / "probe.sh"
+    script.write_text("#!/bin/sh\necho '%{http_code} %%{job} %{index} %{value.a} %{planned_date}' $1")
+    cluster.reeve("schedules", "set", "probe", "--cron", "@yearly", "--grid", "a=x", script, "%{time_total}")
+    job = client.wait(cluster.reeve("schedules", "run", "probe").split()[-1])
+    date = client.schedule("probe").runs[0].planned.date()
+    assert f"%{{http_code}} %{{job}} 0 x {date} %{{time_total}}\n" in cluster.reeve("logs", job.id)
+
+
 def test_each_run_passes_the_checks_of_its_user(cluster, client):
     operator = Client()
     token = operator.CreateToken(user="ada", access_level="ACCESS_LEVEL_USER")

@@ -43,6 +43,9 @@ def test_fields_arrive_as_exact_text(api_cluster, source):
 @pytest.mark.parametrize("words, content, problem", [
     ("--grid a=", "", '"a=" has no values'),
     ("--grid a=1,,2", "", "empty value at position 2"),
+    ("--grid a=1-5", "", "looks like several"),
+    ("--grid a=(1,2),(3,4)", "", "comma within brackets"),
+    ("--each-line -", '{"a": 1}\n\n{"a": 2}', 'line 2 of "-" is empty'),
     ("--grid a=1,1", "", 'the value "1" twice'),
     ("--grid a=1 --grid a=2", "", 'axis 2, "a", is named twice'),
     ("--grid a=1 --grid A=2", "", "share REEVE_VALUE_A"),
@@ -61,6 +64,26 @@ def test_bad_input_is_rejected_with_its_position(api_cluster, words, content, pr
     command = [] if content.startswith(("tasks", "#!")) else ["--", "echo", "%{value.a}"]
     ended = api_cluster.try_reeve("submit", *words.split(), *command, input=content)
     assert ended.returncode != 0 and problem in ended.stderr and "hint: " in ended.stderr, ended.stderr
+
+
+@pytest.mark.parametrize("words, content", [
+    ("--each-line - -- true", "\ufeff1.10\r\n007\r\n1e3\r\nno\r\n\r\n"),
+    ("--from-json - -- true", '\ufeff[1.10, "007", 1e3, "no"]'),
+    ("-f -", "tasks: [{command: 'true', values: [1.10, 007, 1e3, no]}]"),
+])
+def test_lists_keep_the_spelling_of_their_values(api_cluster, words, content):
+    job = api_cluster.reeve("submit", "-q", "--hold", *words.split(), input=content).strip()
+    assert [row["value"] for row in api_cluster.json("results", job)] == ["1.10", "007", "1e3", "no"]
+
+
+def test_python_objects_to_values_that_would_change(api_cluster):
+    with connect() as client:
+        with pytest.warns(UserWarning, match="{lr} isn't replaced"):
+            client.submit("echo {lr}", grid={"lr": [1, 2]}, hold=True)
+        with pytest.raises(Exception, match="only its keys"):
+            client.submit(["true"], values={"lr": [1, 2]})
+        job = client.submit(["true"], values=[["a", 1], ("b", 2)], hold=True)
+    assert [row["value"] for row in api_cluster.json("results", job.id)] == ['["a", 1]', '["b", 2]']
 
 
 def test_a_resume_finds_each_combination_and_notices_its_files(api_cluster, tmp_path):

@@ -24,15 +24,6 @@ struct LikelyMistake {
     )
   }
 
-  /// Finds the placeholder of `xargs` in a command that doesn't use its value.
-  static func placeholder(in command: [String], _ arrayOptions: ArrayOptions) -> LikelyMistake? {
-    func has(_ text: String) -> Bool { command.contains { $0.contains(text) } }
-    guard !arrayOptions.valueOptions.isEmpty, has("{}"), !has("%{value"), !has("REEVE_VALUE_"),
-      !has("REEVE_ARRAY_VALUE")
-    else { return nil }
-    return LikelyMistake(message: "{} isn't replaced", hint: "write %{value} for the value of each task")
-  }
-
   /// Finds a command such as `docker run`, whose container Reeve can't control.
   static func engine(in job: JobSpec) -> LikelyMistake? {
     guard let engine = EngineCommand(in: job)?.engine else { return nil }
@@ -74,9 +65,4 @@ struct LikelyMistake {
   }
 
   func report() { StandardError.notice(message, hint: hint) }
-
-  /// Also says that the mistake hasn't stopped the submission.
-  func report(submitted job: String) {
-    StandardError.notice("\(message); job \(job) was submitted anyway", hint: hint)
-  }
 }

@@ -75,10 +75,9 @@ struct Submit: Command {
     if !output.json { LikelyMistake.engine(in: job)?.report() }
     if !output.json, !words.isEmpty { LikelyMistake.slurmHabits(in: job, task).forEach { $0.report() } }
     if forecast { return try await options.printForecast(of: job) }
-    let dryRunWarnings = options.dryRun ? job.optionWarnings() : []
+    let dryRunWarnings = options.dryRun ? job.optionWarnings() + job.valueWarnings : []
     if !output.json { dryRunWarnings.report() }
     if options.dryRun, options.resuming.resume == nil {
-      wrongPlaceholder?.report()
       output.report(
         [Field("valid", .flag(true)), Field("tasks", .integer(job.count))] + dryRunWarnings.fields,
         line: "valid: \(Amounts.count(job.count, "task"))"
@@ -106,15 +105,10 @@ struct Submit: Command {
       let submitted =
         try await options.wait ? client.start(job, resuming: resume) : client.submit(job, resuming: resume)
       report(submitted, job, try await client.earlierJob(submitted, job))
-      if !submitted.isDuplicate { wrongPlaceholder?.report(submitted: submitted.id.text) }
       guard options.wait else { return ExitStatus.done }
       return try await JobWait(jobs: [submitted.id], quiet: options.quiet || output.json)
         .perform(client, after: submitted.updates)
     }
-  }
-
-  private var wrongPlaceholder: LikelyMistake? {
-    words.first == "--" && !output.json ? .placeholder(in: Array(words.dropFirst()), arrayOptions) : nil
   }
 
   /// Creates the job. If it depends on `last`, the master is asked for that job first.

@@ -123,6 +123,8 @@ struct ArrayOptions: ParsableArguments {
 }
 
 extension Grid.Axis {
+  private static let jobFileHint = "use the key \"grid\" of a job file"
+
   /// Parses `lr=0.1,0.01`. Only commas have a meaning in the values.
   fileprivate init(parsing text: String) throws(UsageError) {
     let name = text.utf8.prefix { $0 != UInt8(ascii: "=") }
@@ -136,21 +138,46 @@ extension Grid.Axis {
         hint: "write NAME=VALUE,VALUE, such as lr=0.1,0.01"
       )
     }
-    self.init(
-      String(decoding: name, as: UTF8.self),
-      PackedStrings(values.map { String(decoding: $0, as: UTF8.self) })
-    )
+    let texts = values.map { String(decoding: $0, as: UTF8.self) }
+    if texts.count == 1, Lookalike.isList(texts[0]) {
+      throw UsageError(
+        "--grid \(text.quoted) has only one value, which looks like several",
+        hint:
+          "list each value, as in 1,2,3 or $(seq -s, 1 100); to pass this text, \(Self.jobFileHint)"
+      )
+    }
+    if let value = texts.dropLast().first(where: Self.isUnclosed) {
+      throw UsageError(
+        "--grid \(text.quoted) has a comma within brackets or quotes, after \(value.quoted)",
+        hint:
+          "write only the values, as in lr=0.1,0.01; for values with commas, \(Self.jobFileHint)"
+      )
+    }
+    self.init(String(decoding: name, as: UTF8.self), PackedStrings(texts))
+  }
+
+  private static func isUnclosed(_ value: String) -> Bool {
+    if let quote = value.first, "\"'".contains(quote), !value.dropFirst().contains(quote) { return true }
+    return value.count { "([{".contains($0) } > value.count { ")]}".contains($0) }
   }
 }
 
 extension PackedStrings {
-  /// Splits a text into lines. The last line may lack its newline.
+  /// Splits a text into lines, without a byte order mark and without empty lines at the end.
   fileprivate init(lines bytes: [UInt8], of file: String) throws(UsageError) {
     self.init()
-    let end = bytes.last == UInt8(ascii: "\n") || bytes.isEmpty ? 1 : 0
-    let lines = bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false).dropLast(end)
+    var rest = bytes.trimmingPrefix("\u{feff}".utf8)
+    while let last = rest.last, "\r\n".utf8.contains(last) { rest.removeLast() }
+    let lines =
+      rest.isEmpty ? [] : rest.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
     for (i, rawLine) in lines.enumerated() {
       let line = rawLine.last == UInt8(ascii: "\r") ? rawLine.dropLast() : rawLine
+      guard !line.isEmpty else {
+        throw UsageError(
+          "line \(i + 1) of \(file.quoted) is empty",
+          hint: "remove empty lines with `grep .`, or pass empty values with --from-json"
+        )
+      }
       guard let text = String(validating: line, as: UTF8.self) else {
         throw UsageError(
           "line \(i + 1) of \(file.quoted), \(ForeignText(line).quoted), isn't UTF-8",

@@ -28,7 +28,7 @@ extension JobSpec {
           if values == nil { values = Set(references?[entry].map(\.name) ?? []) }
           if values?.contains(name) == true { continue }
         }
-        if name.hasPrefix(ValueFields.prefix), array(ofEntry: entry)?.valueCount ?? 0 > 0 {
+        if isField(name, of: entry) {
           fields[String(name.dropFirst(ValueFields.prefix.count))] = key
           continue
         }
@@ -37,6 +37,31 @@ extension JobSpec {
       }
       if !fields.isEmpty { try array(ofEntry: entry)?.require(fields) }
     }
+  }
+
+  /// Escapes the texts in a submitted script that aren't placeholders, such as `%{http_code}`.
+  ///
+  /// The script reaches its task as before, but passes `validatePlaceholders`. It must be the job's only entry.
+  package mutating func escapeUnknownPlaceholders() {
+    func escaped(_ word: String, under key: String) -> String {
+      var bytes = Array(word.utf8)
+      let uses = Placeholders.find(in: bytes[...])
+      for (name, range) in uses.reversed()
+      where !isField(name, of: 0) && problem(with: name, under: key, of: 0) != nil {
+        bytes.insert(UInt8(ascii: "%"), at: range.lowerBound)
+      }
+      return String(decoding: bytes, as: UTF8.self)
+    }
+    var task = templates[0]
+    task.command = task.command.map { escaped($0, under: "command") }
+    for i in task.environment.indices {
+      task.environment[i].value = escaped(task.environment[i].value, under: "env")
+    }
+    templates[0] = task
+  }
+
+  private func isField(_ name: String, of entry: Int) -> Bool {
+    name.hasPrefix(ValueFields.prefix) && array(ofEntry: entry)?.valueCount ?? 0 > 0
   }
 
   /// A message and a hint. `nil`: the entry has a value for the placeholder.

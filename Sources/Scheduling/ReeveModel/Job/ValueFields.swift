@@ -39,7 +39,7 @@ package struct ValueFields: Hashable, Sendable {
       .compactMap { $0.value.count == 1 ? "\($0.key)=\($0.value[0].value)" : nil }.sorted()
   }
 
-  private static func variable(for name: String) -> String {
+  static func variable(for name: String) -> String {
     "REEVE_VALUE_" + String(name.map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "_" }).uppercased()
   }
 

@@ -42,6 +42,11 @@ package enum ScriptCall {
     layout(of: command).map { [command[$0.name]] + command[$0.arguments...] }
   }
 
+  /// The parts of a script's text, and then the words of its interpreter. `nil`: the command runs no submitted script.
+  static func textAndInterpreter(in command: [String]) -> [String]? {
+    layout(of: command).map { Array(command[$0.name + 1..<$0.arguments]) }
+  }
+
   /// Removes the directives at the top of a script, and the call that depends on them. Other commands stay.
   package static func withoutDirectives(_ command: [String]) -> [String] {
     guard let name = layout(of: command)?.name else { return command }

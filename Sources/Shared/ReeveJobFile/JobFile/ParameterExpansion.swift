@@ -11,7 +11,11 @@ extension Document {
     var expansion = ParameterExpansion(document: self, declared: declared, decoded: decoded)
     try expansion.readParameters(given)
     try expansion.copy(0)
-    if let name = Set(given.keys).subtracting(expansion.used).min() {
+    // A default may stay unused, unless the file has a text such as `{size}` in place of its placeholder.
+    let unused = expansion.parameters.keys.filter { !expansion.used.contains($0) }
+    let meanings = Dictionary(unused.flatMap { [($0, $0), ("params.\($0)", $0)] }) { min($0, $1) }
+    let mistaken = unused.isEmpty ? nil : Lookalike.placeholder(in: source[...], meanings: meanings)?.meaning
+    if let name = Set(given.keys).subtracting(expansion.used).min() ?? mistaken {
       throw Refusal(
         .invalid,
         field: "params.\(name)",
@@ -126,7 +130,11 @@ private struct ParameterExpansion {
 
   /// Parses `a,b` or `[a, "b,c"]`.
   private static func list(_ text: String) throws(Refusal) -> [String] {
-    guard text.hasPrefix("[") else { return text.split(separator: ",").map { String($0.drop { $0 == " " }) } }
+    guard text.hasPrefix("[") else {
+      let items = text.isEmpty ? [] : [text].splitAtCommas.map { String($0.drop { $0 == " " }) }
+      guard items.contains("") else { return items }
+      throw Refusal(.invalid, "the list \(text.quoted) has an empty value", hint: #"write a,b or ["a", ""]"#)
+    }
     let bytes = Array(text.utf8)
     guard let list = (try? JSONParser.parse(bytes)) ?? (try? Document.read(bytes)), list.kind(0) == .array
     else {

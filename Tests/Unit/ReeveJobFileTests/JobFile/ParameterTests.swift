@@ -27,10 +27,17 @@ import Testing
     #expect(try job(general, ["list": list, "n": "7"]) == job(plain))
   }
 
+  @Test func `a list doesn't lose an empty value`() {
+    #expect(throws: Refusal.self) {
+      try job("params: {list: [a]}\ntasks: [{command: a, values: '%{params.list}'}]", ["list": "x,,y"])
+    }
+  }
+
   @Test(arguments: [
     ("command: a", "siez", #"unknown parameter "siez""#), ("command: a", "size", "doesn't use"),
     ("command: 'a %{params.x}'", "", #"line 2, column 19: unknown parameter "x""#),
     ("command: a, cpus: '%{params.size}'", "size", "line 2, column 28"),
+    ("command: 'a {size}'", "", "doesn't use"), ("command: 'a ${params.size}'", "", "doesn't use"),
     ("command: 'a %{indx}'", "", "unknown placeholder %{indx}"),
     ("command: a, env: {A: '%{b.n}'}", "", "unknown placeholder %{b.n}"),
     ("command: a, outputs: ['%{index}']", "", "isn't an array"),

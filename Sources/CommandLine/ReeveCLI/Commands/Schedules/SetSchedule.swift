@@ -72,7 +72,7 @@ struct SetSchedule: Command {
     if options.file == nil, script.isEmpty { submit.options.task.name = options.task.name ?? schedule }
     let (job, upload) = try await readJob(of: submit)
     let request = try request(for: job)
-    if !options.output.json { job.optionWarnings().report() }
+    if !options.output.json { (job.optionWarnings() + job.valueWarnings).report() }
     let result = try await options.connection.with { client in
       if !options.dryRun { try await upload?.send(client, isQuiet: options.output.json) }
       let fields = ["name": "", "cron": "--cron", "time_zone": "--zone", "catch_up": "--catch-up"]
@@ -97,6 +97,8 @@ struct SetSchedule: Command {
   }
 
   private func request(for job: JobSpec) throws -> Reeve_Api_V1_SetScheduleRequest {
+    var job = job
+    if !script.isEmpty { job.escapeUnknownPlaceholders() }
     // The message would lose some of the settings that a schedule rejects.
     try JobSchedule(name: schedule, cron: CronLine(cron), zone: "", job: job).validateJob()
     var request = Reeve_Api_V1_SetScheduleRequest()

@@ -24,7 +24,7 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) throws(Refusal) -> Submission {
     var spec = try withID(spec)
-    var warnings = spec.optionWarnings(in: optionContext(of: spec.user, at: now))
+    var warnings = spec.optionWarnings(in: optionContext(of: spec.user, at: now)) + spec.valueWarnings
     applyDefaults(to: &spec)
     try resolveInputSets(of: &spec)
     try state.checkOwner(of: spec)

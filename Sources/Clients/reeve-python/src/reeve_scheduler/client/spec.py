@@ -215,7 +215,7 @@ class TaskSpec:
         id: The ID in the job. The tasks of the array "render" are "render.0", "render.1" and so on.
         command: A list with a program and its arguments, or a text for `bash -eo pipefail`.
         array: The number of tasks, a `range`, or indices such as "1-10,20". The command gets each as `%{index}`.
-        values: One task for each of these. The command gets it as `%{value}`. A dictionary becomes JSON.
+        values: One task for each of these. The command gets it as `%{value}`. Dictionaries and lists become JSON.
         grid: One task for each combination, such as {"lr": [0.1, 0.01]}. The command gets `%{value.lr}`.
         max_parallel: The limit on tasks of the array that run at once (default: none).
         after: The tasks that must succeed first, or `After` for other conditions. A text is a task of the same job.
@@ -378,7 +378,12 @@ def _directory(own: Mapping[str, Any], defaults: Mapping[str, Any]) -> str:
 def _values(values: Iterable[object], field: str) -> list[str]:
     if isinstance(values, str | bytes) or not isinstance(values, Iterable):
         raise ReeveError("invalid", f'"{_text(values)}" is a single text or number', field, "pass a list")
-    return [json.dumps(each, default=_text) if isinstance(each, dict) else _text(each) for each in values]
+    if isinstance(values, Mapping) or hasattr(values, "columns"):
+        hint = 'pass a list, such as `frame.to_dict("records")`, or use grid'
+        raise ReeveError("invalid", f"a {type(values).__name__} would give only its keys as values", field, hint)
+    return [
+        json.dumps(each, default=_text) if isinstance(each, dict | list | tuple) else _text(each) for each in values
+    ]
 
 
 def _array(indices: int | range | str | None, values: Iterable[object] | None, max_parallel: int) -> job_pb2.ArraySpec:
