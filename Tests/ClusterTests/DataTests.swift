@@ -91,11 +91,11 @@ extension ClusterTests.ParallelTests {
           "--id",
           "missing",
           "--input",
-          "linked:such",
+          "linked:p",
           "--",
           "true"
         )
-        #expect(missing.status == 125 && missing.stderr.contains(":such"), "\(missing)")
+        #expect(missing.status == 125 && missing.stderr.contains(":p"), "\(missing)")
       }
     }
 

@@ -78,7 +78,7 @@ def test_a_job_with_the_id_of_a_lost_job_lacks_its_files():
     cluster.start_master()
     cluster.reeve("run", "--id", "named", "--output", "new", "--", "sh", "-c", "echo public >new")
     assert cluster.reeve("run", "--input", "named:new", "--", "cat", "new") == "public\n"
-    assert "data-missing" in cluster.rejection("run", "--input", "named:old", "--", "cat", "old")
+    assert "without the output" in cluster.rejection("run", "--input", "named:old", "--", "cat", "old")
     cluster.close()
 
 

@@ -7,6 +7,8 @@ struct WriterIndex: Equatable, Sendable {
   /// The writers in ascending order.
   subscript(path: String, in head: JobNumber) -> [TaskNumber] { tasks[head]?[path] ?? [] }
 
+  func paths(in head: JobNumber) -> some Collection<String> { (tasks[head] ?? [:]).keys }
+
   mutating func insert(_ task: TaskNumber, for path: String, in head: JobNumber) {
     let index = self[path, in: head].partitioningIndex { $0 >= task }
     tasks[head, default: [:]][path, default: []].insert(task, at: index)

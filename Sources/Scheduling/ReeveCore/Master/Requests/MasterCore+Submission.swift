@@ -38,6 +38,7 @@ extension MasterCore {
     if !duplicate {
       warnings += try cluster.state.messages.checkRule(of: spec)
       let job = try admitted(spec, journalHasSpace: journalHasSpace, at: now)
+      if settings.knowsShares { warnings += try cluster.checkForeignInputs(of: spec) }
       if !isDryRun { acceptJob(job, at: now, into: &effects) }
     }
     var submission = Submission(

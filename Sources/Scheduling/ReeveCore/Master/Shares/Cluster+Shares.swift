@@ -2,7 +2,7 @@ import ReeveModel
 
 // The master knows only the names of shares, which agents register as attributes.
 extension Cluster {
-  private var shareNames: Set<String> { Set(racks.rows.flatMap { $0.nodes.values.flatMap { $0.shares } }) }
+  var shareNames: Set<String> { Set(racks.rows.flatMap { $0.nodes.values.flatMap { $0.shares } }) }
 
   /// Finds an input that no job, share or pool can provide.
   func unknownInput(of spec: JobSpec) -> Refusal? {

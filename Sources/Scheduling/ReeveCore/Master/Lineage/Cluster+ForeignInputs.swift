@@ -1,0 +1,67 @@
+import ReeveModel
+
+// Inputs of a submission that name files of other jobs.
+extension Cluster {
+  /// Rejects the inputs that their finished job hasn't written, and wouldn't write in a retry.
+  /// - Returns: a warning if an unfinished job doesn't declare an input. Its tasks can still publish that file.
+  func checkForeignInputs(of spec: JobSpec) throws(Refusal) -> [Refusal] {
+    let fileID = state.fileID(ofNew: spec) ?? spec.id
+    var (budget, warnings) = (WorkBudget(), [Refusal]())
+    for (i, template) in spec.templates.enumerated() {
+      for input in template.inputs {
+        guard let name = try? DataName(parsing: input, of: fileID), name.set != fileID.text,
+          let head = state.head(ofSet: name.set), warnings.isEmpty || state.jobs.isOver(head),
+          !state.mayWrite(name.path, in: head, &budget), !shareNames.contains(name.set)
+        else { continue }
+        let job = state.fullName(ofJob: head).quoted
+        let field = "tasks[\(spec.taskTemplates.firstIndex(of: UInt32(i)) ?? 0)].inputs"
+        guard state.jobs.isOver(head) else {
+          let problem = "job \(job) has no output \(name.path.quoted) yet, and doesn't declare one"
+          warnings.append(
+            Refusal(
+              .invalid,
+              field: field,
+              problem,
+              hint: "check the name, unless that job publishes the file"
+            )
+          )
+          continue
+        }
+        let known = state.writers.paths(in: head).min().map { "name a file such as \($0.quoted), or " } ?? ""
+        throw Refusal(
+          .invalid,
+          field: field,
+          "job \(job) has ended without the output \(name.path.quoted)",
+          hint: "\(known)submit that job again with --output \(name.path.shellWord)"
+        )
+      }
+    }
+    return warnings
+  }
+}
+
+extension ClusterState {
+  /// Whether a job has written a path, or declares it for tasks that may still run. Beyond the budget, it may.
+  ///
+  /// The path can contain placeholders.
+  fileprivate func mayWrite(_ path: String, in head: JobNumber, _ budget: inout WorkBudget) -> Bool {
+    let isPlain = !path.utf8.contains(UInt8(ascii: "%"))
+    func mayOverlap(_ other: String) -> Bool {
+      !budget.spend(items: 1) || PathPattern.mayOverlap(path, other, &budget)
+    }
+    if isPlain ? !writers[path, in: head].isEmpty : writers.paths(in: head).contains(where: mayOverlap) {
+      return true
+    }
+    for part in jobs.parts(of: head) where jobs[part].counts[.succeeded] < jobs[part].count {
+      for template in jobs[part].spec.templates {
+        guard budget.spend(items: 1) else { return true }
+        let isDeclared = template.outputs.compactMap(PathPattern.ownPath).contains { output in
+          guard isPlain, !output.utf8.contains(UInt8(ascii: "%")) else { return mayOverlap(output) }
+          return PathPattern(output).matches(path, &budget) || !budget.spend(items: 1)
+        }
+        if isDeclared { return true }
+      }
+    }
+    return false
+  }
+}

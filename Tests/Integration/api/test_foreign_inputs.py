@@ -1,0 +1,38 @@
+"""A submission must not name a file that its job can never write."""
+import pytest
+
+pytestmark = pytest.mark.api
+UP_OPTIONS = ["--nodes", "1"]
+
+
+@pytest.fixture(scope="module")
+def cluster(api_cluster):
+    write = "mkdir dir; touch part-1 dir/a live; reeve task publish live"
+    api_cluster.reeve("run", "--id=done", "--output=part-*", "--output=dir/*", "--", "sh", "-c", write)
+    api_cluster.try_reeve("run", "--id=failed", "--output=part-*", "--", "false")
+    api_cluster.reeve("submit", "--id=held", "--hold", "--array=1-2", "--output=part-%{index}", "--", "true")
+    api_cluster.reeve("submit", "--id=open", "--open", "--", "true")
+    return api_cluster
+
+
+def submit(cluster, name):
+    return cluster.try_reeve("submit", "--hold", "--array=1-2", f"--input={name}", "--", "true")
+
+
+@pytest.mark.parametrize("name", ["done:part-1", "done:part-%{index}", "done:dir/a", "done:live", "failed:part-2", "held:part-2"])
+def test_written_and_declared_files_are_accepted(cluster, name):
+    ended = submit(cluster, name)
+    assert ended.returncode == 0 and "output" not in ended.stderr, ended.stderr
+
+
+@pytest.mark.parametrize("name", ["done:other", "done:part-2", "done:other-%{index}", "done:dir", "failed:other"])
+def test_other_files_of_a_finished_job_are_rejected(cluster, name):
+    job, path = name.split(":")
+    ended = submit(cluster, name)
+    assert ended.returncode and f'job "{job}" has ended without the output "{path}"' in ended.stderr
+
+
+@pytest.mark.parametrize("job", ["held", "open"])
+def test_other_files_of_an_unfinished_job_cause_a_warning(cluster, job):
+    ended = submit(cluster, f"{job}:other")
+    assert ended.returncode == 0 and f'job "{job}" has no output "other"' in ended.stderr
