@@ -57,8 +57,8 @@ package enum JournalEntry: Hashable, Sendable {
   case jobClosed(JobNumber, FailureReason, at: WallTime)
   /// A user has deleted the files of the job.
   case filesDeleted(JobNumber)
-  /// Adds or replaces records of a task's files, apart from its result.
-  case filesRecorded(TaskNumber, [WrittenFile])
+  /// Adds or replaces records of a task's files, apart from its result. `nil`: its lineage stays.
+  indirect case filesRecorded(TaskNumber, [WrittenFile], Lineage?)
   /// A job reads shared files for the first time.
   indirect case sharesPinned(SharePins)
   /// Finished jobs leave the state. The leader's archive already has them.

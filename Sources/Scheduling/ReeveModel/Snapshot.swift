@@ -188,6 +188,8 @@ package struct SnapshotJob: Hashable, Sendable {
   package var resized: [RunLengthMap<TemplateNumber>.ValueRun]
   /// Whether ended tasks of the job were retried.
   package var hasRetriedEndedTasks: Bool
+  /// The first free attempt when the job last ended.
+  package var attemptAfterEnd: AttemptID
   package var lastEnd: LastEnd
   package var reasons: FailureReasons
   package var locality: LocalityCounts
@@ -203,6 +205,7 @@ package struct SnapshotJob: Hashable, Sendable {
     unstartedEnds: [RunLengthMap<UnstartedEnd>.ValueRun] = [],
     resized: [RunLengthMap<TemplateNumber>.ValueRun] = [],
     hasRetriedEndedTasks: Bool = false,
+    attemptAfterEnd: AttemptID = .none,
     lastEnd: LastEnd = LastEnd(),
     reasons: FailureReasons = [],
     usage: UsageSum = UsageSum(),
@@ -217,6 +220,7 @@ package struct SnapshotJob: Hashable, Sendable {
     self.unstartedEnds = unstartedEnds
     self.resized = resized
     self.hasRetriedEndedTasks = hasRetriedEndedTasks
+    self.attemptAfterEnd = attemptAfterEnd
     self.lastEnd = lastEnd
     self.reasons = reasons
     self.locality = locality

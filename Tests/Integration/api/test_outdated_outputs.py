@@ -70,7 +70,24 @@ def test_retry_mixes_no_versions_of_the_file_of_another_job(api_cluster, change)
     else:
         cluster.reeve("retry", "--completed", source)
         cluster.reeve("wait", source)
-        assert f"{source}:rows before that file changed" in cluster.try_reeve("retry", job).stderr
+        assert f'has read "rows" before the results of {source}/sh changed' in cluster.try_reeve("retry", job).stderr
         cluster.reeve("retry", "--completed", job)
     cluster.reeve("wait", job)
     assert cluster.reeve("logs", f"{job}.0") == cluster.reeve("logs", f"{job}.1") != ""
+
+
+@pytest.mark.parametrize("is_equal", [False, True])
+def test_reader_notices_two_versions_through_resumed_jobs(api_cluster, is_equal):
+    cluster, split, fit = api_cluster, f"split-{is_equal}", f"fit-{is_equal}"
+    make = ["submit", "--wait", "--id", split, "--output=train", "--output=test"]
+    learn = ["submit", "--wait", "--id", fit, f"--input={split}:train", "--output=model"]
+    score = ["run", f"--input={fit}:model", f"--input={split}:test", "--", "cmp", "model", "test"]
+    cluster.reeve(*make, "--", "sh", "-c", "echo 1 | tee train >test")
+    cluster.reeve(*learn, "--", "cp", "train", "model")
+    cluster.reeve(*learn, "--resume", fit, "--", "cp", "train", "model")
+    cluster.try_reeve(*make, "--resume", split, "--", "sh", "-c", "exit 1")
+    cluster.reeve(*make, "--resume", split, "--", "sh", "-c", f"echo {1 if is_equal else 2} | tee test >train")
+    if not is_equal:
+        assert f'"model" of {fit}/cp comes from an older one than "test" of {split}/sh' in cluster.try_reeve(*score).stderr
+        cluster.reeve(*learn, "--resume", fit, "--", "cp", "train", "model")
+    cluster.reeve(*score)

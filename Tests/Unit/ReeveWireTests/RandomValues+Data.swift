@@ -12,6 +12,18 @@ extension RandomValues {
     return DataItem(name: dataName(), size: amount(), checksum: checksum)
   }
 
+  mutating func lineage() -> Lineage {
+    var lineage = Lineage()
+    (lineage.identity, lineage.since, lineage.resumedDigest) = (
+      TaskNumber(UInt64(count(1...99))), attempt(), bits(64)
+    )
+    lineage.sources = list {
+      let tasks = TaskNumber(UInt64($0.count(1...9)))..<TaskNumber(UInt64($0.count(10...99)))
+      return Lineage.Source(tasks: tasks, since: $0.attempt(), until: $0.attempt())
+    }
+    return lineage
+  }
+
   mutating func writtenFile() -> WrittenFile {
     var file = WrittenFile(dataItem(), isDeclared: bool())
     (file.distantReaders, file.isOutdated) = (list { $0.task() }, bool())

@@ -102,6 +102,7 @@ extension RandomValues {
       },
       resized: list { RunLengthMap.ValueRun(first: $0.u32(), count: $0.u32(), TemplateNumber($0.u32())) },
       hasRetriedEndedTasks: bits(1) == 1,
+      attemptAfterEnd: attempt(),
       lastEnd: LastEnd(reason: reason(), status: i32()),
       reasons: FailureReasons(reason()),
       usage: usageSum(),

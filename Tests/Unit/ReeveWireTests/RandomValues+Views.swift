@@ -95,7 +95,8 @@ extension RandomValues {
     case 46: .repeatsCounted(repeats())
     case 47:
       bool()
-        ? .filesRecorded(task(), list { $0.writtenFile() }) : .filesDeleted(JobNumber(UInt32(count(1...9))))
+        ? .filesRecorded(task(), list { $0.writtenFile() }, some { $0.lineage() })
+        : .filesDeleted(JobNumber(UInt32(count(1...9))))
     case 48: .jobsArchived(list { JobNumber($0.u32()) })
     case 49: .jobUnarchived(archivedJob())
     case 59: .scheduleChanged(scheduleChange())
@@ -126,6 +127,7 @@ extension RandomValues {
     var files = JobFiles()
     (files.id, files.isDeleted, files.source, files.sourceEnded) = (job(), bool(), JobNumber(u32()), wall())
     files.reused.set([1..<3], to: count(1...99))
+    files.counterparts.set([0..<4], to: count(1...99))
     (files.values, files.keptIDs) = ([1: outputs()], list { $0.job() })
     return files
   }

@@ -242,6 +242,7 @@ extension RandomValues {
     let values = list(0...3) { TaskTemplate.Variable(name: "k-\($0.bits(8))", value: $0.word()) }
     var outputs = (try? TaskOutputs(values)) ?? TaskOutputs()
     outputs.set(files: list(0...2) { $0.writtenFile() })
+    outputs.lineage = lineage()
     return outputs
   }
   mutating func end() -> TaskEnd {

@@ -10,6 +10,8 @@ package struct JobFiles: Hashable, Sendable {
   package var sourceEnded = WallTime.none
   /// The reused tasks. Index plus value is the number of the task that ran.
   package var reused = RunLengthMap<Int>()
+  /// The tasks that the resumed job has too, until the submission. Index plus value is their number there.
+  package var counterparts = RunLengthMap<Int>()
   /// The files of reused tasks, and the values that other tasks refer to, by index.
   package var values: [Int: TaskOutputs] = [:]
   /// The file IDs of the jobs that keep the files of reused tasks, sorted.
@@ -25,10 +27,9 @@ package struct JobFiles: Hashable, Sendable {
   package var reusedCount: Int { reused.runs.reduce(0) { $0 + Int($1.count) } }
 
   package var wireBytesMax: Int {
-    values.values.reduce(128 + 32 * reused.runs.count + (Limits.jobIDBytes + 2) * keptIDs.count) {
-      sum,
-      outputs in
-      sum + outputs.wireBytesMax
+    let runs = reused.runs.count + counterparts.runs.count
+    return values.values.reduce(128 + 32 * runs + (Limits.jobIDBytes + 2) * keptIDs.count) {
+      $0 + $1.wireBytesMax
     }
   }
 

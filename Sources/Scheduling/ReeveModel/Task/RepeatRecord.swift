@@ -6,7 +6,7 @@ package struct RepeatRecord: Hashable, Sendable {
   package var losses: UInt8 = 0
   /// How many attempts changed its results after other tasks had read them.
   package var changes: UInt8 = 0
-  /// The last of these attempts, or else one whose change has repeated no task. This outlasts a user's retry.
+  /// The last of these attempts.
   package var lastChange = AttemptID.none
   /// The number of tasks that ran again because of these changes.
   package var outdatedTasks: UInt64 = 0
@@ -24,17 +24,13 @@ package struct RepeatRecord: Hashable, Sendable {
 
   package init() {}
 
-  /// Whether finished jobs may have read other results of the task.
-  package var hasChangedResults: Bool { lastChange != .none }
-
   /// Whether the master has repeated the task or its readers.
   package var hasRepeats: Bool { losses > 0 || changes > 0 || firstValidCheckpoint != .none }
 
   /// The record for a new round. `nil`: nothing remains.
   package var reset: RepeatRecord? {
     var record = RepeatRecord()
-    (record.lastChange, record.firstValidCheckpoint) = (lastChange, firstValidCheckpoint)
-    record.earlierRuns = earlierRuns
+    (record.firstValidCheckpoint, record.earlierRuns) = (firstValidCheckpoint, earlierRuns)
     return record == RepeatRecord() ? nil : record
   }
 }

@@ -4,6 +4,8 @@ package struct TaskOutputs: Hashable, Sendable {
   package private(set) var values: [TaskTemplate.Variable] = []
   /// Sorted by path, without repeats.
   package private(set) var files: [WrittenFile] = []
+  /// Only the master sets it.
+  package var lineage = Lineage()
 
   package init() {}
 
@@ -11,10 +13,16 @@ package struct TaskOutputs: Hashable, Sendable {
   ///   counts.
   package init(_ values: [TaskTemplate.Variable]) throws(Refusal) { try set(values) }
 
-  package var isEmpty: Bool { values.isEmpty && files.isEmpty }
+  package var isEmpty: Bool { values.isEmpty && files.isEmpty && !lineage.hasPast }
+
+  /// A checksum of the values and of the files.
+  package var digest: UInt64 {
+    values.reduce(files.reduce(1) { $0 &+ $1.digest }) { $0 &+ StableHash("\($1.name)=\($1.value)").value }
+  }
 
   package var wireBytesMax: Int {
     16 + JobSpec.bytesMax(of: values) + WrittenFile.wireBytesMax(of: files.lazy.map { $0.path })
+      + lineage.wireBytesMax
   }
 
   package func file(at path: String) -> WrittenFile? { index(ofFile: path).map { files[$0] } }
@@ -37,7 +45,7 @@ package struct TaskOutputs: Hashable, Sendable {
 
   package mutating func outdateFiles() { for i in files.indices { files[i].isOutdated = true } }
 
-  package mutating func removeFiles() { files = [] }
+  package mutating func removeFiles() { (files, lineage) = ([], Lineage()) }
 
   package subscript(key: String) -> String? {
     let index = values.partitioningIndex { $0.name >= key }

@@ -6,6 +6,7 @@ extension Reeve_V1_SnapshotJobs {
     self.init()
     jobs = snapshotJobs.map { Reeve_V1_JobSubmitted($0.job) }
     endedMicros = snapshotJobs.map { $0.ended.microseconds }
+    attemptsAfterEnd = snapshotJobs.map(\.attemptAfterEnd.rawValue)
     states = snapshotJobs.map { Data($0.states.bytes) }
     lastReasons = snapshotJobs.map { UInt32($0.lastEnd.reason.rawValue) }
     reasonSets = snapshotJobs.map(\.reasons.rawValue)
@@ -31,6 +32,7 @@ extension Array where Element == SnapshotJob {
     try check("last_reasons", length: reasons.count, is: wire.jobs.count)
     try check("reason_sets", length: wire.reasonSets.count, is: wire.jobs.count)
     try check("usages", length: wire.usages.count, is: wire.jobs.count)
+    try check("attempts_after_end", length: wire.attemptsAfterEnd.count, is: wire.jobs.count)
     try check("last_statuses", length: statuses.count, is: wire.jobs.count)
     self = []
     reserveCapacity(endedMicros.count)
@@ -45,6 +47,7 @@ extension Array where Element == SnapshotJob {
           SnapshotJob(job: job, ended: WallTime(microseconds: endedMicros[i]), states: states, lastEnd: last)
         )
         self[i].usage = try UsageSum(wire: wire.usages[i])
+        self[i].attemptAfterEnd = AttemptID(wire.attemptsAfterEnd[i])
         self[i].reasons = FailureReasons(rawValue: wire.reasonSets[i])
       } catch { throw error.inside("jobs[\(i)]") }
     }

@@ -102,6 +102,24 @@ extension ExternalDependency {
   }
 }
 
+extension RunLengthMap<Int> {
+  fileprivate var wire: [Reeve_V1_ReusedTasks] {
+    runs.map { run in
+      var wire = Reeve_V1_ReusedTasks()
+      (wire.first, wire.count, wire.offset) = (run.first, run.count, Int64(run.value))
+      return wire
+    }
+  }
+
+  fileprivate init(_ field: String, wire: [Reeve_V1_ReusedTasks]) throws(WireError) {
+    let runs = wire.map { ValueRun(first: $0.first, count: $0.count, Int($0.offset)) }
+    guard let map = RunLengthMap(runs, end: .max), runs.allSatisfy({ $0.value > -Int($0.first) }) else {
+      throw WireError(field, "invalid ranges")
+    }
+    self = map
+  }
+}
+
 extension Reeve_V1_JobFiles {
   fileprivate init(_ files: JobFiles) {
     self.init()
@@ -109,11 +127,7 @@ extension Reeve_V1_JobFiles {
     deleted = files.isDeleted
     source = files.source.rawValue
     sourceEndedMicros = files.sourceEnded.microseconds
-    reused = files.reused.runs.map { run in
-      var wire = Reeve_V1_ReusedTasks()
-      (wire.first, wire.count, wire.offset) = (run.first, run.count, Int64(run.value))
-      return wire
-    }
+    (reused, counterparts) = (files.reused.wire, files.counterparts.wire)
     for (taskIndex, outputs) in files.values {
       values[UInt32(taskIndex)] = Data((try? outputs.encoded()) ?? [])
     }
@@ -128,13 +142,8 @@ extension JobFiles {
     isDeleted = wire.deleted
     source = JobNumber(wire.source)
     sourceEnded = WallTime(microseconds: wire.sourceEndedMicros)
-    let runs = wire.reused.map {
-      RunLengthMap<Int>.ValueRun(first: $0.first, count: $0.count, Int($0.offset))
-    }
-    guard let map = RunLengthMap(runs, end: .max), runs.allSatisfy({ $0.value > -Int($0.first) }) else {
-      throw WireError("files.reused", "invalid ranges")
-    }
-    reused = map
+    reused = try RunLengthMap("files.reused", wire: wire.reused)
+    counterparts = try RunLengthMap("files.counterparts", wire: wire.counterparts)
     for (taskIndex, bytes) in wire.values {
       guard let outputs = try? TaskOutputs(bytes: [UInt8](bytes)) else {
         throw WireError("files.values", "invalid values of task \(taskIndex)")

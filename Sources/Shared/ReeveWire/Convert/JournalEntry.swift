@@ -52,7 +52,8 @@ extension Reeve_V1_Fact {
     case .nodeDrained(let node, let drain):
       (nodeDrained.node, nodeDrained.drain) = (node.rawValue, Reeve_V1_Drain(drain))
     case .sharesPinned(let pins): sharesPinned = Reeve_V1_SharePins(pins)
-    case .filesRecorded(let task, let files): filesRecorded = Reeve_V1_FilesRecorded(files, of: task)
+    case .filesRecorded(let task, let files, let lineage):
+      filesRecorded = Reeve_V1_FilesRecorded(files, lineage, of: task)
     case .filesDeleted(let job): filesDeleted = job.rawValue
     case .jobsArchived(let jobs): jobsArchived.jobs = jobs.map { $0.rawValue }
     // The job was encoded before, for the archive.

@@ -13,6 +13,39 @@ extension TaskOutputs {
       throw WireError(field, error.message)
     }
     set(files: wire.files.map { WrittenFile(wire: $0) })
+    if wire.hasLineage { lineage = try Lineage("\(field).lineage", wire: wire.lineage) }
+  }
+}
+
+extension Lineage {
+  fileprivate init(_ field: String, wire: Reeve_V1_Lineage) throws(WireError) {
+    try check(
+      field,
+      [wire.identity] + wire.sources.flatMap { [$0.first, $0.count] },
+      bits: Limits.numberBits
+    )
+    self.init()
+    identity = wire.identity == 0 ? nil : TaskNumber(wire.identity)
+    (since, resumedDigest) = (AttemptID(wire.since), wire.resumedDigest)
+    sources = wire.sources.map {
+      let tasks = TaskNumber($0.first)..<TaskNumber($0.first + $0.count)
+      return Source(tasks: tasks, since: AttemptID($0.since), until: AttemptID($0.until))
+    }
+  }
+}
+
+extension Reeve_V1_Lineage {
+  fileprivate init(_ lineage: Lineage) {
+    self.init()
+    identity = lineage.identity?.rawValue ?? 0
+    (since, resumedDigest) = (lineage.since.rawValue, lineage.resumedDigest)
+    sources = lineage.sources.map { source in
+      var wire = Reeve_V1_LineageSource()
+      wire.first = source.tasks.lowerBound.rawValue
+      wire.count = source.tasks.upperBound.rawValue - wire.first
+      (wire.since, wire.until) = (source.since.rawValue, source.until.rawValue)
+      return wire
+    }
   }
 }
 
@@ -38,6 +71,7 @@ extension Reeve_V1_TaskOutputs {
     self.init()
     values = outputs.values.map { Reeve_V1_Variable($0) }
     files = outputs.files.map { Reeve_V1_WrittenFile($0) }
+    if outputs.lineage != Lineage() { lineage = Reeve_V1_Lineage(outputs.lineage) }
   }
 }
 
@@ -83,15 +117,17 @@ extension Array where Element == NumberedTask<TaskOutputs> {
 }
 
 extension Reeve_V1_FilesRecorded {
-  init(_ written: [WrittenFile], of number: TaskNumber) {
+  init(_ written: [WrittenFile], _ newLineage: Lineage?, of number: TaskNumber) {
     self.init()
     (task, files) = (number.rawValue, written.map { Reeve_V1_WrittenFile($0) })
+    if let newLineage { lineage = Reeve_V1_Lineage(newLineage) }
   }
 }
 
 extension JournalEntry {
   init(files wire: Reeve_V1_FilesRecorded) throws(WireError) {
     try check("files_recorded.task", [wire.task], bits: Limits.numberBits)
-    self = .filesRecorded(TaskNumber(wire.task), wire.files.map { WrittenFile(wire: $0) })
+    let lineage = wire.hasLineage ? try Lineage("files_recorded.lineage", wire: wire.lineage) : nil
+    self = .filesRecorded(TaskNumber(wire.task), wire.files.map { WrittenFile(wire: $0) }, lineage)
   }
 }

@@ -61,7 +61,8 @@ extension JournalEntry: WireSized {
     case .ended(let ends), .retried(let ends), .membersEnded(let ends): ends.wireBytes
     case .scheduleChanged(.set(let schedule)): schedule.job.wireBytesMax
     case .sharesPinned(let pins): pins.storedBytes
-    case .filesRecorded(_, let files): WrittenFile.wireBytesMax(of: files.lazy.map { $0.path })
+    case .filesRecorded(_, let files, let lineage):
+      WrittenFile.wireBytesMax(of: files.lazy.map { $0.path }) + (lineage?.wireBytesMax ?? 0)
     default: 0
     }
   }

@@ -1200,6 +1200,9 @@ package nonisolated struct Reeve_V1_JobFiles: Sendable {
   /// the files of other jobs that must stay with these
   package var keptIds: [String] = []
 
+  /// the tasks that the resumed job has too
+  package var counterparts: [Reeve_V1_ReusedTasks] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1214,7 +1217,7 @@ package nonisolated struct Reeve_V1_ReusedTasks: Sendable {
 
   package var count: UInt32 = 0
 
-  /// added to an index, it gives the number of the task that ran
+  /// added to an index, it gives the number of the earlier task
   package var offset: Int64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -3184,7 +3187,7 @@ nonisolated extension Reeve_V1_TaskColumns: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_JobFiles: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobFiles"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}deleted\0\u{1}source\0\u{3}source_ended_micros\0\u{1}reused\0\u{1}values\0\u{3}kept_ids\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}deleted\0\u{1}source\0\u{3}source_ended_micros\0\u{1}reused\0\u{1}values\0\u{3}kept_ids\0\u{1}counterparts\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3199,6 +3202,7 @@ nonisolated extension Reeve_V1_JobFiles: SwiftProtobuf.Message, SwiftProtobuf._M
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.reused) }()
       case 6: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufUInt32,SwiftProtobuf.ProtobufBytes>.self, value: &self.values) }()
       case 7: try { try decoder.decodeRepeatedStringField(value: &self.keptIds) }()
+      case 8: try { try decoder.decodeRepeatedMessageField(value: &self.counterparts) }()
       default: break
       }
     }
@@ -3226,6 +3230,9 @@ nonisolated extension Reeve_V1_JobFiles: SwiftProtobuf.Message, SwiftProtobuf._M
     if !self.keptIds.isEmpty {
       try visitor.visitRepeatedStringField(value: self.keptIds, fieldNumber: 7)
     }
+    if !self.counterparts.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.counterparts, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3237,6 +3244,7 @@ nonisolated extension Reeve_V1_JobFiles: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.reused != rhs.reused {return false}
     if lhs.values != rhs.values {return false}
     if lhs.keptIds != rhs.keptIds {return false}
+    if lhs.counterparts != rhs.counterparts {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

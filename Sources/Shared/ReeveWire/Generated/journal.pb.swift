@@ -1779,9 +1779,21 @@ package nonisolated struct Reeve_V1_FilesRecorded: Sendable {
 
   package var files: [Reeve_V1_WrittenFile] = []
 
+  /// absent: it stays
+  package var lineage: Reeve_V1_Lineage {
+    get {_lineage ?? Reeve_V1_Lineage()}
+    set {_lineage = newValue}
+  }
+  /// Returns true if `lineage` has been explicitly set.
+  package var hasLineage: Bool {self._lineage != nil}
+  /// Clears the value of `lineage`. Subsequent reads from it will return its default value.
+  package mutating func clearLineage() {self._lineage = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _lineage: Reeve_V1_Lineage? = nil
 }
 
 package nonisolated struct Reeve_V1_JobList: Sendable {
@@ -5089,7 +5101,7 @@ nonisolated extension Reeve_V1_RepeatColumns: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_V1_FilesRecorded: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".FilesRecorded"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}files\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}files\0\u{1}lineage\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5099,24 +5111,33 @@ nonisolated extension Reeve_V1_FilesRecorded: SwiftProtobuf.Message, SwiftProtob
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.files) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._lineage) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.task != 0 {
       try visitor.visitSingularUInt64Field(value: self.task, fieldNumber: 1)
     }
     if !self.files.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.files, fieldNumber: 2)
     }
+    try { if let v = self._lineage {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_FilesRecorded, rhs: Reeve_V1_FilesRecorded) -> Bool {
     if lhs.task != rhs.task {return false}
     if lhs.files != rhs.files {return false}
+    if lhs._lineage != rhs._lineage {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -631,6 +631,9 @@ package nonisolated struct Reeve_V1_SnapshotJobs: Sendable {
   /// sparse
   package var localities: [Reeve_V1_SnapshotLocality] = []
 
+  /// the first free attempt when each job last ended
+  package var attemptsAfterEnd: [UInt64] = []
+
   package var usages: [Reeve_V1_UsageSum] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2143,7 +2146,7 @@ nonisolated extension Reeve_V1_SnapshotNode: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_SnapshotJobs: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotJobs"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{3}ended_micros\0\u{1}states\0\u{3}last_reasons\0\u{3}last_statuses\0\u{1}priorities\0\u{3}called_off\0\u{1}closed\0\u{1}resized\0\u{1}reopened\0\u{1}localities\0\u{2}\u{1d}usages\0\u{4}2reason_sets\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{3}ended_micros\0\u{1}states\0\u{3}last_reasons\0\u{3}last_statuses\0\u{1}priorities\0\u{3}called_off\0\u{1}closed\0\u{1}resized\0\u{1}reopened\0\u{1}localities\0\u{3}attempts_after_end\0\u{2}\u{1c}usages\0\u{4}2reason_sets\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2162,6 +2165,7 @@ nonisolated extension Reeve_V1_SnapshotJobs: SwiftProtobuf.Message, SwiftProtobu
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.resized) }()
       case 10: try { try decoder.decodeRepeatedUInt32Field(value: &self.reopened) }()
       case 11: try { try decoder.decodeRepeatedMessageField(value: &self.localities) }()
+      case 12: try { try decoder.decodeRepeatedFixed64Field(value: &self.attemptsAfterEnd) }()
       case 40: try { try decoder.decodeRepeatedMessageField(value: &self.usages) }()
       case 90: try { try decoder.decodeRepeatedUInt64Field(value: &self.reasonSets) }()
       default: break
@@ -2203,6 +2207,9 @@ nonisolated extension Reeve_V1_SnapshotJobs: SwiftProtobuf.Message, SwiftProtobu
     if !self.localities.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.localities, fieldNumber: 11)
     }
+    if !self.attemptsAfterEnd.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.attemptsAfterEnd, fieldNumber: 12)
+    }
     if !self.usages.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.usages, fieldNumber: 40)
     }
@@ -2225,6 +2232,7 @@ nonisolated extension Reeve_V1_SnapshotJobs: SwiftProtobuf.Message, SwiftProtobu
     if lhs.resized != rhs.resized {return false}
     if lhs.reopened != rhs.reopened {return false}
     if lhs.localities != rhs.localities {return false}
+    if lhs.attemptsAfterEnd != rhs.attemptsAfterEnd {return false}
     if lhs.usages != rhs.usages {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true

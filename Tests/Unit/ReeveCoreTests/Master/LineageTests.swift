@@ -226,7 +226,8 @@ import Testing
     failReaders(completingWith: "j:x")
     if !isEarlier { repeatFirst(with: ["x": 1]) }
     #expect(retryReaders() == [.succeeded, .assigned])
-    #expect(binding(4) == "\(master.attempt(1))")
+    // The checkpoint of the failed attempt is still valid.
+    #expect(binding(4) == "\(isEarlier ? master.attempt(3) : master.attempt(1))")
   }
 
   @Test mutating func `failed readers and their handlers follow the latest input`() {

@@ -53,6 +53,18 @@ struct LaunchPacer: Sendable {
     return launch
   }
 
+  /// Collects the versions of a task's inputs. Like a look-up, this is free if the job's launches are cheap.
+  mutating func versions(
+    of files: [NumberedTask<WrittenFile>],
+    readBy task: TaskNumber,
+    _ state: ClusterState,
+    at now: Instant
+  ) -> ReadVersions {
+    let (versions, job) = (ReadVersions(of: task, files: files, in: state), state.jobs.job(of: task))
+    if state.jobs[job].isPaced { charge(versions.steps, to: state.jobs.user(of: job), at: now) }
+    return versions
+  }
+
   /// Drops all look-ups, because ended tasks run again.
   mutating func forgetValues() { accounts = accounts.mapValues { Account(work: $0.work) } }
 

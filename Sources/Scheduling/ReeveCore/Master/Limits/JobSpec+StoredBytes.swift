@@ -33,9 +33,11 @@ extension JobSpec {
   /// The records of all declared outputs. They arise later, but a job should be rejected before it has run for hours.
   private var outputBytes: Int {
     guard templates.contains(where: { !$0.outputs.isEmpty }) else { return 0 }
-    let sizes = templates.map {
-      $0.outputs.isEmpty
-        ? 0 : $0.outputs.reduce(TaskOutputs().storedBytes) { $0 + WrittenFile.storedBytes(of: $1) }
+    let sizes = templates.map { template in
+      guard !template.outputs.isEmpty else { return 0 }
+      let mayRead = hasDependencies || template.inputs.contains { !DataName.isUpload($0) }
+      let base = TaskOutputs().storedBytes + (mayRead ? Lineage.sourceBytes : 0)
+      return template.outputs.reduce(base) { $0 + WrittenFile.storedBytes(of: $1) }
     }
     let layout = TaskLayout(of: self)
     return (0..<entryCount).reduce(0) {
@@ -92,10 +94,17 @@ extension ShapeDemand {
 
 extension TaskOutputs {
   var storedBytes: Int {
-    files.reduce(64 + JobSpec.bytesMax(of: values) + textBytes * values.count) {
+    files.reduce(64 + JobSpec.bytesMax(of: values) + textBytes * values.count + lineage.storedBytes) {
       $0 + WrittenFile.storedBytes(of: $1.path)
     }
   }
+}
+
+extension Lineage {
+  /// The usual size of the sources. A flat rate lets the submission count them, so that no task fails for them later.
+  fileprivate static let sourceBytes = 96
+
+  var storedBytes: Int { sources.isEmpty ? 0 : Self.sourceBytes }
 }
 
 extension WrittenFile {

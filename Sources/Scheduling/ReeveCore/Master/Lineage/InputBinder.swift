@@ -81,6 +81,7 @@ struct InputBinder {
     switch outcome {
     case .unwritten: return .none
     case .file(let producer, let file):
+      launch.files.append(NumberedTask(task: producer, value: file))
       guard isDistant else { return file.origin }
       guard !file.isOutdated else { return .none }
       if let read = file.adding(reader: search.reader) {
@@ -192,6 +193,8 @@ struct InputBinder {
 struct LaunchLookup {
   /// The values for its placeholders, followed by its `InputBinding`.
   var values: [ReferredOutput] = []
+  /// Its input files, with their producers.
+  var files: [NumberedTask<WrittenFile>] = []
   /// The records that gain the task as a distant reader, by producer.
   var readFiles: [TaskNumber: [WrittenFile]] = [:]
 }

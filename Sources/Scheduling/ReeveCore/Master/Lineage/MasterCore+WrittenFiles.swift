@@ -28,22 +28,35 @@ extension MasterCore {
     guard change.isHarmless || cluster.state.active[task]?.killReason == FailureReason.none else {
       throw Refusal(.conflict, "the task is being stopped, so it can't replace a file")
     }
+    let versions = readVersions(of: task, at: now)
+    if let conflict = versions.conflict(in: cluster.state) { throw Refusal(.conflict, conflict) }
+    var lineage = change.lineage
+    lineage.set(sources: versions.sources, of: task)
     var outdated = OutdatedTasks()
     defer { queue.pacer.charge(outdated.steps, to: user, at: now.boot) }
     if !change.isHarmless { try outdated.add(change, in: cluster.state) }
     restart(outdated, at: now, into: &effects)
-    commit(.filesRecorded(task, change.files), into: &effects)
+    commit(.filesRecorded(task, change.files, lineage), into: &effects)
     withdraw(change.replacedFiles, of: job)
     releaseReaders(of: task)
   }
 
   /// Completes the files of successful ends, and repeats the tasks that have read other results.
   ///
-  /// If one of those can't run again, the end becomes a failure.
+  /// If one of those can't run again, the end becomes a failure. So does the end of a reader of two versions, whose
+  /// input has arrived after its launch.
   mutating func reviewResults(_ ends: inout [TaskEnd], at now: Now, into effects: inout [MasterEffect]) {
     // Each user has own budgets, so that none can use up those of another.
     var outdated: [UserNumber: OutdatedTasks] = [:]
     for i in ends.indices where ends[i].reason == .none {
+      let versions = readVersions(of: ends[i].task, at: now)
+      if let conflict = versions.conflict(in: cluster.state) {
+        ends[i].discardResults(
+          .dependencyFailed,
+          "The command succeeded, but its results don't count. \(conflict)"
+        )
+        continue
+      }
       guard ends[i].detail?.outputs.isEmpty == false || cluster.state.outputs[ends[i].task] != nil else {
         continue
       }
@@ -57,12 +70,16 @@ extension MasterCore {
           )
         }
         detail.outputs.set(files: change.files)
+        detail.outputs.lineage = change.lineage
+        detail.outputs.lineage.set(sources: versions.sources, of: ends[i].task)
+        ends[i].detail = detail
         withdraw(change.replacedFiles, of: change.job)
       } catch {
-        (ends[i].reason, detail.outputs) = (.dataMissing, TaskOutputs())
-        detail.message = "The command succeeded, but its results don't count: \(error.text)."
+        ends[i].discardResults(
+          .dataMissing,
+          "The command succeeded, but its results don't count: \(error.text)."
+        )
       }
-      ends[i].detail = detail
     }
     guard !outdated.isEmpty else { return }
     for (user, tasks) in outdated.sorted(by: { $0.key < $1.key }) {
@@ -72,6 +89,20 @@ extension MasterCore {
     for i in ends.indices where cluster.state.active[ends[i].task]?.killReason == .inputChanged {
       ends[i].override(by: .inputChanged)
     }
+  }
+
+  /// The versions that the current attempt of a task has read.
+  private mutating func readVersions(of task: TaskNumber, at now: Now) -> ReadVersions {
+    let job = cluster.state.jobs.job(of: task)
+    guard cluster.state.readsResults(job) else { return ReadVersions() }
+    let lookup = queue.pacer.lookUp(
+      cluster.state.jobs[job].taskIndex(task),
+      in: job,
+      nodes: 0,
+      cluster.state,
+      at: now.boot
+    )
+    return queue.pacer.versions(of: lookup.files, readBy: task, cluster.state, at: now.boot)
   }
 
   /// Reopens the ended tasks, and stops the attempts of the others.
@@ -97,8 +128,22 @@ extension MasterCore {
   ) -> [ReferredOutput] {
     let lookup = queue.pacer.lookUp(taskIndex, in: job, nodes: nodes, cluster.state, at: now.boot)
     record(lookup.readFiles, into: &effects)
-    let first = cluster.state.firstValidCheckpoint(of: taskIndex, in: job)
-    guard first != .none else { return lookup.values }
+    guard lookup.values.allSatisfy(\.problem.isEmpty) else { return lookup.values }
+    // The node waits for the new version of an outdated file.
+    let (task, files) = (
+      cluster.state.jobs[job].task(taskIndex), lookup.files.filter { !$0.value.isOutdated }
+    )
+    let versions = queue.pacer.versions(of: files, readBy: task, cluster.state, at: now.boot)
+    if let conflict = versions.conflict(in: cluster.state) {
+      return lookup.values.filter { $0.name != InputBinding.key } + [
+        ReferredOutput(name: InputBinding.key, problem: conflict)
+      ]
+    }
+    let first = max(cluster.state.firstValidCheckpoint(of: taskIndex, in: job), versions.lastChange)
+    guard first != .none, cluster.state.templates[cluster.state.template(of: task).index].checkpoint != nil
+    else {
+      return lookup.values
+    }
     return lookup.values + [ReferredOutput(name: RepeatRecord.checkpointKey, value: first.description)]
   }
 
@@ -117,7 +162,7 @@ extension MasterCore {
 
   private mutating func record(_ files: [TaskNumber: [WrittenFile]], into effects: inout [MasterEffect]) {
     for (task, files) in files.sorted(by: { $0.key < $1.key }) {
-      commit(.filesRecorded(task, files), into: &effects)
+      commit(.filesRecorded(task, files, nil), into: &effects)
     }
   }
 
@@ -129,5 +174,13 @@ extension MasterCore {
     for rack in cluster.state.registry.rackList where cluster.racks[rack].isSynchronized {
       cluster.racks.withdraw(names, on: rack)
     }
+  }
+}
+
+extension TaskEnd {
+  fileprivate mutating func discardResults(_ failure: FailureReason, _ message: String) {
+    var discarded = detail ?? Detail()
+    (discarded.outputs, discarded.message) = (TaskOutputs(), message)
+    (reason, detail) = (failure, discarded)
   }
 }

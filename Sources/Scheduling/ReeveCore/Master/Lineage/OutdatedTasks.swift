@@ -8,8 +8,6 @@ struct OutdatedTasks {
   private(set) var tasks: [TaskRange] = []
   /// For each changed task, the number of those that lose a result or an attempt.
   private(set) var counts: [TaskNumber: Int] = [:]
-  /// The tasks whose files have changed, with or without readers.
-  private var producers: [TaskNumber] = []
   /// Beyond this budget, a change is rejected.
   private var budget = WorkBudget()
   /// Beyond this one, a task counts as a reader if its template may name a changed file.
@@ -20,11 +18,6 @@ struct OutdatedTasks {
   /// Adds the tasks that a change outdates.
   /// - Throws: a refusal if one of them can't run again. The change must not count then.
   mutating func add(_ change: ResultChange, in state: ClusterState) throws(Refusal) {
-    try addReaders(of: change, in: state)
-    if change.altersKnownFile { producers.append(change.task) }
-  }
-
-  private mutating func addReaders(of change: ResultChange, in state: ClusterState) throws(Refusal) {
     let known = (tasks + [TaskRange(first: change.task, count: 1)]).distinct
     budget.spend(steps: 16 * known.count)
     let readers = readers(of: change, among: candidates(for: change, in: state).subtracting(known), in: state)
@@ -73,9 +66,6 @@ struct OutdatedTasks {
         }
         $0.outdatedTasks += UInt64(count)
       }
-    }
-    for task in producers where state.repeats[task]?.hasChangedResults != true {
-      change(task) { $0.lastChange = state.active[task]?.attempt ?? .none }
     }
     for (job, indices, template) in state.pieces(of: tasks)
     where state.templates[template.index].checkpoint != nil {

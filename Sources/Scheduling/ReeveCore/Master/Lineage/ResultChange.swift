@@ -12,8 +12,8 @@ struct ResultChange {
   private(set) var isDifferentRepeat = false
   /// The paths whose readers may get another file from now on.
   private(set) var paths: Set<String> = []
-  /// Whether a path that had a file now has another one, none or two. A first output doesn't count.
-  private(set) var altersKnownFile = false
+  /// The version of the new results, still with the earlier sources.
+  private(set) var lineage: Lineage
   private(set) var distantReaders: Set<TaskNumber> = []
   /// Another task that was the only writer of one of the new paths, and has distant readers.
   private(set) var rival: NumberedTask<String>?
@@ -25,6 +25,7 @@ struct ResultChange {
   init(to outputs: TaskOutputs, isResult: Bool, of task: TaskNumber, in state: ClusterState) {
     (self.task, job) = (task, state.jobs.job(of: task))
     let old = state.outputs[task] ?? TaskOutputs()
+    lineage = old.lineage
     var hasNewOutput = false
     for var file in outputs.files {
       if let known = old.file(at: file.path) {
@@ -50,13 +51,21 @@ struct ResultChange {
       markChanged(known)
       replacedFiles.append(known)
     }
-    altersKnownFile = !paths.isEmpty
     if state.jobs[job].hasRetriedEndedTasks, mayHaveBeenRead(old, in: state) {
       let values = state.referencedOutputs(outputs, of: state.jobs[job].taskIndex(task), in: job).values
       isDifferentRepeat = hasNewOutput || !paths.isEmpty || isResult && values != old.values
     }
     if isDifferentRepeat { for file in old.files + files where file.isDeclared { markChanged(file) } }
+    if !isHarmless || differsFromResumed(outputs, in: state) { lineage.since = state.firstFreeAttempt }
+    lineage.resumedDigest = 0
     for file in outputs.files where old.file(at: file.path) == nil { findRival(for: file.path, in: state) }
+  }
+
+  /// Whether the task had other results in the job that its own has resumed.
+  private func differsFromResumed(_ outputs: TaskOutputs, in state: ClusterState) -> Bool {
+    lineage.resumedDigest != 0
+      && lineage.resumedDigest
+        != state.referencedOutputs(outputs, of: state.jobs[job].taskIndex(task), in: job).digest
   }
 
   /// Whether dependents may have run after an earlier round. With `when`, they may have done without its files.
@@ -80,7 +89,6 @@ struct ResultChange {
     for writer in writers.count <= 2 ? writers : [] {
       guard let file = state.outputs[writer]?.file(at: path), !file.distantReaders.isEmpty else { continue }
       markChanged(file)
-      altersKnownFile = true
       rival = NumberedTask(task: writer, value: path)
     }
   }

@@ -43,7 +43,12 @@ extension ClusterState {
 
   /// Whether the launches of a job need values or files of other tasks.
   func needsLookups(_ job: JobNumber) -> Bool {
-    jobs[job].isPaced || jobs[job].isForSlurm
+    jobs[job].isPaced || jobs[job].isForSlurm || readsResults(job)
+  }
+
+  /// Whether the tasks of a job may read values or files of other tasks.
+  func readsResults(_ job: JobNumber) -> Bool {
+    !jobs[job].references.isEmpty
       || !jobs[job].inputSets.isEmpty && jobs[job].inputSets.contains { head(ofSet: $0) != nil }
   }
 

@@ -19,6 +19,7 @@ extension ClusterState {
   mutating func recordEndIfOver(_ part: JobNumber) {
     let head = jobs[part].head
     guard jobs.isOver(head) else { return }
+    jobs[head].attemptAfterEnd = firstFreeAttempt
     // A framework decides the result of its job.
     let mayHaveFailed = jobs.counts(of: head)[.failed] > 0 || jobs[head].framework != .batch
     guard !jobs[head].spec.notes.notify.isEmpty || mayHaveFailed && !messages.subscribers(of: .failed).isEmpty

@@ -32,8 +32,7 @@ extension MasterCore {
     let reopened = affected + runs(selected + unrun) { state, _ in state == .skipped }
     try state.checkOverlap(reopening: reopened)
     try admit(resized, by: change, reopening: reopened)
-    let records = try MissedChanges(before: reopened, in: cluster.state).records
-    if !records.isEmpty { commit(.repeatsCounted(records), into: &effects) }
+    try cluster.state.checkKeptReaders(outside: reopened)
     withdrawOutputs(of: runs(wanted) { state, _ in state == .succeeded })
     resize(resized, by: change, into: &effects)
     applyDefaultTime(to: reopened, into: &effects)

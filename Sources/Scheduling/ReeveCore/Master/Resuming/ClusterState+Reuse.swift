@@ -7,7 +7,25 @@ extension ClusterState {
     for (taskIndex, values) in jobs[job].spec.files.values.sorted(by: { $0.key < $1.key }) {
       setOutputs(values, of: jobs[job].task(taskIndex))
     }
+    for run in jobs[job].spec.files.counterparts.runs { continueLineages(of: run, in: job) }
     jobs[job].spec.files.values = [:]
+    jobs[job].spec.files.counterparts = RunLengthMap()
+  }
+
+  /// Lets the results of some tasks count as versions of those in the resumed job.
+  private mutating func continueLineages(of run: RunLengthMap<Int>.ValueRun, in job: JobNumber) {
+    let earlier = TaskRange(first: TaskNumber(UInt64(Int(run.first) + run.value)), count: run.count)
+    for row in Self.rows(of: [earlier], in: outputs) {
+      let task = jobs[job].task(row.task.index - run.value)
+      var continued = outputs[task] ?? TaskOutputs()
+      continued.lineage = row.value.lineage
+      continued.lineage.identity = row.value.lineage.identity ?? row.task
+      if state(of: task) != .succeeded {
+        continued.lineage.sources = []
+        if continued.lineage.resumedDigest == 0 { continued.lineage.resumedDigest = row.value.digest }
+      }
+      setOutputs(continued, of: task)
+    }
   }
 }
 

@@ -184,7 +184,21 @@ extension ResumePlan {
     (files.source, files.sourceEnded) = (old.number, old.ended)
     files.reused = RunLengthMap(runs, end: layout.count) ?? RunLengthMap()
     files.values = values.filter { reasons[$0.key] == nil }
+    files.counterparts = counterpartOffsets
     return files
+  }
+
+  /// See `JobFiles.counterparts`.
+  private var counterpartOffsets: RunLengthMap<Int> {
+    var runs: [RunLengthMap<Int>.ValueRun] = []
+    for i in counterparts.indices where counterparts[i] >= 0 {
+      if i > 0, counterparts[i - 1] >= 0, counterparts[i] == counterparts[i - 1] + 1 {
+        runs[runs.count - 1].count += 1
+      } else {
+        runs.append(.init(first: UInt32(i), count: 1, old.firstTask.index + Int(counterparts[i]) - i))
+      }
+    }
+    return RunLengthMap(runs, end: layout.count) ?? RunLengthMap()
   }
 
   /// The first tasks that run, with a reason for users.

@@ -167,6 +167,7 @@ extension ClusterState {
       unstartedEnds: job.unstartedEnds.runs,
       resized: job.resized.runs,
       hasRetriedEndedTasks: job.hasRetriedEndedTasks,
+      attemptAfterEnd: job.attemptAfterEnd,
       lastEnd: job.lastEnd,
       reasons: job.reasons,
       usage: job.usage,

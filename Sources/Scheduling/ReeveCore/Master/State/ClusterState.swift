@@ -138,7 +138,7 @@ package struct ClusterState: Equatable, Sendable {
       recordEndIfOver(job)
       releaseWaitingForAll(of: job, queued: &queued)
     case .filesDeleted(let job): jobs[job].spec.files.isDeleted = true
-    case .filesRecorded(let task, let files): record(files, of: task)
+    case .filesRecorded(let task, let files, let lineage): record(files, lineage, of: task)
     case .sharesPinned(let pins): pin(pins)
     case .jobsArchived(let heads): remove(heads)
     case .jobsForgotten(let heads): forgetJobs(heads)
@@ -198,7 +198,7 @@ package struct ClusterState: Equatable, Sendable {
   }
 
   /// Changes some records in place, because a task can have thousands.
-  private mutating func record(_ files: [WrittenFile], of task: TaskNumber) {
+  private mutating func record(_ files: [WrittenFile], _ lineage: Lineage?, of task: TaskNumber) {
     if outputs[task] == nil { setOutputs(TaskOutputs(), of: task) }
     let job = jobs.job(of: task)
     for file in files where outputs[task]?.file(at: file.path) == nil {
@@ -206,6 +206,9 @@ package struct ClusterState: Equatable, Sendable {
       jobs.addBytes(WrittenFile.storedBytes(of: file.path), to: job)
     }
     outputs[task]?.set(files: files)
+    guard let lineage else { return }
+    jobs.addBytes(lineage.storedBytes - (outputs[task]?.lineage.storedBytes ?? 0), to: job)
+    outputs[task]?.lineage = lineage
   }
 
   mutating func outdateFiles(of tasks: [TaskRange]) {

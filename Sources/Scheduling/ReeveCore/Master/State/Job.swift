@@ -33,6 +33,8 @@ package struct Job: Equatable, Sendable {
   /// The latest end of a task since the last retry by a user. Ends from several nodes arrive in any order.
   var latestEndTime = WallTime.none
   package var ended: WallTime { counts.unfinished == 0 ? latestEndTime : .none }
+  /// The first free attempt when the whole job last ended. Only its first part has it.
+  var attemptAfterEnd = AttemptID.none
   package private(set) var counts = TaskCounts()
   package private(set) var states: TaskStates
   /// Number of unmet edges for each entry, without `each` edges. Empty: no task has dependencies.
@@ -196,7 +198,7 @@ extension Job {
       let unstartedEnds = RunLengthMap(savedJob.unstartedEnds, end: count),
       let resized = RunLengthMap(savedJob.resized, end: count)
     else { return false }
-    latestEndTime = savedJob.ended
+    (latestEndTime, attemptAfterEnd) = (savedJob.ended, savedJob.attemptAfterEnd)
     lastEnd = savedJob.lastEnd
     reasons = savedJob.reasons
     locality = savedJob.locality

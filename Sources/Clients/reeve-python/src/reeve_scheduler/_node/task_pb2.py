@@ -13,7 +13,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n reeve_scheduler/_node/task.proto\x12\x14reeve_scheduler.node\"\xf9\x02\n\x0bTaskRequest\x12\x0f\n\x07\x61ttempt\x18\x01 \x01(\t\x12\x36\n\x08progress\x18\x02 \x01(\x0b\x32\".reeve_scheduler.node.TaskProgressH\x00\x12:\n\ncheckpoint\x18\x03 \x01(\x0b\x32$.reeve_scheduler.node.SaveCheckpointH\x00\x12\x35\n\x07warning\x18\x04 \x01(\x0b\x32\".reeve_scheduler.node.AwaitWarningH\x00\x12\x36\n\x06resize\x18\x05 \x01(\x0b\x32$.reeve_scheduler.node.ResourceChangeH\x00\x12\x34\n\x07outputs\x18\x06 \x01(\x0b\x32!.reeve_scheduler.node.TaskOutputsH\x00\x12\x35\n\x07publish\x18\x07 \x01(\x0b\x32\".reeve_scheduler.node.PublishFilesH\x00\x42\t\n\x07request\"\x82\x01\n\tTaskReply\x12\r\n\x05\x65rror\x18\x01 \x01(\t\x12\x32\n\x07warning\x18\x02 \x01(\x0b\x32!.reeve_scheduler.node.TaskWarning\x12\x32\n\tresources\x18\x03 \x01(\x0b\x32\x1f.reeve_scheduler.node.Resources\"1\n\x0cTaskProgress\x12\x10\n\x08\x66raction\x18\x01 \x01(\x01\x12\x0f\n\x07message\x18\x02 \x01(\t\"\x10\n\x0eSaveCheckpoint\"o\n\x0bTaskOutputs\x12.\n\x06values\x18\x01 \x03(\x0b\x32\x1e.reeve_scheduler.node.Variable\x12\x30\n\x05\x66iles\x18\x02 \x03(\x0b\x32!.reeve_scheduler.node.WrittenFile\"x\n\x0bWrittenFile\x12\x0c\n\x04path\x18\x01 \x01(\t\x12\x0e\n\x06origin\x18\x02 \x01(\x06\x12\x0e\n\x06\x64igest\x18\x03 \x01(\x06\x12\x10\n\x08\x64\x65\x63lared\x18\x04 \x01(\x08\x12\x17\n\x0f\x64istant_readers\x18\x05 \x03(\x04\x12\x10\n\x08outdated\x18\x06 \x01(\x08\"\x1d\n\x0cPublishFiles\x12\r\n\x05paths\x18\x01 \x03(\t\"\x0e\n\x0c\x41waitWarning\"2\n\x0bTaskWarning\x12\x0e\n\x06reason\x18\x01 \x01(\t\x12\x13\n\x0bleft_millis\x18\x02 \x01(\x03\"=\n\tResources\x12\x12\n\ncpu_millis\x18\x01 \x01(\x03\x12\x0e\n\x06memory\x18\x02 \x01(\x03\x12\x0c\n\x04\x64isk\x18\x03 \x01(\x03\"\'\n\x08Variable\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t\"\xcd\x02\n\x0eResourceChange\x12\x36\n\ncpu_millis\x18\x01 \x01(\x0b\x32\".reeve_scheduler.node.AmountChange\x12\x32\n\x06memory\x18\x02 \x01(\x0b\x32\".reeve_scheduler.node.AmountChange\x12\x30\n\x04\x64isk\x18\x03 \x01(\x0b\x32\".reeve_scheduler.node.AmountChange\x12\x37\n\x0btime_micros\x18\x04 \x01(\x0b\x32\".reeve_scheduler.node.AmountChange\x12\x37\n\ngpu_millis\x18\xbe\x01 \x01(\x0b\x32\".reeve_scheduler.node.AmountChange\x12\x0e\n\x05nodes\x18\xbf\x01 \x01(\r\x12\x1b\n\x12\x64ropped_constraint\x18\xc0\x01 \x01(\t\"0\n\x0c\x41mountChange\x12\x0e\n\x06\x61mount\x18\x01 \x01(\x03\x12\x10\n\x08relative\x18\x02 \x01(\x08\x62\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n reeve_scheduler/_node/task.proto\x12\x14reeve_scheduler.node\"\xf9\x02\n\x0bTaskRequest\x12\x0f\n\x07\x61ttempt\x18\x01 \x01(\t\x12\x36\n\x08progress\x18\x02 \x01(\x0b\x32\".reeve_scheduler.node.TaskProgressH\x00\x12:\n\ncheckpoint\x18\x03 \x01(\x0b\x32$.reeve_scheduler.node.SaveCheckpointH\x00\x12\x35\n\x07warning\x18\x04 \x01(\x0b\x32\".reeve_scheduler.node.AwaitWarningH\x00\x12\x36\n\x06resize\x18\x05 \x01(\x0b\x32$.reeve_scheduler.node.ResourceChangeH\x00\x12\x34\n\x07outputs\x18\x06 \x01(\x0b\x32!.reeve_scheduler.node.TaskOutputsH\x00\x12\x35\n\x07publish\x18\x07 \x01(\x0b\x32\".reeve_scheduler.node.PublishFilesH\x00\x42\t\n\x07request\"\x82\x01\n\tTaskReply\x12\r\n\x05\x65rror\x18\x01 \x01(\t\x12\x32\n\x07warning\x18\x02 \x01(\x0b\x32!.reeve_scheduler.node.TaskWarning\x12\x32\n\tresources\x18\x03 \x01(\x0b\x32\x1f.reeve_scheduler.node.Resources\"1\n\x0cTaskProgress\x12\x10\n\x08\x66raction\x18\x01 \x01(\x01\x12\x0f\n\x07message\x18\x02 \x01(\t\"\x10\n\x0eSaveCheckpoint\"\x9f\x01\n\x0bTaskOutputs\x12.\n\x06values\x18\x01 \x03(\x0b\x32\x1e.reeve_scheduler.node.Variable\x12\x30\n\x05\x66iles\x18\x02 \x03(\x0b\x32!.reeve_scheduler.node.WrittenFile\x12.\n\x07lineage\x18\x03 \x01(\x0b\x32\x1d.reeve_scheduler.node.Lineage\"x\n\x07Lineage\x12\x10\n\x08identity\x18\x01 \x01(\x04\x12\r\n\x05since\x18\x02 \x01(\x06\x12\x16\n\x0eresumed_digest\x18\x03 \x01(\x06\x12\x34\n\x07sources\x18\x04 \x03(\x0b\x32#.reeve_scheduler.node.LineageSource\"K\n\rLineageSource\x12\r\n\x05\x66irst\x18\x01 \x01(\x04\x12\r\n\x05\x63ount\x18\x02 \x01(\x04\x12\r\n\x05since\x18\x03 \x01(\x06\x12\r\n\x05until\x18\x04 \x01(\x06\"x\n\x0bWrittenFile\x12\x0c\n\x04path\x18\x01 \x01(\t\x12\x0e\n\x06origin\x18\x02 \x01(\x06\x12\x0e\n\x06\x64igest\x18\x03 \x01(\x06\x12\x10\n\x08\x64\x65\x63lared\x18\x04 \x01(\x08\x12\x17\n\x0f\x64istant_readers\x18\x05 \x03(\x04\x12\x10\n\x08outdated\x18\x06 \x01(\x08\"\x1d\n\x0cPublishFiles\x12\r\n\x05paths\x18\x01 \x03(\t\"\x0e\n\x0c\x41waitWarning\"2\n\x0bTaskWarning\x12\x0e\n\x06reason\x18\x01 \x01(\t\x12\x13\n\x0bleft_millis\x18\x02 \x01(\x03\"=\n\tResources\x12\x12\n\ncpu_millis\x18\x01 \x01(\x03\x12\x0e\n\x06memory\x18\x02 \x01(\x03\x12\x0c\n\x04\x64isk\x18\x03 \x01(\x03\"\'\n\x08Variable\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t\"\xcd\x02\n\x0eResourceChange\x12\x36\n\ncpu_millis\x18\x01 \x01(\x0b\x32\".reeve_scheduler.node.AmountChange\x12\x32\n\x06memory\x18\x02 \x01(\x0b\x32\".reeve_scheduler.node.AmountChange\x12\x30\n\x04\x64isk\x18\x03 \x01(\x0b\x32\".reeve_scheduler.node.AmountChange\x12\x37\n\x0btime_micros\x18\x04 \x01(\x0b\x32\".reeve_scheduler.node.AmountChange\x12\x37\n\ngpu_millis\x18\xbe\x01 \x01(\x0b\x32\".reeve_scheduler.node.AmountChange\x12\x0e\n\x05nodes\x18\xbf\x01 \x01(\r\x12\x1b\n\x12\x64ropped_constraint\x18\xc0\x01 \x01(\t\"0\n\x0c\x41mountChange\x12\x0e\n\x06\x61mount\x18\x01 \x01(\x03\x12\x10\n\x08relative\x18\x02 \x01(\x08\x62\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'reeve_scheduler._node.task_pb2', globals())
@@ -28,22 +28,26 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _TASKPROGRESS._serialized_end=620
   _SAVECHECKPOINT._serialized_start=622
   _SAVECHECKPOINT._serialized_end=638
-  _TASKOUTPUTS._serialized_start=640
-  _TASKOUTPUTS._serialized_end=751
-  _WRITTENFILE._serialized_start=753
-  _WRITTENFILE._serialized_end=873
-  _PUBLISHFILES._serialized_start=875
-  _PUBLISHFILES._serialized_end=904
-  _AWAITWARNING._serialized_start=906
-  _AWAITWARNING._serialized_end=920
-  _TASKWARNING._serialized_start=922
-  _TASKWARNING._serialized_end=972
-  _RESOURCES._serialized_start=974
-  _RESOURCES._serialized_end=1035
-  _VARIABLE._serialized_start=1037
-  _VARIABLE._serialized_end=1076
-  _RESOURCECHANGE._serialized_start=1079
-  _RESOURCECHANGE._serialized_end=1412
-  _AMOUNTCHANGE._serialized_start=1414
-  _AMOUNTCHANGE._serialized_end=1462
+  _TASKOUTPUTS._serialized_start=641
+  _TASKOUTPUTS._serialized_end=800
+  _LINEAGE._serialized_start=802
+  _LINEAGE._serialized_end=922
+  _LINEAGESOURCE._serialized_start=924
+  _LINEAGESOURCE._serialized_end=999
+  _WRITTENFILE._serialized_start=1001
+  _WRITTENFILE._serialized_end=1121
+  _PUBLISHFILES._serialized_start=1123
+  _PUBLISHFILES._serialized_end=1152
+  _AWAITWARNING._serialized_start=1154
+  _AWAITWARNING._serialized_end=1168
+  _TASKWARNING._serialized_start=1170
+  _TASKWARNING._serialized_end=1220
+  _RESOURCES._serialized_start=1222
+  _RESOURCES._serialized_end=1283
+  _VARIABLE._serialized_start=1285
+  _VARIABLE._serialized_end=1324
+  _RESOURCECHANGE._serialized_start=1327
+  _RESOURCECHANGE._serialized_end=1660
+  _AMOUNTCHANGE._serialized_start=1662
+  _AMOUNTCHANGE._serialized_end=1710
 # @@protoc_insertion_point(module_scope)

@@ -17,6 +17,30 @@ class AwaitWarning(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
 
+class Lineage(_message.Message):
+    __slots__ = ["identity", "resumed_digest", "since", "sources"]
+    IDENTITY_FIELD_NUMBER: _ClassVar[int]
+    RESUMED_DIGEST_FIELD_NUMBER: _ClassVar[int]
+    SINCE_FIELD_NUMBER: _ClassVar[int]
+    SOURCES_FIELD_NUMBER: _ClassVar[int]
+    identity: int
+    resumed_digest: int
+    since: int
+    sources: _containers.RepeatedCompositeFieldContainer[LineageSource]
+    def __init__(self, identity: _Optional[int] = ..., since: _Optional[int] = ..., resumed_digest: _Optional[int] = ..., sources: _Optional[_Iterable[_Union[LineageSource, _Mapping]]] = ...) -> None: ...
+
+class LineageSource(_message.Message):
+    __slots__ = ["count", "first", "since", "until"]
+    COUNT_FIELD_NUMBER: _ClassVar[int]
+    FIRST_FIELD_NUMBER: _ClassVar[int]
+    SINCE_FIELD_NUMBER: _ClassVar[int]
+    UNTIL_FIELD_NUMBER: _ClassVar[int]
+    count: int
+    first: int
+    since: int
+    until: int
+    def __init__(self, first: _Optional[int] = ..., count: _Optional[int] = ..., since: _Optional[int] = ..., until: _Optional[int] = ...) -> None: ...
+
 class PublishFiles(_message.Message):
     __slots__ = ["paths"]
     PATHS_FIELD_NUMBER: _ClassVar[int]
@@ -56,12 +80,14 @@ class SaveCheckpoint(_message.Message):
     def __init__(self) -> None: ...
 
 class TaskOutputs(_message.Message):
-    __slots__ = ["files", "values"]
+    __slots__ = ["files", "lineage", "values"]
     FILES_FIELD_NUMBER: _ClassVar[int]
+    LINEAGE_FIELD_NUMBER: _ClassVar[int]
     VALUES_FIELD_NUMBER: _ClassVar[int]
     files: _containers.RepeatedCompositeFieldContainer[WrittenFile]
+    lineage: Lineage
     values: _containers.RepeatedCompositeFieldContainer[Variable]
-    def __init__(self, values: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., files: _Optional[_Iterable[_Union[WrittenFile, _Mapping]]] = ...) -> None: ...
+    def __init__(self, values: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., files: _Optional[_Iterable[_Union[WrittenFile, _Mapping]]] = ..., lineage: _Optional[_Union[Lineage, _Mapping]] = ...) -> None: ...
 
 class TaskProgress(_message.Message):
     __slots__ = ["fraction", "message"]
