@@ -13,7 +13,7 @@ import Synchronization
 package struct Submitted: Sendable {
   package var id: JobID
   package var tasks: Int
-  /// Whether an earlier call had submitted the same job.
+  /// Whether an earlier call had the same key, or had made the same addition.
   package var isDuplicate: Bool
   /// The options that won't act.
   package var warnings: [Refusal] = []

@@ -12,7 +12,7 @@ package protocol ForegroundJob: Sendable {
   /// The signals for `forward`, besides those that interrupt a command.
   var forwardedSignals: [Int32] { get }
 
-  func submit() async throws -> (id: JobID, isDuplicate: Bool, output: JobUpdates?)
+  func submit() async throws -> (id: JobID, output: JobUpdates?)
 
   /// Tells the user about the wait for resources. The task's output is shown afterwards.
   func reportStart(of id: JobID) async throws

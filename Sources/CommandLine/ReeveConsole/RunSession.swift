@@ -44,7 +44,7 @@ enum RunInterruption {
 /// If this process is told to end, or can't write the output, it cancels the job first.
 package struct RunSession: Sendable {
   private enum Event: Sendable {
-    case submitted(JobID, isDuplicate: Bool, output: JobUpdates?)
+    case submitted(JobID, output: JobUpdates?)
     case interrupted(RunInterruption)
     /// The terminal is lost. The job isn't cancelled, because another client may have attached.
     case detached(RunInterruption)
@@ -94,13 +94,13 @@ package struct RunSession: Sendable {
     defer { LocalTerminal.restore(forGood: true) }
     start {
       let submitted = try await job.submit()
-      return .submitted(submitted.id, isDuplicate: submitted.isDuplicate, output: submitted.output)
+      return .submitted(submitted.id, output: submitted.output)
     }
     var (id, interruption): (JobID?, RunInterruption?) = (nil, nil)
     while let events = await events.next() {
       for event in events {
         switch event {
-        case .submitted(let submitted, let isDuplicate, let output):
+        case .submitted(let submitted, let output):
           (id, submittedID.value) = (submitted, submitted)
           start {
             try await job.reportStart(of: submitted)
@@ -109,8 +109,7 @@ package struct RunSession: Sendable {
             await attachment?.value
             return .ended(end)
           }
-          // The stored job may expect its input from a client.
-          if terminal == nil, !input.isWhole || isDuplicate { pump(to: submitted) }
+          if terminal == nil, !input.isWhole { pump(to: submitted) }
           if interruption != nil { cancel(submitted) }
         case .interrupted(let reason):
           LocalTerminal.restore(forGood: true)

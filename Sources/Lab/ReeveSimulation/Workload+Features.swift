@@ -38,7 +38,7 @@ enum WorkloadFeature: CaseIterable {
   /// Submits another job with the same ID, later or at once.
   case submitsOther
   case submitsOtherAtOnce
-  /// Submits the same job again, later or at once.
+  /// Repeats the submission with its key, later or at once.
   case submitsAgain
   case submitsAgainAtOnce
   /// Submits a short job without an ID, usually several times with the same key.
@@ -322,9 +322,10 @@ extension Workload {
     return template
   }
 
+  /// A different job with the same key, or an equal job with another key.
   private func differentJob(_ spec: JobSpec) -> JobSpec {
     var other = spec
-    other.name += ", but another"
+    if spec.count.isMultiple(of: 2) { other.name += ", but another" } else { other.key = "other-\(spec.id)" }
     return other
   }
 }

@@ -79,7 +79,7 @@ extension World {
       guard plannedRequest.sentOn != id else { continue }
       clients[clientIndex].plannedRequests[requestIndex].sentOn = id
       clients[clientIndex].plannedRequests[requestIndex].askedAt = now
-      send(.request(requestIndex, plannedRequest.request), on: id, from: .client(clientIndex))
+      send(.request(requestIndex, plannedRequest.request.withKey), on: id, from: .client(clientIndex))
     }
   }
 
@@ -157,6 +157,13 @@ extension World {
 }
 
 extension Request {
+  /// Gives all submissions of a job the same key, so that a client can repeat them.
+  fileprivate var withKey: Request {
+    guard case .submit(var spec) = self, spec.key.isEmpty, spec.addition.isEmpty else { return self }
+    spec.key = "request-of-\(spec.user)-for-\(spec.id)"
+    return .submit(spec)
+  }
+
   /// Whether the answer comes only when something happens.
   var isLong: Bool {
     switch self {

@@ -130,7 +130,7 @@ final class Client: Sendable {
     }
     guard job.isImpersonated else { return }
     var other = job.spec
-    other.append(name: "other", template: 0, arguments: ["0"], after: [])
+    other.key = ""
     do {
       let answer = try await insist("submit another \(other.id)") { [other] in try await $0.submit(other) }
       record.withLock { $0.wrongAnswers.append("another job as \(other.id) is answered \(answer)") }

@@ -20,11 +20,11 @@ struct Workload {
     var spec: JobSpec
     /// Cancels the job or one task, this number of milliseconds after the submission.
     var cancel: (after: Int, task: String?)?
-    /// Milliseconds until the job is submitted again. The master must recognise it.
+    /// Milliseconds until the submission is repeated with its key. The master must recognise it.
     var again: Int?
     /// Milliseconds until the output of the first task is read.
     var read: Int?
-    /// Whether a different job is then submitted under the same ID. It must be refused.
+    /// Whether the job is then submitted with another key. It must be refused.
     var isImpersonated = false
   }
 
@@ -57,6 +57,7 @@ struct Workload {
   func job(_ number: Int) -> Job {
     var random = SeededRandom(seed &* 1_000_003 &+ UInt64(number))
     var spec = JobSpec(id: JobID("chaos-\(number)"))
+    spec.key = "request-\(number)"
     let count = Int.random(in: 1...18, using: &random)
     let isChain = random.one(in: 5)
     for i in 0..<count {

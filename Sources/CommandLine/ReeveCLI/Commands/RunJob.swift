@@ -22,16 +22,13 @@ struct RunJob: ForegroundJob {
 
   func forward(_ signal: Int32, to id: JobID) -> Bool { false }
 
-  func submit() async throws -> (id: JobID, isDuplicate: Bool, output: JobUpdates?) {
+  func submit() async throws -> (id: JobID, output: JobUpdates?) {
     let submitted = try await client.start(job, outputOf: taskName)
-    if let earlierJob = try await client.earlierJob(submitted, job) {
-      StandardError.write("reeve: \(earlierJob.line)\n")
-    }
     submitted.warnings.report()
     if isKept {
       Interruption.explain("the job continues", hint: "follow it with `reeve logs -f \(submitted.id)`")
     }
-    return (submitted.id, submitted.isDuplicate, submitted.updates)
+    return (submitted.id, submitted.updates)
   }
 
   /// Tells people at a terminal that the job is queued, if it doesn't start soon.

@@ -104,7 +104,7 @@ struct Submit: Command {
       try await inputs.send(client, isQuiet: options.quiet || output.json)
       let submitted =
         try await options.wait ? client.start(job, resuming: resume) : client.submit(job, resuming: resume)
-      report(submitted, job, try await client.earlierJob(submitted, job))
+      report(submitted, job)
       guard options.wait else { return ExitStatus.done }
       return try await JobWait(jobs: [submitted.id], quiet: options.quiet || output.json)
         .perform(client, after: submitted.updates)
@@ -258,18 +258,20 @@ struct Submit: Command {
     return job
   }
 
-  private func report(_ submitted: Submitted, _ job: JobSpec, _ earlierJob: EarlierJob?) {
+  private func report(_ submitted: Submitted, _ job: JobSpec) {
+    // Any other repeat is this process's own, after a lost answer.
+    let isKnown = submitted.isDuplicate && !job.addition.isEmpty && task.id != nil
     let fields = [
       Field("id", .text(submitted.id.text)), Field("tasks", .integer(submitted.tasks)),
-      Field("known", .flag(submitted.isDuplicate)),
+      Field("known", .flag(isKnown)),
     ]
-    let duplicateNote = submitted.isDuplicate ? " (already submitted)" : ""
+    let duplicateNote = isKnown ? " (already submitted)" : ""
     let actionText = !job.addition.isEmpty ? "added to" : job.isOpen ? "opened" : "submitted"
     var line = "\(actionText) job \(submitted.id): \(Amounts.count(submitted.tasks, "task"))\(duplicateNote)"
     if let plan = submitted.report { line += "\n" + plan.text }
     output.report(
       fields + (submitted.report?.fields ?? []) + submitted.warnings.fields,
-      line: options.quiet ? submitted.id.text : earlierJob?.line ?? line
+      line: options.quiet ? submitted.id.text : line
     )
     guard !output.json else { return }
     submitted.report?.reportWarnings()

@@ -17,7 +17,7 @@ struct TaskOptions: ParsableArguments {
     help: ArgumentHelp(
       "Job ID (default: a number)",
       discussion: """
-        Submitting the same job again under the same ID has no effect. With --job, the ID of the addition.
+        Each ID is accepted only once. With --job, the ID of the addition, which you can safely repeat.
         """
     )
   )

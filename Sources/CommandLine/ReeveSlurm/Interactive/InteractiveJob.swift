@@ -59,10 +59,10 @@ struct InteractiveJob: ForegroundJob {
     return try await RunSession(job, input, keepsJob: false, try await cluster.client()).perform()
   }
 
-  func submit() async throws -> (id: JobID, isDuplicate: Bool, output: JobUpdates?) {
+  func submit() async throws -> (id: JobID, output: JobUpdates?) {
     let job = try await cluster.submit(spec)
     watchdog.watch(job.jobID)
-    return (JobID(job.jobID), false, nil)
+    return (JobID(job.jobID), nil)
   }
 
   func reportStart(of id: JobID) async throws {

@@ -18,7 +18,7 @@ extension World {
 
   /// Plants bugs in a submission.
   func planted(_ spec: JobSpec) -> JobSpec {
-    guard isPlanted(.losesKeys) else { return spec }
+    guard isPlanted(.losesKeys), spec.id.text.isEmpty else { return spec }
     var spec = spec
     spec.key = ""
     return spec

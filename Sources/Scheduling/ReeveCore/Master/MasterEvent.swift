@@ -133,7 +133,7 @@ package struct NodeLocation: Equatable, Sendable {
 package struct Submission: Equatable, Sendable {
   package var id: JobID
   package var tasks: Int
-  /// Whether an earlier call submitted the same job. A repeated call gets the answer of the first one.
+  /// Whether the request was a repeat, with the key of a job or the name of an addition.
   package var isDuplicate: Bool
   /// The options that won't act.
   package var warnings: [Refusal] = []

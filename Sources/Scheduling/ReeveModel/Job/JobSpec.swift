@@ -72,25 +72,19 @@ package struct JobSpec: Hashable, Sendable {
 
   package var hasDependencies: Bool { !dependencies.isEmpty || !externalDependencies.isEmpty }
 
-  /// Whether both are the same job.
+  /// Whether a repeated request describes the same tasks.
   ///
-  /// Inherited variables and the umask don't count, because each shell has its own. Neither does standard
-  /// input that a client sends, because it isn't known. Keys and local files differ between submissions.
-  /// The master adds and removes lenient dependencies.
-  package func isSame(as other: JobSpec) -> Bool { comparable(with: other) == other.comparable(with: self) }
+  /// A script can repeat an addition from another terminal. The master adds and removes lenient dependencies.
+  package func isSame(as other: JobSpec) -> Bool { comparable == other.comparable }
 
-  private func comparable(with other: JobSpec) -> JobSpec {
+  private var comparable: JobSpec {
     var job = self
     job.key = ""
     job.boxedFiles = .absent
-    job.localFiles = LocalFiles()
     (job.notes.submitDirectory, job.notes.scriptPath) = ("", "")
     job.externalDependencies.removeAll { $0.kind.isLenient }
     for i in job.templates.indices {
-      job.templates[i].inheritedEnvironment = []
-      job.templates[i].umask = nil
-      let isStreamed = i < other.templates.count && other.templates[i].standardInput == .stream
-      if isStreamed || job.templates[i].standardInput == .stream { job.templates[i].standardInput = .empty }
+      job.templates[i].inheritedEnvironment = templates[i].effectiveInheritance
     }
     return job
   }

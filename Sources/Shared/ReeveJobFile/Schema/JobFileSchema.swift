@@ -67,7 +67,7 @@ extension JobKey {
     case .id:
       [
         "description": """
-        Job ID. Submitting the same job again under the same ID has no effect. Use letters, \
+        Job ID, which Reeve accepts only once. Use letters, \
         digits, '-', '_' and '.', but not only digits (default: the next number).
         """,
         "anyOf": [

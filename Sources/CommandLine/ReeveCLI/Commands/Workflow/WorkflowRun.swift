@@ -55,11 +55,10 @@ struct WorkflowRun: Command {
     let job = try makeJob()
     return try await connection.with { client in
       let submitted = try await wait ? client.start(job) : client.submit(job)
-      let earlierJob = try await client.earlierJob(submitted, job)
       let line = "submitted job \(submitted.id): \(Amounts.count(submitted.tasks, "task"))"
       output.report(
         [Field("id", .text(submitted.id.text)), Field("tasks", .integer(submitted.tasks))],
-        line: quiet ? submitted.id.text : earlierJob?.line ?? line
+        line: quiet ? submitted.id.text : line
       )
       guard wait else { return ExitStatus.done }
       return try await JobWait(jobs: [submitted.id], quiet: quiet || output.json)

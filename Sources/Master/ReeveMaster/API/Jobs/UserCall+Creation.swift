@@ -198,8 +198,7 @@ extension UserCall {
     } catch {
       switch error.field {
       case let field where field.hasPrefix("resume"): throw error
-      case "id" where spec.id.text.isEmpty && error.code == .conflict, "addition", "key":
-        throw .reusedRequestID
+      case "addition", "key", "request_id": throw .reusedRequestID
       case "id", "job": throw (spec.addition.isEmpty ? error : error.forExistingJob).at("job_id")
       // The message names the input, but the core doesn't report its task.
       case "inputs": throw locate(error.at("tasks"))

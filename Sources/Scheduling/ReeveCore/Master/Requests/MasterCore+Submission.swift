@@ -41,11 +41,7 @@ extension MasterCore {
       if settings.knowsShares { warnings += try cluster.checkForeignInputs(of: spec) }
       if !isDryRun { acceptJob(job, at: now, into: &effects) }
     }
-    var submission = Submission(
-      id: spec.id,
-      tasks: spec.count,
-      isDuplicate: duplicate && !isRepeatedCall(spec)
-    )
+    var submission = Submission(id: spec.id, tasks: spec.count, isDuplicate: duplicate)
     submission.warnings = warnings + cluster.preferenceWarnings(for: spec) + cluster.unitWarnings(for: spec)
     submission.warnings += cluster.state.dependencyWarnings(for: spec)
     return submission
@@ -102,8 +98,7 @@ extension MasterCore {
   /// Whether a known job was submitted by the same call, whose answer was lost.
   private func isRepeatedCall(_ spec: JobSpec) -> Bool {
     guard !spec.key.isEmpty, let head = cluster.state.jobs[spec.id, of: spec.user] else { return false }
-    let part = cluster.state.jobs.open(head)?.part(named: spec.addition) ?? head
-    return cluster.state.jobs[part].spec.key == spec.key
+    return cluster.state.jobs[head].spec.key == spec.key
   }
 
   private func admitted(_ spec: JobSpec, journalHasSpace: Bool, at now: Now) throws(Refusal) -> SubmittedJob {
@@ -158,21 +153,31 @@ extension MasterCore {
     )
   }
 
-  /// Whether the same job was submitted before. A different job with this ID is rejected.
+  /// Whether the same request has succeeded before. Any other request with a used ID is rejected.
+  ///
+  /// An equal job isn't enough, because the files that it reads may have changed.
   func isDuplicate(_ spec: JobSpec) throws(Refusal) -> Bool {
     guard spec.addition.isEmpty else { return try knownPart(spec) }
     guard let number = cluster.state.jobs[spec.id, of: spec.user] else { return false }
-    guard cluster.state.jobs[number].spec.isSame(as: spec) else {
+    guard isRepeatedCall(spec) else {
       throw Refusal(
         .conflict,
         field: "id",
-        "job \"\(spec.id)\" already exists with different settings",
-        hint: cluster.state.jobs[number].spec.files.isDeleted
-          ? "choose another ID, or free this one with `reeve delete --forget \(spec.id)`"
-          : "choose another ID, or reuse its results with --resume \(spec.id)"
+        "job \"\(spec.id)\" already exists",
+        hint: "choose another ID, or \(nextStep(with: number))"
       )
     }
+    guard cluster.state.jobs[number].spec.isSame(as: spec) else { throw .reusedRequestID }
     return true
+  }
+
+  /// The advice for a user who has submitted a job with the ID of this one.
+  private func nextStep(with number: JobNumber) -> String {
+    let job = cluster.state.jobs[number]
+    let id = job.spec.id
+    if !cluster.state.jobs.isOver(number) { return "wait for this job with `reeve wait \(id)`" }
+    if job.spec.files.isDeleted || job.spec.isOpen { return "free this one with `reeve delete --forget \(id)`" }
+    return "run only the failed and changed tasks with --resume \(id)"
   }
 
   /// Whether the same tasks were added to an open job before. Different tasks with this name are rejected.

@@ -172,7 +172,7 @@ class JobSettings(Settings, total=False):
     """The keyword arguments that describe a job. Those of `Settings` apply to all its tasks, and `labels` to the job.
 
     Attributes:
-        id: An ID of your choice. If you submit the same job with it again, you get the first one (default: a number).
+        id: An ID of your choice (default: a number). A used ID raises the code `conflict`, unless you `resume` its job.
         name: A name for display.
         role: The role whose share, guarantee and limit apply (default: your default role).
         comment: A note that all users can read (default: none).
