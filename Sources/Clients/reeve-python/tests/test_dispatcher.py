@@ -25,7 +25,7 @@ class World:
         self.sent[task] = []
         worker = Worker(task, self.sent[task].append)
         ended = [frames.Result(key, True, b"N.", 0) for key in results]
-        self.dispatcher.join(worker, frames.Hello(task, list(held), ended), 0)
+        self.dispatcher.join(worker, frames.Hello(task, list(held), ended, {}), 0)
         return worker
 
     def submit(self, *keys: bytes, function: Function = F) -> list[Call]:

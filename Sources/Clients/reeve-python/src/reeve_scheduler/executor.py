@@ -44,7 +44,8 @@ class ReeveExecutor(Executor):
         idle_timeout: The time after which an idle worker exits.
         losses_max: If a worker dies, its call is retried. After this many deaths it fails with `WorkerLost`.
         state: A directory for results. If your program restarts with it, calls with the same function and
-            arguments aren't run again. Workers wait for the restart for the time `failover` (default: 1m).
+            arguments aren't run again, unless a module or a file that they have read has changed.
+            Workers wait for the restart for the time `failover` (default: 1m).
             Failed calls run again after that time, or after `shutdown`.
         port: The port of this machine that workers connect to (default: any free one).
         settings: See `WorkerSettings`. Examples are `cpus`, `memory`, `gpus`, `image`, `upload` and `constraints`.
@@ -83,11 +84,12 @@ class ReeveExecutor(Executor):
             patience=quantity.micros(chosen["failover"], "failover") / 1e6 if state else 0,
         )
         welcome = inheritance.capture(
-            settings, pickling.dumps(partial(initializer, *initargs)) if initializer else None
+            settings,
+            pickling.dumps(partial(initializer, *initargs)) if initializer else None,
+            wants_sources=bool(state),
         )
         self._is_durable = bool(state)
-        # Results also depend on the state in which workers start.
-        self._setup = pickling.fingerprint((welcome.initializer or b"") + repr(settings.get("env")).encode())
+        self._setup = inheritance.fingerprint(settings, welcome, Path(state)) if state else b""
         self._fingerprint = lru_cache(1)(pickling.fingerprint)
         self._serials: dict[bytes, Iterator[int]] = {}
         self._last_function = calls.Function(b"", b"")

@@ -40,7 +40,7 @@ def send_directory(connection: Connection, directory: FilePath, job_file: bytes 
         raise invalid("the directory has no name", 'pass "." for the current one')
     root = Path(directory).resolve(strict=True)
     checksums, digest = [], hashlib.sha256()
-    for names in _divide(_sizes(root, job_file)):
+    for names in _divide(sizes_to_send(root, job_file)):
         with tempfile.TemporaryFile() as archive:
             with tarfile.open(fileobj=archive, mode="w") as tar:
                 for name in names:
@@ -49,7 +49,7 @@ def send_directory(connection: Connection, directory: FilePath, job_file: bytes 
     return [f"{checksum}#{digest.hexdigest()}" for checksum in checksums]
 
 
-def _sizes(root: Path, job_file: bytes) -> dict[str, int]:
+def sizes_to_send(root: Path, job_file: bytes) -> dict[str, int]:
     """Returns the bytes of each file to send."""
     if not root.is_dir():
         raise invalid(f'"{root}" isn\'t a directory', "pass the directory of your project")

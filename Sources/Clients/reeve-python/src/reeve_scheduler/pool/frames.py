@@ -19,6 +19,8 @@ class Hello(NamedTuple):
     """Keys of calls that wait or run."""
     results: list[Result]
     """The results that the executor hasn't confirmed with `Kept`."""
+    sources: dict[str, float]
+    """All files that it has read, as in `Results`."""
 
 
 class Call(NamedTuple):
@@ -53,6 +55,8 @@ class Welcome(NamedTuple):
     """The levels of loggers by name. Empty: the caller's root logger has no handler."""
     initializer: bytes | None
     """A pickled callable without parameters."""
+    wants_sources: bool
+    """Whether the worker must report the files that it reads."""
 
 
 class Calls(NamedTuple):
@@ -82,6 +86,8 @@ class Results(NamedTuple):
     """Results in the order in which the calls ended."""
 
     results: list[Result]
+    sources: dict[str, float]
+    """The files that the worker has begun to use since its last report, each with the time of that use."""
 
 
 class GivenBack(NamedTuple):

@@ -22,7 +22,7 @@ from . import frames
 from .calls import Call
 from .dispatcher import Dispatcher, Worker
 from .reception import Reception
-from .record import Record
+from .record import Record, are_current
 
 _TICK_SECONDS = 0.1
 _PROGRESS_SECONDS = 1.0
@@ -69,6 +69,8 @@ class Pool:
         )
         # For each worker without a connection, the time when that began or it was last killed.
         self._absent: dict[str, float] = {}
+        # The workers of an earlier process that haven't reconnected yet.
+        self._adopted = record.workers() if record else set()
         self._last_tick = time.monotonic()
         # The user's calls by the fields of the progress, without the cancelled ones.
         self._counts = {"total": 0, "completed": 0, "failed": 0}
@@ -82,7 +84,7 @@ class Pool:
         """Connects to the cluster. Raises `ReeveError` if that fails."""
         record = self._record
         credential = record.credential() if record else tls.new_credential()
-        self._absent = dict.fromkeys(record.workers() if record else (), time.monotonic())
+        self._absent = dict.fromkeys(self._adopted, time.monotonic())
         self._dispatcher.held = bool(self._absent)
         try:
             address = [self._group.host, str(await self._listen(credential))]
@@ -272,15 +274,19 @@ class Pool:
                 # Neither must a handler that fails.
                 with suppress(Exception):
                     self._submitter.run(logging.root.callHandlers, logging.makeLogRecord(attributes))
+            case frames.Hello() if frame.task in self._adopted and not are_current(frame.sources):
+                self._group.kill([frame.task])
+                raise ConnectionAbortedError("the worker has read files that were edited before the restart")
             case frames.Hello() if self._group.mark_ready(frame.task):
                 worker.task = frame.task
-                self._keep(worker, frame.results)
+                self._adopted.discard(worker.task)
+                self._keep(worker, frame)
                 self._dispatcher.join(worker, frame, now)
                 self._end_absence(worker.task)
             case _ if self._dispatcher.workers.get(worker.task) is not worker:
                 raise ConnectionAbortedError("the worker's task has ended")
             case frames.Results(results):
-                self._keep(worker, results)
+                self._keep(worker, frame)
                 self._dispatcher.results(worker, results, now)
             case frames.GivenBack(keys):
                 self._dispatcher.given_back(worker, keys, now)
@@ -288,10 +294,12 @@ class Pool:
             self._scale()
             self._group.retire([worker.task])
 
-    def _keep(self, worker: Worker, results: list[frames.Result]) -> None:
-        if self._record and results:
-            self._record.add_results(results)
-            worker.send(frames.Kept([result.key for result in results]))
+    def _keep(self, worker: Worker, frame: frames.Hello | frames.Results) -> None:
+        if self._record:
+            self._record.add_sources(frame.sources)
+            self._record.add_results(frame.results)
+            if frame.results:
+                worker.send(frames.Kept([result.key for result in frame.results]))
 
     def _handle_disconnection(self, worker: Worker) -> None:
         # The worker keeps its calls, because only its node knows the cause.

@@ -1,19 +1,25 @@
 """The state of a pool that outlives its process."""
 
+import hashlib
+import logging
 import os
 import secrets
 import sqlite3
-from collections.abc import Iterable
+import stat
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 
 from ..errors import ReeveError
 from ..workers import tls
 from . import frames
 
+log = logging.getLogger("reeve")
+
 _SCHEMA = """
 create table if not exists pool (name text primary key, value text not null);
 create table if not exists workers (task text primary key);
 create table if not exists results (key blob primary key, succeeded integer not null, outcome blob not null);
+create table if not exists sources (path blob primary key, stamp text not null, digest blob not null);
 """
 
 
@@ -30,8 +36,40 @@ def _make_private(directory: Path) -> Path:
     return path
 
 
+def _status(path: str | bytes) -> os.stat_result | None:
+    """Returns `None` unless this machine has a regular file there."""
+    try:
+        status = os.stat(path)
+    except (OSError, ValueError):
+        return None
+    return status if stat.S_ISREG(status.st_mode) else None
+
+
+def _stamp(status: os.stat_result) -> str:
+    """Returns a text that changes with each write. Unlike the time of modification, `st_ctime` can't be restored."""
+    return f"{status.st_size} {status.st_ctime_ns}"
+
+
+def _digest(path: bytes) -> bytes:
+    """Hashes a module, so that a new copy of it changes nothing. Empty: another file, which may be too large."""
+    try:
+        return hashlib.sha256(Path(os.fsdecode(path)).read_bytes()).digest() if path.endswith(b".py") else b""
+    except OSError:
+        return b""
+
+
+def _is_unchanged(path: bytes, stamp: str, digest: bytes) -> bool:
+    status = _status(path)
+    return status is not None and (_stamp(status) == stamp or bool(digest) and _digest(path) == digest)
+
+
+def are_current(sources: Mapping[str, float]) -> bool:
+    """Whether no file has changed since a worker has read it."""
+    return all(status.st_ctime <= used for path, used in sources.items() if (status := _status(path)))
+
+
 class Record:
-    """Stores the pool's settings, its workers' tasks and the results of its calls.
+    """Stores the pool's settings, its workers' tasks, the results of its calls and the files that these have read.
 
     Writes aren't synced. If the machine crashes, some calls are run again.
     """
@@ -62,13 +100,42 @@ class Record:
             self._database.execute("insert or replace into pool values (?, ?)", [name, value])
 
     def identity(self, id: str | None, setup: str) -> str:
-        """Returns `id`, else the recorded ID, else a new one. Another ID or setup discards the recorded workers."""
+        """Returns `id`, else the recorded ID, else a new one.
+
+        Another ID or setup discards the recorded workers. A changed file also discards all results.
+        """
         known = self.name("id", id or f"executor-{secrets.token_hex(5)}")
-        if self.name("setup", setup) != setup or (id and id != known):
+        is_outdated = self._drop_outdated_results()
+        if is_outdated or self.name("setup", setup) != setup or (id and id != known):
             self.forget()
             self.set_name("id", id or known)
             self.set_name("setup", setup)
         return id or known
+
+    def _drop_outdated_results(self) -> bool:
+        sources = self._database.execute("select path, stamp, digest from sources").fetchall()
+        changed = next((path for path, stamp, digest in sources if not _is_unchanged(path, stamp, digest)), None)
+        if changed:
+            log.warning("file changed, all calls run again path=%r", os.fsdecode(changed))
+            with self._database:
+                self._database.execute("delete from results")
+                self._database.execute("delete from sources")
+        return bool(changed)
+
+    def add_sources(self, sources: Mapping[str, float]) -> None:
+        """Records the state of files that a worker has read at these times. Call it before its results are stored."""
+        with self._database:
+            for name, used in sources.items():
+                if not (status := _status(path := os.fsencode(name))):
+                    continue
+                known = self._database.execute("select stamp, digest from sources where path = ?", [path]).fetchone()
+                if status.st_ctime > used or (known and not _is_unchanged(path, *known)):
+                    # Results come from two versions, so no state of the file matches.
+                    self._database.execute("insert or replace into sources values (?, '', x'')", [path])
+                elif not known:
+                    self._database.execute(
+                        "insert into sources values (?, ?, ?)", [path, _stamp(status), _digest(path)]
+                    )
 
     def credential(self) -> str:
         """Returns the pool's credential for TLS, and creates it on first use."""

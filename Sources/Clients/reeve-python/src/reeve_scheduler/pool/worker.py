@@ -24,6 +24,7 @@ import cloudpickle
 from ..workers import tls
 from . import frames, mapped, output, pickling
 from .channel import Channel
+from .sources import Sources
 
 _RETRY_SECONDS = 0.1
 # A signal handler or a finalizer may print while its thread holds the lock. Its text is sent with the next one.
@@ -58,6 +59,7 @@ class Worker:
         self._held: dict[bytes, None] = {}
         self._gathered: list[frames.Result] = []
         self._unkept: dict[bytes, frames.Result] = {}
+        self._sources = Sources()
 
     def run(self) -> None:
         """Runs calls until the executor says to exit. All results are sent first."""
@@ -89,6 +91,8 @@ class Worker:
         multiprocessing.current_process().authkey = welcome.manager_key
         for name, level in welcome.log_levels.items():
             logging.getLogger(name).setLevel(level)
+        if welcome.wants_sources:
+            self._sources.watch()
         if welcome.initializer:
             pickle.loads(welcome.initializer)()
             pickling.pin_globals()
@@ -144,7 +148,7 @@ class Worker:
                 if self._patience:
                     self._unkept[result.key] = result
             if results:
-                self._send(frames.Results(results))
+                self._send(frames.Results(results, self._sources.take_new()))
 
     # Any thread that holds the lock.
 
@@ -154,7 +158,8 @@ class Worker:
 
     def _send_hello(self) -> None:
         if self._is_initialized:
-            self._send(frames.Hello(self._task, list(self._held), list(self._unkept.values())))
+            self._sources.take_new()
+            self._send(frames.Hello(self._task, list(self._held), list(self._unkept.values()), self._sources.reported))
 
     def _send(self, frame: frames.Frame) -> None:
         if self._channel:
