@@ -105,7 +105,7 @@ extension ClusterTests.ParallelTests {
   }
 
   @Suite("Repeated submissions", .timeLimit(.minutes(2))) struct SubmitAgainTests {
-    @Test func `the same job under the same ID is recognised and runs once`() async throws {
+    @Test func `the same job under the same ID is refused and runs once`() async throws {
       try await TemporaryCluster.run { cluster in
         let script = "echo ran >> \(cluster.directory)/ran"
         let words = ["submit", "--id", "once", "--json", "--wait", "--", "sh", "-c", script]
@@ -117,11 +117,10 @@ extension ClusterTests.ParallelTests {
         #expect(try again.error().code == "conflict")
         #expect(cluster.lines("ran") == ["ran"])
         #expect(try await cluster.tasks("once").count == 1)
-        for known in [false, true] {
-          let ended = try await cluster.reeve("submit", "--id", "long", "--", "sleep", "600")
-          let isFound = ended.stdout.hasPrefix("nothing submitted: job long already exists (")
-          #expect(ended.status == 0 && isFound == known, "\(ended)")
-        }
+        let long = ["submit", "--id", "long", "--", "sleep", "600"]
+        #expect(try await cluster.reeve(long).status == 0)
+        let unfinished = try await cluster.reeve(long)
+        #expect(unfinished.status == 3 && unfinished.stderr.contains("`reeve wait long`"), "\(unfinished)")
       }
     }
 
@@ -137,13 +136,13 @@ extension ClusterTests.ParallelTests {
           let again = try await cluster.reeve(words)
           #expect(again.status == 3 && again.stdout.isEmpty, "\(again)")
           #expect(
-            again.stderr.contains("already exists (completed)\nhint: to run it again, submit it"),
+            again.stderr.contains("already exists\nhint: choose another ID, or run only"),
             "\(again)"
           )
         }
         _ = try await cluster.reeve("submit", "--id", "bad", "--wait", "--", "false")
         let bad = try await cluster.reeve("submit", "--id", "bad", "--", "false")
-        #expect(bad.status == 3 && bad.stderr.contains("`reeve retry bad`"), "\(bad)")
+        #expect(bad.status == 3 && bad.stderr.contains("--resume bad"), "\(bad)")
       }
     }
 
@@ -177,7 +176,7 @@ extension ClusterTests.ParallelTests {
       }
     }
 
-    @Test func `a job of 20,000 tasks is accepted as a whole and recognised later`() async throws {
+    @Test func `a job of 20,000 tasks is accepted as a whole, and only once`() async throws {
       try await TemporaryCluster.run { cluster in
         let tasks = (0..<20_000).map { number in
           JobFile.Task(id: "t\(number)", command: "true", after: number == 0 ? [] : ["t0"])
@@ -185,11 +184,10 @@ extension ClusterTests.ParallelTests {
         var job = JobFile(tasks)
         job.tasks[0].command = "sleep 600"
         let file = try cluster.write(try job.text, to: "large.json")
-        for known in [false, true] {
-          let ended = try await cluster.reeve("submit", "--id", "large", "--json", "-f", file)
-          let submitted: SubmittedRecord = try ended.decoded()
-          #expect(submitted.tasks == 20_000 && submitted.known == known)
-        }
+        let words = ["submit", "--id", "large", "--json", "-f", file]
+        let submitted: SubmittedRecord = try await cluster.reeve(words).decoded()
+        #expect(submitted.tasks == 20_000)
+        #expect(try await cluster.reeve(words).error().code == "conflict")
         #expect(try await cluster.reeve("cancel", "large").status == 0)
         #expect(try await cluster.reeve("wait", "large").status == 1)
         let record = try await cluster.job("large")

@@ -121,8 +121,10 @@ private final class SubmissionQueue: Sendable {
         return state.sent[state.sent.count - state.resendCount - 1]
       }
       guard let number = state.unsentJobs.popFirst() else { return nil }
-      state.sent.append(.distinct(ClientLoad.jobSize, from: number * ClientLoad.jobSize))
-      return state.sent.last
+      var job = JobSpec.distinct(ClientLoad.jobSize, from: number * ClientLoad.jobSize)
+      job.key = "load-\(job.id)"
+      state.sent.append(job)
+      return job
     }
   }
 

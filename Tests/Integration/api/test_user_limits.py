@@ -126,10 +126,11 @@ def test_the_jobs_of_a_team_run_and_count_in_its_role():
 
 
 def test_an_older_job_can_be_repeated_and_retried_under_new_limits():
-    submit = ["submit", "--id", "older", "--hold", "--array", "1-2", "--cpus", "0.5", *SLEEP]
-    eve(*submit)
+    task = {"command": ["sleep", "3000"], "cpus": 0.5, "array": {"indices": "1-2"}}
+    request = {"job_id": "older", "request_id": "older", "spec": {"tasks": [task], "hold": True}}
+    eve.api.CreateJob(**request)
     limit("--max-time", "2h", "--limit", "cpus=1.5")
-    eve(*submit)
+    eve.api.CreateJob(**request)
     eve("cancel", "older")
     eve("retry", "--cancelled", "older")
     states = lambda: [task["state"] for task in api.ListTasks(job_id="older")["tasks"]]

@@ -39,7 +39,7 @@ def test_commands_find_an_archived_job():
     cluster.do("get", "old.1", "--to", "got")
     assert [file.read_text() for file in (cluster.directory / "got").rglob("f1")] == ["data\n"]
     assert "already exists" in cluster.patiently("submit", "--id", "old", "--", "true").stderr
-    assert "nothing submitted" in cluster.patiently(*submission).stderr
+    assert "already exists" in cluster.patiently(*submission).stderr
     assert cluster.do("run", "--after", "old.1", "--input", "old:f1", "--", "cat", "f1") == "data\n"
 
     cluster.sync_and_await_move()

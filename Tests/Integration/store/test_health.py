@@ -115,7 +115,7 @@ class Pair(Archiving):
         flip(archive, archive.read_bytes().index(frame) + chance.randrange(len(frame) // 2), chance.randrange(8))
         for job in filter(self.answers.get, self.answers):
             said = self.patiently("submit", "--id", job, "--", "false").stderr
-            assert "nothing submitted" in said or "archive" in said
+            assert "already exists" in said or "archive" in said
         self.await_leader(standby)
 
     def return_late(self, leader, standby, chance):

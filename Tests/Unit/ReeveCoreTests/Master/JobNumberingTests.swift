@@ -40,13 +40,13 @@ import Testing
     #expect(master.core.state.jobs[JobID("2")] == master.core.state.jobs[JobID("nightly")])
   }
 
-  @Test mutating func `a repeated call gets the answer of the first one`() throws {
+  @Test mutating func `a repeated call gets the job of the first one`() throws {
     var spec = JobSpec.of(2, id: "")
     spec.key = "k"
     let first = try #require(submit(spec)).get()
     #expect(first == Submission(id: "1", tasks: 2, isDuplicate: false))
     #expect(id() == "2")
-    #expect(try #require(submit(spec)).get() == first)
+    #expect(try #require(submit(spec)).get() == Submission(id: "1", tasks: 2, isDuplicate: true))
     #expect(master.newEntries == [])
     #expect(id(key: "other", tasks: 2) == "3")
     // Another job with the same key is an error of the client.
@@ -57,9 +57,8 @@ import Testing
     var spec = JobSpec.of(2, id: "nightly")
     spec.key = "k"
     #expect(try #require(submit(spec)).get().isDuplicate == false)
-    #expect(try #require(submit(spec)).get().isDuplicate == false)
-    spec.key = "other"
     #expect(try #require(submit(spec)).get().isDuplicate)
+    #expect(id("nightly", key: "other", tasks: 2) == nil)
     #expect(master.core.state.jobs.jobs.count == 1)
   }
 

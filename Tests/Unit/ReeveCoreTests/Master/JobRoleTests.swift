@@ -21,6 +21,7 @@ import Testing
   private mutating func submit(_ id: String, role: String = "", user: String = "ada", isOpen: Bool = false) {
     var spec = JobSpec.of(1, id: id)
     (spec.user, spec.role, spec.isOpen) = (user, role, isOpen)
+    spec.key = "\(user) \(id)"
     master.submit(spec)
   }
 

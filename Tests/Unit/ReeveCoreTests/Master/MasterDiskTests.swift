@@ -5,11 +5,13 @@ import Testing
 
 @Suite("Master: low disk space") struct MasterDiskTests {
   private var story = MasterStory()
+  private var known = JobSpec.of(3)
 
   init() {
+    known.key = "request"
     story.connect()
     _ = story.place("n")
-    story.turn(.submitted(story.request(), .of(3)))
+    story.turn(.submitted(story.request(), known))
     story.offer(.cores(2))
     story.turn(.diskChanged(isLow: true))
   }
@@ -36,7 +38,7 @@ import Testing
     story.turn(.diskChanged(isLow: false))
     story.turn(.submitted(story.request(), .of(1, id: "large"), hasRoom: false))
     #expect(answer == nil && story.newEntries.isEmpty)
-    story.turn(.submitted(story.request(), .of(3), hasRoom: false))
+    story.turn(.submitted(story.request(), known, hasRoom: false))
     #expect(answer?.isDuplicate == true)
     story.turn(.submitted(story.request(), .of(1, id: "small")))
     #expect(answer?.isDuplicate == false)
@@ -44,7 +46,7 @@ import Testing
 
   @Test mutating func `known jobs are still recognised`() {
     let request = story.request()
-    story.turn(.submitted(request, .of(3)))
+    story.turn(.submitted(request, known))
     #expect(answer?.isDuplicate == true && answer?.tasks == 3)
   }
 

@@ -37,30 +37,36 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
     #expect(first.warnings.map(\.field) == ["tasks[0].priority", "tasks[0].deadline"])
     let criteria = PriorityCriteria(terms: [.init(.priority), .init(.deadline)])
     master.order(.policy(PolicySetting(.priority, preempts: true, criteria: criteria)))
+    spec.id = "second"
     let second = try #require(submit(spec)).get()
     #expect(second.warnings.isEmpty)
   }
 
-  @Test mutating func `a repeated submission is recognised`() throws {
-    let first = try #require(submit(.of(2))).get()
+  @Test mutating func `a repeated request is recognised by its key`() throws {
+    var job = JobSpec.of(2)
+    job.key = "request"
+    let first = try #require(submit(job)).get()
     #expect(first.tasks == 2 && !first.isDuplicate)
-    let second = try #require(submit(.of(2))).get()
+    let second = try #require(submit(job)).get()
     #expect(second.tasks == 2 && second.isDuplicate)
     #expect(master.newEntries == [])
     #expect(master.core.state.jobs.jobs.count == 1)
   }
 
-  @Test mutating func `a submission is recognised from another shell, but not from another directory`() throws
-  {
-    func job(_ path: String, _ directory: String) -> JobSpec {
+  @Test mutating func `a repeated request may differ only in the variables of its terminal`() throws {
+    func job(path: String = "/bin", terminal: String = "1", input: TaskInput = .empty) -> JobSpec {
       var job = JobSpec.of(1)
-      job.templates[0].inheritedEnvironment = [.init(name: "PATH", value: path)]
-      job.templates[0].directory = directory
+      job.key = "request"
+      job.templates[0].inheritedEnvironment = [
+        .init(name: "PATH", value: path), .init(name: "SSH_TTY", value: terminal),
+      ]
+      job.templates[0].standardInput = input
       return job
     }
-    _ = submit(job("/bin", "/home"))
-    #expect(try #require(submit(job("/usr/bin", "/home"))).get().isDuplicate)
-    #expect(code(submit(job("/bin", "/tmp"))) == .conflict)
+    _ = submit(job())
+    #expect(try #require(submit(job(terminal: "2"))).get().isDuplicate)
+    #expect(code(submit(job(path: "/usr/bin"))) == .conflict)
+    #expect(code(submit(job(input: .bytes([1])))) == .conflict)
   }
 
   @Test mutating func `jobs from one shell share their variables in memory`() {
@@ -75,22 +81,9 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
     #expect(addresses.count == 2 && addresses[0] == addresses[1])
   }
 
-  @Test mutating func `standard input distinguishes jobs, unless a client sends it`() throws {
-    func job(_ id: String, _ input: TaskInput) -> JobSpec {
-      var job = JobSpec.of(1, id: id)
-      job.templates[0].standardInput = input
-      return job
-    }
-    _ = submit(job("stored", .bytes([1])))
-    #expect(code(submit(job("stored", .bytes([2])))) == .conflict)
-    #expect(try #require(submit(job("stored", .stream))).get().isDuplicate)
-    _ = submit(job("sent", .stream))
-    #expect(try #require(submit(job("sent", .bytes([1])))).get().isDuplicate)
-  }
-
-  @Test mutating func `another job with the same ID is refused`() {
+  @Test(arguments: [2, 3]) mutating func `a used ID is refused, even for an equal job`(tasks: Int) {
     _ = submit(.of(2))
-    #expect(code(submit(.of(3))) == .conflict)
+    #expect(code(submit(.of(tasks))) == .conflict)
     #expect(master.newEntries == [])
   }
 

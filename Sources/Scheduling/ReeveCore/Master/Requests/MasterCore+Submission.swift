@@ -176,7 +176,9 @@ extension MasterCore {
     let job = cluster.state.jobs[number]
     let id = job.spec.id
     if !cluster.state.jobs.isOver(number) { return "wait for this job with `reeve wait \(id)`" }
-    if job.spec.files.isDeleted || job.spec.isOpen { return "free this one with `reeve delete --forget \(id)`" }
+    if job.spec.files.isDeleted || job.spec.isOpen {
+      return "free this one with `reeve delete --forget \(id)`"
+    }
     return "run only the failed and changed tasks with --resume \(id)"
   }
 
