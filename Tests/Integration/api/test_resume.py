@@ -135,20 +135,25 @@ def test_bad_input_names_the_next_step_and_changes_nothing(cluster):
     assert cluster.json("ps", "--all") == before
 
 
-def edit(path, text, when=None):
-    """The kernel's own time of a change can be a tick too early."""
+def edit(path, text):
+    """Keeps the time of modification, as `cp -p` does."""
+    now = time.time()
     path.write_text(text)
     path.chmod(0o755)
-    os.utime(path, (when or time.time(),) * 2)
+    # The kernel's time of a change can be a tick too early.
+    wait_for("a later time", lambda: os.utime(path, (1, 1)) or path.stat().st_ctime > now, pause=0.005)
 
 
 def test_named_files_count_and_others_cause_a_warning(cluster):
     work = cluster.directory / "work"
     for name in ["tool", "table", "setting", "a.csv", "b.csv"]:
-        edit(work / name, "#!/bin/sh\n", when=1)
+        edit(work / name, "#!/bin/sh\n")
     tasks = [
         {"id": "program", "command": ["tool"], "env": {"PATH": str(work)}, "sandbox": True},
         {"id": "parameter", "command": "cat <%{params.table}", "sandbox": True},
+        {"id": "shell", "command": "true; tool", "env": {"PATH": f"{work}:/bin"}, "sandbox": True},
+        {"id": "quoted", "command": 'true --table="$WORK/table"', "env": {"WORK": str(work)}, "sandbox": True},
+        {"id": "log", "command": "echo a >>log"},
         {"id": "variable", "command": ["true"], "env": {"SETTING": "setting"}},
         {"id": "each", "command": ["cat", "%{value}.csv"], "values": ["a", "b"]},
         {"id": "writer", "command": ["cp", "a.csv", "copy"]},
@@ -160,11 +165,40 @@ def test_named_files_count_and_others_cause_a_warning(cluster):
     options = ["submit", "-f", "named.json"]
     environment = cluster.environment | {name: "" for name in ["PYTHONPATH", "VIRTUAL_ENV", "LD_LIBRARY_PATH", "CONDA_PREFIX"]}
     cluster.reeve(*options, "--id", "named", "--wait", env=environment)
-    for name in ["tool", "table", "setting", "b.csv"]:
+    for name in ["tool", "table", "setting", "b.csv", "log"]:
         edit(work / name, "#!/bin/sh\n")
     plan = json.loads(cluster.reeve(*options, "--resume", "named", "--dry-run", "--json", env=environment))
-    assert [each["task"] for each in plan["reasons"]] == ["program", "parameter", "variable", "each.1"]
-    assert [each.split(": ")[-1] for each in plan["warnings"]] == ["each, writer, text", "writer"]
+    assert [each["task"] for each in plan["reasons"]] == ["program", "parameter", "shell", "quoted", "variable", "each.1"]
+    assert [each.split(": ")[-1] for each in plan["warnings"]] == ["log, each, writer, text", "writer"]
+
+
+@pytest.mark.parametrize("is_restored", [False, True])
+def test_a_file_that_was_edited_for_a_retry_counts(cluster, is_restored):
+    job, script = f"edited-{is_restored}", cluster.directory / "work/step.sh"
+    tasks = [{"id": "step", "command": "sh step.sh %{index}", "array": "0-1"}]
+    edit(script, "exit $1")
+    submit(cluster, job, tasks)
+    edit(script, "exit  0")
+    cluster.reeve("retry", job)
+    cluster.reeve("wait", job)
+    if is_restored:
+        edit(script, "exit $1")
+    assert reasons(cluster, job, tasks) == {f"step.{index}": "file step.sh changed" for index in range(1 + is_restored)}
+
+
+@pytest.mark.parametrize("edited", [[2_099], range(2_100)])
+def test_files_beyond_the_record_count(cluster, edited):
+    job, files = f"many-{len(edited)}", [cluster.directory / f"work/many-{number}" for number in range(2_100)]
+    for file in files:
+        file.touch()
+    # Files that are as young as the job could be its outputs.
+    wait_for("older files", lambda: time.time() > files[-1].stat().st_ctime + 0.02, pause=0.01)
+    tasks = [{"id": f"t{start}", "command": ["true", *(file.name for file in files[start : start + 50])]} for start in range(0, 2_100, 50)]
+    submit(cluster, job, tasks)
+    edit(cluster.directory / "work/clock", "")
+    for number in edited:
+        files[number].touch()
+    assert set(reasons(cluster, job, tasks)) == {f"t{number - number % 50}" for number in edited}
 
 
 def test_an_index_in_the_name_of_a_log_counts(cluster):

@@ -35,7 +35,7 @@ import Testing
      "labels": {"a": "b"}, "maxFailures": 4, "hold": true, "allowPending": true, "open": true,
      "defaults": {"env": {"C": "3"}}, "notify": {"events": ["MESSAGE_EVENT_FAILED"]},
      "localFiles": {"complete": true, "files": [
-       {"name": "a.csv", "sizeBytes": 7, "modifyTime": "1970-01-01T00:00:02Z", "parameter": true}]},
+       {"name": "a.csv", "sizeBytes": 7, "changeTime": "1970-01-01T00:00:02Z"}]},
      "tasks": [
       {"taskId": "tile", "command": ["render", "%{value}"], \(settings),
        "array": {"indices": "1-5:2", "values": ["x", "y", "z"], "maxParallel": 2},
@@ -94,7 +94,7 @@ import Testing
     expected.templates[0].umask = 0o077
     expected.localFiles.isComplete = true
     expected.localFiles.stamps = [
-      .init(name: "a.csv", bytes: 7, modified: WallTime(microseconds: 2_000_000), isParameter: true)
+      .init(name: "a.csv", bytes: 7, changed: WallTime(microseconds: 2_000_000))
     ]
     #expect(try build(Self.fullMessage) == expected)
   }

@@ -184,7 +184,7 @@ extension RandomValues {
     spec.localFiles.isComplete = bool()
     spec.localFiles.stamps = list {
       let time = WallTime(microseconds: Int64($0.u32()))
-      return LocalFiles.Stamp(name: $0.word(), bytes: Int64($0.u32()), modified: time, isParameter: $0.bool())
+      return LocalFiles.Stamp(name: $0.word(), bytes: Int64($0.u32()), changed: time)
     }
     spec.isOpen = bool()
     spec.isSingleton = spec.isHeld

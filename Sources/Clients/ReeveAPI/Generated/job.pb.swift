@@ -317,7 +317,7 @@ public nonisolated struct Reeve_Api_V1_JobSpec: @unchecked Sendable {
     set {_uniqueStorage()._tasks = newValue}
   }
 
-  /// Your files that the tasks name. Default: none, so that you get a warning when you resume the job.
+  /// Your files that the tasks name. Default: none, so that you get a warning if this job resumes another.
   public var localFiles: Reeve_Api_V1_LocalFiles {
     get {_storage._localFiles ?? Reeve_Api_V1_LocalFiles()}
     set {_uniqueStorage()._localFiles = newValue}
@@ -381,10 +381,10 @@ public nonisolated struct Reeve_Api_V1_LocalFiles: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// At most 2,000 files.
+  /// At most 2,000 files. If you resume a job and have more, send those that have changed last.
   public var files: [Reeve_Api_V1_LocalFile] = []
 
-  /// Set it if you have looked up each program, argument, variable, parameter and value of an array.
+  /// Set it if you have sent each file that a command, a variable or the value of an array names.
   public var complete: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -404,24 +404,21 @@ public nonisolated struct Reeve_Api_V1_LocalFile: Sendable {
   /// The size of the file.
   public var sizeBytes: Int64 = 0
 
-  /// The time of its last change.
-  public var modifyTime: SwiftProtobuf.Google_Protobuf_Timestamp {
-    get {_modifyTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
-    set {_modifyTime = newValue}
+  /// The time of the last change of its status (`st_ctime`). Unlike the time of modification, it can't be set.
+  public var changeTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_changeTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_changeTime = newValue}
   }
-  /// Returns true if `modifyTime` has been explicitly set.
-  public var hasModifyTime: Bool {self._modifyTime != nil}
-  /// Clears the value of `modifyTime`. Subsequent reads from it will return its default value.
-  public mutating func clearModifyTime() {self._modifyTime = nil}
-
-  /// If true, the name also counts as a part of a word, like the value of a parameter.
-  public var parameter: Bool = false
+  /// Returns true if `changeTime` has been explicitly set.
+  public var hasChangeTime: Bool {self._changeTime != nil}
+  /// Clears the value of `changeTime`. Subsequent reads from it will return its default value.
+  public mutating func clearChangeTime() {self._changeTime = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _modifyTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _changeTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 /// The description of one task, or of an array of similar tasks.
@@ -1776,7 +1773,7 @@ nonisolated extension Reeve_Api_V1_LocalFiles: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Reeve_Api_V1_LocalFile: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".LocalFile"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}size_bytes\0\u{3}modify_time\0\u{1}parameter\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}size_bytes\0\u{3}change_time\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1786,8 +1783,7 @@ nonisolated extension Reeve_Api_V1_LocalFile: SwiftProtobuf.Message, SwiftProtob
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 2: try { try decoder.decodeSingularInt64Field(value: &self.sizeBytes) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._modifyTime) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.parameter) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._changeTime) }()
       default: break
       }
     }
@@ -1804,20 +1800,16 @@ nonisolated extension Reeve_Api_V1_LocalFile: SwiftProtobuf.Message, SwiftProtob
     if self.sizeBytes != 0 {
       try visitor.visitSingularInt64Field(value: self.sizeBytes, fieldNumber: 2)
     }
-    try { if let v = self._modifyTime {
+    try { if let v = self._changeTime {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     } }()
-    if self.parameter != false {
-      try visitor.visitSingularBoolField(value: self.parameter, fieldNumber: 4)
-    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_LocalFile, rhs: Reeve_Api_V1_LocalFile) -> Bool {
     if lhs.name != rhs.name {return false}
     if lhs.sizeBytes != rhs.sizeBytes {return false}
-    if lhs._modifyTime != rhs._modifyTime {return false}
-    if lhs.parameter != rhs.parameter {return false}
+    if lhs._changeTime != rhs._changeTime {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -150,9 +150,8 @@ public nonisolated struct Reeve_Api_V1_CreateJobRequest: @unchecked Sendable {
     set {_uniqueStorage()._jobFile = newValue}
   }
 
-  /// An ID of your choice: 1 to 64 letters, digits, "-", "_" and ".", but no number. If a job has this ID already,
-  /// it is returned if it has the same spec, and otherwise you get ALREADY_EXISTS. If that job belongs to another
-  /// user, you get PERMISSION_DENIED. Default: the ID in the job file, or else Reeve assigns a number.
+  /// An ID of your choice: 1 to 64 letters, digits, "-", "_" and ".", but no number. If one of your jobs has this
+  /// ID, you get ALREADY_EXISTS. Default: the ID in the job file, or else Reeve assigns a number.
   public var jobID: String {
     get {_storage._jobID}
     set {_uniqueStorage()._jobID = newValue}
@@ -160,7 +159,7 @@ public nonisolated struct Reeve_Api_V1_CreateJobRequest: @unchecked Sendable {
 
   /// A unique text of at most 128 bytes, such as a UUID. If you repeat the call with it, you get the job of the first
   /// call, also after a restart of the master. With another spec or another `job_id`, you get ALREADY_EXISTS.
-  /// Default: the header "idempotency-key". Without both, each call without a `job_id` creates a job.
+  /// Default: the header "idempotency-key". Without both, each call is a new submission.
   public var requestID: String {
     get {_storage._requestID}
     set {_uniqueStorage()._requestID = newValue}

@@ -47,7 +47,7 @@ struct Run: Command {
     options.after = try await task.namedDependencies(connection)
     let upload = try files.read(for: &options)
     var job = try options.job(command: command)
-    job.localFiles = LocalFileSearch.files(of: job)
+    job.localFiles = LocalFileSearch.files(of: job, effort: .brief)
     if pty {
       try checkTerminal()
       job.templates[0].hasTerminal = true

@@ -64,6 +64,10 @@ struct Submit: Command {
     }
     let upload = try options.files.read(for: &resolvedCommand.options.task, jobFile: jobFile)
     var job = try await resolvedCommand.makeJob(jobFile)
+    job.localFiles = LocalFileSearch.files(
+      of: job,
+      effort: options.resuming.resume == nil ? .brief : .thorough
+    )
     try upload?.add(to: &job)
     return (job, upload)
   }
@@ -181,7 +185,6 @@ struct Submit: Command {
     job.isOpen = options.opening.open
     if let addition { job.add(to: addition, name: task.name) }
     try job.validate()
-    job.localFiles = LocalFileSearch.files(of: job)
     return job
   }
 

@@ -41,7 +41,6 @@ extension TaskOptions {
   /// The options that apply to a job file. `parameters` are the values of `--param`.
   func fileOptions(parameters: [String]) throws -> JobFileOptions {
     var options = JobFileOptions()
-    options.findLocalFiles = { LocalFileSearch.files(of: $0, parameters: $1) }
     for text in parameters {
       guard let parameter = TaskTemplate.Variable(parsing: text) else {
         throw UsageError(

@@ -45,7 +45,7 @@ package func readJob(
   submitter: SubmitterContext? = nil,
   options: JobFileOptions = JobFileOptions()
 ) throws(Refusal) -> JobSpec {
-  let (expanded, values) = try document.replacingParameters(options.parameters)
+  let expanded = try document.replacingParameters(options.parameters)
   var reader = JobFileReader(document: expanded, submitter: submitter)
   reader.job.user = user
   reader.job.addition = addition
@@ -57,7 +57,7 @@ package func readJob(
   try reader.readTasks()
   try reader.apply(options)
   try reader.validate()
-  reader.job.localFiles = options.findLocalFiles(reader.job, values)
+  reader.job.localFiles = options.localFiles
   return reader.job
 }
 

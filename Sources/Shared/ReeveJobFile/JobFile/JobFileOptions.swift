@@ -11,8 +11,8 @@ package struct JobFileOptions: Sendable {
   package var beginTime: WallTime?
   /// Dependencies for the tasks that wait for no other task of the file. Their entries don't count.
   package var dependencies: [ExternalDependency] = []
-  /// Returns the submitter's files for a valid job and the values of its parameters.
-  package var findLocalFiles: @Sendable (JobSpec, [String]) -> LocalFiles = { _, _ in LocalFiles() }
+  /// The submitter's files that the tasks name.
+  package var localFiles = LocalFiles()
 
   /// The most that parameters, or the other options, may add to a job. A small request must not fill the master's memory.
   static let addedBytesMax = 128 << 20

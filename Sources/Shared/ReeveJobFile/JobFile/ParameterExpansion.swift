@@ -3,11 +3,11 @@ import ReeveModel
 extension Document {
   /// Replaces `%{params.NAME}` in all values of a job file. Each value keeps its position, for errors.
   /// - Parameter given: values that replace the defaults under `params`.
-  /// - Returns: a document that the reader can treat like any other, and the inserted values.
+  /// - Returns: a document that the reader can treat like any other.
   /// - Throws: a refusal if a parameter is unknown or has no value, or if a given one has no effect.
-  func replacingParameters(_ given: [String: String]) throws(Refusal) -> (Document, [String]) {
+  func replacingParameters(_ given: [String: String]) throws(Refusal) -> Document {
     let declared = member(JobKey.params.rawValue, of: 0)
-    guard declared != nil || !given.isEmpty || mentionsParameters else { return (self, []) }
+    guard declared != nil || !given.isEmpty || mentionsParameters else { return self }
     var expansion = ParameterExpansion(document: self, declared: declared, decoded: decoded)
     try expansion.readParameters(given)
     try expansion.copy(0)
@@ -23,8 +23,7 @@ extension Document {
         hint: "write %{params.\(name)} where its value belongs"
       )
     }
-    let values = expansion.used.sorted().flatMap { expansion.parameters[$0]?.texts ?? [] }
-    return (Document(source: source, decoded: expansion.decoded, nodes: expansion.nodes), values)
+    return Document(source: source, decoded: expansion.decoded, nodes: expansion.nodes)
   }
 
   private var mentionsParameters: Bool {

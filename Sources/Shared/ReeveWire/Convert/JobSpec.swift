@@ -29,8 +29,9 @@ extension Reeve_V1_JobSpec {
     localFilesComplete = spec.localFiles.isComplete
     localFiles = spec.localFiles.stamps.map { stamp in
       .with {
-        ($0.name, $0.bytes) = (stamp.name, stamp.bytes)
-        ($0.modifiedMicros, $0.parameter) = (stamp.modified.microseconds, stamp.isParameter)
+        $0.name = stamp.name
+        $0.bytes = stamp.bytes
+        $0.changedMicros = stamp.changed.microseconds
       }
     }
     if spec.hasFiles { files = Reeve_V1_JobFiles(spec.files) }
@@ -69,8 +70,7 @@ extension JobSpec {
     addition = wire.addition
     localFiles.isComplete = wire.localFilesComplete
     localFiles.stamps = wire.localFiles.map {
-      let modified = WallTime(microseconds: $0.modifiedMicros)
-      return LocalFiles.Stamp(name: $0.name, bytes: $0.bytes, modified: modified, isParameter: $0.parameter)
+      LocalFiles.Stamp(name: $0.name, bytes: $0.bytes, changed: WallTime(microseconds: $0.changedMicros))
     }
     if wire.hasFiles { files = try JobFiles(wire: wire.files) }
     templates = try [TaskTemplate](wire: wire.templates)

@@ -1035,10 +1035,7 @@ package nonisolated struct Reeve_V1_LocalFile: Sendable {
 
   package var bytes: Int64 = 0
 
-  package var modifiedMicros: Int64 = 0
-
-  /// the name can also be a part of a word
-  package var parameter: Bool = false
+  package var changedMicros: Int64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2930,7 +2927,7 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Reeve_V1_LocalFile: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LocalFile"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}bytes\0\u{3}modified_micros\0\u{1}parameter\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}bytes\0\u{3}changed_micros\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2940,8 +2937,7 @@ nonisolated extension Reeve_V1_LocalFile: SwiftProtobuf.Message, SwiftProtobuf._
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 2: try { try decoder.decodeSingularInt64Field(value: &self.bytes) }()
-      case 3: try { try decoder.decodeSingularInt64Field(value: &self.modifiedMicros) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.parameter) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.changedMicros) }()
       default: break
       }
     }
@@ -2954,11 +2950,8 @@ nonisolated extension Reeve_V1_LocalFile: SwiftProtobuf.Message, SwiftProtobuf._
     if self.bytes != 0 {
       try visitor.visitSingularInt64Field(value: self.bytes, fieldNumber: 2)
     }
-    if self.modifiedMicros != 0 {
-      try visitor.visitSingularInt64Field(value: self.modifiedMicros, fieldNumber: 3)
-    }
-    if self.parameter != false {
-      try visitor.visitSingularBoolField(value: self.parameter, fieldNumber: 4)
+    if self.changedMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.changedMicros, fieldNumber: 3)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2966,8 +2959,7 @@ nonisolated extension Reeve_V1_LocalFile: SwiftProtobuf.Message, SwiftProtobuf._
   package static func ==(lhs: Reeve_V1_LocalFile, rhs: Reeve_V1_LocalFile) -> Bool {
     if lhs.name != rhs.name {return false}
     if lhs.bytes != rhs.bytes {return false}
-    if lhs.modifiedMicros != rhs.modifiedMicros {return false}
-    if lhs.parameter != rhs.parameter {return false}
+    if lhs.changedMicros != rhs.changedMicros {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -175,7 +175,7 @@ package nonisolated struct Reeve_V1_SubmitReply: Sendable {
 
   package var tasks: UInt64 = 0
 
-  /// the very same job had been submitted before, by another call
+  /// an earlier call had the same key, or had made the same addition
   package var known: Bool = false
 
   /// present: rejected, nothing changed

@@ -204,7 +204,9 @@ def test_errors_have_code_field_and_hint(client: Client) -> None:
         client.submit(["true"], priority=10**7)
     assert invalid.value.code == "invalid" and invalid.value.field.endswith("priority")
     job = client.submit(["true"], array=2, id="twice")
-    assert client.submit(["true"], array=2, id="twice").create_time == job.create_time
+    with pytest.raises(ReeveError, match="already exists") as used:
+        client.submit(["true"], array=2, id="twice")
+    assert used.value.code == "conflict"
     with pytest.raises(ReeveError, match="has several tasks"):
         client.logs(job)
 
@@ -395,6 +397,7 @@ def test_a_resumed_job_runs_only_the_changed_task(client: Client) -> None:
     failed = client.wait(client.submit_file("job.yaml"))
     plan = client.submit_file("job.yaml", resume=Resume(failed, rerun="a", dry_run=True)).resume_report
     assert plan and plan.reasons == {"a": "named by --rerun", "b": "didn't complete"}
-    job = client.submit_graph([TaskSpec("a", ["mkdir", "once"]), TaskSpec("b", "true", after="a")], resume=failed)
+    with pytest.warns(UserWarning, match="reused steps may read files in your directory"):
+        job = client.submit_graph([TaskSpec("a", ["mkdir", "once"]), TaskSpec("b", "true", after="a")], resume=failed)
     assert job.resume_report and (job.resume_report.reused, job.resume_report.to_run) == (1, 1)
     assert client.wait(job).state == JobState.COMPLETED

@@ -241,7 +241,7 @@ enum JobSource: Sendable {
     if request.hasSpec, request.hasSubmitter { throw .mutuallyExclusive("submitter", and: "spec") }
     if request.hasSpec, request.hasFileOptions { throw .mutuallyExclusive("file_options", and: "spec") }
     var options = try JobFileOptions(request.fileOptions)
-    options.findLocalFiles = { _, _ in LocalFiles(request.submitter.localFiles) }
+    options.localFiles = LocalFiles(request.submitter.localFiles)
     let submitter = request.hasSubmitter ? try SubmitterContext(request.submitter) : nil
     let uploads = try DataName.uploads(request.submitter.uploads, field: "submitter.uploads")
     self =

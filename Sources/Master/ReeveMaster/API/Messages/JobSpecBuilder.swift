@@ -260,9 +260,9 @@ extension LocalFiles {
     stamps = message.files.map {
       // A file can have any time, and times are only compared.
       let time = WallTime(
-        microseconds: $0.modifyTime.seconds &* 1_000_000 &+ Int64($0.modifyTime.nanos / 1_000)
+        microseconds: $0.changeTime.seconds &* 1_000_000 &+ Int64($0.changeTime.nanos / 1_000)
       )
-      return Stamp(name: $0.name, bytes: $0.sizeBytes, modified: time, isParameter: $0.parameter)
+      return Stamp(name: $0.name, bytes: $0.sizeBytes, changed: time)
     }
   }
 }

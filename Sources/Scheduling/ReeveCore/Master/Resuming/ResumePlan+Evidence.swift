@@ -46,6 +46,7 @@ extension ResumePlan {
 
   /// Completes the plan.
   package mutating func check(_ evidence: Evidence) {
+    checkDoubtfulFiles(evidence)
     let references = (spec.hasDependencies ? try? OutputReferences(of: spec) : nil) ?? OutputReferences()
     let inputs = spec.templates.map { $0.inputs.filter { !DataName.isUpload($0) } }
     // Most large jobs need no results from the history.

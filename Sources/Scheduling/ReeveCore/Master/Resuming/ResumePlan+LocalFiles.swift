@@ -2,56 +2,77 @@ import ReeveModel
 
 // Compares the files that the clients of both jobs have recorded.
 extension ResumePlan {
+  /// Tasks that name a file which is gone, or which changed while the earlier job ran.
+  struct DoubtfulFile: Sendable {
+    var indices: Range<Int>
+    var name: String
+    /// The last change of a named file that the job hasn't created. Tasks that had ended by then saw another content.
+    var replaced: WallTime?
+  }
+
   /// The kernel takes the times of files from a clock that lags by up to one tick.
   private static let clockTickMicros: Int64 = 10_000
-  /// Each parameter is searched in all words. With more of them, all tasks count as affected.
-  private static let searchedParametersMax = 64
 
-  /// Lets tasks run whose files have changed.
+  /// Lets tasks run whose files have changed. If the earlier job has no record of a file, its time decides.
   ///
-  /// The earlier job may itself have written or removed a file, as `gzip` does. Such files cause only a warning.
+  /// The earlier job may itself have written or removed a file, as `gzip` does. Such files are only doubtful.
   mutating func compareLocalFiles() {
     let (now, before) = (spec.localFiles, old.spec.localFiles)
     guard now.stamps != before.stamps else { return }
     let (names, known) = (Set(now.stamps.map(\.name)), Dictionary(grouping: before.stamps, by: \.name))
-    var changed: [LocalFiles.Stamp] = []
-    var doubtful = now.isComplete ? before.stamps.filter { !names.contains($0.name) } : []
     let start = WallTime(microseconds: old.submitted.microseconds - Self.clockTickMicros)
+    var changed: Set<String> = []
+    var doubtful = now.isComplete ? Set(known.keys).subtracting(names) : []
+    var replaced: [String: WallTime] = [:]
     for stamp in now.stamps {
-      let isSame = known[stamp.name]?.contains { $0.bytes == stamp.bytes && $0.modified == stamp.modified }
-      if isSame ?? !before.isComplete { continue }
-      if stamp.modified >= start, stamp.modified <= old.ended {
-        doubtful.append(stamp)
+      let wasMissing = known[stamp.name] == nil && before.isComplete
+      if known[stamp.name]?.contains(stamp) ?? (!wasMissing && stamp.changed < start) { continue }
+      if stamp.changed >= start, stamp.changed <= old.ended {
+        doubtful.insert(stamp.name)
+        if !wasMissing { replaced[stamp.name] = stamp.changed }
       } else {
-        changed.append(stamp)
+        changed.insert(stamp.name)
       }
     }
     for (indices, name) in tasks(naming: changed) { run(indices, because: "file \(name) changed") }
-    doubtfulFiles = tasks(naming: doubtful)
+    doubtfulFiles = tasks(naming: doubtful).map {
+      DoubtfulFile(indices: $0.indices, name: $0.name, replaced: replaced[$0.name])
+    }
+    // The client sends the files that have changed last, so those beyond the limit may have changed, too.
+    guard now.stamps.count == LocalFiles.countMax, now.stamps.allSatisfy({ $0.changed > old.ended }) else {
+      return
+    }
+    for (entry, reaches) in reachesLocalFiles.enumerated() where reaches {
+      run(layout.indices(ofEntry: entry), because: "\(LocalFiles.countMax) or more files changed")
+    }
   }
 
-  private func tasks(naming stamps: [LocalFiles.Stamp]) -> [(indices: Range<Int>, name: String)] {
-    guard !stamps.isEmpty else { return [] }
-    let (names, parameters) = (Set(stamps.map(\.name)), stamps.filter(\.isParameter).map(\.name))
-    guard parameters.count <= Self.searchedParametersMax else {
-      return oldEntries.indices.map { (layout.indices(ofEntry: $0), parameters[0]) }
+  /// Lets tasks run that had ended before one of their files was replaced, such as for a retry of other tasks.
+  mutating func checkDoubtfulFiles(_ evidence: Evidence) {
+    for file in doubtfulFiles {
+      guard let replaced = file.replaced else { continue }
+      for i in file.indices
+      where reasons[i] == nil && evidence.result(origin(of: i))?.ended ?? .none < replaced {
+        run(i..<i + 1, because: "file \(file.name) changed")
+      }
     }
-    func name(in words: [String]) -> String? {
-      words.first(where: names.contains) ?? parameters.first { Self.mentions([$0], in: words) }
-    }
-    let words = spec.templates.map(\.fileWords)
-    let shared = zip(spec.templates, words).map { name(in: $1 + $0.effectiveInheritance.map(\.value)) }
+  }
+
+  /// Each use of one of these names, with the tasks that make it.
+  private func tasks(naming names: Set<String>) -> [(indices: Range<Int>, name: String)] {
+    guard !names.isEmpty else { return [] }
+    let shared = spec.templates.map { $0.fileNames + $0.effectiveInheritance.map(\.value) }
+    let sharedMatches = shared.map { $0.filter(names.contains) }
     var found: [(indices: Range<Int>, name: String)] = []
     for entry in oldEntries.indices {
       let (template, indices) = (Int(spec.taskTemplates[entry]), layout.indices(ofEntry: entry))
-      if let name = shared[template] ?? name(in: spec.arguments[entry]) {
-        found.append((indices, name))
-      } else if let array = spec.array(ofEntry: entry) {
-        let patterns = array.patterns(among: words[template] + spec.arguments[entry])
-        for i in indices where !patterns.isEmpty && reasons[i] == nil {
-          let name = array.expand(patterns, at: i - indices.lowerBound).first(where: names.contains)
-          if let name { found.append((i..<i + 1, name)) }
-        }
+      let own = spec.arguments[entry].flatMap(LocalFiles.names)
+      found += (sharedMatches[template] + own.filter(names.contains)).map { (indices, $0) }
+      guard let array = spec.array(ofEntry: entry) else { continue }
+      let patterns = array.patterns(among: shared[template] + own)
+      for i in indices where !patterns.isEmpty && reasons[i] == nil {
+        let matches = array.fileNames(patterns, at: i - indices.lowerBound).filter(names.contains)
+        found += matches.map { (i..<i + 1, $0) }
       }
     }
     return found

@@ -27,8 +27,7 @@ package struct ResumePlan: Sendable {
   var readers: [Int: [Range<Int>]] = [:]
   /// Arrays in which reused tasks have another index than before.
   private var movedEntries: Set<Int> = []
-  /// Tasks with a local file that is gone, or that changed while the earlier job ran.
-  var doubtfulFiles: [(indices: Range<Int>, name: String)] = []
+  var doubtfulFiles: [DoubtfulFile] = []
   /// See `JobFiles.values`.
   var values: [Int: TaskOutputs] = [:]
   /// The attempts whose published files the new job takes over.
@@ -244,9 +243,7 @@ extension ResumePlan {
         + (entries.count > shownMax ? " and \(entries.count - shownMax) more" : "")
     }
     let seesFiles = reachesLocalFiles
-    let unchecked =
-      spec.localFiles.isComplete && old.spec.localFiles.isComplete
-      ? "that Reeve can't check" : "that the client hasn't recorded"
+    let unchecked = spec.localFiles.isComplete ? "that Reeve can't check" : "that the client hasn't recorded"
     let doubts = doubtfulFiles.filter { reasons[$0.indices].contains(nil) }
     let doubtfulEntries = Set(doubts.map { layout.entry(at: $0.indices.lowerBound) })
     let hasOldID = spec.templates.map {

@@ -214,16 +214,14 @@ class JobSpec(_message.Message):
     def __init__(self, name: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., max_failures: _Optional[int] = ..., hold: bool = ..., allow_pending: bool = ..., open: bool = ..., terminal: bool = ..., defaults: _Optional[_Union[TaskSpec, _Mapping]] = ..., tasks: _Optional[_Iterable[_Union[TaskSpec, _Mapping]]] = ..., local_files: _Optional[_Union[LocalFiles, _Mapping]] = ..., role: _Optional[str] = ..., comment: _Optional[str] = ..., submit_directory: _Optional[str] = ..., script_path: _Optional[str] = ..., singleton: bool = ..., notify: _Optional[_Union[_channel_pb2.NotifySpec, _Mapping]] = ...) -> None: ...
 
 class LocalFile(_message.Message):
-    __slots__ = ["modify_time", "name", "parameter", "size_bytes"]
-    MODIFY_TIME_FIELD_NUMBER: _ClassVar[int]
+    __slots__ = ["change_time", "name", "size_bytes"]
+    CHANGE_TIME_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
-    PARAMETER_FIELD_NUMBER: _ClassVar[int]
     SIZE_BYTES_FIELD_NUMBER: _ClassVar[int]
-    modify_time: _timestamp_pb2.Timestamp
+    change_time: _timestamp_pb2.Timestamp
     name: str
-    parameter: bool
     size_bytes: int
-    def __init__(self, name: _Optional[str] = ..., size_bytes: _Optional[int] = ..., modify_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., parameter: bool = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., size_bytes: _Optional[int] = ..., change_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
 
 class LocalFiles(_message.Message):
     __slots__ = ["complete", "files"]

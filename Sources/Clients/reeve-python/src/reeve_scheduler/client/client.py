@@ -144,7 +144,8 @@ class Client:
         """
         settings = {"env": env, "secrets": secrets, "priority": priority, "begin_time": begin_time}
         request = self._file_request(path, id, role, upload, spec.encode_file_options(params or {}, after, settings))
-        request.submitter.local_files.CopyFrom(local_files.of_job_file(request))
+        effort = local_files.THOROUGH if resume else local_files.BRIEF
+        request.submitter.local_files.CopyFrom(local_files.of_job_file(request, effort))
         request.MergeFrom(jobs_pb.CreateJobRequest(resume=submission.encode_resume(resume)))
         return decode_job(self._connection.call("JobService/CreateJob", request, job_pb2.Job))
 

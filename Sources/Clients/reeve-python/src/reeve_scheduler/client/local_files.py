@@ -7,9 +7,9 @@ import os
 import re
 import stat
 import threading
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping
 from concurrent.futures import Future
-from typing import Any
+from typing import Any, NamedTuple
 
 import yaml
 
@@ -18,84 +18,117 @@ from .._api import job_service_pb2 as pb
 
 # The nodes have their own versions of these files.
 _NODE_PATHS = ("/bin/", "/usr/bin/", "/proc/", "/sys/")
-# These limits keep the search short. Each file that is found allows more lookups.
-_FILES_MAX, _WORDS_MAX, _LOOKUPS, _LOOKUPS_PER_FILE = 2_000, 10_000, 500, 8
-# A file system may not answer. The job then has no record, so that a resume warns.
-_SECONDS_MAX = 5
-_JOB_FILE_CHARACTERS_MAX = 64 << 10
+_FILES_MAX, _LOOKUPS_PER_FILE = 2_000, 8
 _PARAMETER = re.compile(r"%\{params\.([\w.-]+)\}")
+_TARGET = re.compile(r""">[ \t"']*[^ \t"';&|()<>`]*""")
+_PARTS = [re.compile(f"[^\"'{separators}]+") for separators in ["", " \t;&|()<`", " \t;&|()<`=,:@"]]
+_START = re.compile(r"^(~|\$\{?(\w+)\}?)(?=/|$)")
 
 
-def of_tasks(
-    defaults: job_pb2.TaskSpec, tasks: Iterable[job_pb2.TaskSpec], parameters: Sequence[str] = ()
-) -> job_pb2.LocalFiles:
-    """Returns the files that programs, arguments, variables, parameters and values name."""
+class Effort(NamedTuple):
+    """The limits of a search. If a file system doesn't answer in time, the job has no record."""
+
+    names: int
+    lookups: int
+    """Each file that is found allows more lookups."""
+    files: float
+    seconds: float
+    job_file_characters: float
+
+
+BRIEF = Effort(names=10_000, lookups=500, files=_FILES_MAX, seconds=5, job_file_characters=64 << 10)
+"""A later resume judges the remaining files by their times."""
+THOROUGH = Effort(names=5_000_000, lookups=5_000_000, files=math.inf, seconds=120, job_file_characters=math.inf)
+"""For a resume. The limits only protect the memory of this process."""
+
+
+class _Name(NamedTuple):
+    text: str
+    path: str
+    directory: str
+    search_path: str
+
+
+def of_tasks(defaults: job_pb2.TaskSpec, tasks: Iterable[job_pb2.TaskSpec], effort: Effort) -> job_pb2.LocalFiles:
+    """Returns the files that commands, variables and values name."""
     result: Future[job_pb2.LocalFiles] = Future()
 
     def search() -> None:
         try:
-            result.set_result(_search(defaults, tasks, parameters))
+            result.set_result(_search((name for task in tasks for name in _task_names(defaults, task)), effort))
         except Exception as error:
             result.set_exception(error)
 
     try:
         # No thread starts while the program exits.
         threading.Thread(target=search, daemon=True).start()
-        return result.result(_SECONDS_MAX)
+        return result.result(effort.seconds)
     except (RuntimeError, TimeoutError):
         return job_pb2.LocalFiles()
 
 
-def _search(
-    defaults: job_pb2.TaskSpec, tasks: Iterable[job_pb2.TaskSpec], parameters: Sequence[str]
-) -> job_pb2.LocalFiles:
-    found, lookups = job_pb2.LocalFiles(), _LOOKUPS
-    known = set()
-    for count, word in enumerate(word for task in tasks for word in _words(defaults, task, parameters)):
-        if count == _WORDS_MAX or lookups <= 0 or len(found.files) == _FILES_MAX:
-            return found
-        if word in known:
-            continue
-        known.add(word)
-        name, directory, search_path = word
-        for path in filter(os.path.isabs, (os.path.join(directory, part, name) for part in search_path.split(":"))):
-            if not (status := _status(path)):
-                lookups -= 1
-                continue
-            lookups += _LOOKUPS_PER_FILE
-            if not path.startswith(_NODE_PATHS):
-                file = found.files.add(name=name, size_bytes=status.st_size, parameter=name in parameters)
-                file.modify_time.seconds, file.modify_time.nanos = divmod(status.st_mtime_ns, 10**9)
+def _search(names: Iterable[_Name], effort: Effort) -> job_pb2.LocalFiles:
+    files: list[job_pb2.LocalFile] = []
+    known, lookups, is_complete = set(), effort.lookups, True
+    for count, name in enumerate(names):
+        if count == effort.names or lookups <= 0 or len(files) >= effort.files:
+            is_complete = False
             break
-    found.complete = True
-    return found
+        if name in known:
+            continue
+        known.add(name)
+        is_program = name.search_path and not re.search("[/ %$]", name.text)
+        programs = [f"{part}/{name.text}" for part in name.search_path.split(":")] if is_program else []
+        for candidates in [name.path], programs:
+            for path in filter(os.path.isabs, (os.path.join(name.directory, each) for each in candidates)):
+                file = _stamp(name.text, path)
+                lookups += _LOOKUPS_PER_FILE if file else -1
+                if file:
+                    files += [] if path.startswith(_NODE_PATHS) else [file]
+                    break
+    files.sort(key=lambda file: -file.change_time.ToNanoseconds())
+    return job_pb2.LocalFiles(files=files[:_FILES_MAX], complete=is_complete and len(files) <= _FILES_MAX)
 
 
-def _status(path: str) -> os.stat_result | None:
+def _stamp(name: str, path: str) -> job_pb2.LocalFile | None:
     try:
-        status = os.stat(path)
+        status, link = os.stat(path), os.lstat(path)
     except (OSError, ValueError):
         return None
-    return status if stat.S_ISREG(status.st_mode) else None
+    file = job_pb2.LocalFile(name=name, size_bytes=status.st_size)
+    file.change_time.FromNanoseconds(max(status.st_ctime_ns, link.st_ctime_ns))
+    return file if stat.S_ISREG(status.st_mode) else None
 
 
-def _words(
-    defaults: job_pb2.TaskSpec, task: job_pb2.TaskSpec, parameters: Sequence[str]
-) -> Iterator[tuple[str, str, str]]:
-    """Yields each word with the task's directory. Only the program has a search path."""
+def _names(argument: str) -> list[str]:
+    """Returns an argument, its quoted parts, its words and their parts, without comment lines and targets of `>`."""
+    lines = [line for line in argument.split("\n") if not line.lstrip(" \t").startswith("#")]
+    texts = [text for line in lines for text in _TARGET.split(line)]
+    return list(dict.fromkeys([argument, *(name for text in texts for part in _PARTS for name in part.findall(text))]))
+
+
+def _task_names(defaults: job_pb2.TaskSpec, task: job_pb2.TaskSpec) -> Iterator[_Name]:
     directory = task.directory if task.HasField("directory") else defaults.directory
     image = task.image if task.HasField("image") else defaults.image
-    env = {**defaults.inherited_env, **defaults.env, **task.env}
-    command = list(task.command) or ["bash", task.shell_command]
-    if not image and "/" not in command[0]:
-        yield command[0], directory, env.get("PATH", "")
-    words = [*command, *env.values(), image, *(mount.source for mount in (*defaults.mounts, *task.mounts))]
-    yield from ((word, directory, "") for word in (*parameters, *words) if word)
-    patterns = [word for word in words if "%{" in word]
+    chosen = {**defaults.env, **task.env}
+    env = {**defaults.inherited_env, **chosen}
+
+    def variable(use: re.Match[str]) -> str:
+        return env.get(use[2] or "HOME") or os.environ.get(use[2] or "HOME") or use[0]
+
+    def located(texts: Iterable[str], search_path: str = "") -> Iterator[_Name]:
+        return (_Name(text, _START.sub(variable, text), directory, search_path) for text in texts if text)
+
+    words = [*(task.command or ["bash", task.shell_command]), *chosen.values()]
+    names = [name for word in words for name in _names(word)]
+    names += [image, *(mount.source for mount in (*defaults.mounts, *task.mounts))]
+    yield from located(names, "" if image else env.get("PATH", ""))
+    yield from located(env.values())
+    patterns = [name for name in names if "%{" in name]
     if patterns or task.array.values or task.array.grid:
         for index, parts in zip(_indices(task.array), _value_parts(task.array), strict=False):
-            expanded = [_expand(word, parts | {"index": str(index)}) for word in patterns]
-            yield from ((word, directory, "") for word in (*expanded, *parts.values()))
+            expanded = [_expand(name, parts | {"index": str(index)}) for name in patterns]
+            yield from located([*expanded, *parts.values(), *_names(parts.get("value", ""))])
 
 
 def _expand(word: str, texts: Mapping[str, str]) -> str:
@@ -124,9 +157,9 @@ def _indices(array: job_pb2.ArraySpec) -> Iterator[int]:
         yield from range(int(first), int(last or first) + 1, int(step or 1))
 
 
-def of_job_file(request: pb.CreateJobRequest) -> job_pb2.LocalFiles:
-    """Like `of_tasks`. A large or unusual file gets no record, so that a resume warns. The master reports errors."""
-    if len(request.job_file) > _JOB_FILE_CHARACTERS_MAX:
+def of_job_file(request: pb.CreateJobRequest, effort: Effort) -> job_pb2.LocalFiles:
+    """Like `of_tasks`. An unusual file gets no record, so that a resume warns. The master reports errors."""
+    if len(request.job_file) > effort.job_file_characters:
         return job_pb2.LocalFiles()
     try:
         job = _parse(request.job_file)
@@ -135,8 +168,7 @@ def of_job_file(request: pb.CreateJobRequest) -> job_pb2.LocalFiles:
             is_list = isinstance(params.get(name), list)
             params[name] = _parse(text if text.startswith("[") else f"[{text}]") if is_list else text
         tasks = (_task(job.get("defaults", {}), task, params, request) for task in job["tasks"])
-        values = [text for value in params.values() for text in _texts(value, {})]
-        return of_tasks(job_pb2.TaskSpec(inherited_env=request.submitter.env), tasks, values)
+        return of_tasks(job_pb2.TaskSpec(inherited_env=request.submitter.env), tasks, effort)
     except (yaml.YAMLError, AttributeError, LookupError, TypeError, ValueError):
         return job_pb2.LocalFiles()
 

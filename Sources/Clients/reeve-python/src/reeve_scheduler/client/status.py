@@ -304,8 +304,8 @@ def _time(stamp: Timestamp) -> datetime:
 
 
 def decode_job(job: job_pb2.Job) -> Job:
-    """Converts a message of the API. Warns about the settings of a submission that won't act."""
-    for text in job.option_warnings:
+    """Converts a message of the API. Warns about settings that won't act, and about reused results that may be old."""
+    for text in [*job.option_warnings, *(job.resume_report.warnings if job.resume_report.reused_task_count else [])]:
         warnings.warn(text, stacklevel=3)
     counts = job.task_counts
     return Job(

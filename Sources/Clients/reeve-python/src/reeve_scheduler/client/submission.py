@@ -76,7 +76,8 @@ def create_job(
     defaults, messages = prepare_tasks(connection, tasks, settings)
     job = job_pb2.JobSpec(defaults=defaults, tasks=messages[:_TASKS_PER_MESSAGE], **own)
     if records_files and not job.open:
-        job.local_files.CopyFrom(local_files.of_tasks(defaults, messages))
+        effort = local_files.THOROUGH if resume else local_files.BRIEF
+        job.local_files.CopyFrom(local_files.of_tasks(defaults, messages, effort))
     if len(messages) <= _TASKS_PER_MESSAGE:
         request = pb.CreateJobRequest(spec=job, job_id=job_id, resume=resume)
         return "JobService/CreateJob", request

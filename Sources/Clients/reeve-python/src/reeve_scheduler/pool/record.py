@@ -60,7 +60,7 @@ def _digest(path: bytes) -> bytes:
 
 def _is_unchanged(path: bytes, stamp: str, digest: bytes) -> bool:
     status = _status(path)
-    return status is not None and (_stamp(status) == stamp or bool(digest) and _digest(path) == digest)
+    return status is not None and (_stamp(status) == stamp or (bool(digest) and _digest(path) == digest))
 
 
 def are_current(sources: Mapping[str, float]) -> bool:
