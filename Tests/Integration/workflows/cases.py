@@ -1,11 +1,13 @@
 """Generates and shrinks cases. A case is JSON: the steps of a workflow, the user's actions after its first run, and a loss.
 
-A missing key means the plainest choice. `Project` gives the keys of a step their meaning, and `Story` the others.
+A missing key means the plainest choice. `Project` gives the keys of a step their meaning, `Chain` the moves of
+`chain`, and `Story` the others.
 """
 
 import contextlib
 import json
 
+import chains
 import hypothesis
 from hypothesis import strategies
 
@@ -73,7 +75,8 @@ def cases(draw, has_long_losses):
     uploads = pick([False, False, False, True])
     actions = [[pick(possible_actions(steps, uploads)), f"s{pick(range(count))}"] for _ in range(pick([0, 1, 2, 2, 3]))]
     loss = has_loss and {"action": min(pick([0, 0, 0, 1]), len(actions)), "restart": pick([False, False, True])}
-    return without_defaults({"steps": steps, "uploads": uploads, "actions": actions, "loss": loss})
+    chain = pick([False, False, True]) and chains.draw_moves(pick)
+    return without_defaults({"steps": steps, "uploads": uploads, "actions": actions, "loss": loss, "chain": chain})
 
 
 class CaseFailed(Exception):

@@ -12,6 +12,7 @@ from pathlib import Path
 
 import reference
 import support
+from chains import Chain
 from project import PLANNED_EXIT_CODE, Project
 
 COMPLETED, FAILED = "TASK_STATE_COMPLETED", "TASK_STATE_FAILED"
@@ -48,6 +49,8 @@ class Story:
                     self.is_loss_due = self.loss and self.loss["action"] == number
                     self.perform(action, step)
                     self.events.add(f"action: {action}")
+                action, self.is_loss_due = "chain", False
+                Chain(self).play(self.case.get("chain", []))
             self.events.add("outcome: equal")
         except JustifiedEnd as end:
             self.events.add(f"outcome: {end}")
