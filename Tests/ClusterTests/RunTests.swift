@@ -35,6 +35,20 @@ extension ClusterTests.ParallelTests {
       }
     }
 
+    @Test func `a relative program that the sandbox lacks gets the next step`() async throws {
+      try await TemporaryCluster.run { cluster in
+        let ended = try await cluster.shell(
+          """
+          echo '#!/bin/sh' >scan.sh; chmod +x scan.sh
+          reeve run --checkpoint state -- ./scan.sh
+          reeve submit --sandbox --wait -- ./scan.sh
+          reeve run --sandbox -- scan.sh; reeve run -- ./other.sh
+          """
+        )
+        #expect(ended.stderr.ranges(of: "The task starts in its sandbox").count == 2, "\(ended)")
+      }
+    }
+
     @Test func `a command gets its arguments, variables and directory unchanged`() async throws {
       try await TemporaryCluster.run { cluster in
         let words = try await cluster.reeve("run", "--", "printf", "<%s>", "a b", "", "ü", "$HOME", "-x")

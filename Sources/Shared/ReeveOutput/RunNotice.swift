@@ -30,11 +30,9 @@ package enum RunNotice {
     let message = task.messageOfEnd
     if !message.isEmpty { parts.append(message) }
     let text = parts.joined(separator: ": ")
-    guard let program = failedProgram(of: task), let file, let advice = hint(program, file) else {
-      let advice = task.reason == .couldNotStart ? "" : task.details.failureHint
-      return advice.isEmpty ? text : "\(text)\nhint: \(advice)"
-    }
-    return "\(text)\nhint: \(advice)"
+    let adviceOnFile = failedProgram(of: task).flatMap { program in file.flatMap { hint(program, $0) } }
+    let advice = adviceOnFile ?? task.details.failureHint
+    return advice.isEmpty ? text : "\(text)\nhint: \(advice)"
   }
 
   private static func hint(_ program: String, _ file: ProgramFile) -> String? {

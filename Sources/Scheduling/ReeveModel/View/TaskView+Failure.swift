@@ -42,7 +42,7 @@ extension TaskView {
   }
 
   /// The next step after a failure. `nil`: none is known.
-  package var failureHint: String? { permissionHint ?? pipeHint ?? limitHint }
+  package var failureHint: String? { permissionHint ?? sandboxHint ?? pipeHint ?? limitHint }
 
   /// Says why Reeve has repeated the task or its readers. `nil`: it hasn't.
   package var rerunNote: String? {
@@ -108,6 +108,15 @@ extension TaskView {
       details?.end?.message.hasSuffix("Permission denied.") == true, program.contains("/")
     else { return nil }
     return "Make it executable with `chmod +x \(program.shellWord)`."
+  }
+
+  /// The next step if a relative path of a program led nowhere, because it starts at the sandbox.
+  private var sandboxHint: String? {
+    guard reason == .couldNotStart, status == 127, details?.startsInSandbox == true, shellHint == nil,
+      let program = details?.command.first, program.contains("/"), !program.hasPrefix("/")
+    else { return nil }
+    return "The task starts in its sandbox, which has only its inputs and uploads. "
+      + "Use an absolute path, or send the program with --upload."
   }
 
   private static let shellSyntax = Set(" \t\n|&;<>()$`*?\"'".unicodeScalars)

@@ -144,6 +144,8 @@ package struct TaskView: Hashable, Sendable {
     /// The number of the task, or else of its job, that users see.
     package var serial: UInt64 = 0
     package var hasTerminal = false
+    /// Whether the task has neither a directory of the node nor one of a container.
+    package var startsInSandbox = false
     /// `nil`: its results have caused no repeat.
     package var repeats: RepeatRecord?
     /// The most of each resource that a retry can request. `nil`: the task hasn't failed, or a framework owns it.

@@ -6,19 +6,21 @@ extension MasterCore {
     let entry = job.layout.entry(at: taskIndex)
     let inner = job.spec.dependencyRange(entry).map { job.spec.taskNames[Int(job.spec.dependencies[$0])] }
     let external = job.spec.externalDependencies[job.spec.outerRange(entry)].map(\.description)
+    let template = cluster.state.templates[job.template(at: taskIndex).index]
     var details = TaskView.Details(
       command: job.spec.command(entry),
-      environment: cluster.state.templates[job.template(at: taskIndex).index].environment,
+      environment: template.environment,
       after: inner + external,
       end: nil,
       attempts: attempts(of: job.task(taskIndex))
     )
-    details.container = cluster.state.templates[job.template(at: taskIndex).index].container
-    details.secrets = cluster.state.templates[job.template(at: taskIndex).index].secrets
-    details.ranksPerNode = cluster.state.templates[job.template(at: taskIndex).index].ranksPerNode
+    details.container = template.container
+    details.secrets = template.secrets
+    details.ranksPerNode = template.ranksPerNode
     details.members = cluster.state.memberViews(of: job.task(taskIndex))
     details.queued = queue.enqueueTimes.time(of: job.task(taskIndex))
-    details.hasTerminal = cluster.state.templates[job.template(at: taskIndex).index].hasTerminal
+    details.hasTerminal = template.hasTerminal
+    details.startsInSandbox = template.directory == nil && template.container == nil
     details.prioritySource = prioritySource(at: taskIndex, of: job)
     details.repeats = cluster.state.repeats[job.task(taskIndex)]
     if job.states[taskIndex] == .failed, job.framework == .batch, job.unstartedEnds[taskIndex] == nil {
