@@ -49,6 +49,22 @@ extension ClusterTests.ParallelTests {
       }
     }
 
+    @Test func `a script with Windows line endings or without its interpreter gets a hint`() async throws {
+      try await TemporaryCluster.run { cluster in
+        let ended = try await cluster.shell(
+          #"""
+          mkdir code; cd code
+          printf '#!/bin/sh\r\ntrue\r\n' >direct; printf '#!/usr/bin/env sh\r\ntrue\r\n' >searched
+          echo '#!/no/shell' >foreign; chmod +x *
+          for script in direct searched foreign; do reeve run -- ./$script; done
+          reeve run --upload . -- ./direct
+          """#
+        )
+        #expect(ended.stderr.ranges(of: "has Windows line endings").count == 3, "\(ended)")
+        #expect(ended.stderr.ranges(of: "the interpreter in its first line").count == 1, "\(ended)")
+      }
+    }
+
     @Test func `a command gets its arguments, variables and directory unchanged`() async throws {
       try await TemporaryCluster.run { cluster in
         let words = try await cluster.reeve("run", "--", "printf", "<%s>", "a b", "", "ü", "$HOME", "-x")

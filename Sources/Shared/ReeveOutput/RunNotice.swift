@@ -6,6 +6,8 @@ package enum RunNotice {
   /// A file on this machine that has the name of a program.
   package enum ProgramFile: Sendable {
     case executable, notExecutable
+    /// Its first line names an interpreter, and ends with a carriage return.
+    case windowsScript
   }
 
   /// Says that the task is queued, and how to find out why. `nil`: it has started.
@@ -20,26 +22,37 @@ package enum RunNotice {
     return task.details.command.first
   }
 
-  /// Says why the task didn't end by itself.
+  /// Says why the task has failed.
   /// - Parameters:
   ///   - task: the ended task, with details.
   ///   - file: the file with the program's name in the task's directory. `nil`: none, or unknown.
-  /// - Returns: the message, and a line with a hint if there is one.
-  package static func end(of task: Reeve_Api_V1_Task, file: ProgramFile? = nil) -> String {
+  /// - Returns: the message, and a line with a hint if there is one. `nil`: the exit code says it all.
+  package static func end(of task: Reeve_Api_V1_Task, file: ProgramFile? = nil) -> String? {
+    let advice = file.flatMap { hint(on: $0, of: task) } ?? task.details.failureHint
+    if task.reason == .unspecified { return nil }
+    if task.reason == .exitCode {
+      return advice.isEmpty ? nil : "exit code \(task.exitCode)\nhint: \(advice)"
+    }
     var parts = ["job \(task.jobID)", task.failure.code]
     let message = task.messageOfEnd
     if !message.isEmpty { parts.append(message) }
     let text = parts.joined(separator: ": ")
-    let adviceOnFile = failedProgram(of: task).flatMap { program in file.flatMap { hint(program, $0) } }
-    let advice = adviceOnFile ?? task.details.failureHint
     return advice.isEmpty ? text : "\(text)\nhint: \(advice)"
   }
 
-  private static func hint(_ program: String, _ file: ProgramFile) -> String? {
+  private static func hint(on file: ProgramFile, of task: Reeve_Api_V1_Task) -> String? {
+    // With `#!/usr/bin/env`, the script starts, and `env` exits with 127.
+    if file == .windowsScript, task.status == 127, let name = task.details.command.first?.shellWord {
+      return "the script has Windows line endings. Convert them with: sed -i 's/\\r$//' \(name)"
+    }
+    guard let program = failedProgram(of: task) else { return nil }
     let isPath = program.contains("/")
     let name = program.shellWord
     switch file {
-    case .executable: return isPath ? nil : "to run the file in the task's directory, use ./\(name)"
+    case .executable where !isPath: return "to run the file in the task's directory, use ./\(name)"
+    case .executable, .windowsScript:
+      let isUnexplained = task.status == 127 && task.details.failureHint.isEmpty
+      return isUnexplained ? "check that the node has this file, and the interpreter in its first line" : nil
     case .notExecutable:
       return isPath
         ? "make the file executable with `chmod +x \(name)`"

@@ -26,13 +26,13 @@ import Testing
     let missing = task("calc.py", .couldNotStart, status: 127, message)
     let start = "job 3: could-not-start: The program \"calc.py\" \(named)"
     #expect(RunNotice.end(of: .init(missing)) == start)
-    #expect(RunNotice.end(of: .init(missing), file: .executable).hasSuffix("use ./calc.py"))
+    #expect(RunNotice.end(of: .init(missing), file: .executable)?.hasSuffix("use ./calc.py") == true)
     #expect(
-      RunNotice.end(of: .init(missing), file: .notExecutable).hasSuffix("+x calc.py`, and then ./calc.py")
+      RunNotice.end(of: .init(missing), file: .notExecutable)?.hasSuffix("+x calc.py`, and then ./calc.py") == true
     )
     let denied = task("./calc.py", .couldNotStart, status: 126, message)
-    #expect(RunNotice.end(of: .init(denied), file: .notExecutable).hasSuffix("`chmod +x ./calc.py`"))
-    #expect(RunNotice.end(of: .init(denied), file: .executable).hasSuffix(named))
+    #expect(RunNotice.end(of: .init(denied), file: .notExecutable)?.hasSuffix("`chmod +x ./calc.py`") == true)
+    #expect(RunNotice.end(of: .init(denied), file: .executable)?.hasSuffix(named) == true)
   }
 
   @Test func `other reasons have their own message`() {

@@ -61,7 +61,8 @@ struct Run: Command {
     LikelyMistake.engine(in: job)?.report()
     return try await connection.with { [job] client in
       try await upload?.send(client)
-      let foreground = RunJob(job: job, isKept: keep, client: client)
+      let directory = files.upload ?? job.templates[0].directory
+      let foreground = RunJob(job: job, localDirectory: directory, isKept: keep, client: client)
       return try await RunSession(foreground, input, keepsJob: keep, client).perform()
     }
   }

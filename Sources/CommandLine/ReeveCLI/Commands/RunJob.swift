@@ -8,6 +8,8 @@ import ReeveOutput
 /// The job of `reeve run`.
 struct RunJob: ForegroundJob {
   let job: JobSpec
+  /// The directory of this machine that the task starts in, or gets a copy of. `nil`: there is none.
+  let localDirectory: String?
   let isKept: Bool
   let client: ClusterClient
 
@@ -52,24 +54,23 @@ struct RunJob: ForegroundJob {
 
   func reportEnd(of task: Reeve_Api_V1_Task) async {
     await reportDataWarnings(of: JobID(task.jobID))
-    let hint = task.details.failureHint
-    if task.reason == .exitCode, !hint.isEmpty {
-      StandardError.write("reeve: exit code \(task.exitCode)\nhint: \(hint)\n")
-    }
-    guard ![.unspecified, .exitCode].contains(task.reason) else { return }
-    let file = RunNotice.failedProgram(of: task).flatMap { programFile($0) }
-    StandardError.write("reeve: \(RunNotice.end(of: task, file: file))\n")
+    let file = task.status == 0 ? nil : task.details.command.first.flatMap { programFile($0) }
+    if let notice = RunNotice.end(of: task, file: file) { StandardError.write("reeve: \(notice)\n") }
   }
 
-  /// Looks for a program in the directory of the task. `nil`: no file has that name here.
+  /// Looks for a program on this machine. `nil`: no file has that name here.
   private func programFile(_ program: String) -> RunNotice.ProgramFile? {
-    var path = program
-    if !program.hasPrefix("/") {
-      guard let directory = job.templates[0].directory else { return nil }
-      path = "\(directory)/\(program)"
-    }
+    guard let directory = program.hasPrefix("/") ? "" : localDirectory else { return nil }
+    let path = "\(directory)/\(program)"
     var info = stat()
     guard stat(path, &info) == 0, info.st_mode & S_IFMT == S_IFREG else { return nil }
-    return access(path, X_OK) == 0 ? .executable : .notExecutable
+    guard access(path, X_OK) == 0 else { return .notExecutable }
+    guard let file = fopen(path, "re") else { return .executable }
+    defer { fclose(file) }
+    // The kernel reads no more of the first line.
+    var head = [UInt8](repeating: 0, count: 256)
+    let count = fread(&head, 1, head.count, file)
+    let line = head.prefix(count).prefix { $0 != UInt8(ascii: "\n") }
+    return line.starts(with: "#!".utf8) && line.last == UInt8(ascii: "\r") ? .windowsScript : .executable
   }
 }
