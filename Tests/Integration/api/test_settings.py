@@ -35,7 +35,9 @@ def test_the_policy_keeps_its_other_parts(api_cluster, reeve):
     reeve("policy set --no-preempt --half-life none --reservations none")
     assert "no effect" not in reeve("submit --hold --priority 1 -- true")
     assert "--criteria none" in reeve("policy set fcfs", 3)
-    reeve("policy set --criteria none")
+    reeve("policy set fair")
+    assert "hint: use the policy priority" in reeve("policy set --preempt", 3)
+    reeve("policy set priority --criteria none")
     assert Client().GetPolicy() == initial
 
 

@@ -89,11 +89,16 @@ struct Policy: Command {
   @OptionGroup var output: JSONOption
   @OptionGroup var connection: ConnectionOptions
 
-  /// The option that removes a field of the policy.
-  private static let removals = [
-    "preempt": "--no-preempt", "terms": "--criteria none", "user_shares": "--criteria none",
-    "max_reservations": "--reservations none", "half_life": "--half-life none",
-  ]
+  /// The option that removes an earlier setting. `nil`: this command gives the field, or no option removes it.
+  private func removal(of field: String) -> String? {
+    switch field {
+    case "policy.preempt" where !preempt: "--no-preempt"
+    case "policy.terms" where criteria == nil, "policy.user_shares" where criteria == nil: "--criteria none"
+    case "policy.max_reservations" where reservations == nil: "--reservations none"
+    case "policy.half_life" where halfLife == nil: "--half-life none"
+    default: nil
+    }
+  }
 
   @concurrent func perform() async throws -> Int32 {
     guard verb == nil || verb == "set" else {
@@ -122,11 +127,11 @@ struct Policy: Command {
   private func send(_ request: Reeve_Api_V1_UpdatePolicyRequest) async throws -> Reeve_Api_V1_Policy {
     do {
       return try await connection.change { try await $0.cluster.updatePolicy(request, options: $0.options) }
-    } catch var refusal as Refusal {
-      guard let (_, option) = Self.removals.first(where: { "policy.\($0.key)" == refusal.field }) else {
-        throw refusal
+    } catch var refusal as Refusal where refusal.field.hasPrefix("policy.") {
+      if let option = removal(of: refusal.field) {
+        refusal.hint = "use \(option), or see the current settings with `reeve policy`"
       }
-      (refusal.field, refusal.hint) = ("", "use \(option), or see the current settings with `reeve policy`")
+      refusal.field = ""
       throw refusal
     }
   }
