@@ -47,6 +47,9 @@ public nonisolated enum Reeve_Api_V1_MessageEvent: SwiftProtobuf.Enum, Swift.Cas
 
   /// A user has called JobService.TestChannel.
   case test // = 7
+
+  /// Nodes have failed a health check.
+  case nodeUnhealthy // = 8
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -63,6 +66,7 @@ public nonisolated enum Reeve_Api_V1_MessageEvent: SwiftProtobuf.Enum, Swift.Cas
     case 5: self = .nodeDrained
     case 6: self = .newLeader
     case 7: self = .test
+    case 8: self = .nodeUnhealthy
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -77,6 +81,7 @@ public nonisolated enum Reeve_Api_V1_MessageEvent: SwiftProtobuf.Enum, Swift.Cas
     case .nodeDrained: return 5
     case .newLeader: return 6
     case .test: return 7
+    case .nodeUnhealthy: return 8
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -91,6 +96,7 @@ public nonisolated enum Reeve_Api_V1_MessageEvent: SwiftProtobuf.Enum, Swift.Cas
     .nodeDrained,
     .newLeader,
     .test,
+    .nodeUnhealthy,
   ]
 
 }
@@ -271,7 +277,7 @@ public nonisolated struct Reeve_Api_V1_SetChannelRequest: Sendable {
   /// The sender of mail. Default: "reeve" in the first domain.
   public var sender: String = String()
 
-  /// FAILED (for all jobs), NODE_LOST, NODE_DRAINED or NEW_LEADER. Default: none.
+  /// FAILED (for all jobs), NODE_LOST, NODE_UNHEALTHY, NODE_DRAINED or NEW_LEADER. Default: none.
   public var subscriptions: [Reeve_Api_V1_MessageEvent] = []
 
   /// At most 10 addresses for these events. Required for subscriptions by mail.
@@ -414,7 +420,7 @@ public nonisolated struct Reeve_Api_V1_ListMessagesResponse: Sendable {
 fileprivate nonisolated let _protobuf_package = "reeve.api.v1"
 
 nonisolated extension Reeve_Api_V1_MessageEvent: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0MESSAGE_EVENT_UNSPECIFIED\0\u{1}MESSAGE_EVENT_STARTED\0\u{1}MESSAGE_EVENT_ENDED\0\u{1}MESSAGE_EVENT_FAILED\0\u{1}MESSAGE_EVENT_NODE_LOST\0\u{1}MESSAGE_EVENT_NODE_DRAINED\0\u{1}MESSAGE_EVENT_NEW_LEADER\0\u{1}MESSAGE_EVENT_TEST\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0MESSAGE_EVENT_UNSPECIFIED\0\u{1}MESSAGE_EVENT_STARTED\0\u{1}MESSAGE_EVENT_ENDED\0\u{1}MESSAGE_EVENT_FAILED\0\u{1}MESSAGE_EVENT_NODE_LOST\0\u{1}MESSAGE_EVENT_NODE_DRAINED\0\u{1}MESSAGE_EVENT_NEW_LEADER\0\u{1}MESSAGE_EVENT_TEST\0\u{1}MESSAGE_EVENT_NODE_UNHEALTHY\0")
 }
 
 nonisolated extension Reeve_Api_V1_MessageState: SwiftProtobuf._ProtoNameProviding {

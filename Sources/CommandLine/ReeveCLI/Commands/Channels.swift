@@ -50,7 +50,7 @@ struct SetChannel: Command {
         reeve channels set mail --mail example.org
         reeve channels set ops --webhook - --subscribe failed,node-lost < url.txt
 
-      You can subscribe to failed (all jobs), node-lost, node-drained and new-leader.
+      Events: failed (all jobs), node-lost, node-unhealthy, node-drained, new-leader.
       The value none clears --subscribe, --to, --from or --page-url.
       """
   )

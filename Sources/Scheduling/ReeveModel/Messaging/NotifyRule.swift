@@ -2,12 +2,15 @@
 package enum MessageEvent: String, CaseIterable, Sendable {
   case started, ended, failed
   case nodeLost = "node-lost"
+  case nodeUnhealthy = "node-unhealthy"
   case nodeDrained = "node-drained"
   case newLeader = "new-leader"
   case test
 
   package static let ofJobs: [MessageEvent] = [.started, .ended, .failed]
-  package static let ofSubscriptions: [MessageEvent] = [.failed, .nodeLost, .nodeDrained, .newLeader]
+  package static let ofSubscriptions: [MessageEvent] = [
+    .failed, .nodeLost, .nodeUnhealthy, .nodeDrained, .newLeader,
+  ]
 
   /// Reads comma-separated lists.
   /// - Returns: Each event once, in the order of `choices`.

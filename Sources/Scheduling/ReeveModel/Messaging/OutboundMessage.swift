@@ -52,7 +52,8 @@ package enum MessageChange: Hashable, Sendable {
   case recorded([OutboundMessage])
   /// Events have got their messages.
   case announced(MessageEvent, sources: [UInt32], [OutboundMessage])
-  // Only snapshots have these cases. In the journal, they follow from other entries.
+  /// Events wait for their messages. Most follow from other entries, and are written only to snapshots.
   case occurred(MessageEvent, sources: [UInt32])
+  /// Only snapshots have this case.
   case startsAwaited([UInt32])
 }

@@ -8,7 +8,7 @@ import Testing
 
   init() {
     var channel = MessageChannel(name: "chat")
-    (channel.ciphertext, channel.subscriptions, channel.rateLimit) = ([1], [.nodeDrained], 100_000)
+    (channel.ciphertext, channel.subscriptions, channel.rateLimit) = ([1], [.nodeUnhealthy, .nodeDrained], 100_000)
     master.order(.channel(.set(channel)))
   }
 
@@ -69,6 +69,25 @@ import Testing
       for message in messages { counts["\(message.user) \(message.state)", default: 0] += 1 }
     }
     #expect(counts == ["eve pending": 1_000, "eve failed": 10_000, "ada pending": 1])
+  }
+
+  @Test mutating func `a node that stays unhealthy causes one message with its problem`() {
+    master.connect()
+    let node = master.place("n1")
+    func messages(after healths: NodeHealth...) -> [String] {
+      for health in healths {
+        let status = NodeStatus(number: node, name: "n1", state: .up, total: .cores(4), health: health)
+        master.report { $0.nodes = [status] }
+      }
+      master.time += 4_000
+      master.turn([])
+      return deliveries.map { "\($0.subject):\($0.text.split(separator: ":").last ?? "")" }
+    }
+    #expect(messages(after: NodeHealth(problem: "slow"), .healthy).isEmpty)
+    #expect(messages(after: NodeHealth(problem: "2MiB free")) == ["Node n1 unhealthy: 2MiB free"])
+    #expect(messages(after: NodeHealth(problem: "1MiB free")).isEmpty)
+    #expect(messages(after: .healthy, NodeHealth(problem: "notice", interruption: .draining)).isEmpty)
+    #expect(messages(after: .healthy, NodeHealth(problem: "no GPU")) == ["Node n1 unhealthy: no GPU"])
   }
 
   @Test mutating func `a node that flaps for ten minutes causes about one message per minute`() {

@@ -14,6 +14,8 @@ struct MessageComposer: Sendable {
   private var clusterLimits: [MessageEvent: RateLimit] = [:]
   /// The times until which events of the cluster are collected.
   private var collectionEnds: [MessageEvent: Instant] = [:]
+  /// The problems of the unhealthy nodes. Health isn't journaled, so a new leader reports these nodes again.
+  private var problems: [NodeNumber: String] = [:]
   private var lastID: Int64?
 
   private static let hour = TimeSpan.seconds(3_600)
@@ -80,6 +82,18 @@ struct MessageComposer: Sendable {
     return message.id == 0 ? messages : [message] + messages
   }
 
+  /// Follows the health of a node. Maintenance windows and interruptions are no faults.
+  /// - Returns: The event, if the node has become unhealthy and a channel has subscribed to that.
+  mutating func recordHealth(of node: NodeStatus, in state: ClusterState) -> MessageChange? {
+    let isFaulty =
+      !node.health.isHealthy && node.state != .lost && node.health.interruption == nil
+      && state.registry.drains[node.number]?.isMaintenance != true
+    let isNew = isFaulty && problems[node.number] == nil
+    problems[node.number] = isFaulty ? node.health.problem : nil
+    guard isNew, !state.messages.subscribers(of: .nodeUnhealthy).isEmpty else { return nil }
+    return .occurred(.nodeUnhealthy, sources: [node.number.rawValue])
+  }
+
   /// Announces the events of the cluster whose collection has ended.
   mutating func announceCollected(in state: ClusterState, at now: Now) -> [MessageChange] {
     MessageEvent.ofSubscriptions.compactMap { event -> MessageChange? in
@@ -91,7 +105,7 @@ struct MessageComposer: Sendable {
       }
       guard let end = collectionEnds[event], end <= now.boot else { return nil }
       collectionEnds[event] = nil
-      let message = OutboundMessage(event, sources: sources.sorted(), in: state)
+      let message = OutboundMessage(event, sources: sources.sorted(), problems: problems, in: state)
       let copies = message.map { Self.copies(of: $0, in: state.messages) } ?? []
       return .announced(
         event,

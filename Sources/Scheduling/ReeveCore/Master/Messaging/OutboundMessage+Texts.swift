@@ -31,8 +31,10 @@ extension OutboundMessage {
     )
   }
 
-  /// Describes events of the cluster. `nil`: the nodes were removed on purpose, or their pool is shrinking.
-  init?(_ event: MessageEvent, sources: [UInt32], in state: ClusterState) {
+  /// Describes events of the cluster. `problems` are those of the unhealthy nodes.
+  ///
+  /// `nil`: the nodes were removed on purpose, their pool is shrinking, or they are healthy again.
+  init?(_ event: MessageEvent, sources: [UInt32], problems: [NodeNumber: String], in state: ClusterState) {
     guard event != .newLeader else {
       self.init(event, subject: "The cluster has a new leader", text: "Term: \(state.term)")
       return
@@ -41,10 +43,12 @@ extension OutboundMessage {
     let surplus = Set(state.pools.table.allMachines.filter { $0.phase != .running }.map { $0.node })
     let nodes = sources.map { NodeNumber($0) }.filter {
       registry.has($0) && !registry[$0].isForgotten && !surplus.contains(registry[$0].name)
+        && (event != .nodeUnhealthy || problems[$0] != nil && registry.drains[$0]?.isMaintenance != true)
     }
     guard let first = nodes.first else { return nil }
     var lines = nodes.prefix(Self.nodesMax).map { node -> String in
       let name = "\(registry[node].name) in rack \(registry[registry[node].rack].name)"
+      if event == .nodeUnhealthy { return "\(name): \(problems[node] ?? "")" }
       guard event == .nodeDrained else { return registry[node].isLost ? name : "\(name): back again" }
       guard let record = registry.drains[node]?.record else { return "\(name): resumed again" }
       return name + (record.author.isEmpty ? "" : ", by \(record.author)")
@@ -54,7 +58,7 @@ extension OutboundMessage {
     let names = nodes.count == 1 ? "Node \(registry[first].name)" : Amounts.count(nodes.count, "node")
     self.init(
       event,
-      subject: "\(names) \(event == .nodeLost ? "lost" : "drained")",
+      subject: "\(names) \(event.rawValue.dropFirst("node-".count))",
       text: lines.joined(separator: "\n")
     )
   }

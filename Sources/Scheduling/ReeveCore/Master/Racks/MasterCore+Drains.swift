@@ -22,8 +22,14 @@ extension MasterCore {
     return cluster.state.taskCount(on: drained)
   }
 
-  /// Drains a node at its own request. The rack confirms that to the agent, also if nothing has changed.
-  mutating func drain(failed node: NodeStatus, at now: Now, into effects: inout [MasterEffect]) {
+  /// Reports an unhealthy node, and drains it at its own request.
+  ///
+  /// The rack confirms the drain to the agent, also if nothing has changed.
+  mutating func followHealth(of node: NodeStatus, at now: Now, into effects: inout [MasterEffect]) {
+    if let event = composer.recordHealth(of: node, in: cluster.state) {
+      commit(.messagesChanged(event), into: &effects)
+    }
+    guard node.health.requestsDrain, node.state == .up else { return }
     let (name, problem) = (cluster.state.registry[node.number].name, node.health.problem)
     _ = try? drain([name], within: nil, reason: problem, by: Drain.agentAuthor, at: now, into: &effects)
     sendService(of: node.number)

@@ -342,7 +342,7 @@ extension MasterCore {
       cluster.racks[rack].recordStatus(node)
       membership.noteInterruption(of: node)
       frameworks.evictions.recordStatus(node)
-      if node.health.requestsDrain, node.state == .up { drain(failed: node, at: now, into: &effects) }
+      followHealth(of: node, at: now, into: &effects)
       noteWrites(of: node, on: rack, at: now, into: &effects)
       if nodeEntry.isLost != (node.state == .lost) || nodeEntry.isReturning {
         commit(.nodeMarked(node.number, lost: node.state == .lost), into: &effects)
