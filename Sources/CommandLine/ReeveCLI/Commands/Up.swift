@@ -20,7 +20,7 @@ struct Up: Command {
         reeve up --virtual 1000  Simulate 1,000 nodes
 
       Ctrl-C or `reeve down` stops the cluster. Running tasks continue, and the next `reeve up` with the \
-      same data directory takes them over.
+      same data directory takes them over. Without options, it uses those of the last start.
 
       Each process of the cluster restarts if it dies, and logs to DIR/log. Other commands find the \
       default data directory by themselves. For another one, set the variables that this command prints.
@@ -156,6 +156,18 @@ struct Up: Command {
     parentDeathPipe.follow()
     Readiness.begin(awaiting: "the nodes")
     try store.pass(for: data)
+    let (options, path) = (StartOptions(), data ?? ClusterAddress.dataDirectory())
+    guard let last = try StartOptions(lastIn: path) else { return try await start(with: options) }
+    guard options.words.isEmpty else {
+      options.reportOmissions(since: last)
+      return try await start(with: options)
+    }
+    let words = try last.words + CommandLine.arguments.dropFirst(2) + ["--data", wholePath(path)]
+    try last.restore()
+    return try await Up.parse(words).start(with: last)
+  }
+
+  @concurrent private func start(with options: StartOptions) async throws -> Int32 {
     let givenAddress = try address.map { text throws(Refusal) in try Address(parsing: text) }
     let attributesOfNodes = try attributes.ofNodes(nodeCount)
     let unitsOfNodes =
@@ -169,6 +181,7 @@ struct Up: Command {
     if addresses.isEmpty { addresses = [Address(host: "127.0.0.1", port: 0)] }
     let cluster = LocalCluster(
       directory: directory,
+      options: options,
       nodes: nodeCount,
       virtual: virtual.count == nil ? nil : virtual.arguments + attributes.arguments,
       racks: racks,

@@ -25,6 +25,7 @@ extension LocalCluster {
           // With a certificate, the page is at a host name that only `reeve ui` shows.
           let page =
             masterOptions.contains("--http-cert") ? nil : try? await client.masters().first?.httpAddress
+          options.save(in: directory.path)
           greet(nodesUp, page: page ?? "")
           try printVariables(cluster)
           if isDetached { try BackgroundStart.finish(loggingTo: "\(directory.logs)/up.log") }

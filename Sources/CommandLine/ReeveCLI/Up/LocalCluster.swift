@@ -7,6 +7,7 @@ import ReeveRuntime
 /// A cluster of processes on this machine.
 struct LocalCluster: Sendable {
   let directory: DataDirectory
+  let options: StartOptions
   let nodes: Int
   /// The options for the process that simulates all nodes. `nil`: the nodes are real.
   let virtual: [String]?
