@@ -3,6 +3,34 @@ import Testing
 
 extension ClusterTests.ParallelTests {
   @Suite("Output to files", .timeLimit(.minutes(2))) struct OutputFileTests {
+    @Test func `the error output ends with the reason of a stop, and the stored tail doesn't`() async throws {
+      try await TemporaryCluster.run { cluster in
+        let ended = try await cluster.shell(
+          #"""
+          wait='printf half >&2; touch $0; sleep 1000'
+          reeve submit -q --id kept -- sh -c "$wait" a >/dev/null
+          reeve submit -q --id filed --stderr err -- sh -c "$wait" b >/dev/null
+          until [ -e a ] && [ -e b ]; do sleep 0.05; done
+          reeve cancel kept filed >&2; reeve wait -q kept filed
+          reeve submit -q --id late --time 200ms --wait -- sleep 1000 >/dev/null
+          reeve submit -q --id own --wait -- false >/dev/null
+          { reeve logs --stderr kept; cat err; reeve logs --stderr late; reeve logs --stderr own; } |
+            sed -E 's/ON node-[0-9]+/ON n/; s/AT [-0-9]+T[:0-9]+Z/AT t/'
+          """#
+        )
+        let expected = """
+          half
+          reeve: error: *** JOB kept ON n CANCELLED AT t ***
+          half
+          reeve: error: *** JOB filed ON n CANCELLED AT t ***
+          reeve: error: *** JOB late ON n CANCELLED AT t DUE TO TIME LIMIT ***
+
+          """
+        #expect(ended.stdout == expected, "\(ended)")
+        #expect(try await cluster.reeve("show", "late/sleep").stdout.contains("CANCELLED") == false)
+      }
+    }
+
     @Test func `output is shown once, however its file is spelled`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let names = [

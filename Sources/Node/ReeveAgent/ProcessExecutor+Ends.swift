@@ -125,6 +125,11 @@ extension ProcessExecutor {
       end.detail?.gpuUse = use
     }
     if mustFreeDisk { disk.clear(attempt) }
+    // The stored tail lacks this line, so that reports of failures quote the task's own last words.
+    if let notice = end.stopNotice(of: tag, on: options.membership.node) {
+      sandboxes.append(notice, toErrorsOf: attempt, tag, after: end.detail?.stderrTail ?? [])
+      changes.insert(.stderr)
+    }
     sandboxes.giveBack(attempt, mustFreeDisk ? .all : changes, name: tag.name, hasFailed: end.reason != .none)
     disk.endingAttempts.remove(attempt)
     // The core learns the free space before it gives the attempt's request to another one.

@@ -150,6 +150,27 @@ extension Sandboxes {
     }
     return (tail(.stdout, tag.outputFiles.stdout), tail(.stderr, tag.outputFiles.stderr))
   }
+
+  /// Adds a line to the error output of an ended attempt, which ends with `tail`. Call it before `giveBack`.
+  ///
+  /// Failures are ignored, because the attempt's result has the same facts.
+  func append(_ line: String, toErrorsOf attempt: AttemptID, _ tag: AttemptMetadata, after tail: [UInt8]) {
+    // An agent that was killed since may have written it already.
+    guard tail.suffix(line.utf8.count) != Array(line.utf8)[...] else { return }
+    let bytes = Array((tail.isEmpty || tail.last == UInt8(ascii: "\n") ? line : "\n" + line).utf8)
+    guard let file = tag.outputFiles.stderr else {
+      return withLocation(of: attempt, name: tag.name) { location, _ in
+        if case .slot(let slot) = location { try? output.append(bytes, to: .stderr, in: slot) }
+      }
+    }
+    var source = AttemptStream(attempt: attempt, name: tag.name, stream: .stderr, file: file)
+    do { source.account = try accounts.account(startedWith: tag) } catch { return }
+    try? ReservedThreads.wait { [self, source] in
+      try await access(source, within: Self.tailDeadline) { [self] in
+        try withChosen(file, of: source) { try OutputLog.append(bytes, to: $0) }
+      }
+    }
+  }
 }
 
 extension TimeSpan {

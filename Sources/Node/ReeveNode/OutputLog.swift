@@ -1,7 +1,7 @@
 import Glibc
 package import ReeveModel
 
-/// Reads the standard output and error of running and ended attempts.
+/// Reads the standard output and error of running and ended attempts, and adds Reeve's last line.
 package struct OutputLog: Sendable {
   package enum Stream: String, Sendable, CaseIterable {
     case stdout, stderr
@@ -119,11 +119,14 @@ package struct OutputLog: Sendable {
 
     /// Opens the file with the rights of the task, and calls `body` with it.
     /// - Returns: `nil` if there is no such file.
-    fileprivate func with<R>(_ body: (Int32, stat) throws(FileError) -> R) throws(FileError) -> R? {
+    fileprivate func with<R>(
+      mode: Int32 = O_RDONLY,
+      _ body: (Int32, stat) throws(FileError) -> R
+    ) throws(FileError) -> R? {
       // The user can't reach the sandbox of an ended task, so this process opens it.
       let directory = open(sandbox, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
       defer { if directory >= 0 { close(directory) } }
-      let flags = O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC
+      let flags = mode | O_NONBLOCK | O_NOCTTY | O_CLOEXEC
       let file =
         directory < 0 ? -1 : account?.open(path, in: directory, flags) ?? openat(directory, path, flags)
       guard file >= 0 else {
@@ -160,6 +163,21 @@ package struct OutputLog: Sendable {
     (try? chosenFile.with { _, fileStatus in
       fileStatus.st_mode & S_IFMT == S_IFREG ? UInt64(fileStatus.st_size) : 0
     }) ?? 0
+  }
+
+  /// Appends to a file to which a task has written its output. Missing files, pipes and devices get nothing.
+  /// - Throws: if the task's user can't write the file, or doesn't own it.
+  package static func append(_ bytes: [UInt8], to chosenFile: ChosenFile) throws(FileError) {
+    try chosenFile.with(mode: O_WRONLY | O_APPEND) { (file, fileStatus) throws(FileError) in
+      guard fileStatus.st_mode & S_IFMT == S_IFREG, !Files.write(bytes[...], to: file) else { return }
+      throw FileError(action: "write to \(chosenFile.path)", errno: errno)
+    }
+  }
+
+  /// Appends to a stream of an attempt whose processes are gone.
+  /// - Throws: if the file can't be written or the task has replaced it.
+  package func append(_ bytes: [UInt8], to stream: Stream, in slot: Slot) throws(FileError) {
+    try Slot.append(bytes, to: stream.rawValue, in: "\(directory)/\(slot.path)")
   }
 
   private static func piece(

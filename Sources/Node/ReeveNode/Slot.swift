@@ -89,21 +89,24 @@ package struct Slot: Hashable, Sendable {
   /// Appends a line in one write, so that readers never see a part of it.
   /// - Throws: if the file can't be written or the task has replaced it.
   package func appendMessage(_ line: [UInt8], in directory: String) throws(FileError) {
+    try Self.append(line + [UInt8(ascii: "\n")], to: Self.messagesName, in: "\(directory)/\(path)/work")
+  }
+
+  static func append(_ bytes: [UInt8], to name: String, in directory: String) throws(FileError) {
     // The task may have replaced the file. Links could lead out of the sandbox, and pipes would block the
     // agent.
-    let work = "\(directory)/\(path)/work"
-    let file = Files.open(Self.messagesName, in: work, O_WRONLY | O_CREAT | O_APPEND, mode: 0o644)
-    guard file >= 0 else { throw FileError(action: "open \(messages)", errno: errno) }
+    let file = Files.open(name, in: directory, O_WRONLY | O_CREAT | O_APPEND, mode: 0o644)
+    guard file >= 0 else { throw FileError(action: "open \(directory)/\(name)", errno: errno) }
     defer { close(file) }
     var fileStatus = stat()
     // A hard link could lead to any file.
     guard fstat(file, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFREG, fileStatus.st_nlink == 1
     else {
-      throw FileError(action: "write to \(messages), which isn't a regular file of its own", errno: EINVAL)
+      let action = "write to \(directory)/\(name), which isn't a regular file of its own"
+      throw FileError(action: action, errno: EINVAL)
     }
-    let bytes = line + [UInt8(ascii: "\n")]
     guard write(file, bytes, bytes.count) == bytes.count else {
-      throw FileError(action: "write to \(messages)", errno: errno)
+      throw FileError(action: "write to \(directory)/\(name)", errno: errno)
     }
   }
 }

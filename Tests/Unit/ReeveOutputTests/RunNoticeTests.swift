@@ -28,7 +28,8 @@ import Testing
     #expect(RunNotice.end(of: .init(missing)) == start)
     #expect(RunNotice.end(of: .init(missing), file: .executable)?.hasSuffix("use ./calc.py") == true)
     #expect(
-      RunNotice.end(of: .init(missing), file: .notExecutable)?.hasSuffix("+x calc.py`, and then ./calc.py") == true
+      RunNotice.end(of: .init(missing), file: .notExecutable)?.hasSuffix("+x calc.py`, and then ./calc.py")
+        == true
     )
     let denied = task("./calc.py", .couldNotStart, status: 126, message)
     #expect(RunNotice.end(of: .init(denied), file: .notExecutable)?.hasSuffix("`chmod +x ./calc.py`") == true)

@@ -8,7 +8,9 @@ import Testing
 
   init() {
     var channel = MessageChannel(name: "chat")
-    (channel.ciphertext, channel.subscriptions, channel.rateLimit) = ([1], [.nodeUnhealthy, .nodeDrained], 100_000)
+    (channel.ciphertext, channel.subscriptions, channel.rateLimit) = (
+      [1], [.nodeUnhealthy, .nodeDrained], 100_000
+    )
     master.order(.channel(.set(channel)))
   }
 
