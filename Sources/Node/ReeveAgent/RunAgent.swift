@@ -189,9 +189,7 @@ private func monitorNode(
   _ post: @escaping @Sendable (AgentEvent) -> Void,
   in group: inout DiscardingTaskGroup
 ) {
-  for share in node.data.shared.shares.values {
-    share.start(isIdle: { [live = node.live] in live.running.isEmpty }, post: post)
-  }
+  node.data.shared.startScans(isIdle: { [live = node.live] in live.running.isEmpty }, post: post)
   group.addTask { await health.runUntilCancelled() }
   group.addTask { await sandboxes.runUntilCancelled() }
 }

@@ -121,23 +121,27 @@ enum Files {
   /// Calls `body` with the name of each entry of an open directory, except `.` and `..`. Closes `directory`.
   ///
   /// Names may contain any bytes, so they stay C strings.
-  static func visit(
+  /// - Returns: `false` with `errno` if the directory can't be read to its end.
+  @discardableResult static func visit(
     _ directory: Int32,
     while isWanted: () -> Bool = { true },
     _ body: (UnsafePointer<CChar>) -> Void
-  ) {
+  ) -> Bool {
     guard let stream = fdopendir(directory) else {
       close(directory)
-      return
+      return false
     }
     defer { closedir(stream) }
-    while isWanted(), let entry = readdir(stream) {
+    while isWanted() {
+      errno = 0
+      guard let entry = readdir(stream) else { return errno == 0 }
       withUnsafePointer(to: &entry.pointee.d_name) { pointer in
         pointer.withMemoryRebound(to: CChar.self, capacity: 256) { name in
           if strcmp(name, ".") != 0, strcmp(name, "..") != 0 { body(name) }
         }
       }
     }
+    return true
   }
 
   /// Reads a small text file of the kernel. `nil`: it can't be read.

@@ -61,6 +61,8 @@ package enum JournalEntry: Hashable, Sendable {
   indirect case filesRecorded(TaskNumber, [WrittenFile], Lineage?)
   /// A job reads shared files for the first time.
   indirect case sharesPinned(SharePins)
+  /// Replaces the inventory of a node's share.
+  indirect case shareRecorded(ShareRecord)
   /// Finished jobs leave the state. The leader's archive already has them.
   case jobsArchived([JobNumber])
   /// An archived job returns, because a request changes it or depends on it.

@@ -27,6 +27,7 @@ package enum SnapshotPart: Hashable, Sendable {
   case receipts([CommandReceipt])
   /// In the order in which each job has read its files.
   case sharePins(SharePins)
+  case shareRecord(ShareRecord)
   /// Changes that create the schedules.
   case schedules([ScheduleChange])
   /// Pools with their machines. A cluster that never had a pool or a limit lacks this part.

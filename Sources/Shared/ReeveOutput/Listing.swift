@@ -81,7 +81,7 @@ package enum Colour {
     switch state {
     case "running", "recovering": "\u{1b}[36m\(text)\u{1b}[0m"
     case "completed", "up", "connected": "\u{1b}[32m\(text)\u{1b}[0m"
-    case "failed", "lost", "away": "\u{1b}[31m\(text)\u{1b}[0m"
+    case "failed", "lost", "away", "damaged": "\u{1b}[31m\(text)\u{1b}[0m"
     case "cancelled", "suspect", "unknown": "\u{1b}[33m\(text)\u{1b}[0m"
     default: text
     }

@@ -36,6 +36,14 @@ static inline bool get_cached_status(int directory, const char *name, bool follo
   return true;
 }
 
+// The time at which a file was created, in nanoseconds. 0: its file system doesn't say.
+static inline uint64_t get_creation_time(int file) {
+  enum { EMPTY_PATH = 0x1000 };
+  struct statx found;
+  if (syscall(SYS_statx, file, "", EMPTY_PATH, STATX_BTIME, &found) != 0 || !(found.stx_mask & STATX_BTIME)) return 0;
+  return (uint64_t)found.stx_btime.tv_sec * 1000000000 + found.stx_btime.tv_nsec;
+}
+
 // Like openat, but fails with EXDEV if the path leaves the directory. Linux has this call since version 5.6.
 static inline int open_beneath(int directory, const char *path, int flags) {
   struct open_how how = {.flags = (unsigned)flags, .resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS};

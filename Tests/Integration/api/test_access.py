@@ -90,6 +90,7 @@ CALLS = {
     "ListImages": (VIEWER, {}, ""),
     "ListDataSets": (VIEWER, {}, ""),
     "LocateData": (VIEWER, {"data_set": "none"}, "not-found"),
+    "AcceptData": (OPERATOR, {"data_set": "none", "node": "none"}, "not-found"),
     "ListRacks": (VIEWER, {}, ""),
     "MoveRack": (OPERATOR, {"rack": "none", "address": "127.0.0.1:1"}, "not-found"),
     "GetVersion": (VIEWER, {}, ""),

@@ -9,7 +9,7 @@ from reflected import Client, Session, http_rule, methods, request_http
 from support import wait_for
 
 pytestmark = [pytest.mark.api, pytest.mark.usefixtures("api_cluster")]
-UP_OPTIONS = ["--masters", "2", "--nodes", "2"]
+UP_OPTIONS = ["--masters", "2", "--nodes", "2", "--attribute", "share=set"]
 
 READS = ("Get", "BatchGet", "List", "Watch", "Explain", "Forecast", "Stream", "Read", "Locate")
 # The manual says how to repeat these.
@@ -38,7 +38,8 @@ def commands(api):
     api.CancelJob(job_id="ended")
     api.CreateJob(job_id="runs", spec={"tasks": [TASK]})
     wait_for("the start", lambda: api.GetTask(job_id="runs", task_id="t")["state"] == "TASK_STATE_RUNNING")
-    (idle,) = {node["name"] for node in api.ListNodes()["nodes"]} - {api.GetTask(job_id="runs", task_id="t")["node"]}
+    busy = api.GetTask(job_id="runs", task_id="t")["node"]
+    (idle,) = {node["name"] for node in api.ListNodes()["nodes"]} - {busy}
     api.MoveNodes(nodes=[idle], rack="extra")
     address = wait_for("the new rack", lambda: api.ListRacks()["racks"][0].get("address"))
     job, tasks = {"job_id": "waits"}, {"selectors": [{"job_id": "waits"}]}
@@ -82,6 +83,7 @@ def commands(api):
         "SetPools": {"pools": [pool]},
         "RemovePool": {"pool": "p"},
         "UpdatePoolLimit": {"max_machines": 3},
+        "AcceptData": {"data_set": "set", "node": busy},
         "DrainNodes": {"nodes": [idle]},
         "ResumeNodes": {"nodes": [idle]},
         "MoveNodes": {"nodes": [idle], "rack": "extra"},

@@ -6,6 +6,7 @@ import json
 import os
 import random
 import shutil
+import statistics
 from pathlib import Path
 
 import pytest
@@ -75,7 +76,7 @@ def change(site, chance):
     """Writes, links or removes one path on some nodes. All contents have the same size and time."""
     path, content = f"{chance.choice(DIRECTORIES)}/{chance.choice(NAMES)}", f"{chance.getrandbits(32):08x}"
     kind = chance.choices(["file", "relative", "absolute", "removed", "outside", "circle"], [12, 6, 3, 4, 1, 1])[0]
-    for disk in map(site.disk, chance.sample(HOLDERS, chance.randint(1, 3))):
+    for disk in map(site.disk, chance.sample(HOLDERS, chance.choice([1, 2, 3, 3]))):
         file, blob = disk / path, disk / ".blobs" / content
         if file.is_symlink() or kind != "file":
             file.unlink(missing_ok=True)
@@ -99,24 +100,27 @@ def on_disks(site, pattern):
     return files
 
 
+def usual_content(copies):
+    """The content on most nodes. `None`: there is a tie."""
+    contents = statistics.multimode(filter(None, copies.values()))
+    return contents[0] if len(contents) == 1 else None
+
+
 def judge_first_readers(site, job, path):
     files, results = on_disks(site, path), site.add_readers(job, path, "first")
     read = results[0]
     assert results == [read] * len(NODES)
-    if not files or not all(any(copies.values()) for copies in files.values()):
+    if not files or not all(map(usual_content, files.values())):
         assert read is None
         return None
-    assert read is not None and read.keys() == files.keys(), site.reeve("show", job)
-    for name, copies in files.items():
-        counts = collections.Counter(filter(None, copies.values()))
-        assert counts[read[name]] == max(counts.values())
+    assert read == {name: usual_content(copies) for name, copies in files.items()}, site.reeve("show", job)
     warnings = " ".join(line for line in site.json("show", job)["dataWarnings"] if "differ" in line)
     differing = {node for name, copies in files.items() for node in copies if copies[node] != read[name]}
     assert {node for node in NODES if f'"{node}"' in warnings} == differing
     return read
 
 
-@pytest.mark.parametrize(("seed", "jobs"), [(1, 2), *(pytest.param(seed, 12, marks=pytest.mark.long) for seed in [2, 3])])
+@pytest.mark.parametrize(("seed", "jobs"), [(1, 2), *(pytest.param(seed, 12, marks=pytest.mark.long) for seed in [3, 4])])
 def test_all_tasks_of_a_job_read_one_version_of_the_disks(seed, jobs):
     site, chance, outcomes = Site(), random.Random(seed), collections.Counter()
     for disk in map(site.disk, HOLDERS):
@@ -156,7 +160,7 @@ def test_a_change_on_any_node_fails_a_task_on_several_nodes():
         assert "changed or removed while the task ran" in result.stderr
     assert site.read("a,b", "*", "true", "--nodes=2").returncode == 0
     (site.disk("b") / "a").write_text("another version")
-    assert 'differs on "b"' in site.read("a", "a").stderr
+    assert 'differ on "a"' in site.read("a", "a").stderr
 
 
 def test_look_ups_share_a_connection_and_outlive_it():
@@ -224,28 +228,82 @@ def test_a_large_index_reaches_the_rack_in_several_reports():
     assert "more than 10000 files" in site.read("a", "*").stderr
 
 
+def fill(site, **disks):
+    """Writes files that contain their path, and waits until the master knows them."""
+    for node, paths in disks.items():
+        for file in (site.disk(node) / path for path in paths.split()):
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_text(str(file.relative_to(site.disk(node))))
+    assert site.read("bare", "*").returncode == 0
+
+
+def names(site, path):
+    result = site.read("bare", path, "find -L . -type f | cut -c 3- | sort | xargs")
+    return result.stdout.strip() if result.returncode == 0 else result.stderr
+
+
+def states(site):
+    return [copy["state"] for copy in site.json("data", "set")]
+
+
+def test_a_lost_disk_is_a_fault_until_it_is_accepted():
+    site = Site(["a", "b", "bare"])
+    fill(site, a="d/1 e/1 both", b="d/2 both")
+    site.disk("b").rename(site.directory / "unmounted")
+    site.disk("b").mkdir()
+    (site.disk("b") / "both").write_text("bo")
+    assert states(site)[1] == "damaged"
+    for name in "b", "server":
+        site.restart(name)
+    site.wait_for_nodes()
+    assert site.json("data")[0]["state"] == "damaged"
+    assert [names(site, path) for path in ["e", "d/1", "both"]] == ["e/1", "d/1", "both"]
+    assert 'on node "b": it has lost the share' in names(site, "d")
+    assert "not found" in site.try_reeve("data", "set", "--accept", "bare").stderr
+    site.reeve("data", "set", "--accept", "b")
+    assert names(site, "d") == "d/1" and "damaged" not in states(site)
+
+
+def test_deletions_are_no_faults():
+    site = Site(["a", "b", "bare"])
+    fill(site, a="d/1 d/2 e/1 f/1", b="d/3 lost+found/1")
+    (site.disk("a") / "d/1").unlink()
+    (site.disk("b") / "d/3").unlink()
+    for directory in "ef":
+        shutil.rmtree(site.disk("a") / directory)
+    fill(site, a="f/2")
+    assert names(site, "*") == "d/2 f/2" and "damaged" not in states(site)
+
+
 @pytest.mark.long
-def test_a_directory_needs_the_part_of_a_lost_node():
-    site = Site(["a", "b"])
-    for node in "ab":
-        (site.disk(node) / node).write_text("1")
+@pytest.mark.isolated
+def test_a_nested_disk_is_missed_until_its_files_are_back():
+    site = Site(["a", "bare"])
+    point = site.disk("a") / "d/disk"
+    point.mkdir(parents=True)
+    (point / "not-mounted").touch()
+    support.output_of("mount", "-t", "tmpfs", "none", point)
+    fill(site, a="d/1 d/disk/2 d/disk/3")
+    support.output_of("umount", "--lazy", point)
+    assert "it has lost set:d/disk" in names(site, "d")
+    (point / "2").write_text("d/disk/2")
+    assert names(site, "d/1") == "d/1" and states(site) == ["damaged"]
+    fill(site, a="d/disk/3")
+    assert "damaged" not in states(site)
+
+
+@pytest.mark.long
+def test_a_lost_node_stops_only_the_readers_of_its_own_files():
+    site = Site(["a", "b", "bare"])
+    fill(site, a="copy/1 copy/2 parts/1", b="copy/1 parts/2")
     site.daemons["b"].kill()
+    site.restart("server")
     wait_for("the loss", lambda: site.json("nodes")[1]["state"] == "lost")
-    assert "reeve nodes forget b" in site.read("a", "*").stderr
+    (site.disk("a") / "copy/3").touch()
+    assert names(site, "copy") == "copy/1 copy/2 copy/3"
+    assert "reeve nodes forget b" in names(site, "parts")
     site.reeve("nodes", "forget", "b")
-    assert site.read("a", "*").stdout == "./a:1\n"
-
-
-@pytest.mark.long
-def test_a_lost_replica_stops_no_job():
-    site = Site(["a", "b", "c"])
-    for node in "abc":
-        (site.disk(node) / "file").write_text("1")
-    site.daemons["c"].kill()
-    wait_for("the loss", lambda: site.json("nodes")[2]["state"] == "lost")
-    result = site.read("a", "*")
-    assert result.stdout == "./file:1\n"
-    assert 'listed without "c"' in result.stderr
+    assert names(site, "parts") == "parts/1"
 
 
 @pytest.mark.long
@@ -281,11 +339,13 @@ def test_a_node_keeps_working_while_its_share_hangs():
     for name in "both", "only":
         (site.disk("a") / name).write_text(name)
     shutil.copy(site.disk("a") / "both", site.disk("b"))
+    assert site.read("b", "*").returncode == 0
     # No program answers the requests of this mount.
     with open("/dev/fuse", "r+b", buffering=0) as device:
         options = f"fd={device.fileno()},rootmode=40000,user_id=0,group_id=0".encode()
         assert ctypes.CDLL(None).mount(b"hung", bytes(site.disk("a")), b"fuse", 0, options) == 0
         assert site.read("a", "both").stdout == "./both:both\n"
+        assert site.read("a", "b*").stdout == "./both:both\n"
         site.restart("a")
         site.reeve("run", "--constraint=node=a", "--", "true")
         assert "doesn't answer" in site.read("b", "only").stderr

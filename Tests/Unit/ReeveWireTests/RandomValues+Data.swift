@@ -116,6 +116,19 @@ extension RandomValues {
     return pins
   }
 
+  mutating func shareRecord() -> ShareRecord {
+    let entries = list { random in
+      var entry = ShareInventory.Entry(
+        path: random.name(),
+        kind: random.one(of: [.file, .directory, .summary])
+      )
+      (entry.size, entry.digest, entry.identity) = (random.amount(), random.bits(64), random.bits(64))
+      (entry.isMountPoint, entry.isLost) = (random.bool(), random.bool())
+      return entry
+    }
+    return ShareRecord(ShareInventory(entries), of: word(), on: node())
+  }
+
   mutating func nodeImage() -> NodeImage {
     NodeImage(
       name: word(),

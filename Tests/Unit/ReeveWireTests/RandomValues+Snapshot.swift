@@ -4,7 +4,7 @@ extension RandomValues {
   static let snapshotPartKinds = [
     "head", "jobs", "active", "setbacks", "awaited", "unacknowledged", "outputs", "cancellations", "pools",
     "receipts", "unitGrants", "schedules",
-    "writes", "gang", "sharePins", "messages",
+    "writes", "gang", "sharePins", "shareRecord", "messages",
   ]
 
   mutating func messageChange() -> MessageChange {
@@ -34,6 +34,7 @@ extension RandomValues {
     case "receipts": .receipts(list { $0.receipt() })
     case "cancellations": .cancellations(list { $0.commandRecord() })
     case "sharePins": .sharePins(sharePins())
+    case "shareRecord": .shareRecord(shareRecord())
     case "schedules": .schedules(list { $0.scheduleChange() })
     case "gang": .gang(task(), gangRecord())
     case "pools": .pools(poolSnapshot())

@@ -105,6 +105,7 @@ extension RandomValues {
     case 52: .gangAssigned(task(), first: AttemptID(bits(60)), nodes: list(2...5) { $0.node() })
     case 53: .membersStarted(list { $0.start() })
     case 54: .membersEnded(list { $0.end() })
+    case 57: .shareRecorded(shareRecord())
     case 56: .sharesPinned(sharePins())
     case 55: .receiptIssued(receipt(), changes: Int(u32()))
     case 58: .messagesChanged(messageChange())

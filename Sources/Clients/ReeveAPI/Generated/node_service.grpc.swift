@@ -85,6 +85,19 @@ public enum Reeve_Api_V1_NodeService: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "AcceptData" metadata.
+        public enum AcceptData: Sendable {
+            /// Request type for "AcceptData".
+            public typealias Input = Reeve_Api_V1_AcceptDataRequest
+            /// Response type for "AcceptData".
+            public typealias Output = Reeve_Api_V1_AcceptDataResponse
+            /// Descriptor for "AcceptData".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.NodeService"),
+                method: "AcceptData",
+                type: .unary
+            )
+        }
         /// Namespace for "DrainNodes" metadata.
         public enum DrainNodes: Sendable {
             /// Request type for "DrainNodes".
@@ -183,6 +196,7 @@ public enum Reeve_Api_V1_NodeService: Sendable {
             ListImages.descriptor,
             ListDataSets.descriptor,
             LocateData.descriptor,
+            AcceptData.descriptor,
             DrainNodes.descriptor,
             ResumeNodes.descriptor,
             MoveNodes.descriptor,
@@ -332,6 +346,31 @@ extension Reeve_Api_V1_NodeService {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_LocateDataResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_LocateDataResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "AcceptData" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Declares that a node's shared directory is meant to be as it is now. Jobs then no longer miss its lost files.
+        /// > 
+        /// > Fails with NOT_FOUND if the node has never had the share, and with the error code `conflict` if it isn't up.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_AcceptDataRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_AcceptDataRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_AcceptDataResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func acceptData<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_AcceptDataRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_AcceptDataRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_AcceptDataResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_AcceptDataResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "DrainNodes" method.
@@ -700,6 +739,42 @@ extension Reeve_Api_V1_NodeService {
             try await self.client.unary(
                 request: request,
                 descriptor: Reeve_Api_V1_NodeService.Method.LocateData.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "AcceptData" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Declares that a node's shared directory is meant to be as it is now. Jobs then no longer miss its lost files.
+        /// > 
+        /// > Fails with NOT_FOUND if the node has never had the share, and with the error code `conflict` if it isn't up.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_AcceptDataRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_AcceptDataRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_AcceptDataResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func acceptData<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_AcceptDataRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_AcceptDataRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_AcceptDataResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_AcceptDataResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_NodeService.Method.AcceptData.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -1112,6 +1187,37 @@ extension Reeve_Api_V1_NodeService.ClientProtocol {
         )
     }
 
+    /// Call the "AcceptData" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Declares that a node's shared directory is meant to be as it is now. Jobs then no longer miss its lost files.
+    /// > 
+    /// > Fails with NOT_FOUND if the node has never had the share, and with the error code `conflict` if it isn't up.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_AcceptDataRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func acceptData<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_AcceptDataRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_AcceptDataResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.acceptData(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_AcceptDataRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_AcceptDataResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "DrainNodes" method.
     ///
     /// > Source IDL Documentation:
@@ -1495,6 +1601,41 @@ extension Reeve_Api_V1_NodeService.ClientProtocol {
             metadata: metadata
         )
         return try await self.locateData(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "AcceptData" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Declares that a node's shared directory is meant to be as it is now. Jobs then no longer miss its lost files.
+    /// > 
+    /// > Fails with NOT_FOUND if the node has never had the share, and with the error code `conflict` if it isn't up.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func acceptData<Result>(
+        _ message: Reeve_Api_V1_AcceptDataRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_AcceptDataResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_AcceptDataRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.acceptData(
             request: request,
             options: options,
             onResponse: handleResponse

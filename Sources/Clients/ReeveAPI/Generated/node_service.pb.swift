@@ -176,6 +176,9 @@ public nonisolated enum Reeve_Api_V1_DataState: SwiftProtobuf.Enum, Swift.CaseIt
 
   /// The node or its file system doesn't answer.
   case unavailable // = 4
+
+  /// The node has lost a directory, such as a mount point with its disk. Restore it, or call `AcceptData`.
+  case damaged // = 5
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -189,6 +192,7 @@ public nonisolated enum Reeve_Api_V1_DataState: SwiftProtobuf.Enum, Swift.CaseIt
     case 2: self = .hashing
     case 3: self = .scanning
     case 4: self = .unavailable
+    case 5: self = .damaged
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -200,6 +204,7 @@ public nonisolated enum Reeve_Api_V1_DataState: SwiftProtobuf.Enum, Swift.CaseIt
     case .hashing: return 2
     case .scanning: return 3
     case .unavailable: return 4
+    case .damaged: return 5
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -211,6 +216,7 @@ public nonisolated enum Reeve_Api_V1_DataState: SwiftProtobuf.Enum, Swift.CaseIt
     .hashing,
     .scanning,
     .unavailable,
+    .damaged,
   ]
 
 }
@@ -1144,7 +1150,7 @@ public nonisolated struct Reeve_Api_V1_DataCopy: Sendable {
   /// The number of files that differ from the version on most nodes. Only set if the request has a path.
   public var conflictCount: Int64 = 0
 
-  /// Why the node is unavailable, or its first differing or unusable file. Empty: no problem.
+  /// Why the node is unavailable or damaged, or its first differing or unusable file. Empty: no problem.
   public var problem: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1217,6 +1223,34 @@ public nonisolated struct Reeve_Api_V1_LocateDataResponse: Sendable {
   public init() {}
 }
 
+/// The request of `AcceptData`.
+public nonisolated struct Reeve_Api_V1_AcceptDataRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. The name of a shared directory.
+  public var dataSet: String = String()
+
+  /// Required. The name of the node.
+  public var node: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The result of `AcceptData`.
+public nonisolated struct Reeve_Api_V1_AcceptDataResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "reeve.api.v1"
@@ -1230,7 +1264,7 @@ nonisolated extension Reeve_Api_V1_RackState: SwiftProtobuf._ProtoNameProviding 
 }
 
 nonisolated extension Reeve_Api_V1_DataState: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0DATA_STATE_UNSPECIFIED\0\u{1}DATA_STATE_READY\0\u{1}DATA_STATE_HASHING\0\u{1}DATA_STATE_SCANNING\0\u{1}DATA_STATE_UNAVAILABLE\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0DATA_STATE_UNSPECIFIED\0\u{1}DATA_STATE_READY\0\u{1}DATA_STATE_HASHING\0\u{1}DATA_STATE_SCANNING\0\u{1}DATA_STATE_UNAVAILABLE\0\u{1}DATA_STATE_DAMAGED\0")
 }
 
 nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -2899,6 +2933,60 @@ nonisolated extension Reeve_Api_V1_LocateDataResponse: SwiftProtobuf.Message, Sw
 
   public static func ==(lhs: Reeve_Api_V1_LocateDataResponse, rhs: Reeve_Api_V1_LocateDataResponse) -> Bool {
     if lhs.copies != rhs.copies {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_AcceptDataRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".AcceptDataRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}data_set\0\u{1}node\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.dataSet) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.node) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.dataSet.isEmpty {
+      try visitor.visitSingularStringField(value: self.dataSet, fieldNumber: 1)
+    }
+    if !self.node.isEmpty {
+      try visitor.visitSingularStringField(value: self.node, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_AcceptDataRequest, rhs: Reeve_Api_V1_AcceptDataRequest) -> Bool {
+    if lhs.dataSet != rhs.dataSet {return false}
+    if lhs.node != rhs.node {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_AcceptDataResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".AcceptDataResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_AcceptDataResponse, rhs: Reeve_Api_V1_AcceptDataResponse) -> Bool {
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -12,9 +12,10 @@ struct ListDataSets: Command {
     abstract: "List shared directories, or the nodes of a path",
     discussion: """
       Examples:
-        reeve data            List all shares with their copies and conflicts
-        reeve data models     List the nodes of a share
-        reeve data models:v1  Compare a file, a directory or a pattern on them
+        reeve data                     List all shares with their copies and conflicts
+        reeve data models              List the nodes of a share
+        reeve data models:v1           Compare a file, a directory or a pattern on them
+        reeve data models --accept n1  Do without the files that a node has lost
 
       To share a directory, start its node with `reeve agent --share NAME=DIR`.
       """
@@ -23,10 +24,17 @@ struct ListDataSets: Command {
   @Argument(help: ArgumentHelp("A share, or a path in it as SHARE:PATH", valueName: "share"))
   var input: String?
 
+  @Option(
+    help: ArgumentHelp("Declare that the share on this node is meant to be as it is now", valueName: "node"),
+    completion: .nodes
+  )
+  var accept: String?
+
   @OptionGroup var list: ListOptions
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
+    if let accept { try await acceptShare(on: accept) }
     guard let input else {
       list.write(try await connection.with { try await $0.dataSets() }.map { DataSetRow($0) })
       return ExitStatus.done
@@ -40,5 +48,18 @@ struct ListDataSets: Command {
     }
     list.write(response.copies.map { DataCopyRow($0) })
     return ExitStatus.done
+  }
+
+  private func acceptShare(on node: String) async throws {
+    guard let input, !input.contains(":") else {
+      throw Refusal(
+        .invalid,
+        field: "--accept",
+        "--accept needs the name of a share, without a path",
+        hint: "run `reeve data SHARE --accept \(node.shellWord)`"
+      )
+    }
+    let request = Reeve_Api_V1_AcceptDataRequest.with { ($0.dataSet, $0.node) = (input, node) }
+    _ = try await connection.change { try await $0.nodes.acceptData(request, options: $0.options) }
   }
 }

@@ -17,20 +17,35 @@ extension DirectoryService {
     try context.peer.check(isNode: request.node)
     let reader = TaskAttempt(attempt: AttemptID(request.attempt), task: TaskNumber(request.task))
     let question = ShareRequest(try DataName(parsing: request.input), of: reader, on: request.node)
-    guard case .nodes(let sharers, let isPinned) = try await ask(question) else { return Reply(.job) }
+    guard case .nodes(let sharers, let isPinned) = try await ask({ .shareRequested($0, question) }) else {
+      return Reply(.job)
+    }
     guard sharers.contains(where: { $0.state != .lost }) else { return Reply(.unknown) }
     let own = sharers.filter { isPinned && $0.name == request.node }
     let likely = sharers.filter { $0.bytes != 0 || sharers.count <= Self.fewNodes }
-    // The indexes are as old as the last scans, so only all nodes can say that a file is missing.
+    // The indexes are as old as the last scans, so only all nodes can list a directory, or say that a file is missing.
     for nodes in [own, likely] where !nodes.isEmpty && nodes.count < sharers.count {
-      let reply = try await resolve(question, on: nodes, job: request.job, isPinned: isPinned)
+      let survey = await runtime.survey(question.input, on: nodes, hashing: false, for: request.job)
+      guard isPinned || survey.isOneFile else { continue }
+      let reply = try await resolve(question, in: survey, of: nodes, job: request.job, isPinned: isPinned)
       if reply.state == .found || reply.state == .pending { return reply }
     }
-    return try await resolve(question, on: sharers, job: request.job, isPinned: isPinned)
+    let survey = await runtime.survey(question.input, on: sharers, hashing: false, for: request.job)
+    return try await resolve(question, in: survey, of: sharers, job: request.job, isPinned: isPinned)
   }
 
-  private func ask(_ question: ShareRequest) async throws(Refusal) -> ShareAnswer {
-    switch await runtime.ask(runtime.answers, { .shareRequested($0, question) }).value {
+  @concurrent func recordShare(request: Reeve_V1_RecordShareRequest, context: ServerContext) async throws
+    -> Reeve_V1_RecordShareReply
+  {
+    try context.peer.check(isNode: request.node)
+    try DataName.validate(set: request.set, field: "set")
+    let scan = try ShareInventory(wire: request.inventory)
+    _ = try await ask { .shareScanned($0, scan, set: request.set, node: request.node) }
+    return Reeve_V1_RecordShareReply()
+  }
+
+  private func ask(_ event: (RequestNumber) -> MasterEvent) async throws(Refusal) -> ShareAnswer {
+    switch await runtime.ask(runtime.answers, event).value {
     case .share(let answer): return answer
     case .refused(let refusal): throw refusal
     default: throw Refusal.unexpectedAnswer
@@ -39,27 +54,17 @@ extension DirectoryService {
 
   private func resolve(
     _ question: ShareRequest,
-    on nodes: [SharingNode],
+    in survey: ShareSurvey,
+    of nodes: [SharingNode],
     job: String,
     isPinned: Bool,
     hashing: Bool = false
   ) async throws -> Reply {
     let input = question.input
-    let survey = await runtime.survey(input, on: nodes, hashing: hashing, for: job)
-    func unavailable(_ silent: (node: SharingNode, problem: String)) -> Reply {
-      // Such a node is soon up or lost.
-      guard silent.node.state != .unknown, silent.node.state != .suspect else { return Reply(.pending) }
-      let hint = " If it is gone for good, run `reeve nodes forget \(silent.node.name)`."
-      return Reply(
-        .unavailable,
-        "The input \(input) can't be read on node \(silent.node.name.quoted): \(silent.problem)."
-          + (silent.node.state == .lost ? hint : "")
-      )
-    }
     func hash() async throws -> Reply {
-      hashing
-        ? Reply(.pending)
-        : try await resolve(question, on: nodes, job: job, isPinned: isPinned, hashing: true)
+      guard !hashing else { return Reply(.pending) }
+      let later = await runtime.survey(input, on: nodes, hashing: true, for: job)
+      return try await resolve(question, in: later, of: nodes, job: job, isPinned: isPinned, hashing: true)
     }
     guard survey.problem.isEmpty else {
       return Reply(
@@ -67,7 +72,7 @@ extension DirectoryService {
         "The input \(input) is too large: \(survey.problem). Give each task a part of it."
       )
     }
-    if !isPinned, let missed = survey.missedNode { return unavailable(missed) }
+    if !isPinned, let gap = survey.gap { return Reply(gap, reading: input) }
     // The only copy of a file needs no checksum while it stays on its node.
     if survey.lacksChecksums, survey.nodes.contains(where: { $0.name != question.node }) {
       return try await hash()
@@ -75,7 +80,9 @@ extension DirectoryService {
     var choice = question
     choice.survey = survey
     do {
-      guard case .versions(let versions, let rack) = try await ask(choice) else {
+      guard
+        case .versions(let versions, let rack) = try await ask({ [choice] in .shareRequested($0, choice) })
+      else {
         throw Refusal.unexpectedAnswer
       }
       return Reply(survey, versions, for: question.node, in: rack)
@@ -83,7 +90,8 @@ extension DirectoryService {
       if survey.lacksChecksums { return try await hash() }
       let phrases = [refusal.message, refusal.hint].filter { !$0.isEmpty }
       let sentences = phrases.map { "\($0.prefix(1).uppercased())\($0.dropFirst())." }
-      return survey.silentSharers.first.map(unavailable) ?? Reply(.missing, sentences.joined(separator: " "))
+      return survey.faults.first.map { Reply($0, reading: input) }
+        ?? Reply(.missing, sentences.joined(separator: " "))
     } catch let refusal as Refusal where refusal.code != .unavailable && refusal.code != .rateLimited {
       return Reply(.missing, "The versions of \(input) can't be recorded: \(refusal.text).")
     }
@@ -96,6 +104,18 @@ extension Reeve_V1_ResolveSharedReply {
   fileprivate init(_ state: State, _ problem: String = "") {
     self.init()
     (self.state, self.problem) = (state, problem)
+  }
+
+  fileprivate init(_ fault: ShareSurvey.Fault, reading input: DataName) {
+    let name = fault.node.name
+    let problem = "The input \(input) can't be read on node \(name.quoted): \(fault.problem)."
+    switch fault.node.state {
+    // Such a node is soon up or lost.
+    case .unknown, .suspect: self.init(.pending)
+    case .lost:
+      self.init(.unavailable, "\(problem) If it is gone for good, run `reeve nodes forget \(name)`.")
+    default: self.init(.unavailable, "\(problem) Check it with `reeve data \(input.set)`.")
+    }
   }
 
   /// Nodes of the reader's rack come first. The order is random otherwise, so that readers use all copies.

@@ -23,13 +23,7 @@ final class ShareCalls: Sendable {
 extension MasterRuntime {
   /// The nodes of each share, ordered by name.
   func sharingNodes() async -> [String: [SharingNode]] {
-    guard case .nodes(let views) = await answer(.nodes) else { return [:] }
-    var nodes: [String: [SharingNode]] = [:]
-    for view in views.sorted(by: { $0.status.name < $1.status.name }) {
-      for set in view.status.shares {
-        nodes[set, default: []].append(SharingNode(view.status, rack: view.rack))
-      }
-    }
+    guard case .share(.shares(let nodes)) = await answer(.sharingNodes) else { return [:] }
     return nodes
   }
 
@@ -37,7 +31,8 @@ extension MasterRuntime {
   func callShares<Reply: Sendable>(
     on sharers: [SharingNode],
     _ body:
-      @escaping @concurrent @Sendable (Reeve_V1_NodeShares.Client<NodeTransport>, CallOptions) async throws ->
+      @escaping @concurrent @Sendable (Reeve_V1_NodeShares.Client<NodeTransport>, SharingNode, CallOptions)
+      async throws ->
       Reply
   ) async -> [(reply: Reply?, problem: String)] {
     let results = try? await sharers.concurrentMap(atMost: ShareCalls.callsMax) {
@@ -48,7 +43,7 @@ extension MasterRuntime {
       do {
         return (
           try await nodes.withChannel(to: node.name, awaitsRestart: false) {
-            try await body(.init(wrapping: $0), options)
+            try await body(.init(wrapping: $0), node, options)
           }, ""
         )
       } catch { return (nil, (error as? RPCError)?.message ?? "\(error)") }
@@ -58,17 +53,25 @@ extension MasterRuntime {
 
   /// Asks nodes for the files of an input. With `hashing`, they begin to compute the missing checksums.
   @concurrent func survey(_ input: DataName, on sharers: [SharingNode], hashing: Bool) async -> ShareSurvey {
-    var (survey, request) = (ShareSurvey(of: input), Reeve_V1_ListSharedRequest())
-    (request.input, request.hashing) = (input.description, hashing)
+    var survey = ShareSurvey(of: input)
     for start in stride(from: 0, to: sharers.count, by: ShareCalls.callsMax) {
       let batch = Array(sharers[start...].prefix(ShareCalls.callsMax))
-      let results = await callShares(on: batch) { [request] in try await $0.list(request, options: $1) }
+      let results = await callShares(on: batch) { client, node, options in
+        var request = Reeve_V1_ListSharedRequest()
+        (request.input, request.hashing) = (input.description, hashing)
+        request.directories = node.inventory?.directories(for: input).map(\.path) ?? []
+        return try await client.list(request, options: options)
+      }
       for (node, result) in zip(batch, results) {
-        if result.reply == nil { survey.silent.append((node, result.problem)) }
-        if result.reply?.tooMany == true {
+        guard let reply = result.reply else {
+          survey.add(silent: node, problem: result.problem)
+          continue
+        }
+        if reply.tooMany {
           survey.problem = "it has more than \(Limits.dataNames) files, or takes too long to list"
         }
-        survey.add(result.reply?.files.map { SharedFile(wire: $0) } ?? [], of: node)
+        let probes = reply.probes.map { DirectoryProbe(wire: $0) }
+        survey.add(reply.files.map { SharedFile(wire: $0) }, probes: probes, of: node)
       }
     }
     return survey
@@ -93,28 +96,29 @@ extension MasterRuntime {
   }
 
   /// The digests of those inputs that are in shares, and equal on all nodes.
-  /// - Throws: a refusal if a node doesn't answer, or needs long for a checksum.
+  /// - Throws: a refusal if files may be missing, or if a node needs long for a checksum.
   func digests(ofShared inputs: [DataName]) async throws -> [(DataName, UInt64?)] {
     let sharers = inputs.isEmpty ? [:] : await sharingNodes()
     return try await inputs.concurrentMap(atMost: 8) { [self] input in
-      let nodes = (sharers[input.set] ?? []).filter { $0.state != .lost }
-      var (problem, deadline) = ("", ContinuousClock.now + .seconds(10))
-      while .now < deadline {
+      let nodes = sharers[input.set] ?? []
+      let deadline = ContinuousClock.now + .seconds(10)
+      while true {
         let pass = try await shareCalls.browsing.passUnlessCancelled()
         let survey = await survey(input, on: nodes, hashing: true)
         pass.release()
-        guard survey.lacksChecksums || !survey.silent.isEmpty else { return (input, survey.digest) }
-        problem =
-          survey.silent.first.map { "\($0.problem) (node \($0.node.name.quoted))" }
-          ?? "its checksums aren't ready"
+        let gap = survey.gap
+        guard survey.lacksChecksums || gap != nil else { return (input, survey.digest) }
+        guard .now < deadline else {
+          let problem = gap.map { "\($0.problem) (node \($0.node.name.quoted))" }
+          throw Refusal(
+            gap == nil ? .unavailable : .conflict,
+            field: "resume",
+            "the input \(input) can't be compared now: \(problem ?? "its checksums aren't ready")",
+            hint: "check it with `reeve data \(input.description.shellWord)`, and try again"
+          )
+        }
         try await Task.sleep(for: .milliseconds(500))
       }
-      throw Refusal(
-        .unavailable,
-        field: "resume",
-        "the input \(input) can't be compared now: \(problem)",
-        hint: "check it with `reeve data \(input.description.shellWord)`, and try again"
-      )
     }
   }
 }

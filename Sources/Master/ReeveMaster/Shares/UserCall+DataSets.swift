@@ -5,7 +5,7 @@ import ReeveRuntime
 import ReeveWire
 import SwiftProtobuf
 
-// The methods behind `reeve data`. The master keeps no list of files, so they ask the nodes.
+// The methods behind `reeve data`. The master keeps no complete list of files, so they ask the nodes.
 extension UserCall {
   private typealias IndexReply = Reeve_V1_ReadShareIndexReply
 
@@ -29,7 +29,9 @@ extension UserCall {
       )
       (dataSet.name, dataSet.nodeCount) = (set, Int32(nodes.count))
       dataSet.state =
-        zip(nodes, results).map { Reeve_Api_V1_DataCopy($0, $1).state }.max { $0.rawValue < $1.rawValue }
+        zip(nodes, results).map { Reeve_Api_V1_DataCopy($0, $1, of: set).state }.max {
+          $0.rawValue < $1.rawValue
+        }
         ?? .ready
       response.dataSets.append(dataSet)
     }
@@ -49,7 +51,7 @@ extension UserCall {
     }
     guard !request.path.isEmpty else {
       let results = await readIndex(of: set, on: nodes)
-      return .with { $0.copies = zip(nodes, results).map { Reeve_Api_V1_DataCopy($0, $1) } }
+      return .with { $0.copies = zip(nodes, results).map { Reeve_Api_V1_DataCopy($0, $1, of: set) } }
     }
     let input = try DataName(parsing: "\(set):\(request.path)", of: JobID(set), field: "path")
     let pass = try await runtime.shareCalls.browsing.passUnlessCancelled()
@@ -65,12 +67,16 @@ extension UserCall {
     }
     var copies = survey.nodes.map { Reeve_Api_V1_DataCopy($0, .ready) }
     for (i, found) in survey.files.enumerated() {
-      let usual = survey.usualVersion(ofFile: i).map { found.versions[$0].file }
+      let usual = found.versions[survey.usualVersion(ofFile: i) ?? 0].file
       for version in found.versions {
-        for node in version.holders { copies[Int(node)].add(version.file, usual: usual ?? version.file) }
+        for node in version.holders { copies[Int(node)].add(version.file, usual: usual) }
       }
     }
-    copies += survey.silent.map { Reeve_Api_V1_DataCopy($0.node, (nil, $0.problem)) }
+    for fault in survey.faults {
+      var copy = Reeve_Api_V1_DataCopy(fault.node, fault.hasAnswered ? .damaged : .unavailable)
+      copy.problem = fault.problem
+      copies = copies.filter { $0.node != copy.node } + [copy]
+    }
     guard !copies.isEmpty else {
       throw Refusal(
         .notFound,
@@ -82,12 +88,27 @@ extension UserCall {
     return .with { $0.copies = copies.sorted { $0.node < $1.node } }
   }
 
+  func acceptData(_ request: Reeve_Api_V1_AcceptDataRequest) async throws -> Reeve_Api_V1_AcceptDataResponse {
+    _ = try await perform(.acceptShare(request.dataSet, node: request.node))
+    let nodes = await runtime.sharingNodes()[request.dataSet]?.filter { $0.name == request.node } ?? []
+    var rescan = Reeve_V1_ReadShareIndexRequest()
+    (rescan.set, rescan.rescan) = (request.dataSet, true)
+    // If this fails, the node repeats its report by itself, only later.
+    _ = await runtime.callShares(on: nodes) { [rescan] in try await $0.readIndex(rescan, options: $2) }
+    return Reeve_Api_V1_AcceptDataResponse()
+  }
+
   private func readIndex(of set: String, on nodes: [SharingNode], pages: Range<Int> = 0..<0) async
     -> [(reply: IndexReply?, problem: String)]
   {
-    var request = Reeve_V1_ReadShareIndexRequest()
-    (request.set, request.firstPage, request.pageCount) = (set, UInt32(pages.lowerBound), UInt32(pages.count))
-    return await runtime.callShares(on: nodes) { [request] in try await $0.readIndex(request, options: $1) }
+    await runtime.callShares(on: nodes) { client, node, options in
+      var request = Reeve_V1_ReadShareIndexRequest()
+      (request.set, request.firstPage, request.pageCount) = (
+        set, UInt32(pages.lowerBound), UInt32(pages.count)
+      )
+      if pages.isEmpty { request.directories = node.inventory?.directories.map(\.path) ?? [] }
+      return try await client.readIndex(request, options: options)
+    }
   }
 
   /// Counts the distinct files and the conflicts. Only one of the nodes with equal indexes sends its pages.
@@ -159,11 +180,22 @@ extension Reeve_Api_V1_DataCopy {
     (node, rack, self.state) = (sharer.name, sharer.rack, state)
   }
 
-  fileprivate init(_ sharer: SharingNode, _ result: (reply: Reeve_V1_ReadShareIndexReply?, problem: String)) {
+  fileprivate init(
+    _ sharer: SharingNode,
+    _ result: (reply: Reeve_V1_ReadShareIndexReply?, problem: String),
+    of set: String
+  ) {
     let index = result.reply ?? .init()
     self.init(sharer, index.hashed ? .ready : index.scanned ? .hashing : .scanning)
     (fileCount, sizeBytes, problem) = (index.files, index.bytes, result.reply?.problem ?? result.problem)
-    if !problem.isEmpty { state = .unavailable }
+    guard problem.isEmpty else {
+      state = .unavailable
+      return
+    }
+    let lost = sharer.inventory?.directories.lost(by: index.probes.map { DirectoryProbe(wire: $0) })
+    guard let loss = lost?.problem(in: set) else { return }
+    state = .damaged
+    problem = "\(loss): restore it, or run `reeve data \(set) --accept \(sharer.name)`"
   }
 
   fileprivate mutating func add(_ file: SharedFile, usual: SharedFile) {

@@ -17,20 +17,18 @@ final class NodeShare: Sendable {
   }
 
   let directory: SharedDirectory
-  /// The last scan, and a number that is equal on nodes with equal files.
-  let index = LatestValue<(index: ShareIndex, digest: UInt64, lacksChecksums: Bool)>()
+  let scanner: ShareScanner
   private let state = Mutex(State())
   private let numbers = SequenceGenerator()
 
   /// Files below this size are hashed when a task names them, so that its result can be reused.
-  private static let smallBytes: Int64 = 64 << 20
+  static let smallBytes: Int64 = 64 << 20
   /// More readers would only slow each other down.
   private static let hashingMax = 4
   /// All waiting tasks ask again within this time.
   private static let failureStay = Duration.seconds(3)
-  private static let scanInterval = Duration.seconds(10)
 
-  init(_ directory: SharedDirectory) { self.directory = directory }
+  init(_ directory: SharedDirectory) { (self.directory, scanner) = (directory, ShareScanner(directory)) }
 
   /// Runs `body` on a thread. While an earlier call hangs, it fails at once.
   func access<Value: Sendable>(_ body: @escaping @Sendable (SharedDirectory) throws -> Value) async throws
@@ -52,14 +50,20 @@ final class NodeShare: Sendable {
   }
 
   /// Lists the files of an input. With `hashing`, a later call has the checksums that this one lacks.
-  /// - Returns: `nil` if they are too many.
-  func list(_ input: String, hashing: Bool) async throws -> [SharedFile]? {
+  /// - Returns: the files, or `nil` if they are too many, and the probes of `directories`.
+  func list(_ input: String, probing directories: [String], hashing: Bool) async throws -> (
+    files: [SharedFile]?, probes: [DirectoryProbe]
+  ) {
     if hashing, let failure = state.withLock({ $0.failures[input] }), .now < failure.until {
       throw failure.error
     }
     return try await access { [self] directory in
       let start = ContinuousClock.now
-      guard var files = directory.list(input, before: start + .seconds(8)) else { return nil }
+      let probes = directory.probe(directories)
+      guard var files = directory.list(input, before: start + .seconds(8)) else { return (nil, probes) }
+      guard directory.probe(directories).elementsEqual(probes, by: { $0.identity == $1.identity }) else {
+        throw DataError(.damaged, "a directory was replaced while it was listed")
+      }
       let isHashing = state.withLock { $0.hashing.contains(input) }
       for (i, file) in files.enumerated() where file.checksum == nil && file.problem.isEmpty && !isHashing {
         guard file.size < Self.smallBytes, .now < start + .milliseconds(500) else { continue }
@@ -68,7 +72,7 @@ final class NodeShare: Sendable {
       let paths = files.filter { $0.checksum == nil && $0.problem.isEmpty }.map(\.path)
       if hashing, !paths.isEmpty { hash(paths, of: input) }
       if paths.isEmpty { state.withLock { $0.lastHashed[input] = nil } }
-      return files
+      return (files, probes)
     }
   }
 
@@ -99,48 +103,5 @@ final class NodeShare: Sendable {
         }
       }
     }
-  }
-
-  /// Scans the directory until the agent exits, and computes checksums while the node is idle.
-  func start(isIdle: @escaping @Sendable () -> Bool, post: @escaping @Sendable (AgentEvent) -> Void) {
-    Thread.detachNewThread { [self] in
-      var interval = scan(post)
-      // Large files have their own thread, so that small ones don't wait for them.
-      for sizes in [0..<Self.smallBytes, Self.smallBytes..<Int64.max] {
-        Thread.detachNewThread { [self, interval] in
-          // On Linux, this affects only the thread.
-          _ = nice(19)
-          while true {
-            if index.value?.lacksChecksums == true, isIdle() {
-              directory.hashFiles(sized: sizes) { while !isIdle() { sleep(1) } }
-            }
-            sleep(interval)
-          }
-        }
-      }
-      while true {
-        sleep(interval)
-        interval = scan(post)
-      }
-    }
-  }
-
-  /// - Returns: the seconds until the next scan. Scans take at most a tenth of the time.
-  private func scan(_ post: (AgentEvent) -> Void) -> UInt32 {
-    let (start, earlier) = (ContinuousClock.now, index.value?.index)
-    let new = ShareIndex(directory.scan(after: earlier?.pages ?? []))
-    // Without an index, tasks can still read the files.
-    if new != earlier, new.pages.allSatisfy({ $0.entries.count <= SharePage.entriesMax }) {
-      var (digest, lacksChecksums): (UInt64, Bool) = (0, false)
-      for page in new.pages {
-        for entry in page.entries where entry.kind != .directory {
-          var mixer = SeededRandom(entry.key ^ UInt64(entry.bytes) ^ UInt64(entry.content) << 32)
-          (digest, lacksChecksums) = (digest &+ mixer.next(), lacksChecksums || entry.content == 0)
-        }
-      }
-      index.value = (new, digest, lacksChecksums)
-      post(.shareScanned(directory.set, new))
-    }
-    return UInt32(clamping: max(Self.scanInterval, (.now - start) * 9).components.seconds)
   }
 }

@@ -1,8 +1,10 @@
 import GRPCCore
 import ReeveCore
 import ReeveModel
+import ReeveNode
 import ReeveRuntime
 import ReeveWire
+import SwiftProtobuf
 
 /// Tells the master about the files in the node's shares.
 struct NodeSharesService: Reeve_V1_NodeShares.SimpleServiceProtocol {
@@ -15,7 +17,13 @@ struct NodeSharesService: Reeve_V1_NodeShares.SimpleServiceProtocol {
     var reply = Reeve_V1_ListSharedReply()
     guard let share = shares[input.set] else { return reply }
     do {
-      let files = try await share.list(input.path, hashing: request.hashing)
+      let (files, probes) = try await share.list(
+        input.path,
+        probing: request.directories,
+        hashing: request.hashing
+      )
+      await share.scanner.awaitRecord(of: files ?? [])
+      reply.probes = probes.map { Reeve_V1_DirectoryProbe($0) }
       (reply.files, reply.tooMany) = ((files ?? []).map { Reeve_V1_SharedFile($0) }, files == nil)
     } catch { throw RPCError(code: .failedPrecondition, message: "\(error)") }
     return reply
@@ -25,9 +33,17 @@ struct NodeSharesService: Reeve_V1_NodeShares.SimpleServiceProtocol {
     -> Reeve_V1_ReadShareIndexReply
   {
     var reply = Reeve_V1_ReadShareIndexReply()
-    guard let share = shares[request.set] else { return reply }
-    if request.pageCount == 0 { do { try await share.access { _ in } } catch { reply.problem = "\(error)" } }
-    guard let (index, digest, lacksChecksums) = share.index.value else { return reply }
+    // The master asks a node that had the share, too.
+    guard let share = shares[request.set] else { return .with { ($0.scanned, $0.hashed) = (true, true) } }
+    if request.rescan { await share.scanner.resend() }
+    if request.pageCount == 0 {
+      do {
+        reply.probes = try await share.access { $0.probe(request.directories) }.map {
+          Reeve_V1_DirectoryProbe($0)
+        }
+      } catch { reply.problem = "\(error)" }
+    }
+    guard let (index, digest, lacksChecksums) = share.scanner.index.value else { return reply }
     (reply.scanned, reply.hashed, reply.digest) = (true, !lacksChecksums, digest)
     (reply.files, reply.bytes) = (index.files, index.bytes)
     reply.pages = index.pages.dropFirst(Int(request.firstPage)).prefix(Int(request.pageCount)).map { page in

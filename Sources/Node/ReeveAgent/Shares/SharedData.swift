@@ -55,6 +55,21 @@ final class SharedData: Sendable {
     (self.shares, membership) = (shares, options.membership)
   }
 
+  /// Scans the shares until the agent exits.
+  func startScans(isIdle: @escaping @Sendable () -> Bool, post: @escaping @Sendable (AgentEvent) -> Void) {
+    for (set, share) in shares {
+      share.scanner.start(isIdle: isIdle, post: post) { [membership] inventory in
+        var request = Reeve_V1_RecordShareRequest()
+        (request.node, request.set) = (membership.node, set)
+        request.inventory = Reeve_V1_ShareInventory(inventory)
+        let reply = try? ReservedThreads.wait { [request] in
+          try await membership.directory.call { try await $0.recordShare(request, options: callOptions) }
+        }
+        return reply != nil
+      }
+    }
+  }
+
   /// Finds the files of a launch. A result after which the core asks again comes with a delay.
   @concurrent func find(_ inputs: [DataName], for spawn: AgentEffect.Spawn) async -> ShareSearchResult {
     var result = ShareSearchResult.pending

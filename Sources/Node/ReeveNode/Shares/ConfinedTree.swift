@@ -69,17 +69,20 @@ struct ConfinedTree: Sendable {
   }
 
   /// Calls `body` with the path of each matching entry of a directory, and says whether it is a link.
+  ///
+  /// If the directory can't be read, `body` gets its own path.
   func visit(
     _ path: String,
-    matching pattern: String? = nil,
+    matching pattern: PathPattern? = nil,
     while isWanted: () -> Bool = { true },
     _ body: (String, Entry, _ isLink: Bool) -> Void
   ) {
     let directory = open(path, O_RDONLY | O_DIRECTORY)
     guard directory >= 0 else { return body(path, Self.unreadable, false) }
     let prefix = path.isEmpty ? "" : "\(path)/"
-    Files.visit(directory, while: isWanted) { name in
-      if let pattern, fnmatch(pattern, name, FNM_PERIOD) != 0 { return }
+    let isComplete = Files.visit(directory, while: isWanted) { name in
+      // This directory belongs to the file system, and only root can read it.
+      guard strcmp(name, "lost+found") != 0, pattern?.matches(String(cString: name)) != false else { return }
       guard let child = String(validatingCString: name).map({ prefix + $0 }) else {
         return body(
           prefix + String(cString: name),
@@ -96,6 +99,22 @@ struct ConfinedTree: Sendable {
       if case .absent = target { return body(child, .unusable("is a link to a missing file"), true) }
       body(child, target, true)
     }
+    if !isComplete { body(path, Self.unreadable, false) }
+  }
+
+  /// With `earlier`, another directory than that one counts as unreadable.
+  func probe(_ path: String, expecting earlier: stat? = nil) -> DirectoryProbe {
+    let directory = open(path, O_RDONLY | O_DIRECTORY)
+    guard directory >= 0 else { return errno == ENOENT || errno == ENOTDIR ? .absent : .unreadable }
+    var (status, system) = (stat(), statvfs())
+    let isKnown = fstat(directory, &status) == 0 && fstatvfs(directory, &system) == 0
+    // The number of the device can change with each boot.
+    let identity = UInt64(status.st_ino).mixed(with: 0).mixed(with: system.f_fsid)
+      .mixed(with: get_creation_time(directory))
+    var isEmpty = true
+    let isReadable = Files.visit(directory, while: { isEmpty }) { _ in isEmpty = false }
+    guard isKnown, isReadable, earlier?.isSameFile(as: status) != false else { return .unreadable }
+    return DirectoryProbe(identity: identity, isEmpty: isEmpty)
   }
 }
 
@@ -117,7 +136,7 @@ extension stat {
 }
 
 extension UInt64 {
-  fileprivate func mixed(with number: Int) -> UInt64 {
+  fileprivate func mixed(with number: some BinaryInteger) -> UInt64 {
     var mixer = SeededRandom(self ^ UInt64(truncatingIfNeeded: number))
     return mixer.next()
   }

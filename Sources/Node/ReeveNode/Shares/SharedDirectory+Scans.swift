@@ -2,29 +2,37 @@ import Glibc
 package import ReeveModel
 import Synchronization
 
-// Scans tell the rack scheduler where files are. They read no content.
+// Scans tell the rack scheduler where files are, and the master which ones the node has. They read no content.
 extension SharedDirectory {
-  /// Builds the index in linear time. Unchanged pages share their storage with `earlier`.
-  package func scan(after earlier: [SharePage]) -> [SharePage] {
+  /// Builds the index and the inventory in linear time. Unchanged pages share their storage with `earlier`.
+  package func scan(after earlier: [SharePage]) -> (pages: [SharePage], inventory: ShareInventory) {
     var entries = [[SharePage.Entry]](repeating: [], count: SharePage.count)
     for (i, page) in earlier.enumerated() { entries[i].reserveCapacity(page.entries.count) }
     var files = 0
-    walk { path, kind, bytes, stamp in
-      let key = DataName.shareKey(set, path)
-      let checksum = kind == .directory ? nil : checksums.withLock { $0[stamp] }
+    var builder = ShareInventory.Builder()
+    walk { entry, kind, status in
+      let key = DataName.shareKey(set, entry.path)
+      let checksum = kind == .directory ? nil : checksums.withLock { $0[status.shareStamp] }
       let content = checksum.map { UInt32(truncatingIfNeeded: $0.firstWord) | 1 } ?? 0
       entries[Int(SharePage.number(of: key))].append(
-        .init(key: key, bytes: bytes, content: content, kind: kind)
+        .init(key: key, bytes: entry.size, content: content, kind: kind)
       )
       if kind == .file { files += 1 }
+      guard builder.needs(entry) else { return }
+      var entry = entry
+      // The probe follows the files, so that it notices a disk that has vanished meanwhile.
+      if kind == .directory, entry.identity == 0 {
+        entry.identity = tree.probe(entry.path, expecting: status).identity
+      }
+      builder.add(entry)
     }
     // An empty directory may be a disk that isn't mounted yet.
     if files > 0, checksums.withLock({ $0.count }) > files + files / 2 + 1_000 {
       var stamps: Set<UInt64> = []
-      walk { _, _, _, stamp in stamps.insert(stamp) }
+      walk { _, _, status in stamps.insert(status.shareStamp) }
       checksums.withLock { $0.keep(stamps) }
     }
-    return entries.indices.map { i in
+    let pages = entries.indices.map { i in
       let page = SharePage(
         set: set,
         number: UInt8(i),
@@ -32,13 +40,15 @@ extension SharedDirectory {
       )
       return i < earlier.count && earlier[i] == page ? earlier[i] : page
     }
+    return (pages, builder.inventory)
   }
 
   /// Computes the missing checksums of the files with these sizes. `pause` is called for each part of a file.
   package func hashFiles(sized sizes: Range<Int64>, pause: () -> Void) {
-    walk { path, kind, bytes, stamp in
-      guard kind == .file, sizes.contains(bytes), checksums.withLock({ $0[stamp] }) == nil else { return }
-      _ = try? hash(path, onProgress: pause)
+    walk { entry, kind, status in
+      guard kind == .file, sizes.contains(entry.size), checksums.withLock({ $0[status.shareStamp] }) == nil
+      else { return }
+      _ = try? hash(entry.path, onProgress: pause)
     }
   }
 
@@ -49,23 +59,25 @@ extension SharedDirectory {
     _ path: String = "",
     ancestors: [stat] = [],
     isLinked: Bool = false,
-    _ body: (String, SharePage.Kind, _ bytes: Int64, _ stamp: UInt64) -> Void
-  ) -> Int64 {
+    _ body: (ShareInventory.Entry, SharePage.Kind, stat) -> Void
+  ) -> ShareInventory.Entry {
+    var directory = ShareInventory.Entry(path: path, kind: .directory)
     guard case .directory(let own) = tree.entry(at: path), !ancestors.contains(where: own.isSameFile) else {
-      return 0
+      return directory
     }
-    var bytes: Int64 = 0
+    directory.isMountPoint = ancestors.last?.st_dev != own.st_dev
     tree.visit(path) { child, entry, isLink in
       if case .file(let status) = entry {
-        body(child, isLink || isLinked ? .link : .file, Int64(status.st_size), status.shareStamp)
-        bytes = bytes.saturatingAdd(Int64(status.st_size))
+        let file = ShareInventory.Entry(file: child, size: Int64(status.st_size))
+        body(file, isLink || isLinked ? .link : .file, status)
+        directory.add(file)
       } else if case .directory = entry, !(isLink && isLinked) {
-        bytes = bytes.saturatingAdd(
-          walk(child, ancestors: ancestors + [own], isLinked: isLink || isLinked, body)
-        )
+        directory.add(walk(child, ancestors: ancestors + [own], isLinked: isLink || isLinked, body))
+      } else if child == path {
+        (directory.identity, directory.digest) = (DirectoryProbe.unreadable.identity, 0)
       }
     }
-    body(path, .directory, bytes, 0)
-    return bytes
+    body(directory, .directory, own)
+    return directory
   }
 }

@@ -20,6 +20,8 @@ package final class SharedDirectory: Sendable {
 
   package var exists: Bool { if case .directory = tree.entry(at: "") { true } else { false } }
 
+  package func probe(_ directories: [String]) -> [DirectoryProbe] { directories.map { tree.probe($0) } }
+
   /// `nil`: the path doesn't lead to a regular file in the share.
   package func file(at path: String) -> SharedFile? {
     guard case .file(let status) = tree.entry(at: path) else { return nil }
@@ -63,7 +65,10 @@ package final class SharedDirectory: Sendable {
           let child = path.isEmpty ? part : "\(path)/\(part)"
           return add(child, tree.entry(at: child), patterns.dropFirst(), [])
         }
-        return tree.visit(path, matching: patterns.first, while: hasRoom) { child, entry, _ in
+        return tree.visit(path, matching: patterns.first.map { PathPattern($0) }, while: hasRoom) {
+          child,
+          entry,
+          _ in
           add(
             child,
             entry,

@@ -150,6 +150,8 @@ package struct MasterCore: Core {
       if leadership.isLeading, query.needsShares { allocator.weighAccounts(&cluster, &queue, frameworks) }
       effects.append(.answered(request, answer(query, at: now)))
     case .shareRequested(let number, let request): resolve(request, for: number, at: now.boot, into: &effects)
+    case .shareScanned(let request, let scan, let set, let node):
+      record(scan, of: set, on: node, for: request, into: &effects)
     case .copiesWanted(let request, let selection): effects.append(.copied(request, copies(selection)))
     case .viewsWanted(let request, let tasks):
       effects.append(.answered(request, .tasks(views(of: tasks), next: 0)))

@@ -34,6 +34,8 @@ package enum MasterEvent: Sendable {
   case forgetRequested(RequestNumber, node: String, by: String = "")
   case accessRequested(RequestNumber, AccessRequest, by: String = "")
   indirect case shareRequested(RequestNumber, ShareRequest)
+  /// A node has scanned a shared directory.
+  indirect case shareScanned(RequestNumber, ShareInventory, set: String, node: String)
   case asked(RequestNumber, Query)
   /// A request for copies of jobs, so that another thread can search them.
   case copiesWanted(RequestNumber, JobCopy.Selection)

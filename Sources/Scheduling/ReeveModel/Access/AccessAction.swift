@@ -94,7 +94,7 @@ extension Query {
     case .schedules: .submit
     // Settings that may contain secrets are redacted for all but operators.
     case .pools, .channels, .messages: .view
-    case .nodes, .images, .nodeLoads, .racks, .waitingJobs, .usage, .spans: .view
+    case .nodes, .images, .nodeLoads, .sharingNodes, .racks, .waitingJobs, .usage, .spans: .view
     case .jobs, .policy, .frameworks, .offers, .roles, .users, .user, .overview, .fileNeeds: .view
     }
   }
@@ -109,6 +109,7 @@ extension OperatorCommand {
     case .policy, .policyChange, .role, .forgetRole, .user, .drain, .windows, .resume, .moveRack, .moveNodes,
       .confirmUpgrade, .pools:
       .manageCluster
+    case .acceptShare: .manageCluster
     case .removeNode: .manageAccess
     case .channel(.test): .submit
     case .channel: .manageCluster
@@ -144,6 +145,7 @@ extension OperatorCommand {
     case .resume(let nodes): ("resume", Self.list(nodes))
     case .moveRack(let rack, _): ("move-rack", rack)
     case .moveNodes(let nodes, _): ("move-nodes", Self.list(nodes))
+    case .acceptShare(let set, let node): ("accept-data", "\(set) on \(node)")
     case .removeNode(let node): ("remove-node", node)
     case .pools(.set(let pools, _)): ("set-pools", Self.list(pools.map(\.name)))
     case .pools(.remove(let name)): ("remove-pool", name)

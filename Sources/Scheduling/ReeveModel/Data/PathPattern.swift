@@ -47,6 +47,12 @@ package struct PathPattern: Sendable {
     return agree(zip(a.utf8, b.utf8)) && agree(zip(a.utf8.reversed(), b.utf8.reversed()))
   }
 
+  /// Matches one name of a path, whose length bounds the work.
+  package func matches(_ name: String) -> Bool {
+    var budget = WorkBudget(steps: .max)
+    return matches(name, &budget)
+  }
+
   /// - Returns: also `false` if the budget runs out.
   /// - Complexity: O(bytes of the pattern × bytes of the path) at worst.
   package func matches(_ path: String, _ budget: inout WorkBudget) -> Bool {

@@ -59,7 +59,7 @@ package struct SharePins: Hashable, Sendable {
   /// Two columns of equal length.
   package var keys: [UInt64] = []
   package var versions: [UInt64] = []
-  /// Sentences about nodes with other versions, and about those that didn't answer.
+  /// Sentences about nodes with other versions.
   package var warnings: [String] = []
 
   package init(job: JobNumber) { self.job = job }
@@ -67,7 +67,7 @@ package struct SharePins: Hashable, Sendable {
   package var storedBytes: Int { 32 * keys.count + warnings.byteCount }
 }
 
-/// A node that shares a directory.
+/// A node that shares a directory, or has shared it.
 package struct SharingNode: Hashable, Sendable {
   package var name: String
   package var rack: String
@@ -75,18 +75,24 @@ package struct SharingNode: Hashable, Sendable {
   package var state: NodeStatus.Liveness
   /// The size of a path by the node's last scan. 0: it lacks the path. `nil`: its rack has no index yet.
   package var bytes: Int64?
+  /// `nil`: the node has reported no scan.
+  package var inventory: ShareInventory?
 
   package init(_ status: NodeStatus, rack: String) {
     (name, self.rack, address, state) = (status.name, rack, status.address, status.state)
   }
 }
 
-/// The master's answer about an input in a share.
+/// The master's answer about shares.
 package enum ShareAnswer: Hashable, Sendable {
   /// No node shares the data set, but a job has its name.
   case job
   /// `isPinned`: the job has read the input before.
   case nodes([SharingNode], isPinned: Bool)
+  /// The nodes of each share, ordered by name.
+  case shares([String: [SharingNode]])
+  /// The master has the inventory of a scan.
+  case recorded
   /// The index of the job's version for each surveyed file. `nil`: the job doesn't read that file.
   case versions([Int?], readerRack: String)
 }

@@ -46,6 +46,8 @@ package enum OperatorCommand: Hashable, Sendable {
   case moveNodes([String], to: String?)
   /// Removes a node in any state, revokes its certificate and blocks its name. Its tasks are requeued.
   case removeNode(String)
+  /// Forgets the files that a node had in a share, so that its next scan counts as complete.
+  case acceptShare(String, node: String)
   case pools(PoolCommand)
   indirect case channel(ChannelCommand)
   /// Raises the version of the cluster. The caller has checked that all processes run it.
@@ -59,7 +61,7 @@ package enum OperatorCommand: Hashable, Sendable {
     switch self {
     case .policy, .policyChange, .role, .forgetRole, .user, .removeFramework, .drain, .windows, .resume,
       .moveRack,
-      .moveNodes, .schedule,
+      .moveNodes, .schedule, .acceptShare,
       .removeNode, .pools, .channel, .confirmUpgrade:
       true
     case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget,

@@ -10,6 +10,8 @@ package enum Query: Hashable, Sendable {
   case images
   /// The nodes with their running tasks.
   case nodeLoads
+  /// The nodes of all shared directories.
+  case sharingNodes
   case racks
   case policy
   /// Explains the state of a task.

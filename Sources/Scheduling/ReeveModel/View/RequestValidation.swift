@@ -70,7 +70,7 @@ extension Query {
       for job in jobs { try job.validate(field: "jobs") }
     case .waitingJobs(let job, _, _): try job?.validateReference(field: "job")
     case .usage, .explainTask, .nodeLoads, .queue, .nodes, .images, .racks, .policy, .frameworks, .offers,
-      .roles, .users, .user, .overview, .pools, .channels, .messages, .spans, .schedules:
+      .roles, .users, .user, .overview, .pools, .channels, .messages, .spans, .schedules, .sharingNodes:
       break
     }
   }
@@ -150,6 +150,10 @@ extension OperatorCommand {
       }
       if case .pools(let command) = self { try command.validate() }
       if case .removeNode(let node) = self { try TaskName.validate(node, of: "node", field: "node") }
+      if case .acceptShare(let set, let node) = self {
+        try DataName.validate(set: set, field: "data_set")
+        try TaskName.validate(node, of: "node", field: "node")
+      }
       if case .moveRack(let rack, _) = self { try TaskName.validate(rack, of: "rack", field: "rack") }
       return
     }

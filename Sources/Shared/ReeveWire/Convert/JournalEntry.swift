@@ -52,6 +52,7 @@ extension Reeve_V1_Fact {
     case .nodeDrained(let node, let drain):
       (nodeDrained.node, nodeDrained.drain) = (node.rawValue, Reeve_V1_Drain(drain))
     case .sharesPinned(let pins): sharesPinned = Reeve_V1_SharePins(pins)
+    case .shareRecorded(let record): shareRecorded = Reeve_V1_ShareRecord(record)
     case .filesRecorded(let task, let files, let lineage):
       filesRecorded = Reeve_V1_FilesRecorded(files, lineage, of: task)
     case .filesDeleted(let job): filesDeleted = job.rawValue
@@ -124,6 +125,7 @@ extension JournalEntry {
       let drain = try part("node_drained.drain") { () throws(WireError) in try Drain(wire: drained.drain) }
       self = .nodeDrained(NodeNumber(drained.node), drain)
     case .sharesPinned(let pins): self = .sharesPinned(try SharePins(wire: pins))
+    case .shareRecorded(let record): self = .shareRecorded(try ShareRecord(wire: record))
     case .filesRecorded(let row): self = try JournalEntry(files: row)
     case .filesDeleted(let job): self = .filesDeleted(JobNumber(job))
     case .jobsArchived(let list): self = .jobsArchived(list.jobs.map { JobNumber($0) })

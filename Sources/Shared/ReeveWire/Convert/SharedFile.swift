@@ -56,3 +56,56 @@ extension SharePins {
     (keys, versions, warnings) = (wire.keys, wire.versions, wire.warnings)
   }
 }
+
+extension Reeve_V1_DirectoryProbe {
+  package init(_ probe: DirectoryProbe) {
+    self.init()
+    (identity, empty) = (probe.identity, probe.isEmpty)
+  }
+}
+
+extension DirectoryProbe {
+  package init(wire: Reeve_V1_DirectoryProbe) { self.init(identity: wire.identity, isEmpty: wire.empty) }
+}
+
+extension Reeve_V1_ShareInventory {
+  package init(_ inventory: ShareInventory) {
+    self.init()
+    entries = inventory.entries.map { entry in
+      var row = Entry()
+      (row.path, row.kind) = (entry.path, UInt32(entry.kind.rawValue))
+      (row.size, row.digest) = (entry.size, entry.digest)
+      (row.identity, row.mountPoint, row.lost) = (entry.identity, entry.isMountPoint, entry.isLost)
+      return row
+    }
+  }
+}
+
+extension ShareInventory {
+  package init(wire: Reeve_V1_ShareInventory) throws(WireError) {
+    self.init()
+    for row in wire.entries {
+      guard let kind = Entry.Kind(rawValue: UInt8(clamping: row.kind)) else {
+        throw WireError("entries", "invalid kind \(row.kind)")
+      }
+      var entry = Entry(path: row.path, kind: kind)
+      (entry.size, entry.digest) = (row.size, row.digest)
+      (entry.identity, entry.isMountPoint, entry.isLost) = (row.identity, row.mountPoint, row.lost)
+      entries.append(entry)
+    }
+    guard storedBytes <= Self.bytesMax else { throw WireError("entries", "too many") }
+  }
+}
+
+extension Reeve_V1_ShareRecord {
+  init(_ record: ShareRecord) {
+    self.init()
+    (set, node, inventory) = (record.set, record.node.rawValue, Reeve_V1_ShareInventory(record.inventory))
+  }
+}
+
+extension ShareRecord {
+  init(wire: Reeve_V1_ShareRecord) throws(WireError) {
+    self.init(try ShareInventory(wire: wire.inventory), of: wire.set, on: NodeNumber(wire.node))
+  }
+}

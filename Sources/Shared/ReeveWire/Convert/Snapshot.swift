@@ -25,6 +25,7 @@ extension Reeve_V1_SnapshotPart {
     case .unacknowledged(let rows): unacknowledged = Reeve_V1_SnapshotUnacknowledged(rows)
     case .outputs(let rows): outputs = Reeve_V1_SnapshotOutputs(rows)
     case .sharePins(let pins): sharePins = Reeve_V1_SharePins(pins)
+    case .shareRecord(let record): shareRecord = Reeve_V1_ShareRecord(record)
     case .schedules(let changes): schedules.changes = changes.map { Reeve_V1_ScheduleChange($0) }
     case .cancellations(let records): cancellations.records = records.map { Reeve_V1_CommandRecord($0) }
     case .receipts(let rows): receipts.receipts = rows.map { Reeve_V1_CommandReceipt($0) }
@@ -67,6 +68,7 @@ extension SnapshotPart {
         try part("outputs") { () throws(WireError) in try [NumberedTask<TaskOutputs>](wire: rows) }
       )
     case .sharePins(let pins): self = .sharePins(try SharePins(wire: pins))
+    case .shareRecord(let record): self = .shareRecord(try ShareRecord(wire: record))
     case .messages(let change): self = .messages(try MessageChange(wire: change))
     case .schedules(let list):
       self = .schedules(try parts("schedules.changes", list.changes, ScheduleChange.init(wire:)))

@@ -61,6 +61,7 @@ extension JournalEntry: WireSized {
     case .ended(let ends), .retried(let ends), .membersEnded(let ends): ends.wireBytes
     case .scheduleChanged(.set(let schedule)): schedule.job.wireBytesMax
     case .sharesPinned(let pins): pins.storedBytes
+    case .shareRecorded(let record): record.inventory.storedBytes
     case .filesRecorded(_, let files, let lineage):
       WrittenFile.wireBytesMax(of: files.lazy.map { $0.path }) + (lineage?.wireBytesMax ?? 0)
     default: 0

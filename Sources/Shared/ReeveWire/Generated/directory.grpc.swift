@@ -111,6 +111,19 @@ package enum Reeve_V1_Directory: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "RecordShare" metadata.
+        package enum RecordShare: Sendable {
+            /// Request type for "RecordShare".
+            package typealias Input = Reeve_V1_RecordShareRequest
+            /// Response type for "RecordShare".
+            package typealias Output = Reeve_V1_RecordShareReply
+            /// Descriptor for "RecordShare".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Directory"),
+                method: "RecordShare",
+                type: .unary
+            )
+        }
         /// Namespace for "FindFileNeeds" metadata.
         package enum FindFileNeeds: Sendable {
             /// Request type for "FindFileNeeds".
@@ -159,6 +172,7 @@ package enum Reeve_V1_Directory: Sendable {
             AdmitResize.descriptor,
             RecordFiles.descriptor,
             ResolveShared.descriptor,
+            RecordShare.descriptor,
             FindFileNeeds.descriptor,
             FindStored.descriptor,
             ReadStored.descriptor
@@ -317,6 +331,24 @@ extension Reeve_V1_Directory {
             request: GRPCCore.StreamingServerRequest<Reeve_V1_ResolveSharedRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ResolveSharedReply>
+
+        /// Handle the "RecordShare" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Records the result of a node's scan of a share.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_RecordShareRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_RecordShareReply` messages.
+        func recordShare(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_RecordShareRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_RecordShareReply>
 
         /// Handle the "FindFileNeeds" method.
         ///
@@ -511,6 +543,24 @@ extension Reeve_V1_Directory {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Reeve_V1_ResolveSharedReply>
 
+        /// Handle the "RecordShare" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Records the result of a node's scan of a share.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_RecordShareRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Reeve_V1_RecordShareReply` message.
+        func recordShare(
+            request: GRPCCore.ServerRequest<Reeve_V1_RecordShareRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_RecordShareReply>
+
         /// Handle the "FindFileNeeds" method.
         ///
         /// > Source IDL Documentation:
@@ -702,6 +752,24 @@ extension Reeve_V1_Directory {
             context: GRPCCore.ServerContext
         ) async throws -> Reeve_V1_ResolveSharedReply
 
+        /// Handle the "RecordShare" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Records the result of a node's scan of a share.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_RecordShareRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Reeve_V1_RecordShareReply` to respond with.
+        func recordShare(
+            request: Reeve_V1_RecordShareRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Reeve_V1_RecordShareReply
+
         /// Handle the "FindFileNeeds" method.
         ///
         /// > Source IDL Documentation:
@@ -841,6 +909,17 @@ extension Reeve_V1_Directory.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Reeve_V1_Directory.Method.RecordShare.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_RecordShareRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_RecordShareReply>(),
+            handler: { request, context in
+                try await self.recordShare(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Reeve_V1_Directory.Method.FindFileNeeds.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_FindFileNeedsRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_FileNeeds>(),
@@ -950,6 +1029,17 @@ extension Reeve_V1_Directory.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ResolveSharedReply> {
         let response = try await self.resolveShared(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func recordShare(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_RecordShareRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_RecordShareReply> {
+        let response = try await self.recordShare(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -1077,6 +1167,19 @@ extension Reeve_V1_Directory.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Reeve_V1_ResolveSharedReply> {
         return GRPCCore.ServerResponse<Reeve_V1_ResolveSharedReply>(
             message: try await self.resolveShared(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func recordShare(
+        request: GRPCCore.ServerRequest<Reeve_V1_RecordShareRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_RecordShareReply> {
+        return GRPCCore.ServerResponse<Reeve_V1_RecordShareReply>(
+            message: try await self.recordShare(
                 request: request.message,
                 context: context
             ),
@@ -1300,6 +1403,29 @@ extension Reeve_V1_Directory {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_ResolveSharedReply>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ResolveSharedReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "RecordShare" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Records the result of a node's scan of a share.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_RecordShareRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_RecordShareRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_RecordShareReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func recordShare<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_RecordShareRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_RecordShareRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_RecordShareReply>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RecordShareReply>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "FindFileNeeds" method.
@@ -1630,6 +1756,40 @@ extension Reeve_V1_Directory {
             )
         }
 
+        /// Call the "RecordShare" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Records the result of a node's scan of a share.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_RecordShareRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_RecordShareRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_RecordShareReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func recordShare<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_RecordShareRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_RecordShareRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_RecordShareReply>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RecordShareReply>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_V1_Directory.Method.RecordShare.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "FindFileNeeds" method.
         ///
         /// > Source IDL Documentation:
@@ -1933,6 +2093,35 @@ extension Reeve_V1_Directory.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_ResolveSharedRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_ResolveSharedReply>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "RecordShare" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Records the result of a node's scan of a share.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_RecordShareRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func recordShare<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_RecordShareRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RecordShareReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.recordShare(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_RecordShareRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_RecordShareReply>(),
             options: options,
             onResponse: handleResponse
         )
@@ -2252,6 +2441,39 @@ extension Reeve_V1_Directory.ClientProtocol {
             metadata: metadata
         )
         return try await self.resolveShared(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "RecordShare" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Records the result of a node's scan of a share.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func recordShare<Result>(
+        _ message: Reeve_V1_RecordShareRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RecordShareReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_RecordShareRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.recordShare(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -65,6 +65,24 @@ package nonisolated struct Reeve_V1_ListSharedRequest: Sendable {
   /// begin to compute the missing checksums
   package var hashing: Bool = false
 
+  /// to probe
+  package var directories: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_DirectoryProbe: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// 0: absent; 1: unreadable
+  package var identity: UInt64 = 0
+
+  package var empty: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -78,6 +96,9 @@ package nonisolated struct Reeve_V1_ListSharedReply: Sendable {
   package var files: [Reeve_V1_SharedFile] = []
 
   package var tooMany: Bool = false
+
+  /// empty: the node doesn't have the share
+  package var probes: [Reeve_V1_DirectoryProbe] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -121,6 +142,12 @@ package nonisolated struct Reeve_V1_ReadShareIndexRequest: Sendable {
 
   package var pageCount: UInt32 = 0
 
+  /// to probe
+  package var directories: [String] = []
+
+  /// scan now, and report the inventory even if it hasn't changed
+  package var rescan: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -147,9 +174,113 @@ package nonisolated struct Reeve_V1_ReadShareIndexReply: Sendable {
   /// without directories
   package var pages: [Reeve_V1_SharePage] = []
 
+  package var probes: [Reeve_V1_DirectoryProbe] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+}
+
+/// The top levels of a node's share.
+package nonisolated struct Reeve_V1_ShareInventory: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var entries: [Reeve_V1_ShareInventory.Entry] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated struct Entry: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var path: String = String()
+
+    /// file, directory, summary
+    package var kind: UInt32 = 0
+
+    package var size: Int64 = 0
+
+    /// of the paths and sizes of all files
+    package var digest: UInt64 = 0
+
+    /// of a directory
+    package var identity: UInt64 = 0
+
+    package var mountPoint: Bool = false
+
+    package var lost: Bool = false
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_RecordShareRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// the calling node
+  package var node: String = String()
+
+  package var set: String = String()
+
+  package var inventory: Reeve_V1_ShareInventory {
+    get {_inventory ?? Reeve_V1_ShareInventory()}
+    set {_inventory = newValue}
+  }
+  /// Returns true if `inventory` has been explicitly set.
+  package var hasInventory: Bool {self._inventory != nil}
+  /// Clears the value of `inventory`. Subsequent reads from it will return its default value.
+  package mutating func clearInventory() {self._inventory = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _inventory: Reeve_V1_ShareInventory? = nil
+}
+
+package nonisolated struct Reeve_V1_RecordShareReply: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_ShareRecord: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var set: String = String()
+
+  package var node: UInt32 = 0
+
+  /// empty: the record is removed
+  package var inventory: Reeve_V1_ShareInventory {
+    get {_inventory ?? Reeve_V1_ShareInventory()}
+    set {_inventory = newValue}
+  }
+  /// Returns true if `inventory` has been explicitly set.
+  package var hasInventory: Bool {self._inventory != nil}
+  /// Clears the value of `inventory`. Subsequent reads from it will return its default value.
+  package mutating func clearInventory() {self._inventory = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _inventory: Reeve_V1_ShareInventory? = nil
 }
 
 package nonisolated struct Reeve_V1_ResolveSharedRequest: Sendable {
@@ -335,7 +466,7 @@ nonisolated extension Reeve_V1_SharedFile: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_ListSharedRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListSharedRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}input\0\u{1}hashing\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}input\0\u{1}hashing\0\u{1}directories\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -345,6 +476,7 @@ nonisolated extension Reeve_V1_ListSharedRequest: SwiftProtobuf.Message, SwiftPr
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.input) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.hashing) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.directories) }()
       default: break
       }
     }
@@ -357,12 +489,51 @@ nonisolated extension Reeve_V1_ListSharedRequest: SwiftProtobuf.Message, SwiftPr
     if self.hashing != false {
       try visitor.visitSingularBoolField(value: self.hashing, fieldNumber: 2)
     }
+    if !self.directories.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.directories, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_ListSharedRequest, rhs: Reeve_V1_ListSharedRequest) -> Bool {
     if lhs.input != rhs.input {return false}
     if lhs.hashing != rhs.hashing {return false}
+    if lhs.directories != rhs.directories {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_DirectoryProbe: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DirectoryProbe"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}identity\0\u{1}empty\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.identity) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.empty) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.identity != 0 {
+      try visitor.visitSingularFixed64Field(value: self.identity, fieldNumber: 1)
+    }
+    if self.empty != false {
+      try visitor.visitSingularBoolField(value: self.empty, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_DirectoryProbe, rhs: Reeve_V1_DirectoryProbe) -> Bool {
+    if lhs.identity != rhs.identity {return false}
+    if lhs.empty != rhs.empty {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -370,7 +541,7 @@ nonisolated extension Reeve_V1_ListSharedRequest: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Reeve_V1_ListSharedReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListSharedReply"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}files\0\u{3}too_many\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}files\0\u{3}too_many\0\u{1}probes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -380,6 +551,7 @@ nonisolated extension Reeve_V1_ListSharedReply: SwiftProtobuf.Message, SwiftProt
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.files) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.tooMany) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.probes) }()
       default: break
       }
     }
@@ -392,12 +564,16 @@ nonisolated extension Reeve_V1_ListSharedReply: SwiftProtobuf.Message, SwiftProt
     if self.tooMany != false {
       try visitor.visitSingularBoolField(value: self.tooMany, fieldNumber: 2)
     }
+    if !self.probes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.probes, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_ListSharedReply, rhs: Reeve_V1_ListSharedReply) -> Bool {
     if lhs.files != rhs.files {return false}
     if lhs.tooMany != rhs.tooMany {return false}
+    if lhs.probes != rhs.probes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -460,7 +636,7 @@ nonisolated extension Reeve_V1_SharePage: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_ReadShareIndexRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReadShareIndexRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}set\0\u{3}first_page\0\u{3}page_count\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}set\0\u{3}first_page\0\u{3}page_count\0\u{1}directories\0\u{1}rescan\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -471,6 +647,8 @@ nonisolated extension Reeve_V1_ReadShareIndexRequest: SwiftProtobuf.Message, Swi
       case 1: try { try decoder.decodeSingularStringField(value: &self.set) }()
       case 2: try { try decoder.decodeSingularUInt32Field(value: &self.firstPage) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.pageCount) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.directories) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.rescan) }()
       default: break
       }
     }
@@ -486,6 +664,12 @@ nonisolated extension Reeve_V1_ReadShareIndexRequest: SwiftProtobuf.Message, Swi
     if self.pageCount != 0 {
       try visitor.visitSingularUInt32Field(value: self.pageCount, fieldNumber: 3)
     }
+    if !self.directories.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.directories, fieldNumber: 4)
+    }
+    if self.rescan != false {
+      try visitor.visitSingularBoolField(value: self.rescan, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -493,6 +677,8 @@ nonisolated extension Reeve_V1_ReadShareIndexRequest: SwiftProtobuf.Message, Swi
     if lhs.set != rhs.set {return false}
     if lhs.firstPage != rhs.firstPage {return false}
     if lhs.pageCount != rhs.pageCount {return false}
+    if lhs.directories != rhs.directories {return false}
+    if lhs.rescan != rhs.rescan {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -500,7 +686,7 @@ nonisolated extension Reeve_V1_ReadShareIndexRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Reeve_V1_ReadShareIndexReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReadShareIndexReply"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}scanned\0\u{1}hashed\0\u{1}files\0\u{1}bytes\0\u{1}digest\0\u{1}problem\0\u{1}pages\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}scanned\0\u{1}hashed\0\u{1}files\0\u{1}bytes\0\u{1}digest\0\u{1}problem\0\u{1}pages\0\u{1}probes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -515,6 +701,7 @@ nonisolated extension Reeve_V1_ReadShareIndexReply: SwiftProtobuf.Message, Swift
       case 5: try { try decoder.decodeSingularFixed64Field(value: &self.digest) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.problem) }()
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.pages) }()
+      case 8: try { try decoder.decodeRepeatedMessageField(value: &self.probes) }()
       default: break
       }
     }
@@ -542,6 +729,9 @@ nonisolated extension Reeve_V1_ReadShareIndexReply: SwiftProtobuf.Message, Swift
     if !self.pages.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.pages, fieldNumber: 7)
     }
+    if !self.probes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.probes, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -553,6 +743,204 @@ nonisolated extension Reeve_V1_ReadShareIndexReply: SwiftProtobuf.Message, Swift
     if lhs.digest != rhs.digest {return false}
     if lhs.problem != rhs.problem {return false}
     if lhs.pages != rhs.pages {return false}
+    if lhs.probes != rhs.probes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_ShareInventory: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ShareInventory"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}entries\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.entries) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.entries.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.entries, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ShareInventory, rhs: Reeve_V1_ShareInventory) -> Bool {
+    if lhs.entries != rhs.entries {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_ShareInventory.Entry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Reeve_V1_ShareInventory.protoMessageName + ".Entry"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}path\0\u{1}kind\0\u{1}size\0\u{1}digest\0\u{1}identity\0\u{3}mount_point\0\u{1}lost\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.path) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.kind) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.size) }()
+      case 4: try { try decoder.decodeSingularFixed64Field(value: &self.digest) }()
+      case 5: try { try decoder.decodeSingularFixed64Field(value: &self.identity) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.mountPoint) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.lost) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.path.isEmpty {
+      try visitor.visitSingularStringField(value: self.path, fieldNumber: 1)
+    }
+    if self.kind != 0 {
+      try visitor.visitSingularUInt32Field(value: self.kind, fieldNumber: 2)
+    }
+    if self.size != 0 {
+      try visitor.visitSingularInt64Field(value: self.size, fieldNumber: 3)
+    }
+    if self.digest != 0 {
+      try visitor.visitSingularFixed64Field(value: self.digest, fieldNumber: 4)
+    }
+    if self.identity != 0 {
+      try visitor.visitSingularFixed64Field(value: self.identity, fieldNumber: 5)
+    }
+    if self.mountPoint != false {
+      try visitor.visitSingularBoolField(value: self.mountPoint, fieldNumber: 6)
+    }
+    if self.lost != false {
+      try visitor.visitSingularBoolField(value: self.lost, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ShareInventory.Entry, rhs: Reeve_V1_ShareInventory.Entry) -> Bool {
+    if lhs.path != rhs.path {return false}
+    if lhs.kind != rhs.kind {return false}
+    if lhs.size != rhs.size {return false}
+    if lhs.digest != rhs.digest {return false}
+    if lhs.identity != rhs.identity {return false}
+    if lhs.mountPoint != rhs.mountPoint {return false}
+    if lhs.lost != rhs.lost {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_RecordShareRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RecordShareRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}set\0\u{1}inventory\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.node) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.set) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._inventory) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.node.isEmpty {
+      try visitor.visitSingularStringField(value: self.node, fieldNumber: 1)
+    }
+    if !self.set.isEmpty {
+      try visitor.visitSingularStringField(value: self.set, fieldNumber: 2)
+    }
+    try { if let v = self._inventory {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_RecordShareRequest, rhs: Reeve_V1_RecordShareRequest) -> Bool {
+    if lhs.node != rhs.node {return false}
+    if lhs.set != rhs.set {return false}
+    if lhs._inventory != rhs._inventory {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_RecordShareReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RecordShareReply"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_RecordShareReply, rhs: Reeve_V1_RecordShareReply) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_ShareRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ShareRecord"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}set\0\u{1}node\0\u{1}inventory\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.set) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.node) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._inventory) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.set.isEmpty {
+      try visitor.visitSingularStringField(value: self.set, fieldNumber: 1)
+    }
+    if self.node != 0 {
+      try visitor.visitSingularUInt32Field(value: self.node, fieldNumber: 2)
+    }
+    try { if let v = self._inventory {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ShareRecord, rhs: Reeve_V1_ShareRecord) -> Bool {
+    if lhs.set != rhs.set {return false}
+    if lhs.node != rhs.node {return false}
+    if lhs._inventory != rhs._inventory {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -162,6 +162,14 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     set {part = .sharePins(newValue)}
   }
 
+  package var shareRecord: Reeve_V1_ShareRecord {
+    get {
+      if case .shareRecord(let v)? = part {return v}
+      return Reeve_V1_ShareRecord()
+    }
+    set {part = .shareRecord(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Part: Equatable, Sendable {
@@ -182,6 +190,7 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     case schedules(Reeve_V1_SnapshotSchedules)
     case unitGrants(Reeve_V1_StartColumns)
     case sharePins(Reeve_V1_SharePins)
+    case shareRecord(Reeve_V1_ShareRecord)
 
   }
 
@@ -1138,7 +1147,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotPart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0\u{1}gang\0\u{1}receipts\0\u{4}\u{3}unit_grants\0\u{4}\u{2}share_pins\0\u{2}E\u{2}schedules\0\u{2}\u{a}messages\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0\u{1}gang\0\u{1}receipts\0\u{4}\u{3}unit_grants\0\u{4}\u{2}share_pins\0\u{3}share_record\0\u{2}D\u{2}schedules\0\u{2}\u{a}messages\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1328,6 +1337,19 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
           self.part = .sharePins(v)
         }
       }()
+      case 18: try {
+        var v: Reeve_V1_ShareRecord?
+        var hadOneofValue = false
+        if let current = self.part {
+          hadOneofValue = true
+          if case .shareRecord(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.part = .shareRecord(v)
+        }
+      }()
       case 150: try {
         var v: Reeve_V1_SnapshotSchedules?
         var hadOneofValue = false
@@ -1420,6 +1442,10 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
     case .sharePins?: try {
       guard case .sharePins(let v)? = self.part else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
+    }()
+    case .shareRecord?: try {
+      guard case .shareRecord(let v)? = self.part else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
     }()
     case .schedules?: try {
       guard case .schedules(let v)? = self.part else { preconditionFailure() }

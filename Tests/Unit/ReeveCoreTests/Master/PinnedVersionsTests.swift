@@ -7,7 +7,7 @@ import Testing
   private var versions = PinnedVersions()
   private var warnings: [String] = []
 
-  /// Lets the first node read a directory. Each node has a number as the content of each path.
+  /// Reads a directory. Each node has a number as the content of each path.
   private mutating func read(_ nodes: [String: UInt8]...) throws -> [String: UInt8] {
     var survey = ShareSurvey(of: try DataName(set: "set", path: "d"))
     for (i, contents) in nodes.enumerated() {
@@ -18,11 +18,12 @@ import Testing
       }
       survey.add(
         files,
+        probes: [],
         of: SharingNode(NodeStatus(number: NodeNumber(1), name: "n\(i)", state: .up, total: .zero), rack: "r")
       )
     }
     var pins = SharePins(job: JobNumber(1))
-    let choices = try versions.choose(in: survey, for: "n0", adding: &pins)
+    let choices = try versions.choose(in: survey, adding: &pins)
     versions.add(pins)
     warnings += pins.warnings
     var restored = PinnedVersions()
@@ -40,6 +41,15 @@ import Testing
     #expect(warnings == [#"set:d/a differs on "n0" from the version that the job reads"#])
     #expect(try read(["d/a": 1], ["d/a": 1], ["d/a": 2]) == ["d/a": 2])
     #expect((try? read(["d/a": 1])) == nil)
+  }
+
+  @Test(
+    arguments: [
+      [["d/a": 1], ["d/a": 2]], [["d/a": 1], ["d/a/b": 1]], [["d/\u{e9}": 1], ["d/e\u{301}": 1]],
+    ] as [[[String: UInt8]]]
+  )
+  mutating func `copies without a majority, and names that clash, are rejected`(nodes: [[String: UInt8]]) {
+    #expect((try? read(nodes[0], nodes[1])) == nil)
   }
 
   @Test mutating func `a directory joins the parts of all nodes, gains no file, and must lose none`() throws {

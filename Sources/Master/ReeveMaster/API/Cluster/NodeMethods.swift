@@ -14,6 +14,7 @@ enum NodeMethods {
     .unary(Method.ListImages.descriptor, .view) { try await listImages($0, $1) },
     .unary(Method.ListDataSets.descriptor, .view) { try await $1.listDataSets($0) },
     .unary(Method.LocateData.descriptor, .view) { try await $1.locateData($0) },
+    .unary(Method.AcceptData.descriptor, .manageCluster) { try await $1.acceptData($0) },
     .unary(Method.DrainNodes.descriptor, .manageCluster) { try await drainNodes($0, $1) },
     .unary(Method.ResumeNodes.descriptor, .manageCluster) { try await resumeNodes($0, $1) },
     .unary(Method.MoveNodes.descriptor, .manageCluster) { try await moveNodes($0, $1) },

@@ -17,6 +17,14 @@ package struct ShareIndex: Equatable, Sendable {
       }
     }
   }
+
+  /// Whether the scan has found a file of the share with this path and size.
+  package func has(_ file: SharedFile, in set: String) -> Bool {
+    let key = DataName.shareKey(set, file.path)
+    let entries = pages.dropFirst(Int(SharePage.number(of: key))).first?.entries ?? []
+    let i = entries.partitioningIndex { $0.key >= key }
+    return i < entries.count && entries[i].key == key && entries[i].bytes == file.size
+  }
 }
 
 /// The indexes of a node's shares, with the pages that its rack scheduler doesn't know yet.

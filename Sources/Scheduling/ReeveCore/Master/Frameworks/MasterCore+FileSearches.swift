@@ -63,6 +63,23 @@ extension MasterCore {
     } catch { effects.append(.answered(number, .refused(error))) }
   }
 
+  /// Journals the changes that a node has found in a share.
+  mutating func record(
+    _ scan: ShareInventory,
+    of set: String,
+    on name: String,
+    for request: RequestNumber,
+    into effects: inout [MasterEffect]
+  ) {
+    guard let node = cluster.state.registry.node(named: name) else {
+      return effects.append(.answered(request, .refused(Refusal(.notFound, "node \(name.quoted) not found"))))
+    }
+    let earlier = cluster.state.inventories[set, node] ?? ShareInventory()
+    let new = earlier.updated(by: scan)
+    if new != earlier { commit(.shareRecorded(ShareRecord(new, of: set, on: node)), into: &effects) }
+    effects.append(.answered(request, .share(.recorded)))
+  }
+
   /// Passes the racks' answers on to requests and demands.
   mutating func finishFileSearches(at now: Instant, into effects: inout [MasterEffect]) {
     guard data.searches.nextDeadline != nil else { return }

@@ -10,6 +10,7 @@ extension MasterCore {
     case .nodes: .nodes(nodeViews(withImages: false))
     case .images: .nodes(nodeViews(withImages: true))
     case .nodeLoads: .nodes(cluster.addingLoads(to: nodeViews(withImages: false)))
+    case .sharingNodes: .share(.shares(cluster.sharingNodes))
     case .racks: .racks(cluster.rackViews)
     case .policy: .policy(cluster.state.policy)
     case .explain(let selector): explain(selector, at: now)
@@ -294,7 +295,7 @@ extension Query {
   /// Whether the answer may depend on the current shares. Their computation visits all users.
   var needsShares: Bool {
     switch self {
-    case .jobs, .overview, .nodes, .racks, .policy, .fileNeeds: false
+    case .jobs, .overview, .nodes, .racks, .policy, .fileNeeds, .sharingNodes: false
     default: true
     }
   }

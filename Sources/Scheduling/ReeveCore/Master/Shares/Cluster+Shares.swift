@@ -1,6 +1,6 @@
 import ReeveModel
 
-// The master knows only the names of shares, which agents register as attributes.
+// Agents register the names of their shares as attributes.
 extension Cluster {
   var shareNames: Set<String> { Set(racks.rows.flatMap { $0.nodes.values.flatMap { $0.shares } }) }
 
@@ -44,32 +44,57 @@ extension Cluster {
     var bytes: [NodeNumber: Int64] = [:]
     for holder in answers[1] { bytes[holder.node] = 0 }
     for holder in answers[0] { bytes[holder.node] = holder.bytes }
-    var nodes: [SharingNode] = []
-    for (rack, row) in zip(state.registry.racks, racks.rows) {
-      for status in row.nodes.values where status.shares.contains(input.set) {
-        nodes.append(SharingNode(status, rack: rack.name))
-        nodes[nodes.count - 1].bytes = bytes[status.number]
-      }
-    }
+    let nodes = sharingNodes(of: input.set, bytes: bytes)
     if nodes.isEmpty, state.head(ofSet: input.set) != nil { return .share(.job) }
-    // A node whose attributes this leader has never seen may have the share, too.
-    for (i, node) in state.registry.nodes.enumerated() where !node.isForgotten {
-      var status = NodeStatus(
-        number: NodeNumber(UInt32(i) + 1),
-        name: node.name,
-        state: .unknown,
-        total: .zero
-      )
-      let reported = racks[node.rack].nodes[status.number] ?? status
-      guard reported.state == .unknown || reported.state == .lost && reported.total.cpuMillis == 0 else {
-        continue
-      }
-      status.state = node.isLostForGood ? .lost : reported.state
-      nodes.append(SharingNode(status, rack: ""))
-    }
-    return .share(
-      .nodes(nodes.sorted { $0.name < $1.name }, isPinned: state.pinnedVersions[job]?.has(input) == true)
+    return .share(.nodes(nodes, isPinned: state.pinnedVersions[job]?.has(input) == true))
+  }
+
+  var sharingNodes: [String: [SharingNode]] {
+    Dictionary(
+      uniqueKeysWithValues: shareNames.union(state.inventories.sets).map { ($0, sharingNodes(of: $0)) }
     )
+  }
+
+  /// The nodes that have a share, or an inventory of it, ordered by name.
+  private func sharingNodes(of set: String, bytes: [NodeNumber: Int64] = [:]) -> [SharingNode] {
+    var nodes: [SharingNode] = []
+    for (i, entry) in state.registry.nodes.enumerated() where !entry.isForgotten {
+      let number = NodeNumber(UInt32(i) + 1)
+      let (reported, inventory) = (racks[entry.rack].nodes[number], state.inventories[set, number])
+      guard inventory != nil || reported?.shares.contains(set) == true else { continue }
+      var node = SharingNode(
+        reported ?? NodeStatus(number: number, name: entry.name, state: .unknown, total: .zero),
+        rack: state.registry[entry.rack].name
+      )
+      if node.state == .unknown, entry.isLostForGood { node.state = .lost }
+      (node.bytes, node.inventory) = (bytes[number], inventory)
+      nodes.append(node)
+    }
+    return nodes.sorted { $0.name < $1.name }
+  }
+
+  /// The record that removes the inventory of a node.
+  /// - Throws: a refusal if the node doesn't have the share, or can't scan it now.
+  func acceptance(of set: String, on name: String) throws(Refusal) -> ShareRecord {
+    guard let number = state.registry.node(named: name),
+      let node = sharingNodes(of: set).first(where: { $0.name == name })
+    else {
+      throw Refusal(
+        .notFound,
+        field: "node",
+        "share \(set.quoted) not found on node \(name.quoted)",
+        hint: "list its nodes with `reeve data \(set)`"
+      )
+    }
+    guard node.state == .up else {
+      throw Refusal(
+        .conflict,
+        field: "node",
+        "node \(name.quoted) is \(node.state.rawValue)",
+        hint: "if it is gone for good, run `reeve nodes forget \(name)`"
+      )
+    }
+    return ShareRecord(ShareInventory(), of: set, on: number)
   }
 }
 

@@ -39,16 +39,16 @@ package struct PinnedVersions: Equatable, Sendable {
 
   /// Chooses a version of each file, and adds the first choices to `pins`.
   /// - Throws: `.conflict` with the texts for the task's result.
-  package func choose(in survey: ShareSurvey, for node: String, adding pins: inout SharePins) throws(Refusal)
+  package func choose(in survey: ShareSurvey, adding pins: inout SharePins) throws(Refusal)
     -> [Int?]
   {
     let (input, inputKey) = (survey.input, DataName.shareKey(survey.input.set, survey.input.path))
-    let reader = survey.nodes.firstIndex { $0.name == node }.map { Int32($0) }
     let end = versions.index(forKey: ~inputKey)
+    if end == nil, let clash = survey.clash { throw Refusal(.conflict, "the input \(input) \(clash)") }
     var (choices, sum): ([Int?], UInt64) = (Array(repeating: nil, count: survey.files.count), 0)
     for (i, file) in survey.files.enumerated() {
       if let end, versions.index(forKey: file.key) ?? end >= end { continue }
-      let choice = try version(ofFile: i, in: survey, reader: reader)
+      let choice = try version(ofFile: i, in: survey)
       (choices[i], sum) = (choice, sum &+ file.key)
       guard versions[file.key] == nil else { continue }
       pins.keys.append(file.key)
@@ -67,22 +67,27 @@ package struct PinnedVersions: Equatable, Sendable {
         "the input \(input) matches no file on the nodes that share \(input.set.quoted)"
       )
     }
-    var texts = Self.difference(in: survey, choices).map { [$0] } ?? []
+    let texts = Self.difference(in: survey, choices).map { [$0] } ?? []
     if end == nil, !survey.isOneFile {
       pins.keys.append(~inputKey)
       pins.versions.append(sum)
-      let silent = NodeFeasibility.list(survey.silent.map { $0.node.name })
-      if !silent.isEmpty { texts.append("\(input.set) was listed without \(silent), which didn't answer") }
     }
     pins.warnings = Array(texts.filter { !warnings.contains($0) }.prefix(Self.warningsMax - warnings.count))
     return choices
   }
 
-  private func version(ofFile index: Int, in survey: ShareSurvey, reader: Int32?) throws(Refusal) -> Int {
+  private func version(ofFile index: Int, in survey: ShareSurvey) throws(Refusal) -> Int {
     let (key, found) = survey.files[index]
     var name: String { "\(survey.input.set):\(found[0].file.path)" }
     guard let pinned = versions[key] else {
-      if let usual = survey.usualVersion(ofFile: index, reader: reader) { return usual }
+      if let usual = survey.usualVersion(ofFile: index) { return usual }
+      guard found.allSatisfy({ !$0.file.problem.isEmpty }) else {
+        throw Refusal(
+          .conflict,
+          "the copies of the input \(name) differ on \(survey.names(of: found)), and any of them may be damaged",
+          hint: "compare them with `reeve data \(name.shellWord)`, and replace the wrong ones"
+        )
+      }
       throw Refusal(.conflict, "the input \(name) on \(survey.names(of: found)) \(found[0].file.problem)")
     }
     if let same = found.firstIndex(where: { $0.file.version == pinned || $0.stamps.contains(pinned) }) {
@@ -116,11 +121,7 @@ extension ClusterState {
   func chooseVersions(in survey: ShareSurvey, for node: String, adding pins: inout SharePins) throws(Refusal)
     -> ShareAnswer
   {
-    let choices = try (pinnedVersions[pins.job] ?? PinnedVersions()).choose(
-      in: survey,
-      for: node,
-      adding: &pins
-    )
+    let choices = try (pinnedVersions[pins.job] ?? PinnedVersions()).choose(in: survey, adding: &pins)
     return .versions(
       choices,
       readerRack: registry.node(named: node).map { registry[registry[$0].rack].name } ?? ""

@@ -10,23 +10,68 @@ package struct ShareSurvey: Sendable {
     var stamps: [UInt64] = []
   }
 
+  /// A node that gave no list, or has lost a directory.
+  package struct Fault: Sendable {
+    package let node: SharingNode
+    package let problem: String
+    package let hasAnswered: Bool
+    /// The files and summaries of the input that it had. `nil`: unknown.
+    fileprivate let entries: [ShareInventory.Entry]?
+  }
+
   package let input: DataName
   /// The nodes that have some of the files.
   package private(set) var nodes: [SharingNode] = []
   package private(set) var files: [(key: UInt64, versions: [Version])] = []
-  /// The nodes that gave no list.
-  package var silent: [(node: SharingNode, problem: String)] = []
+  package private(set) var faults: [Fault] = []
   /// Why the input can't be used on any node. Empty: it can.
   package var problem = ""
   private var indices: [UInt64: Int] = [:]
   private var pathBytes = 0
+  /// The digests of the intact directories on the nodes that have answered.
+  private var digests: Set<UInt64> = []
 
   /// These bound the memory for files that all nodes have, and the size of the answer.
   private static let (stampsMax, pathBytesMax) = (16, 1 << 20)
 
   package init(of input: DataName) { self.input = input }
 
-  package mutating func add(_ listed: [SharedFile], of node: SharingNode) {
+  /// Adds a node that gave no list.
+  package mutating func add(silent node: SharingNode, problem: String) {
+    faults.append(
+      Fault(
+        node: node,
+        problem: problem,
+        hasAnswered: false,
+        entries: node.inventory.map { selected(in: $0) }
+      )
+    )
+  }
+
+  /// Adds the list of a node, except for the files in lost directories.
+  ///
+  /// `probes` are those of `ShareInventory.directories(for:)`.
+  package mutating func add(_ listed: [SharedFile], probes: [DirectoryProbe], of node: SharingNode) {
+    let inventory = node.inventory ?? ShareInventory()
+    let directories = inventory.directories(for: input)
+    let lost = directories.lost(by: probes)
+    if let problem = lost.problem(in: input.set) {
+      let entries = selected(in: inventory).filter { lost.contain($0.path) }
+      faults.append(Fault(node: node, problem: problem, hasAnswered: true, entries: entries))
+    }
+    for directory in directories
+    where !lost.contains(where: { $0.contains(directory.path) || directory.contains($0.path) }) {
+      digests.insert(directory.digest)
+    }
+    add(listed.filter { !lost.contain($0.path) }, of: node)
+  }
+
+  private func selected(in inventory: ShareInventory) -> [ShareInventory.Entry] {
+    let selection = ShareSelection(input)
+    return inventory.entries.filter { $0.kind != .directory && $0.digest != 0 && selection.overlaps($0) }
+  }
+
+  private mutating func add(_ listed: [SharedFile], of node: SharingNode) {
     guard !listed.isEmpty, problem.isEmpty else { return }
     for file in listed {
       let key = DataName.shareKey(input.set, file.path)
@@ -50,33 +95,50 @@ package struct ShareSurvey: Sendable {
     files.contains { $0.versions.contains { $0.file.checksum == nil && $0.file.problem.isEmpty } }
   }
 
-  var isOneFile: Bool { files.count == 1 && files[0].versions[0].file.path == input.path }
+  package var isOneFile: Bool { files.count == 1 && files[0].versions[0].file.path == input.path }
 
-  /// The silent nodes, except the lost ones that aren't known to have the share. Those have no rack.
-  package var silentSharers: [(node: SharingNode, problem: String)] {
-    silent.filter { $0.node.state != .lost || !$0.node.rack.isEmpty }
+  /// A fault without which the survey may have further or longer files. A job must not begin to read the input then.
+  package var gap: Fault? {
+    faults.first { fault in fault.entries.map { !$0.allSatisfy(hasCopy) } ?? !isOneFile }
   }
 
-  /// A silent node without which the list may be incomplete.
-  ///
-  /// It counts as a replica if several others each have all files, unless its size is known to differ.
-  package var missedNode: (node: SharingNode, problem: String)? {
-    guard !isOneFile else { return nil }
-    let isDivided = files.contains { $0.versions.reduce(0) { $0 + $1.holders.count } < nodes.count }
-    let areReplicas = nodes.count > 1 && !isDivided
-    return (isDivided ? silent : silentSharers).first { node, _ in
-      guard !files.isEmpty, let bytes = node.bytes else { return !areReplicas || node.state != .lost }
-      return bytes > 0 && !(areReplicas && nodes.contains { $0.bytes == bytes })
+  private func hasCopy(of entry: ShareInventory.Entry) -> Bool {
+    guard entry.kind == .file else { return isOneFile || digests.contains(entry.digest) }
+    guard let index = indices[DataName.shareKey(input.set, entry.path)] else { return false }
+    return files[index].versions.contains { $0.file.size >= entry.size }
+  }
+
+  /// Says why the files don't fit into one sandbox, as the rest of a sentence. `nil`: they do.
+  var clash: String? {
+    var paths: Set<String> = []
+    for file in files where !paths.insert(file.versions[0].file.path).inserted {
+      return "has two names that differ only in their Unicode form: \(file.versions[0].file.path.quoted)"
     }
+    for file in files {
+      let path = file.versions[0].file.path.utf8
+      for slash in path.indices where path[slash] == UInt8(ascii: "/") {
+        let parent = String(Substring(path[..<slash]))
+        guard let index = indices[DataName.shareKey(input.set, parent)], usualVersion(ofFile: index) != nil
+        else { continue }
+        return "has \(parent.quoted) as a file on \(names(of: files[index].versions)), "
+          + "but as a directory on \(names(of: file.versions))"
+      }
+    }
+    return nil
   }
 
-  /// The readable version on most nodes. In a tie, that of `reader` wins.
-  package func usualVersion(ofFile index: Int, reader: Int32? = nil) -> Int? {
+  /// The readable version on most nodes. `nil`: there is a tie, or it may be the beginning of a longer one.
+  package func usualVersion(ofFile index: Int) -> Int? {
     let versions = files[index].versions
-    func weight(_ i: Int) -> Int {
-      2 * versions[i].holders.count + (versions[i].holders.contains { $0 == reader } ? 1 : 0)
+    let readable = versions.indices.filter { versions[$0].file.problem.isEmpty }
+    guard let usual = readable.max(by: { versions[$0].holders.count < versions[$1].holders.count }) else {
+      return nil
     }
-    return versions.indices.filter { versions[$0].file.problem.isEmpty }.max { weight($0) < weight($1) }
+    let isDisputed = readable.contains { i in
+      i != usual && versions[i].holders.count == versions[usual].holders.count
+        || versions[i].file.size > versions[usual].file.size
+    }
+    return isDisputed ? nil : usual
   }
 
   /// The input's part of `TaskEnd.Detail.inputDigest`. `nil`: a checksum is missing, or copies differ.

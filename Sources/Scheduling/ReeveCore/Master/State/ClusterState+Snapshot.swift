@@ -46,6 +46,7 @@ extension ClusterState {
     for (job, versions) in pinnedVersions.sorted(by: { $0.key < $1.key }) {
       for pins in versions.parts(of: job) { try body(.sharePins(pins)) }
     }
+    for record in inventories.records { try body(.shareRecord(record)) }
     try schedules.forEachPart(bytesMax: size.bytes, body)
     if pools != PoolState() { try body(.pools(pools.snapshot)) }
     for row in writes.snapshot(in: jobs) { try body(.writes([row])) }

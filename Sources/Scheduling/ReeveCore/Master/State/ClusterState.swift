@@ -31,6 +31,7 @@ package struct ClusterState: Equatable, Sendable {
   var repeats: [TaskNumber: RepeatRecord] = [:]
   /// By the first part of each job.
   var pinnedVersions: [JobNumber: PinnedVersions] = [:]
+  var inventories = InventoryTable()
   private(set) var writers = WriterIndex()
   /// Kind of each template. Tasks of one kind are expected to run for about the same time.
   var kinds = SparseArray<TaskKind>()
@@ -140,6 +141,7 @@ package struct ClusterState: Equatable, Sendable {
     case .filesDeleted(let job): jobs[job].spec.files.isDeleted = true
     case .filesRecorded(let task, let files, let lineage): record(files, lineage, of: task)
     case .sharesPinned(let pins): pin(pins)
+    case .shareRecorded(let record): inventories.apply(record)
     case .jobsArchived(let heads): remove(heads)
     case .jobsForgotten(let heads): forgetJobs(heads)
     case .jobUnarchived(let job): insert(job)
@@ -155,6 +157,7 @@ package struct ClusterState: Equatable, Sendable {
     case .nodeForgotten(let node):
       registry.forget(node)
       pools.files.forget(node)
+      inventories.forget(node)
       writes.settle(nil, of: node, in: jobs)
     case .writesSettled(let node, let reported): writes.settle(reported, of: node, in: jobs)
     case .poolChanged(let change): pools.apply(change)

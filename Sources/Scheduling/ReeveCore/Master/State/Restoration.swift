@@ -30,6 +30,7 @@ package struct Restoration: Sendable {
   private var receipts = ReceiptTable()
   private var messages = MessageTable()
   private var sharePins: [SharePins] = []
+  private var inventories = InventoryTable()
   private var pools = PoolState()
   private var writes = WriteTable()
   private var schedules = ScheduleTable()
@@ -59,6 +60,11 @@ package struct Restoration: Sendable {
         throw SnapshotFlaw("it has shared files of the unknown job \(pins.job)")
       }
       sharePins.append(pins)
+    case .shareRecord(let record):
+      guard registry.has(record.node) else {
+        throw SnapshotFlaw("it has a share of the unknown node \(record.node)")
+      }
+      inventories.apply(record)
     case .schedules(let changes): for change in changes { try schedules.restore(change) }
     case .pools(let snapshot): try restore(snapshot)
     case .writes(let rows): for row in rows { try restore(row) }
@@ -106,6 +112,7 @@ package struct Restoration: Sendable {
     state.gangs = gangs
     state.unitGrants = unitGrants
     for pins in sharePins { state.pin(pins) }
+    state.inventories = inventories
     state.pools = pools
     state.writes = writes
     state.schedules = schedules

@@ -7,6 +7,7 @@ from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
 from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
 
+DATA_STATE_DAMAGED: DataState
 DATA_STATE_HASHING: DataState
 DATA_STATE_READY: DataState
 DATA_STATE_SCANNING: DataState
@@ -27,6 +28,18 @@ RACK_STATE_AWAY: RackState
 RACK_STATE_CONNECTED: RackState
 RACK_STATE_RECOVERING: RackState
 RACK_STATE_UNSPECIFIED: RackState
+
+class AcceptDataRequest(_message.Message):
+    __slots__ = ["data_set", "node"]
+    DATA_SET_FIELD_NUMBER: _ClassVar[int]
+    NODE_FIELD_NUMBER: _ClassVar[int]
+    data_set: str
+    node: str
+    def __init__(self, data_set: _Optional[str] = ..., node: _Optional[str] = ...) -> None: ...
+
+class AcceptDataResponse(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
 
 class DataCopy(_message.Message):
     __slots__ = ["conflict_count", "file_count", "node", "problem", "rack", "size_bytes", "state"]

@@ -8,12 +8,13 @@ from .status import decode_word
 
 
 class DataState(enum.StrEnum):
-    """The state of shared files. It equals its text. Tasks can read them unless they are unavailable."""
+    """The state of shared files. It equals its text. Tasks can read them unless they are unavailable or damaged."""
 
     READY = "ready"
     HASHING = "hashing"
     SCANNING = "scanning"
     UNAVAILABLE = "unavailable"
+    DAMAGED = "damaged"
     UNKNOWN = "unknown"
 
 

@@ -1,0 +1,26 @@
+import ReeveModel
+
+/// The files that each node had in its shares. A record stays until an operator accepts a change or forgets the node.
+struct InventoryTable: Equatable, Sendable {
+  private var inventories: [String: [NodeNumber: ShareInventory]] = [:]
+
+  subscript(set: String, node: NodeNumber) -> ShareInventory? { inventories[set]?[node] }
+
+  var sets: [String] { inventories.keys.sorted() }
+
+  var records: [ShareRecord] {
+    sets.flatMap { set in
+      (inventories[set] ?? [:]).sorted { $0.key < $1.key }.map { ShareRecord($0.value, of: set, on: $0.key) }
+    }
+  }
+
+  mutating func apply(_ record: ShareRecord) {
+    inventories[record.set, default: [:]][record.node] =
+      record.inventory.entries.isEmpty ? nil : record.inventory
+    if inventories[record.set]?.isEmpty == true { inventories[record.set] = nil }
+  }
+
+  mutating func forget(_ node: NodeNumber) {
+    for set in sets { apply(ShareRecord(ShareInventory(), of: set, on: node)) }
+  }
+}
