@@ -8,6 +8,7 @@ import contextlib
 import json
 
 import chains
+import disks
 import hypothesis
 from hypothesis import strategies
 
@@ -76,7 +77,8 @@ def cases(draw, has_long_losses):
     actions = [[pick(possible_actions(steps, uploads)), f"s{pick(range(count))}"] for _ in range(pick([0, 1, 2, 2, 3]))]
     loss = has_loss and {"action": min(pick([0, 0, 0, 1]), len(actions)), "restart": pick([False, False, True])}
     chain = pick([False, False, True]) and chains.draw_moves(pick)
-    return without_defaults({"steps": steps, "uploads": uploads, "actions": actions, "loss": loss, "chain": chain})
+    case = without_defaults({"steps": steps, "uploads": uploads, "actions": actions, "loss": loss, "chain": chain})
+    return disks.add_to_case(case, pick)
 
 
 class CaseFailed(Exception):

@@ -20,7 +20,7 @@ class Project:
         self.ledger, self.gate = directory / "ledger", directory / "gate"
         self.script, self.table = directory / "bin/tool", directory / "table"
         self.source = f"{self.id}-source:origin"
-        self.steps = {}
+        self.steps, self.share = {}, None
         for number, step in enumerate(case["steps"]):
             self.add_step(f"s{number}", collections.defaultdict(lambda: None, step))
         for folder in ["ledger", "bin", "upload", "failed"]:
@@ -143,6 +143,8 @@ class Project:
             task["env"]["TABLE"] = str(self.table)
         if step["uses"] == "source":
             task["inputs"].append(self.source)
+        if self.share and self.share.step == name:
+            task["inputs"].append(self.share.input)
         if step["log"]:
             task["stdout"] = f"{self.directory}/{self.version('log')}/{name}{'-%{index}' if step['array'] else ''}"
         if step["node"]:

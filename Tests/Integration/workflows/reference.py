@@ -75,7 +75,7 @@ def gather_inputs(task, tasks, foreign_files):
     inputs = {}
     for name in map(task.expand, task.step["inputs"]):
         if name in foreign_files:
-            inputs[name.partition(":")[2]] = foreign_files[name]
+            inputs |= foreign_files[name]
             continue
         declared = [path for other in task.after for path in other.files if other.declares(path)]
         for path in [path for path in declared if matches(path, name)] if "*" in name else [name]:

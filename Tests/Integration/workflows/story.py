@@ -10,6 +10,7 @@ import tempfile
 import threading
 from pathlib import Path
 
+import disks
 import reference
 import support
 from chains import Chain
@@ -45,6 +46,8 @@ class Story:
         try:
             with TURNS:
                 self.project = Project(self.case, cluster.directory / f"flow{next(cluster.numbers)}")
+                if "share" in self.case:
+                    self.project.share = disks.Share(self.case["share"], self.project.id, cluster.holders)
                 for number, (action, step) in enumerate([["submit", None], *self.case.get("actions", [])]):
                     self.is_loss_due = self.loss and self.loss["action"] == number
                     self.perform(action, step)
@@ -72,6 +75,10 @@ class Story:
     # MARK: Actions
 
     def perform(self, action, step):
+        if action == "disk":
+            self.project.share.lose_disk()
+            self.events.add("event: disk lost")
+            return self.perform("command", step)
         if action in ("get", "read"):
             self.await_loss()
             return self.get_files() if action == "get" else self.read_from_other_job(step)
@@ -121,6 +128,8 @@ class Story:
         ended = self.submit(project.job(), *options)
         if ended.returncode:
             message = ended.stdout + ended.stderr
+            if project.share and project.share.explains(message):
+                raise JustifiedEnd("rejected for a lost disk")
             self.run_reference()
             assert any(self.explains_ambiguity(message, task) for task in self.expected), f"rejected without cause: {message}"
             raise JustifiedEnd("rejected as ambiguous")
@@ -226,7 +235,9 @@ class Story:
         uploads = reference.read_files(project.directory / "upload") if "uploads" in self.case else {}
         attempts = {name: task.get("attemptId", "") for name, task in self.actual.items()}
         with tempfile.TemporaryDirectory() as directory:
-            foreign_files = {project.source: f"{project.version('source')}\n"}
+            foreign_files = {project.source: {project.source.partition(":")[2]: f"{project.version('source')}\n"}}
+            if project.share:
+                foreign_files[project.share.input] = project.share.files
             reference.run(self.expected, Path(directory), project.variables, uploads, foreign_files, attempts)
 
     def explains_ambiguity(self, message, task):
@@ -236,6 +247,8 @@ class Story:
         message = self.message(self.actual[task.name])
         if self.explains_ambiguity(message, task):
             return "failed as ambiguous"
+        if self.project.share and self.project.share.explains(message):
+            return "failed for a lost disk"
         if "NODE_LOST" in message and "onNodeLoss" in task.step and self.is_lost(task.name):
             return "failed with its node"
         for path, (producer, *_) in task.producers.items():

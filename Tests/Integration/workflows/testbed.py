@@ -12,6 +12,7 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import disks
 import support
 
 NODE_OPTIONS = ["--cpus", "16", "--memory", "4GiB", "--limits", "none"]
@@ -31,6 +32,7 @@ class Testbed(support.Cluster):
         self.url = self.reeve("ui", "--print").partition("/login")[0]
         self.token = Path(self.environment["REEVE_TOKEN_FILE"]).read_text().strip()
         self.numbers, self.lost_nodes = itertools.count(), []
+        self.holders = disks.Holders(self)
         self.start_doomed_node()
 
     def __enter__(self):
