@@ -10,7 +10,8 @@ extension JournalEntry {
   package func checkRecord() throws(WireError) {
     switch self {
     case .assigned, .returned, .lost, .nodeAwaited, .nodeReturned, .started, .resumed, .ended, .retried,
-      .calledOff, .filesRecorded, .sharesPinned, .jobsArchived, .jobUnarchived, .jobsForgotten,
+      .calledOff, .filesRecorded, .sharesPinned, .shareRecorded, .jobsArchived, .jobUnarchived,
+      .jobsForgotten,
       .endOrdered, .gangAssigned, .membersStarted, .membersEnded,
       .held, .released, .prioritySet, .roundBegan, .endsAcknowledged, .jobSubmitted, .commanded:
       break
