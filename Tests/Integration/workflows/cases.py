@@ -77,7 +77,8 @@ def cases(draw, has_long_losses):
     actions = [[pick(possible_actions(steps, uploads)), f"s{pick(range(count))}"] for _ in range(pick([0, 1, 2, 2, 3]))]
     loss = has_loss and {"action": min(pick([0, 0, 0, 1]), len(actions)), "restart": pick([False, False, True])}
     chain = pick([False, False, True]) and chains.draw_moves(pick)
-    case = without_defaults({"steps": steps, "uploads": uploads, "actions": actions, "loss": loss, "chain": chain})
+    cell = pick([False, False, True])
+    case = without_defaults({"steps": steps, "uploads": uploads, "actions": actions, "loss": loss, "chain": chain, "cell": cell})
     return disks.add_to_case(case, pick)
 
 

@@ -10,6 +10,7 @@ import tempfile
 import threading
 from pathlib import Path
 
+import cell
 import disks
 import reference
 import support
@@ -111,21 +112,24 @@ class Story:
             task = project.plain_task("source", f"echo {project.version('source')} >{path}") | {"outputs": [path]}
             support.checked_output(self.submit({"id": job, "tasks": [task]}, "--wait", *["--resume", job] * (part == "source")))
 
+    @property
+    def variables(self):
+        return self.cluster.environment | {"PATH": self.project.variables["PATH"]}
+
     def submit(self, job, *options):
-        directory, variables = self.project.directory, self.cluster.environment | {"PATH": self.project.variables["PATH"]}
-        (directory / "job.json").write_text(json.dumps(job))
-        return self.cluster.try_reeve("submit", "-f", "job.json", "--json", *options, cwd=directory, env=variables)
+        (self.project.directory / "job.json").write_text(json.dumps(job))
+        return self.cluster.try_reeve("submit", "-f", "job.json", "--json", *options, cwd=self.project.directory, env=self.variables)
 
     def submit_workflow(self, action):
         project = self.project
         options = [f"--param={name}={project.params[name]}" for name in project.job()["params"]]
         options += ["--env", f"SETTING={project.variables['SETTING']}"] + ["--upload", "upload"] * ("uploads" in self.case)
         options += ["--resume", project.id] * (action != "submit")
-        if action == "table" and (hidden := [name for name, step in project.steps.items() if step["table"] == "text"]):
-            # Reeve parses no shell text. The user repeats such a step only if a warning names it.
-            report = json.loads(support.checked_output(self.submit(project.job(), *options, "--dry-run")))
-            options += [f"--rerun={name}" for name in hidden if re.search(rf"\b{name}\b", str(report["warnings"]))]
-        ended = self.submit(project.job(), *options)
+        if "cell" in self.case:
+            ended = cell.run(project, self.variables, "uploads" in self.case)
+            self.events.add("event: cell run" + " again" * (action != "submit"))
+        else:
+            ended = self.submit(project.job(), *options)
         if ended.returncode:
             message = ended.stdout + ended.stderr
             if project.share and project.share.explains(message):

@@ -1,7 +1,6 @@
 """The judge must find faults. Each story here deceives it in one way, and the same case must pass without that."""
 
 import json
-import os
 
 import pytest
 from story import Story
@@ -27,10 +26,15 @@ class WrongProducer(Story):
 
 
 class HiddenEdit(Story):
+    """The table changes only after the job has ended."""
+
     def edit(self, part):
-        status = self.project.table.stat()
-        super().edit(part)
-        os.utime(self.project.table, ns=(status.st_atime_ns, status.st_mtime_ns))
+        pass
+
+    def run_reference(self):
+        if self.expected:
+            self.project.edit("table")
+        super().run_reference()
 
 
 class NeedlessRun(Story):
@@ -80,7 +84,8 @@ def test_judge_finds_the_fault(cluster, fault):
     assert (story.fault or "").startswith(f"{kind}:"), story.fault
 
 
-def test_case_passes_without_a_planted_fault(cluster):
+@pytest.mark.parametrize("client", [{}, {"cell": True}])
+def test_case_passes_without_a_planted_fault(cluster, client):
     actions = sorted({(action, "s0") for _, action, _ in FAULTS.values()})
-    (story,) = cluster.play([Story({"steps": [WRITER, READER], "actions": actions})])
+    (story,) = cluster.play([Story({"steps": [WRITER, READER], "actions": actions} | client)])
     assert "outcome: equal" in story.events, story.fault

@@ -14,7 +14,7 @@ pytestmark = [pytest.mark.workflows, pytest.mark.seconds_max(3600)]
 # These cases include the first three of the required events. If you change the strategy, you may need another seed.
 DEFAULT_COUNT, DEFAULT_SEED = 20, 21
 REQUIRED_EVENTS = ["tasks kept", "equal names told apart", "reader repeated", "running reader repeated", "failed tasks retried"]
-REQUIRED_EVENTS += ["two versions noticed", "one version after a repeat", "disk lost"]
+REQUIRED_EVENTS += ["two versions noticed", "one version after a repeat", "disk lost", "cell run again"]
 COUNT = int(os.environ.get("REEVE_WORKFLOWS_COUNT", DEFAULT_COUNT))
 SEED = int(os.environ.get("REEVE_WORKFLOWS_SEED", DEFAULT_SEED))
 SHRINK_RUNS_MAX = int(os.environ.get("REEVE_WORKFLOWS_SHRINK", 0))
