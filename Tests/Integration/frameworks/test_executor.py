@@ -1,5 +1,6 @@
 """Whole programs with `ReeveExecutor` and joblib. An example in the manual tests scikit-learn."""
 
+import os
 import textwrap
 
 import pytest
@@ -48,6 +49,70 @@ def test_stored_results_are_found_for_classes_of_the_program(racks):
             print(pool.submit(Trial.run, Trial()).result(), pool.submit(Trial().run).result())
     """
     assert racks.output(*python(program)) == racks.output(*python(program))
+
+
+EDITED_PROGRAM = """
+    import runpy, sys
+    import package.model
+    def lazy():
+        import late
+        return late.VALUE
+    def call():
+        script = runpy.run_path("script.py")["VALUE"]
+        return package.model.value(), lazy(), script, Path("table").read_text()[-1], os.environ["VALUE"], sys.argv[1], os.urandom(8)
+    with ReeveExecutor(1, state="state", upload=os.environ["UPLOAD"] or None) as pool:
+        print(*pool.submit(call).result())
+"""
+
+
+@pytest.mark.parametrize("upload", ["", "."])
+def test_no_stored_result_outlives_an_edit(racks, upload):
+    project = racks.directory / f"edited{len(upload)}"
+    (project / "package").mkdir(parents=True)
+    (project / "package/model.py").write_text("from . import base\ndef value(): return base.VALUE")
+    (project / "main.py").write_text(python(EDITED_PROGRAM)[-1])
+    values = dict.fromkeys(["package/base.py", "late.py", "script.py", "table", "variable", "argument"], "0")
+
+    def write(*names):
+        for name in set(names) - {"variable", "argument"}:
+            (project / name).write_text(f"VALUE = {values[name]}")
+
+    def run():
+        # Python itself misses an edit within one second if it has cached the module.
+        variables = [f"VALUE={values['variable']}", f"UPLOAD={upload}", "PYTHONDONTWRITEBYTECODE=1", f"SSH_TTY={os.urandom(4).hex()}"]
+        return racks.output("env", "-C", project, *variables, "python3", "main.py", values["argument"]).split()
+
+    write(*values)
+    first = run()
+    write("late.py")
+    with (project / "main.py").open("a") as main:
+        main.write("# This changes no call.")
+    assert run() == first
+    for name in values:
+        values[name] = "1"
+        write(name)
+        assert run()[: len(values)] == list(values.values()), name
+
+
+def test_a_worker_with_an_old_module_does_not_survive_a_restart(racks):
+    program = """
+        def call():
+            import edited
+            Path("imported").touch()
+            while not Path("go").exists():
+                time.sleep(0.05)
+            return edited.VALUE
+        with ReeveExecutor(1, state="restart", failover="10m") as pool:
+            print(pool.submit(call).result())
+    """
+    (racks.directory / "edited.py").write_text("VALUE = 'old'")
+    first = racks.start("outdated", *python(program))
+    support.wait_for("the import", (racks.directory / "imported").exists)
+    first.kill()
+    first.wait()
+    (racks.directory / "edited.py").write_text("VALUE = 'corrected'")
+    (racks.directory / "go").touch()
+    assert racks.output(*python(program)) == "corrected\n"
 
 
 def test_workers_import_modules_from_the_upload(racks):
