@@ -106,7 +106,7 @@ struct Accounts {
       .rackGranted,
       .nodeMarked,
       .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .windowsSet, .filesDeleted, .filesRecorded,
-      .sharesPinned,
+      .sharesPinned, .shareRecorded,
       .jobsArchived,
       .jobUnarchived,
       .jobsForgotten, .nodeKept, .versionSet, .nodeForgotten,

@@ -43,7 +43,7 @@ struct Attempts: Checker {
       .policySet,
       .rackGranted, .nodePlaced,
       .nodeMarked, .nodeReturned, .nodeDrained, .nodeResumed, .windowsSet, .filesDeleted, .filesRecorded,
-      .sharesPinned,
+      .sharesPinned, .shareRecorded,
       .jobsArchived,
       .jobUnarchived,
       .jobsForgotten, .nodeKept, .versionSet, .nodeForgotten,

@@ -186,7 +186,8 @@ struct ReferenceLedger: Sendable {
     case .windowsSet(let node, []), .nodeForgotten(let node): nodesWithWindows.remove(node)
     case .windowsSet(let node, _): nodesWithWindows.insert(node)
     case .nodeMarked, .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted,
-      .filesRecorded, .sharesPinned, .jobsArchived, .jobUnarchived, .jobsForgotten, .nodeKept, .versionSet,
+      .filesRecorded, .sharesPinned, .shareRecorded, .jobsArchived, .jobUnarchived, .jobsForgotten, .nodeKept,
+      .versionSet,
       .frameworkRemoved, .endsAcknowledged, .roleSet, .roleForgotten, .accessChanged,
       .commanded, .receiptIssued, .poolChanged, .messagesChanged, .scheduleChanged, .writesSettled,
       .repeatsCounted:

@@ -185,7 +185,7 @@ extension InvariantChecks {
       tally[.inherited] += tasks.count { urgencies[$0.index - 1] > ledger.tasks[$0.index - 1].priority }
     case .termBegan, .started, .nodePlaced, .nodeMarked, .nodeResumed, .windowsSet, .filesDeleted,
       .filesRecorded,
-      .sharesPinned,
+      .sharesPinned, .shareRecorded,
       .nodeKept, .versionSet,
       .nodeForgotten,
       .frameworkSubscribed,
