@@ -35,7 +35,7 @@ struct NodeSharesService: Reeve_V1_NodeShares.SimpleServiceProtocol {
     var reply = Reeve_V1_ReadShareIndexReply()
     // The master asks a node that had the share, too.
     guard let share = shares[request.set] else { return .with { ($0.scanned, $0.hashed) = (true, true) } }
-    if request.rescan { await share.scanner.resend() }
+    if request.rescan { await share.scanner.awaitScan() }
     if request.pageCount == 0 {
       do {
         reply.probes = try await share.access { $0.probe(request.directories) }.map {

@@ -13,8 +13,6 @@ final class ShareScanner: Sendable {
   private struct State {
     /// The last scan that the master knows, and its start.
     var recorded: (index: ShareIndex, start: ContinuousClock.Instant)?
-    /// The inventory that the master has, and the time until which it isn't sent again.
-    var sent: (inventory: ShareInventory, until: ContinuousClock.Instant)?
     /// `nil`: the first scan hasn't ended.
     var scanTime: Duration?
   }
@@ -28,6 +26,8 @@ final class ShareScanner: Sendable {
 
   /// A master can lack an inventory after a restore, or after the node was forgotten.
   private static let resendInterval = Duration.seconds(60)
+  /// Limits the journal's growth by a share that changes all the time. Only a request reports a change earlier.
+  private static let recordedBytesPerSecond = 1 << 10
   /// Tasks wait only for scans that are faster than this, and at most twice as long.
   private static let quickScan = Duration.seconds(1)
 
@@ -39,13 +39,7 @@ final class ShareScanner: Sendable {
     post: @escaping @Sendable (AgentEvent) -> Void,
     record: @escaping Recorder
   ) {
-    Thread.detachNewThread { [self] in
-      while true {
-        scan(post, record)
-        _ = requests.wait(for: .seconds(interval))
-        while requests.wait(for: .zero) {}
-      }
-    }
+    Thread.detachNewThread { [self] in scanForever(post, record) }
     // Large files have their own thread, so that small ones don't wait for them.
     for sizes in [0..<NodeShare.smallBytes, NodeShare.smallBytes..<Int64.max] {
       Thread.detachNewThread { [self] in
@@ -77,12 +71,7 @@ final class ShareScanner: Sendable {
   }
 
   /// Scans now, and sends the inventory even if it hasn't changed. Waits only for a quick scan.
-  func resend() async {
-    state.withLock { $0.sent = nil }
-    await awaitScan()
-  }
-
-  private func awaitScan() async {
+  func awaitScan() async {
     let start = ContinuousClock.now
     requests.signal()
     while state.withLock({ $0.recorded?.start ?? creation }) < start, .now < start + Self.quickScan * 2 {
@@ -90,8 +79,26 @@ final class ShareScanner: Sendable {
     }
   }
 
-  private func scan(_ post: (AgentEvent) -> Void, _ record: Recorder) {
-    let (start, earlier) = (ContinuousClock.now, index.value?.index)
+  private func scanForever(_ post: (AgentEvent) -> Void, _ record: Recorder) {
+    var sent = (inventory: ShareInventory(), time: creation - Self.resendInterval)
+    var isRequested = false
+    while true {
+      let start = ContinuousClock.now
+      let (index, inventory) = scan(post)
+      state.withLock { $0.scanTime = .now - start }
+      let changeDelay = Duration.seconds(inventory.storedBytes / Self.recordedBytesPerSecond)
+      let delay = inventory == sent.inventory ? Self.resendInterval : changeDelay
+      if isRequested || .now >= sent.time + delay, record(inventory) {
+        sent = (inventory, .now)
+        state.withLock { $0.recorded = (index, start) }
+      }
+      isRequested = requests.wait(for: .seconds(interval))
+      while requests.wait(for: .zero) { isRequested = true }
+    }
+  }
+
+  private func scan(_ post: (AgentEvent) -> Void) -> (ShareIndex, ShareInventory) {
+    let earlier = index.value?.index
     let (pages, inventory) = directory.scan(after: earlier?.pages ?? [])
     let new = ShareIndex(pages)
     // Without an index, tasks can still read the files.
@@ -106,12 +113,6 @@ final class ShareScanner: Sendable {
       index.value = (new, digest, lacksChecksums)
       post(.shareScanned(directory.set, new))
     }
-    state.withLock { $0.scanTime = .now - start }
-    let isSent = state.withLock { $0.sent.map { $0.inventory == inventory && .now < $0.until } ?? false }
-    if !isSent {
-      while !record(inventory) { _ = requests.wait(for: .seconds(1)) }
-      state.withLock { $0.sent = (inventory, .now + Self.resendInterval) }
-    }
-    state.withLock { $0.recorded = (new, start) }
+    return (new, inventory)
   }
 }

@@ -20,6 +20,7 @@ extension SharedDirectory {
       if kind == .file { files += 1 }
       guard builder.needs(entry) else { return }
       var entry = entry
+      if let checksum { entry.identity = checksum.firstWord }
       // The probe follows the files, so that it notices a disk that has vanished meanwhile.
       if kind == .directory, entry.identity == 0 {
         entry.identity = tree.probe(entry.path, expecting: status).identity

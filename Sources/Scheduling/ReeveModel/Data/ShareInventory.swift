@@ -13,7 +13,7 @@ package struct ShareInventory: Hashable, Sendable {
     package var size: Int64 = 0
     /// The sum of a hash of path and size for each file, here or below. 0: a directory has no file.
     package var digest: UInt64 = 0
-    /// The `DirectoryProbe.identity` of a directory.
+    /// The `DirectoryProbe.identity` of a directory, or the first word of a file's checksum. 0: it has none yet.
     package var identity: UInt64 = 0
     /// Whether the directory is the share itself, or on another file system than its parent.
     package var isMountPoint = false

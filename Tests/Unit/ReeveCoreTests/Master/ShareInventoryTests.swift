@@ -76,6 +76,33 @@ import Testing
     #expect(try isComplete("d/1", listed: 0..<count, silent: scan(0...count)))
   }
 
+  @Test(arguments: [1, 2]) func `a silent copy with other content is a gap, unless it is outvoted`(
+    copies: Int
+  )
+    throws
+  {
+    var file = SharedFile(path: "f")
+    file.checksum = .zero
+    var remembered = ShareInventory.Entry(file: "f", size: file.size)
+    remembered.identity = 7
+    var survey = ShareSurvey(of: try DataName(set: "set", path: "f"))
+    for i in 0..<copies { survey.add([file], probes: [], of: node("n\(i)", nil)) }
+    survey.add(silent: node("b", ShareInventory([remembered])), problem: "the node is lost")
+    #expect((survey.gap == nil) == (copies == 2))
+  }
+
+  @Test func `new files on a replaced disk aren't left out`() throws {
+    let input = try DataName(set: "set", path: "d")
+    var old = SharedFile(path: "d/0")
+    old.size = 1
+    for (listed, isGap) in [([], false), ([SharedFile(path: "d/new")], true)] {
+      var survey = ShareSurvey(of: input)
+      survey.add([old], probes: [], of: node("a", nil))
+      survey.add(listed, probes: [.absent, .absent], of: node("b", scan([0])))
+      #expect((survey.gap != nil) == isGap)
+    }
+  }
+
   @Test func `a pattern needs only the files that it selects`() throws {
     #expect(try isComplete("d/[01]", listed: 0..<2, silent: scan(1..<3)))
     #expect(try !isComplete("d/[12]", listed: 0..<2, silent: scan(1..<3)))

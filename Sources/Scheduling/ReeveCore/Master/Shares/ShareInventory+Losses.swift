@@ -35,7 +35,7 @@ extension ShareInventory {
   /// The directories that a node must probe when it lists an input, because the last scan may be outdated.
   package func directories(for input: DataName) -> [Entry] {
     let selection = ShareSelection(input)
-    return entries.filter { $0.hasFiles && selection.overlaps($0) }
+    return directories.filter(selection.overlaps)
   }
 
   /// The directories with files.

@@ -36,7 +36,6 @@ package struct ShareSurvey: Sendable {
 
   package init(of input: DataName) { self.input = input }
 
-  /// Adds a node that gave no list.
   package mutating func add(silent node: SharingNode, problem: String) {
     faults.append(
       Fault(
@@ -56,7 +55,9 @@ package struct ShareSurvey: Sendable {
     let directories = inventory.directories(for: input)
     let lost = directories.lost(by: probes)
     if let problem = lost.problem(in: input.set) {
-      let entries = selected(in: inventory).filter { lost.contain($0.path) }
+      // Its present files may be new ones, which a job must not miss either.
+      let present = listed.map { ShareInventory.Entry(file: $0.path, size: $0.size) }
+      let entries = (selected(in: inventory) + present).filter { lost.contain($0.path) }
       faults.append(Fault(node: node, problem: problem, hasAnswered: true, entries: entries))
     }
     for directory in directories
@@ -97,7 +98,7 @@ package struct ShareSurvey: Sendable {
 
   package var isOneFile: Bool { files.count == 1 && files[0].versions[0].file.path == input.path }
 
-  /// A fault without which the survey may have further or longer files. A job must not begin to read the input then.
+  /// A fault without which the survey may have further files, or better copies. A job must not begin to read the input then.
   package var gap: Fault? {
     faults.first { fault in fault.entries.map { !$0.allSatisfy(hasCopy) } ?? !isOneFile }
   }
@@ -105,7 +106,11 @@ package struct ShareSurvey: Sendable {
   private func hasCopy(of entry: ShareInventory.Entry) -> Bool {
     guard entry.kind == .file else { return isOneFile || digests.contains(entry.digest) }
     guard let index = indices[DataName.shareKey(input.set, entry.path)] else { return false }
-    return files[index].versions.contains { $0.file.size >= entry.size }
+    return files[index].versions.contains { version in
+      guard version.file.size == entry.size else { return version.file.size > entry.size }
+      guard let checksum = version.file.checksum, entry.identity != 0 else { return true }
+      return checksum.firstWord == entry.identity || version.holders.count > 1
+    }
   }
 
   /// Says why the files don't fit into one sandbox, as the rest of a sentence. `nil`: they do.
