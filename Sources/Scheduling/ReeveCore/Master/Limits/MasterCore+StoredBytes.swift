@@ -123,6 +123,7 @@ extension MasterCore {
     var parts: [(JobNumber, Int)] = jobs.jobs.map { ($0.number, $0.definitionBytes) }
     parts += state.outputs.map { (jobs.job(of: $0.key), $0.value.storedBytes) }
     parts += state.retryStates.map { (jobs.job(of: $0.key), $0.value.storedBytes) }
+    parts += state.pinnedVersions.flatMap { $0.value.parts(of: $0.key) }.map { ($0.job, $0.storedBytes) }
     parts += state.resizedTemplates.rows.map {
       (jobs.job(of: $0.number), state.templates[$0.number.index].resizedBytes)
     }
