@@ -1,3 +1,5 @@
+import ReeveModel
+
 /// An event that a simulation counts, apart from faults. A run with too few of them proves nothing.
 package enum CoverageMark: Int, Sendable, CaseIterable {
   // Tasks.
@@ -90,8 +92,27 @@ package enum CoverageMark: Int, Sendable, CaseIterable {
   case cancelledEnded
   /// A cancelled task that had ended by itself.
   case cancelRacedEnd
-  /// A program that exited with 0 after it was told to end.
+  // Programs that exited with 0 after SIGTERM, by its cause.
   case endedWellWhenTold
+  case endedWellWhenEvicted
+  case endedWellAtTimeLimit
+  case endedWellAtShutdown
+  /// A task that may not run again had to leave its node.
+  case singleRunEvicted
+  /// Attempts that a user has stopped in order to run their tasks again.
+  case requeued
+  // Tasks that were assigned with Slurm's kinds of dependencies.
+  case afterStart
+  case afterUnsuccessful
+  case afterAlternative
+  case afterNamesake
+  case prologFailed
+  /// The epilog of an attempt that was lost under an earlier agent.
+  case epilogRecovered
+  // Searches for shared files that found them on other nodes, in other versions, or only in part.
+  case readRemoteShare
+  case sharedVersionsDiffer
+  case shareIncomplete
   // Fencing tokens.
   case terms
   case generations
@@ -164,6 +185,22 @@ package struct CoverageTally: Sendable, Equatable {
   package subscript(_ mark: GangMark) -> Int {
     get { gangMarkCounts[mark.rawValue] }
     set { gangMarkCounts[mark.rawValue] = newValue }
+  }
+
+  mutating func countOrderlyExit(after reason: FailureReason) {
+    switch reason {
+    case .preempted, .interrupted: self[.endedWellWhenEvicted] += 1
+    case .timedOut: self[.endedWellAtTimeLimit] += 1
+    case .nodeLost: self[.endedWellAtShutdown] += 1
+    default: self[.endedWellWhenTold] += 1
+    }
+  }
+
+  mutating func count(met kind: DependencyKind) {
+    if kind.condition == .started { self[.afterStart] += 1 }
+    if kind.condition == .unsuccessful { self[.afterUnsuccessful] += 1 }
+    if kind.isAlternative { self[.afterAlternative] += 1 }
+    if kind.isImplied { self[.afterNamesake] += 1 }
   }
 
   package var ended: Int { self[.succeeded] + self[.failed] + self[.cancelled] }

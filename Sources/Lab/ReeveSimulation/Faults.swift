@@ -302,7 +302,8 @@ extension World {
   var isAllOver: Bool {
     master.lifecycle.isUp && master.disk.isIdle && invariants.ledger.unfinishedCount == 0
       && clients.allSatisfy(\.isDone) && frameworks.allSatisfy(\.isDone)
-      && agents.allSatisfy { $0.machine.running.isEmpty && $0.machine.ends.isEmpty } && arePoolsEmpty
+      && agents.allSatisfy { $0.machine.running.isEmpty && $0.machine.ends.isEmpty }
+      && agents.allSatisfy { $0.machine.hooks.unfinished.isEmpty } && arePoolsEmpty
   }
 
   mutating func findLiveness() {
@@ -316,6 +317,7 @@ extension World {
       unfinished += agent.machine.running.map {
         "\(agent.name) runs \($0.spawn.attempt) of task \($0.spawn.task)"
       }
+      unfinished += agent.machine.hooks.unfinished.keys.sorted().map { "\($0) lacks its epilog" }
       unfinished += agent.machine.ends.map {
         "\(agent.name) keeps the end of \($0.attempt) of task \($0.task)"
       }

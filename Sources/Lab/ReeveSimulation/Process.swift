@@ -18,7 +18,9 @@ enum Inbound: Sendable {
   case foundInStorage([DataItem])
   indirect case providerReplied(ProviderReply)
   indirect case filesSaved(FileSaveRequest, problem: String?)
-  indirect case archiveAnswered(MasterEvent)
+  // Events that a runtime only passes on to its core.
+  indirect case masterEvent(MasterEvent)
+  indirect case agentEvent(AgentEvent)
 }
 
 /// The state that all processes have in common.
@@ -173,6 +175,7 @@ struct SimulatedMachine: Sendable {
   /// Results that aren't acknowledged yet.
   var ends: [TaskEnd] = []
   var writes = SimulatedWrites()
+  var hooks = SimulatedHooks()
   var nextSerial = 0
   /// The last start or end of a process.
   var changedAt = Instant(microseconds: 0)
@@ -245,6 +248,14 @@ extension World {
   mutating func post(_ item: Inbound, to process: ProcessID) {
     self[process].inbox.append(item)
     wantTurn(process, after: random.skewedSpan(.zero, .milliseconds(2)))
+  }
+
+  /// Adds an event to an agent's mailbox later, unless the agent dies first.
+  mutating func post(_ item: Inbound, to agentIndex: Int, after delay: TimeSpan) {
+    queue.schedule(
+      .posted(item, agent: agentIndex, life: agents[agentIndex].lifecycle.number),
+      at: now + delay
+    )
   }
 
   mutating func wantTurn(_ process: ProcessID, after delay: TimeSpan = .zero) {

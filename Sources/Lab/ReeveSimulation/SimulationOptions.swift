@@ -66,6 +66,14 @@ package struct SimulationOptions: Sendable {
   var hasSchedules: Bool {
     bug == nil ? [2, 6].contains(seed % 14) && faults && !hasPools : bug == .restartsSchedules
   }
+  /// Whether users requeue tasks, and some jobs have Slurm's kinds of dependencies.
+  var hasSlurmUser: Bool { bug == nil && seed % 11 < 4 }
+  /// Whether the nodes have a prolog and an epilog.
+  var hasHooks: Bool { bug == nil ? seed % 13 < 3 : bug == .hidesHookFailure }
+  /// Whether some jobs read a shared directory.
+  var hasShare: Bool { bug == nil ? seed % 17 < 3 : bug == .ignoresShareGaps }
+  /// Whether supervisors delay results, in case a shutdown has ended the tasks.
+  var delaysResults: Bool { bug == nil && seed % 19 < 6 }
   /// Whether two users compete for a node with equal tasks.
   var hasRivals: Bool { bug == .favoursUser || seed.isMultiple(of: 20) }
 

@@ -190,7 +190,7 @@ extension Workload {
     shares: [PriorityCriteria.UserShare(user: "u1", share: 2)]
   )
 
-  private func isEndless(_ spec: JobSpec) -> Bool {
+  func isEndless(_ spec: JobSpec) -> Bool {
     (0..<spec.entryCount).contains {
       Behaviour(arguments: spec.arguments[$0]).milliseconds >= Behaviour.endless.milliseconds
     }
@@ -342,7 +342,7 @@ extension Workload {
     addChange(command, of: alsoCompleted ? task : TaskSelector(job: job.spec.id), job, within: .seconds(30))
   }
 
-  private mutating func addChange(
+  mutating func addChange(
     _ command: OperatorCommand,
     of tasks: TaskSelector,
     _ job: FirstSubmission,

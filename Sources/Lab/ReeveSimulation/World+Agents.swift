@@ -15,6 +15,12 @@ extension World {
     agents[agentIndex].rack = nil
     agents[agentIndex].rackSession = nil
     agents[agentIndex].directory = nil
+    var settings = AgentSettings(
+      needsInputs: !isPlanted(.startsWithoutInputs),
+      searchesStorage: options.hasStorage,
+      cacheBytes: Self.cacheBytes
+    )
+    settings.searchesShares = options.hasShare
     agents[agentIndex].core = AgentCore(
       name: agents[agentIndex].name,
       address: agents[agentIndex].name,
@@ -25,16 +31,14 @@ extension World {
       units: agents[agentIndex].units,
       obeyed: isPlanted(.forgetsGeneration) ? .none : machine.obeyed,
       running: machine.running.map(recovered),
-      ends: options.hasPowerCuts ? [] : machine.ends,
+      ends: options.hasPowerCuts || options.hasHooks ? [] : machine.ends,
       data: machine.data.values.sorted { $0.item.name < $1.item.name },
-      settings: AgentSettings(
-        needsInputs: !isPlanted(.startsWithoutInputs),
-        searchesStorage: options.hasStorage,
-        cacheBytes: Self.cacheBytes
-      ),
+      settings: settings,
       at: clock(of: .agent(agentIndex))
     )
+    if options.hasHooks { recoverHooks(of: agentIndex) }
     if options.hasPowerCuts { recoverWrites(of: agentIndex) }
+    if options.hasPowerCuts || options.hasHooks { recoverEnds(of: agentIndex) }
     agents[agentIndex].failedChecks = 0
     // A node gets no tasks before its first health check.
     var effects: [AgentEffect] = []
@@ -44,6 +48,17 @@ extension World {
       30,
       "begins, with \(machine.running.count) running and \(machine.ends.count) ends"
     )
+  }
+
+  /// Gives a new agent the results that the supervisor has kept.
+  private mutating func recoverEnds(of agentIndex: Int) {
+    let (machine, time) = (agents[agentIndex].machine, clock(of: .agent(agentIndex)))
+    let doubted = machine.writes.record?.doubtedResults ?? []
+    var effects: [AgentEffect] = []
+    for var end in machine.ends {
+      if end.reason == .none, doubted.contains(end.attempt) { end.override(by: .exitUnknown) }
+      agents[agentIndex].core?.handle(.ended(end), at: time, into: &effects)
+    }
   }
 
   private func recovered(_ process: SimulatedMachine.Process) -> RecoveredAttempt {
@@ -142,7 +157,8 @@ extension World {
       )
     case .foundInStorage(let items):
       agents[agentIndex].core?.handle(.foundInStorage(items), at: time, into: &effects)
-    case .providerReplied, .filesSaved, .archiveAnswered: break
+    case .agentEvent(let event): agents[agentIndex].core?.handle(event, at: time, into: &effects)
+    case .providerReplied, .filesSaved, .masterEvent: break
     case .closed(let id): lost(id, agentIndex, time, &effects)
     case .heard(let id, let message):
       noteHeard(id, by: .agent(agentIndex))
@@ -306,6 +322,8 @@ extension World {
     agents[agentIndex].lifecycle.isTickDue = false
     checkHealth(of: agentIndex, time, &effects)
     if options.hasWindows { checkWindows(of: agentIndex) }
+    scanShare(on: agentIndex)
+    if options.hasHooks { resumeAfterHookFailure(agentIndex) }
     for process in agents[agentIndex].machine.running where process.mayGrowMemory {
       let nearlyAll = process.resources.memory / 100 * 95
       agents[agentIndex].core?.handle(.usesMemory(process.spawn.attempt, nearlyAll), at: time, into: &effects)
@@ -342,11 +360,13 @@ extension World {
     case .resize(let attempt, let resources, _): resize(attempt, to: resources, on: agentIndex)
     case .handOver: handOver(on: agentIndex)
     case .sync(let sync): beginSync(sync, on: agentIndex)
-    case .warn, .signal, .answer, .driver, .hook: break
+    case .warn, .signal, .answer, .driver: break
+    case .hook(let hook): runHook(hook, on: agentIndex)
     case .kill(let attempt, let reason, let grace): kill(attempt, reason, grace, on: agentIndex)
     case .forget(let attempts): forget(attempts, on: agentIndex)
     case .fetch(let item, let address): fetch(item, from: address, to: agentIndex)
-    case .findObjects, .findShared: preconditionFailure("simulated nodes have neither S3 nor shares")
+    case .findObjects: preconditionFailure("simulated tasks have no inputs in S3")
+    case .findShared(let spawn, let names): findShared(names, for: spawn, on: agentIndex)
     case .searchStorage(let names): searchStorage(for: names, by: agentIndex)
     case .dropData(let names): for name in names { agents[agentIndex].machine.data[name] = nil }
     case .disconnect(let session, let cause):

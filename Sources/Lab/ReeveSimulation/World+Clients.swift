@@ -79,6 +79,7 @@ extension World {
       guard plannedRequest.sentOn != id else { continue }
       clients[clientIndex].plannedRequests[requestIndex].sentOn = id
       clients[clientIndex].plannedRequests[requestIndex].askedAt = now
+      observe(.requested(UInt64(clientIndex << 32 | requestIndex), plannedRequest.request))
       send(.request(requestIndex, plannedRequest.request.withKey), on: id, from: .client(clientIndex))
     }
   }

@@ -50,8 +50,10 @@ extension World {
   mutating func transferred(_ item: DataItem, from address: String, to agentIndex: Int) {
     let source = agents.firstIndex { $0.name == address }
     let isServed = source.map { agent in
-      agents[agent].lifecycle.isUp && agents[agent].machine.data[item.name]?.item == item
-        && !isPartitioned(.agent(agent), .agent(agentIndex))
+      let isShared =
+        item.name.isSharedVersion && share.files(on: agent).contains { $0.checksum == item.checksum }
+      return agents[agent].lifecycle.isUp && !isPartitioned(.agent(agent), .agent(agentIndex))
+        && (isShared || agents[agent].machine.data[item.name]?.item == item)
     }
     guard isServed == true, random.chance(0.9) else {
       invariants.tally[.fetchFailed] += 1
@@ -66,6 +68,7 @@ extension World {
   mutating func checkInputs(of spawn: AgentEffect.Spawn, on agentIndex: Int) {
     guard !spawn.template.inputs.isEmpty, let names = try? spawn.inputNames() else { return }
     invariants.tally[.readData] += 1
+    if spawn.template.inputs == [SimulatedShare.input] { return checkSharedInputs(of: spawn, on: agentIndex) }
     for name in names where agents[agentIndex].machine.data[name] == nil {
       reportViolation(
         "a task starts with its inputs there",

@@ -41,6 +41,7 @@ extension World {
     )
     noteStart(of: spawn.task)
     checkInputs(of: spawn, on: agentIndex)
+    checkProlog(of: spawn, on: agentIndex)
     checkInterruption(before: spawn, on: agentIndex)
     planInterruption(of: agentIndex)
     queue.schedule(
@@ -73,7 +74,10 @@ extension World {
     agents[agentIndex].machine.changedAt = now
     let behaviour = Behaviour(arguments: process.spawn.arguments)
     let exitStatus = process.failsByBlackHole ? 127 : behaviour.status
-    let status = process.kill == .none ? exitStatus : behaviour.statusAfterSIGTERM
+    let hasSIGTERM = process.kill != .none || process.lossReason == .nodeLost
+    let status = hasSIGTERM ? behaviour.statusAfterSIGTERM : exitStatus
+    let isCutShort = hasSIGTERM || process.lossReason != .none || reaction != nil || process.mayGrowMemory
+    if !isCutShort, status == 0 { observe(.finishedWork(process.spawn.attempt)) }
     var end = TaskEnd(
       attempt: process.spawn.attempt,
       task: process.spawn.task,
@@ -82,7 +86,10 @@ extension World {
       started: process.started,
       ended: wallClock(of: .agent(agentIndex))
     )
-    if process.kill != .none, status == 0 { invariants.tally[.endedWellWhenTold] += 1 }
+    if hasSIGTERM, status == 0 { invariants.tally.countOrderlyExit(after: end.reason) }
+    if process.kill.isEviction, process.spawn.template.onNodeLoss == .fail {
+      invariants.tally[.singleRunEvicted] += 1
+    }
     end.usage.cpu = now - process.startedAt
     end.usage.memoryPeak = process.resources.memory
     if end.reason == .outOfMemory { invariants.tally[.ranOutOfMemory] += 1 }
@@ -97,7 +104,16 @@ extension World {
     if options.hasPowerCuts { agents[agentIndex].machine.writes.unsynced.append(end.attempt) }
     addTrace(.agent(agentIndex), 41, "\(end.attempt) of task \(end.task) ends: \(end.reason)")
     observe(.exited(agent: agentIndex, end))
-    if agents[agentIndex].lifecycle.isUp { post(.ended(end), to: .agent(agentIndex)) }
+    if agents[agentIndex].lifecycle.isUp { report(end, on: agentIndex, atOnce: hasSIGTERM) }
+  }
+
+  /// Tells the agent of an end. A supervisor may first wait whether a shutdown was the cause.
+  private mutating func report(_ end: TaskEnd, on agentIndex: Int, atOnce: Bool) {
+    guard options.delaysResults, !atOnce else { return post(.ended(end), to: .agent(agentIndex)) }
+    post(.agentEvent(.gone(end.attempt)), to: .agent(agentIndex))
+    let delay = random.skewedSpan(.milliseconds(1), .milliseconds(500))
+    agents[agentIndex].machine.changedAt = now + delay
+    post(.ended(end), to: agentIndex, after: delay)
   }
 
   /// The reason for an end. The first kill command counts, whatever the exit code.

@@ -29,9 +29,10 @@ extension World {
     template.constraints = [AttributeConstraint("node", in: [agents[agentIndex].name])]
     template.grace = chance.span(.seconds(1), .seconds(5))
     template.timeLimit = chance.chance(0.3) ? chance.span(.seconds(1), .seconds(20)) : nil
+    if options.hasSlurmUser { template.onNodeLoss = .fail }
     let index = clients[0].plannedRequests.count
     var job = JobSpec(id: JobID("repair\(index)"), user: "repair")
-    job.append(template, [Behaviour(milliseconds: 20_000, status: 0)])
+    job.append(template, [Behaviour(milliseconds: 20_000, status: 0, statusAfterSIGTERM: 0)])
     let cancel = Request.order(.cancel, [TaskSelector(job: job.id)])
     clients[0].plannedRequests += [
       .init(request: .submit(job), time: now, mayBeRefused: true),

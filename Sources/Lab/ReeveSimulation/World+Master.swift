@@ -176,6 +176,8 @@ extension World {
     case .replied(let request, let result):
       guard let sentRequest = master.frameworkRequests.removeValue(forKey: request) else { return }
       notify(sentRequest.session, .reply(sentRequest.serial, result))
+    case .answered(let request, let answer) where share.calls[request] != nil:
+      endShareCall(request, with: answer)
     case .located(let request, let nodeLocation):
       guard let pendingRequest = master.requests.removeValue(forKey: request) else { return }
       send(.located(nodeLocation), on: pendingRequest.connection, from: .master)
@@ -205,8 +207,9 @@ extension World {
     case .closed(let id): return masterClosed(id)
     case .providerReplied(let reply): return .providerReplied(reply)
     case .filesSaved(let request, let problem): return .filesSaved(request, problem: problem)
-    case .archiveAnswered(let event): return event
-    case .born, .ended, .saved, .synced, .stored, .dataLost, .fetched, .fetchFailed, .foundInStorage:
+    case .masterEvent(let event): return event
+    case .born, .ended, .saved, .synced, .stored, .dataLost, .fetched, .fetchFailed, .foundInStorage,
+      .agentEvent:
       return nil
     }
   }

@@ -78,7 +78,7 @@ extension World {
     case .closed(let id): return rackClosed(id, rackIndex)
     case .born, .ended, .saved, .synced, .stored, .dataLost, .fetched, .fetchFailed, .foundInStorage,
       .providerReplied,
-      .filesSaved, .archiveAnswered:
+      .filesSaved, .masterEvent, .agentEvent:
       return nil
     }
   }

@@ -46,7 +46,7 @@ extension World {
     }
     (group.leader, group.successor, group.election) = (group.random.pick(winners), "", Election())
     if group.all[group.leader].faults.contains(.disk) {
-      post(.archiveAnswered(.diskChanged(isLow: true)), to: .master)
+      post(.masterEvent(.diskChanged(isLow: true)), to: .master)
     }
     replicas = group
   }
@@ -97,7 +97,7 @@ extension World {
       group.all[i].faults.formSymmetricDifference(.disk)
       if i == group.leader, master.lifecycle.isUp {
         if isFull { invariants.tally[.leaderDiskFull] += 1 }
-        post(.archiveAnswered(.diskChanged(isLow: isFull)), to: .master)
+        post(.masterEvent(.diskChanged(isLow: isFull)), to: .master)
       }
     }
     guard i > 0, !group.all[i].archive.isEmpty, lasts(false, beginning: 0.02) else { return }

@@ -12,7 +12,7 @@ struct SimulatedWrites: Sendable {
 
 // Syncs and power cuts. Without the option, machines lose no files.
 extension World {
-  /// Gives a new agent its record, and the results that the supervisor has kept.
+  /// Gives a new agent its record.
   mutating func recoverWrites(of agentIndex: Int) {
     let (machine, time) = (agents[agentIndex].machine, clock(of: .agent(agentIndex)))
     let boot = "\(machine.writes.boots)"
@@ -21,11 +21,6 @@ extension World {
       ?? WriteRecord(boot: boot, first: WriteEpoch(UInt32(1 + random.below(1 << 27))))
     agents[agentIndex].machine.writes.record = record
     agents[agentIndex].core?.trackWrites(from: record, at: time)
-    var effects: [AgentEffect] = []
-    for var end in machine.ends {
-      if end.reason == .none, record.doubtedResults.contains(end.attempt) { end.override(by: .exitUnknown) }
-      agents[agentIndex].core?.handle(.ended(end), at: time, into: &effects)
-    }
   }
 
   mutating func beginSync(_ sync: WriteTracker.Sync, on agentIndex: Int) {

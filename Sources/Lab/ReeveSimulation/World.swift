@@ -22,6 +22,7 @@ struct World {
   var clients: [Client]
   var frameworks: [FrameworkProcess]
   var cloud = SimulatedCloud()
+  var share = SimulatedShare()
   /// By the attempt of the first member.
   var gangs: [AttemptID: SimulatedGang] = [:]
   var invariants: InvariantChecks
@@ -49,6 +50,8 @@ struct World {
     case peerGone(agent: Int, serial: Int, PeerReaction)
     indirect case writesSynced(agent: Int, life: Int, WriteRecord, [AttemptID])
     case transferred(agent: Int, life: Int, DataItem, from: String)
+    indirect case hookEnded(agent: Int, life: Int, HookEffect)
+    indirect case posted(Inbound, agent: Int, life: Int)
     case fault(Fault)
     case snapshot
     case replicaStep
@@ -77,6 +80,8 @@ struct World {
     bitFlips = BitFlips(seed: options.seed)
     var workload = Workload(options, &chance)
     if options.seed % 4 == 3 { workload.addTeams() }
+    if options.hasSlurmUser { workload.addSlurmUser() }
+    if options.hasShare { workload.addShareReaders() }
     // Each rack may have a second process for a while. Standby processes have no rack of their own.
     let spares = [String](repeating: "", count: chance.below(3))
     rackNames = workload.racks.count
@@ -97,6 +102,7 @@ struct World {
     self.random = chance.branch()
     if options.hasReplicas { replicas = Replicas(random: chance.branch()) }
     if options.hasSchedules { addSchedules() }
+    if options.hasShare { addShare() }
   }
 
   /// Runs until everything has ended, or an invariant is violated.
@@ -176,12 +182,16 @@ struct World {
       if isAlive(.agent(agent), incarnation) { transferred(item, from: address, to: agent) }
     case .writesSynced(let agent, let incarnation, let record, let attempts):
       if isAlive(.agent(agent), incarnation) { endSync(record, of: attempts, on: agent) }
+    case .hookEnded(let agent, let incarnation, let hook):
+      if isAlive(.agent(agent), incarnation) { endHook(hook, on: agent) }
+    case .posted(let item, let agent, let incarnation):
+      if isAlive(.agent(agent), incarnation) { post(item, to: .agent(agent)) }
     case .fault(let fault): strike(fault)
     case .replicaStep: stepReplicas()
     case .clockStep(let step): master.lifecycle.wallSkew.microseconds += step.microseconds
     case .snapshot: snapshotNowAndThen()
     case .archiveAnswered(let event, let incarnation):
-      if isAlive(.master, incarnation) { post(.archiveAnswered(event), to: .master) }
+      if isAlive(.master, incarnation) { post(.masterEvent(event), to: .master) }
     case .restart(let process): restart(process)
     case .death(let process, let incarnation):
       if !faults.isHealed, isAlive(process, incarnation) { die(process) }
@@ -193,7 +203,7 @@ struct World {
     }
   }
 
-  private func isAlive(_ process: ProcessID, _ incarnation: Int) -> Bool {
+  func isAlive(_ process: ProcessID, _ incarnation: Int) -> Bool {
     self[process].isUp && self[process].number == incarnation
   }
 

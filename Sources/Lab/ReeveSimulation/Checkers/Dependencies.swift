@@ -30,20 +30,19 @@ struct Dependencies: Checker {
   ///
   /// A dependency on another of the ending tasks is a valid reason, if that task has one itself.
   private func withoutCause(_ ending: [Int], _ reason: FailureReason, _ ledger: ReferenceLedger) -> [String] {
-    var caused = Set(ending.filter { ledger.tasks[$0 - 1].edges.contains(where: ledger.isUnmeetable) })
+    var caused = Set(ending.filter { !ledger.canBecomeReady(ledger.tasks[$0 - 1]) })
     var next = Array(caused)
     let endingTasks = Set(ending)
+    func isLost(_ edge: ReferenceLedger.LedgerDependency) -> Bool {
+      let targets = edge.wholeJob.flatMap { ledger.jobs[$0]?.tasks } ?? edge.targets
+      guard targets.contains(where: caused.contains) else { return false }
+      return edge.condition == .succeeded && (edge.wholeJob == nil || reason != .notNeeded)
+        || edge.condition == .failed && reason == .notNeeded && edge.targets.count == 1
+    }
     while let number = next.popLast() {
       for waiting in ledger.dependents(of: number)
       where endingTasks.contains(waiting) && !caused.contains(waiting) {
-        let isLost = ledger.tasks[waiting - 1].edges.contains { edge in
-          guard edge.targets.contains(number) || edge.wholeJob == ledger.tasks[number - 1].job else {
-            return false
-          }
-          return edge.condition == .succeeded && (edge.wholeJob == nil || reason != .notNeeded)
-            || edge.condition == .failed && reason == .notNeeded && edge.targets == [number]
-        }
-        guard isLost else { continue }
+        guard !ledger.canBecomeReady(ledger.tasks[waiting - 1], isLost: isLost) else { continue }
         caused.insert(waiting)
         next.append(waiting)
       }

@@ -47,12 +47,11 @@ struct InterruptionCheck: Checker {
       .map { "\($0.attempt) counts as lost, although its node was interrupted" }
     case .ended(let ends):
       requeuedTasks.subtract(ends.map(\.task))
-      return ends.filter { $0.reason == .interrupted }.map {
-        "task \($0.task) ends with its interrupted attempt"
-      }
+      return ends.filter { $0.reason == .interrupted && ledger.task($0.task)?.template.onNodeLoss != .fail }
+        .map { "task \($0.task) ends with its interrupted attempt" }
     case .retried(let retriedEnds):
       let ends = retriedEnds.filter { $0.reason == .interrupted }
-      requeuedTasks.formUnion(ends.map(\.task))
+      requeuedTasks.formUnion(ends.map(\.task).filter { ledger.task($0)?.template.onNodeLoss != .fail })
       return ends.compactMap { end in
         guard let agent = agentsByRunningAttempt[end.attempt], !declaredLost.contains("n\(agent)") else {
           return nil

@@ -27,7 +27,9 @@ extension ReferenceLedger {
   struct LedgerDependency: Sendable {
     var targets: [Int]
     var wholeJob: JobID?
-    var condition: DependencyKind.Condition
+    var kind: DependencyKind
+
+    var condition: DependencyKind.Condition { kind.condition }
   }
 
   /// The members of a gang's last attempt.
@@ -79,13 +81,13 @@ extension ReferenceLedger {
     /// The last lost attempt. `none`: there is none, or a later attempt has ended.
     var missing = AttemptID.none
     var isCancelOrdered = false
-    /// Whether the current attempt is being stopped because its inputs have changed.
-    var isOutdated = false
+    /// Whether the current attempt is being stopped for a requeue, or because its inputs have changed.
+    var isRestartOrdered = false
     /// Whether an attempt of the task was lost or returned.
     var wasRequeued = false
     var reason = FailureReason.none
 
-    var isEndOrdered: Bool { isCancelOrdered || isOutdated }
+    var isEndOrdered: Bool { isCancelOrdered || isRestartOrdered }
     var readsData: Bool { !template.inputs.isEmpty }
     var shape: Shape {
       var shape = template.shape

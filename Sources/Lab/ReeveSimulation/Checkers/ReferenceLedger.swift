@@ -58,34 +58,6 @@ struct ReferenceLedger: Sendable {
     return tasks[number - 1].attempt == attempt && tasks[number - 1].state.isTerminal
   }
 
-  /// The states of a dependency's targets, and whether all of them have ended.
-  private func states(of edge: LedgerDependency) -> (states: [TaskState], haveAllEnded: Bool) {
-    let job = edge.wholeJob.flatMap { jobs[$0] }
-    var states = (job?.tasks ?? edge.targets).map { tasks[$0 - 1].state }
-    if job?.isStopped == true { states.append(.cancelled) }
-    return (states, states.allSatisfy(\.isTerminal) && job?.isOpen != true)
-  }
-
-  func isMet(_ edge: LedgerDependency) -> Bool {
-    let (states, haveAllEnded) = states(of: edge)
-    guard haveAllEnded else { return false }
-    return switch edge.condition {
-    case .succeeded where edge.wholeJob != nil && states.contains(.succeeded):
-      states.allSatisfy { $0 == .succeeded || $0 == .skipped }
-    case .succeeded: states.allSatisfy { $0 == .succeeded }
-    case .failed: states.contains(.failed)
-    case .ended: true
-    case .started, .unsuccessful: preconditionFailure("no workload has the condition \(edge.condition)")
-    }
-  }
-
-  func isUnmeetable(_ edge: LedgerDependency) -> Bool {
-    let (states, haveAllEnded) = states(of: edge)
-    if haveAllEnded { return !isMet(edge) }
-    return edge.condition == .succeeded
-      && states.contains { $0 == .failed || $0 == .cancelled || $0 == .skipped && edge.wholeJob == nil }
-  }
-
   /// The tasks that depend on a task or on its whole job.
   func dependents(of number: Int) -> [Int] {
     tasks[number - 1].dependents + (jobs[tasks[number - 1].job]?.dependents ?? [])
@@ -118,8 +90,6 @@ struct ReferenceLedger: Sendable {
     }
   }
 
-  func isReady(_ task: LedgerTask) -> Bool { task.edges.allSatisfy(isMet) }
-
   func tasks(in runs: [TaskRange]) -> [TaskNumber] {
     runs.flatMap { run in (run.first.rawValue..<run.end.rawValue).map { TaskNumber($0) } }
   }
@@ -137,10 +107,10 @@ struct ReferenceLedger: Sendable {
     case .membersEnded(let ends): for end in ends { gangs[end.task]?.ends[end.attempt] = end }
     case .returned(let attempts): for a in attempts { tasks[a.task.index - 1].requeue() }
     case .lost(let attempts, _): for a in attempts { tasks[a.task.index - 1].lose(a.attempt) }
-    case .started(let starts): for start in starts { tasks[start.task.index - 1].state = .running }
+    case .started(let starts): for start in starts { run(start.task.index) }
     case .resumed(let starts):
       for start in starts {
-        tasks[start.task.index - 1].state = .running
+        run(start.task.index)
         tasks[start.task.index - 1].attempt = start.attempt
         tasks[start.task.index - 1].missing = .none
         tasks[start.task.index - 1].assignedTemplate = tasks[start.task.index - 1].template
@@ -198,10 +168,15 @@ struct ReferenceLedger: Sendable {
   private mutating func assign(_ attempt: AttemptID, members: Int = 1, to task: TaskNumber) {
     tasks[task.index - 1].state = .assigned
     tasks[task.index - 1].attempt = attempt
-    tasks[task.index - 1].isOutdated = false
+    tasks[task.index - 1].isRestartOrdered = false
     tasks[task.index - 1].assignedTemplate = tasks[task.index - 1].template
     for rank in 0..<members { taskOf[attempt.advanced(by: rank)] = task.index }
     highestAttempt = max(highestAttempt, attempt.advanced(by: members - 1))
+  }
+
+  private mutating func run(_ number: Int) {
+    tasks[number - 1].state = .running
+    for dependent in dependents(of: number) { queueIfReady(dependent) }
   }
 
   private mutating func resize(_ i: Int, by change: ResourceChange) {
@@ -225,8 +200,9 @@ struct ReferenceLedger: Sendable {
   }
 
   private mutating func orderEnd(_ i: Int, _ reason: FailureReason) {
-    guard reason == .inputChanged else { return tasks[i].isCancelOrdered = true }
-    (tasks[i].isOutdated, tasks[i].missing) = (true, .none)
+    guard reason == .inputChanged || reason == .requeued else { return tasks[i].isCancelOrdered = true }
+    tasks[i].isRestartOrdered = true
+    if reason == .inputChanged { tasks[i].missing = .none }
   }
 
   private mutating func add(_ job: SubmittedJob) {
@@ -288,11 +264,11 @@ struct ReferenceLedger: Sendable {
       let targets = layout.indices(ofEntry: Int(job.spec.dependencies[edge]))
       let element = targets.lowerBound + index - layout.indices(ofEntry: entry).lowerBound
       let indices = kind.isEach ? element..<element + 1 : targets
-      edges.append(LedgerDependency(targets: indices.map { first + $0 }, condition: kind.condition))
+      edges.append(LedgerDependency(targets: indices.map { first + $0 }, kind: kind))
     }
     for (external, target) in zip(job.spec.externalDependencies, job.externalTargets)
     where Int(external.entry) == entry {
-      var edge = LedgerDependency(targets: [], condition: external.kind.condition)
+      var edge = LedgerDependency(targets: [], kind: external.kind)
       let firstTargetTask = parts[target.job]?.firstTask ?? 1
       let element = target.indices.lowerBound + index - layout.indices(ofEntry: entry).lowerBound
       if target.isWhole {

@@ -23,6 +23,8 @@ indirect enum SimulationEvent: Sendable {
   case spawned(agent: Int, AgentEffect.Spawn, under: Generation, used: Resources, total: Resources)
   /// The first member of a gang runs the command.
   case commandStarted(GangLaunch)
+  /// The command of an attempt has done all its work, before any signal.
+  case finishedWork(AttemptID)
   /// An attempt is told to end, and the reason is recorded.
   case signalled(AttemptID, FailureReason)
   /// The whole process tree of an attempt is gone, and its result is recorded.
@@ -41,6 +43,8 @@ indirect enum SimulationEvent: Sendable {
   /// `silentFor`: the time without a message from the node, as far as the rack scheduler was running. `nil`:
   /// there was no message. `stops`: how often the rack scheduler was stopped in that time.
   case declaredLost(NodeNumber, by: Int, silentFor: TimeSpan?, stops: Int)
+  /// A client sends a request. All its tries have the same key.
+  case requested(UInt64, Request)
   /// The master has answered a cancel of these tasks.
   case cancelAcknowledged([TaskSelector])
   /// A try of a command has made changes. They follow `offset` other entries of the current turn.
@@ -92,6 +96,7 @@ struct InvariantChecks: Sendable {
       TrueEnds(),
       Reasons(),
       OrderedEnds(), Losses(), Overlaps(), FailureDetectorCheck(nodeTimeout: options.master.nodeTimeout),
+      CompletionCheck(), SingleRunCheck(),
       WallTimes(), UsageSums(), UniqueNumbers(),
       Shown(), Outboxes(), Fences(),
       Replay(interval: options.checksEachStep ? 1 : 64),
@@ -160,6 +165,7 @@ extension InvariantChecks {
     case .retried(let ends):
       tally[.retried] += ends.count { !$0.reason.isEviction }
       tally[.attemptInterrupted] += ends.count { $0.reason == .interrupted }
+      tally[.requeued] += ends.count { $0.reason == .requeued }
       tally[.preempted] += ends.count { $0.reason == .preempted }
     case .held(let runs): tally[.held] += runs.taskCount
     case .roundBegan(let runs): tally[.reopened] += runs.taskCount
@@ -179,6 +185,7 @@ extension InvariantChecks {
     case .resumed(let starts): tally[.resumed] += starts.count
     case .nodeDrained: tally[.drained] += 1
     case .assigned(_, _, let tasks):
+      for task in tasks { for edge in ledger.tasks[task.index - 1].edges { tally.count(met: edge.kind) } }
       guard ledger.policy.looksAtPriorities else { return }
       let urgencies = ledger.urgencies
       if !ledger.tasksAtLimit.isEmpty { tally[.passedLimitedUser] += 1 }

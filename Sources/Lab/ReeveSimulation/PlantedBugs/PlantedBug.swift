@@ -31,6 +31,14 @@ package enum PlantedBug: String, Sendable, CaseIterable {
   case answersDuplicateEarly
   /// A program that exits with 0 after SIGTERM counts as a success.
   case takesTermForSuccess
+  /// A program that exits with 0 during the shutdown of its machine counts as a success.
+  case takesShutdownForSuccess
+  /// The master doesn't learn that a task may not run again.
+  case repeatsAllTasks
+  /// Agents don't learn that a prolog or an epilog has failed.
+  case hidesHookFailure
+  /// A job begins to read a shared directory although a node with some of its files is missing.
+  case ignoresShareGaps
   /// A rack scheduler that was suspended checks its timeouts before its messages.
   case timersBeforeMailbox
   /// A rack registers without waiting for the nodes in the node registry.
@@ -110,6 +118,11 @@ package enum PlantedBug: String, Sendable, CaseIterable {
   /// The invariant that must find the bug. `nil`: any.
   var invariant: String? {
     switch self {
+    case .takesTermForSuccess: OrderedEnds.invariant
+    case .takesShutdownForSuccess: CompletionCheck.invariant
+    case .repeatsAllTasks: SingleRunCheck.invariant
+    case .hidesHookFailure: SimulatedHooks.invariant
+    case .ignoresShareGaps: SimulatedShare.invariant
     case .hidesFreeCPUs: IdleNodeCheck.invariant
     case .hidesArchiveDamage, .trustsOutdatedArchive: Replicas.invariant
     case .dropsWindows: WindowCheck.invariant

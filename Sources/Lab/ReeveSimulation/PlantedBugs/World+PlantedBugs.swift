@@ -18,9 +18,9 @@ extension World {
 
   /// Plants bugs in a submission.
   func planted(_ spec: JobSpec) -> JobSpec {
-    guard isPlanted(.losesKeys), spec.id.text.isEmpty else { return spec }
     var spec = spec
-    spec.key = ""
+    if isPlanted(.losesKeys), spec.id.text.isEmpty { spec.key = "" }
+    if isPlanted(.repeatsAllTasks) { spec.templates.mutateEach { $0.onNodeLoss = .requeue } }
     return spec
   }
 
@@ -162,7 +162,9 @@ extension World {
 
   /// Plants bugs in the reason that a supervisor records.
   func planted(_ reason: FailureReason, _ status: Int32) -> FailureReason {
-    isPlanted(.takesTermForSuccess) && status == 0 ? .none : reason
+    let isMistaken =
+      isPlanted(.takesTermForSuccess) || isPlanted(.takesShutdownForSuccess) && reason == .nodeLost
+    return isMistaken && status == 0 ? .none : reason
   }
 
   /// The total resources of a node that a restarted agent assumes.
