@@ -62,6 +62,8 @@ class Share:
             for number in numbers:
                 (directory / f"p{number}").write_text(f"part{number}\n")
         self.files = {f"{name}/p{number}": f"part{number}\n" for number in selected}
+        # A look-up makes the nodes report their new files. The reader may not run before the loss.
+        holders.cluster.reeve("data", f"{SET}:{name}")
 
     def lose_disk(self):
         """Leaves an empty mount point. The swap is atomic, because a scan would take a gap for a deletion."""
