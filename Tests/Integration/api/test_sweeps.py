@@ -46,6 +46,7 @@ def test_fields_arrive_as_exact_text(api_cluster, source):
     ("--grid a=1-5", "", "looks like several"),
     ("--grid a=(1,2),(3,4)", "", "comma within brackets"),
     ("--each-line -", '{"a": 1}\n\n{"a": 2}', 'line 2 of "-" is empty'),
+    ("--grid a=1,x;y -", "#!/usr/bin/env bash\necho %{value.a}", 'could read the value "x;y"'),
     ("--grid a=1,1", "", 'the value "1" twice'),
     ("--grid a=1 --grid a=2", "", 'axis 2, "a", is named twice'),
     ("--grid a=1 --grid A=2", "", "share REEVE_VALUE_A"),

@@ -10,7 +10,7 @@ extension JobSpec {
     for array in arrays where !budget.isExhausted {
       let entry = Int(array.entry)
       let review = ValueReview(array, templates[Int(taskTemplates[entry])], command(entry), &budget)
-      let warnings = [review.lookalike, review.oddValue, review.shellSyntax].compactMap { $0 }
+      let warnings = [review.lookalike, review.oddValue].compactMap { $0 }
       guard !warnings.isEmpty else { continue }
       let suffix = entryCount > 1 ? " (task \(taskNames[entry].quoted))" : ""
       return warnings.map {
@@ -27,14 +27,12 @@ private struct ValueReview {
   private let isGrid: Bool
   /// The words of the command, the paths and the variables.
   private let texts: [String]
-  private let shellTexts: [String]
   /// The values of each placeholder, such as `value.lr`.
   private var columns: [String: [String]] = [:]
 
-  /// The bytes that are examined of the command and the settings, and of each list or axis.
+  /// The bytes that are examined of the command, and of each list. Longer lists are data, and not typed by hand.
   private static let textBytesMax = 64 << 10
-  private static let listBytesMax = 16 << 10
-  private static let shells = ["sh", "bash", "dash", "ksh", "zsh"]
+  private static let listBytesMax = 4 << 10
 
   init(_ array: TaskArray, _ task: TaskTemplate, _ command: [String], _ budget: inout WorkBudget) {
     self.task = task
@@ -42,7 +40,6 @@ private struct ValueReview {
     let paths = [task.directory, task.outputFiles.stdout, task.outputFiles.stderr].compactMap { $0 }
     let all = command + paths + task.outputs + task.inputs + task.chosenEnvironment.map(\.value)
     texts = Self.start(of: all, bytes: Self.textBytesMax)
-    shellTexts = Self.start(of: Self.shellTexts(in: command), bytes: Self.textBytesMax)
     func sample(_ values: PackedStrings, bytes: Int) -> [String] {
       Self.start(of: (0..<values.count).lazy.map { values[$0] }, bytes: bytes)
     }
@@ -69,16 +66,6 @@ private struct ValueReview {
       room -= text.utf8.count + 1
     }
     return kept
-  }
-
-  /// The words of a command that a shell parses.
-  private static func shellTexts(in command: [String]) -> [String] {
-    func isShell(_ word: String) -> Bool { shells.contains { word == $0 || word.hasSuffix("/" + $0) } }
-    if let script = ScriptCall.textAndInterpreter(in: command) {
-      return script.suffix(2).contains(where: isShell) ? script : []
-    }
-    let words = command.drop { !isShell($0) }.drop { !$0.hasPrefix("-") || !$0.hasSuffix("c") }
-    return Array(words.drop { $0.hasPrefix("-") }.prefix(1))
   }
 
   /// The right placeholder for each name that a user may write.
@@ -140,49 +127,5 @@ private struct ValueReview {
       }
     }
     return nil
-  }
-
-  /// A value that a shell would split or interpret. A value that is the whole shell command is meant as code.
-  var shellSyntax: Refusal? {
-    let specials = ["": " \t\n'\"$`\\;&|<>()*?", "\"": "\"$`\\", "'": "'"]
-    var seen: Set<String> = []
-    for text in shellTexts.map({ ArraySlice($0.utf8) }) {
-      var (quote, position) = ("", 0)
-      for (name, range) in Placeholders.find(in: text) where range != text.indices {
-        quote = Self.openQuote(after: text[position..<range.lowerBound], within: quote)
-        position = range.upperBound
-        func isChanged(_ value: String) -> Bool {
-          value.isEmpty
-            ? quote.isEmpty : value.utf8.contains { specials[quote, default: ""].utf8.contains($0) }
-        }
-        guard seen.insert(quote + name).inserted, let value = columns[name]?.first(where: isChanged) else {
-          continue
-        }
-        let field = String(name.dropFirst(ValueFields.prefix.count))
-        let variable = field.isEmpty ? "REEVE_ARRAY_VALUE" : ValueFields.variable(for: field)
-        let problem = "the shell reads the value \(TaskView.shortened(value).quoted) of %{\(name)} as code"
-        return Refusal(
-          .invalid,
-          field: "command",
-          problem,
-          hint: "write \"$\(variable)\" to pass it unchanged"
-        )
-      }
-    }
-    return nil
-  }
-
-  /// Follows the quotes of a shell. Each line starts without one, so that comments don't count. Empty: none is open.
-  private static func openQuote(after text: ArraySlice<UInt8>, within quote: String) -> String {
-    var (quote, rest) = (quote, text)
-    while let byte = rest.popFirst() {
-      switch (Unicode.Scalar(byte), quote) {
-      case ("\n", _), ("\"", "\""), ("'", "'"): quote = ""
-      case ("\"", ""), ("'", ""): quote = String(Unicode.Scalar(byte))
-      case ("\\", ""), ("\\", "\""): rest = rest.dropFirst()
-      default: break
-      }
-    }
-    return quote
   }
 }

@@ -1,10 +1,10 @@
 extension JobSpec {
   private static let commonPlaceholders = ["job", "task", "attempt", "node"]
 
-  /// Rejects placeholders that would reach a task unreplaced. The job's columns must match.
+  /// Rejects placeholders that would reach a task unreplaced, or changed by a shell. The job's columns must match.
   ///
   /// This isn't part of `validate`, because scripts for other schedulers must run unchanged. With `onlyFields`,
-  /// it rejects only fields that a value lacks.
+  /// unknown placeholders pass.
   package func validatePlaceholders(onlyFields: Bool = false) throws(Refusal) {
     let shared = templates.map(\.placeholderUses)
     let hasOwn = arguments.strings.bytes.hasPercent
@@ -36,6 +36,9 @@ extension JobSpec {
         throw Refusal(.invalid, field: "tasks[\(entry)].\(key)", message, hint: hint)
       }
       if !fields.isEmpty { try array(ofEntry: entry)?.require(fields) }
+      if let array = array(ofEntry: entry), !fields.isEmpty || uses.contains(where: { $0.name == "value" }) {
+        try array.requireUnchanged(in: ShellSlot.all(in: command(entry)))
+      }
     }
   }
 
@@ -108,6 +111,37 @@ extension JobSpec {
 }
 
 extension TaskArray {
+  /// Checks that a shell passes on each value as it is.
+  fileprivate func requireUnchanged(in slots: [ShellSlot]) throws(Refusal) {
+    let slots = Dictionary(grouping: slots, by: \.name)
+    func check(_ value: String, as name: String, variable: @autoclosure () -> String) throws(Refusal) {
+      guard slots[name]?.contains(where: { $0.changes(value.utf8) }) == true else { return }
+      throw Refusal(
+        .invalid,
+        field: "tasks[\(entry)].command",
+        "the shell could read the value \(TaskView.shortened(value).quoted) of %{\(name)} as code",
+        hint: "write \"$\(variable())\" to pass it unchanged; if it is code, put eval before the command"
+      )
+    }
+    func check(_ value: String, ofField name: String) throws(Refusal) {
+      try check(value, as: ValueFields.prefix + name, variable: ValueFields.variable(for: name))
+    }
+    let hasFields = slots.keys.contains { $0.hasPrefix(ValueFields.prefix) }
+    guard hasFields || slots["value"] != nil else { return }
+    for element in 0..<(grid == nil ? values.count : 1) {
+      let text = value(at: element) ?? ""
+      try check(text, as: "value", variable: "REEVE_ARRAY_VALUE")
+      guard hasFields else { continue }
+      for field in ValueFields(of: text).all { try check(field.value, ofField: field.name) }
+    }
+    for axis in grid?.axes ?? [] {
+      for i in 0..<axis.values.count {
+        try check(axis.values[i], ofField: axis.name)
+        if !axis.values[i].isEmpty { try check(axis.values[i], as: "value", variable: "REEVE_ARRAY_VALUE") }
+      }
+    }
+  }
+
   /// Checks that each value has some fields. `keys` has the key of the job file that uses each field.
   fileprivate func require(_ keys: [String: String]) throws(Refusal) {
     for element in 0..<(grid == nil ? values.count : 1) {

@@ -42,9 +42,10 @@ package enum ScriptCall {
     layout(of: command).map { [command[$0.name]] + command[$0.arguments...] }
   }
 
-  /// The parts of a script's text, and then the words of its interpreter. `nil`: the command runs no submitted script.
-  static func textAndInterpreter(in command: [String]) -> [String]? {
-    layout(of: command).map { Array(command[$0.name + 1..<$0.arguments]) }
+  /// Finds the text of a script, and the words of its interpreter. `nil`: the command runs no submitted script.
+  static func textAndInterpreter(in command: [String]) -> (text: String, interpreter: [String])? {
+    guard let (name, interpreter, arguments) = layout(of: command) else { return nil }
+    return (command[name + 1..<interpreter].joined(), Array(command[interpreter..<arguments]))
   }
 
   /// Removes the directives at the top of a script, and the call that depends on them. Other commands stay.
@@ -56,12 +57,13 @@ package enum ScriptCall {
     return [command[name], kept.joined(separator: "\n")] + command[(name + 2)...]
   }
 
-  private static func layout(of command: [String]) -> (name: Int, arguments: Int)? {
+  private static func layout(of command: [String]) -> (name: Int, interpreter: Int, arguments: Int)? {
     guard let flag = command.prefix(4).firstIndex(of: "-c"), command.count >= flag + 5,
       let hasOption = [false, true].first(where: { command[flag + 1].hasSuffix(line(hasOption: $0)) })
     else { return nil }
     let first = command[flag + 1].prefix { $0 != ";" }
     let parts = first.hasPrefix(joinStart) ? first.count { $0 == "$" } : 1
-    return (flag + 2, min(command.count, flag + parts + (hasOption ? 5 : 4)))
+    let interpreter = min(command.count, flag + parts + 3)
+    return (flag + 2, interpreter, min(command.count, interpreter + (hasOption ? 2 : 1)))
   }
 }

@@ -61,14 +61,4 @@ import Testing
   func `dates, numbers and programs get none`(values: [String]) throws {
     #expect(try warnings("true", values).isEmpty)
   }
-
-  @Test(arguments: [
-    ("cat %{value.lr}", "a b", 2), ("cat \"%{value.lr}\"", "a b", 0), ("cat \"%{value.lr}\"", "$a", 2),
-    ("cat '%{value.lr}'", "$a", 0), ("cat '%{value.lr}'", "it's", 2), ("cat %{value.lr} x", "", 2),
-    ("%{value.lr}", "echo a", 0),
-  ])
-  func `a value that the shell would change gets a warning`(command: String, value: String, count: Int) throws
-  {
-    #expect(try warnings(command, [value]).count == count)
-  }
 }
