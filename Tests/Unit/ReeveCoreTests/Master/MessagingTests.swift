@@ -83,7 +83,9 @@ import Testing
       }
       master.time += 4_000
       master.turn([])
-      return deliveries.map { "\($0.subject):\($0.text.split(separator: ":").last ?? "")" }
+      let sent = deliveries
+      master.turn(sent.map { .deliveryEnded($0, nil) })
+      return sent.map { "\($0.subject):\($0.text.split(separator: ":").last ?? "")" }
     }
     #expect(messages(after: NodeHealth(problem: "slow"), .healthy).isEmpty)
     #expect(messages(after: NodeHealth(problem: "2MiB free")) == ["Node n1 unhealthy: 2MiB free"])
