@@ -212,6 +212,11 @@ def test_a_script_keeps_texts_that_are_no_placeholders(cluster, client, tmp_path
     assert f"%{{http_code}} %{{job}} 0 x {date} %{{time_total}}\n" in cluster.reeve("logs", job.id)
 
 
+def test_a_foreign_placeholder_for_the_planned_time_gets_a_warning(cluster):
+    ended = cluster.try_reeve("schedules", "set", "s", "--dry-run", "--cron", "@daily", "--", "touch", "{planned_date}")
+    assert ended.returncode == 0 and "write %{planned_date}" in ended.stderr, ended.stderr
+
+
 def test_each_run_passes_the_checks_of_its_user(cluster, client):
     operator = Client()
     token = operator.CreateToken(user="ada", access_level="ACCESS_LEVEL_USER")

@@ -83,6 +83,20 @@ extension JobSpec {
     labels.first { $0.name == JobSchedule.label }.map { JobSchedule.Key(user: user, name: $0.value) }
   }
 
+  /// Names the first text such as `{planned_date}` in the job of a schedule, because all runs would share it.
+  package var plannedTimeWarnings: [Refusal] {
+    let meanings = ["planned": "planned", "planned_date": "planned_date"]
+    let paths = templates.flatMap { [$0.directory, $0.outputFiles.stdout, $0.outputFiles.stderr] }
+    let files = templates.flatMap { $0.inputs + $0.outputs }
+    let commands = (0..<entryCount).flatMap { command($0) }
+    for text in commands + files + paths.compactMap({ $0 }) {
+      guard let found = Lookalike.placeholder(in: ArraySlice(text.utf8), meanings: meanings) else { continue }
+      let problem = "\(found.text) isn't replaced by the planned time"
+      return [Refusal(.invalid, field: "tasks", problem, hint: "write %{\(found.meaning)} for it")]
+    }
+    return []
+  }
+
   /// Adds the label of a schedule, unless the job has it.
   package mutating func label(asRunOf name: String) {
     let label = TaskTemplate.Variable(name: JobSchedule.label, value: name)

@@ -53,8 +53,9 @@ package enum Lookalike {
     return nil
   }
 
-  /// Whether a value has a form such as `1-5`, `1..5` or `{1..5}`. Dates and numbers such as `1e-5` don't.
+  /// Whether a value has a form such as `1-5`, `1..5`, `{1..5}` or `...`. Dates and numbers such as `1e-5` don't.
   static func isRange(_ value: String) -> Bool {
+    if value == "..." || value == "…" { return true }
     let (shape, numbers) = shape(of: value)
     if ["0..0", "0...0", "0..=0", "0..<0", "range(0"].contains(where: { shape.contains($0) }) { return true }
     let bare = shape.filter { !"{[ ]}".contains($0) }

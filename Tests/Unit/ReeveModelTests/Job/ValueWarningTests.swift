@@ -48,7 +48,7 @@ import Testing
 
   @Test(arguments: [
     ["1-5"], ["1..5"], ["{1..5}"], ["1:5"], ["0:1:0.1"], ["1-9:2"], ["-5-5"], ["1e-5..1e-3"], ["1 2 3"],
-    ["1,2"], ["range(5)"], ["1-3", "7"], ["x%{index}"], ["x{lr}"],
+    ["1,2"], ["range(5)"], ["1-3", "7"], ["1", "...", "9"], ["x%{index}"], ["x{lr}"],
   ])
   func `a value that looks like a range or a placeholder gets a warning`(values: [String]) throws {
     #expect(try warnings("true", values).count == 2)

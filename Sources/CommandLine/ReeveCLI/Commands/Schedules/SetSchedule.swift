@@ -72,7 +72,7 @@ struct SetSchedule: Command {
     if options.file == nil, script.isEmpty { submit.options.task.name = options.task.name ?? schedule }
     let (job, upload) = try await readJob(of: submit)
     let request = try request(for: job)
-    if !options.output.json { (job.optionWarnings() + job.valueWarnings).report() }
+    if !options.output.json { (job.optionWarnings() + job.valueWarnings + job.plannedTimeWarnings).report() }
     let result = try await options.connection.with { client in
       if !options.dryRun { try await upload?.send(client, isQuiet: options.output.json) }
       let fields = ["name": "", "cron": "--cron", "time_zone": "--zone", "catch_up": "--catch-up"]
