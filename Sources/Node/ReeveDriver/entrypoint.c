@@ -3,12 +3,14 @@
 
 #include <signal.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../ReeveSpawn/flush.h"
 #include "command.h"
 #include "failure.h"
 #include "relay.h"
@@ -22,10 +24,12 @@ static int connect_to_driver(void) {
   return connection;
 }
 
-static noreturn void become_command(void) {
+static noreturn void become_command(uint64_t *input) {
   setsid();
   int connection = connect_to_driver();
-  command_start(command_prepare(command_receive(connection), connection), connection);
+  int plan = command_receive(connection);
+  *input = pipe_inode(STDIN_FILENO);
+  command_start(command_prepare(plan, connection), connection);
 }
 
 // MARK: The first process
@@ -38,13 +42,15 @@ int entrypoint_main(void) {
   sigprocmask(SIG_SETMASK, &all, NULL);
   signal(SIGCHLD, SIG_DFL);
   int connection = connect_to_driver();
-  pid_t command = fork();
+  // Only the child gets the standard streams, so it reports the inode of its input here.
+  uint64_t *input = mmap(NULL, sizeof *input, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  pid_t command = input == MAP_FAILED ? -1 : fork();
   if (command < 0) return EXIT_DRIVER_FAILED;
-  if (command == 0) become_command();
+  if (command == 0) become_command(input);
   // The task can't trace this process then.
   prctl(PR_SET_DUMPABLE, 0);
   struct entrypoint_end end = {0};
-  if (!relay_serve(connection, command, NULL, &end.status)) return 0;
+  if (!relay_serve(connection, command, input, NULL, &end.status)) return 0;
   kill(-1, SIGKILL);
   while (wait(NULL) > 0) continue;
   getrusage(RUSAGE_CHILDREN, &end.used);

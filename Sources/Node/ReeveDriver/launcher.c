@@ -17,7 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "../ReeveSpawn/process_tree.h"
+#include "../ReeveSpawn/flush.h"
 #include "command.h"
 #include "exec.h"
 #include "failure.h"
@@ -74,7 +74,8 @@ int launcher_inside(void) {
   if (command == 0) start_command(starting[1]);
   // The first message on the channel is for the child, which closes the pipe when it has read it.
   close(starting[1]);
-  if (read(starting[0], &(char){0}, 1) != 0 || !relay_serve(CHANNEL, command, drop_privileges, &status)) {
+  uint64_t input = pipe_inode(STDIN_FILENO);
+  if (read(starting[0], &(char){0}, 1) != 0 || !relay_serve(CHANNEL, command, &input, drop_privileges, &status)) {
     command_give_up(CHANNEL, REPORT_NO_SETUP);
   }
   command_report(CHANNEL, REPORT_END, status);

@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 
+#include "../ReeveSpawn/flush.h"
 #include "../ReeveSpawn/unix_sockets.h"
 #include "../ReeveSpawn/user_signals.h"
 #include "command.h"
@@ -91,22 +92,25 @@ static void signal_descendants(struct relayed_signal relayed, pid_t command) {
   else if (relayed.purpose != PURPOSE_STOP || !process_delegate_stop(command)) tree_signal_groups(&tree, relayed.number, 0);
 }
 
-bool relay_serve(int channel, pid_t command, bool (*confine)(void), int *status) {
+bool relay_serve(int channel, pid_t command, const uint64_t *input, bool (*confine)(void), int *status) {
   // srun knows by this name that its ranks have got a signal already.
   prctl(PR_SET_NAME, "reeve-inside");
   sigset_t all;
   sigfillset(&all);
   int signals = signalfd(-1, &all, SFD_CLOEXEC);
   if (signals < 0) return false;
+  struct flush flush = {.inputs = input, .input_count = 1};
   for (bool is_stopping = false, has_ended = false;;) {
+    bool is_flushing = has_ended && !is_stopping;
+    if (is_flushing && !flush_descendants(&flush, 0)) return true;
     struct pollfd files[] = {{channel, POLLIN, 0}, {signals, POLLIN, 0}};
-    if (poll(files, 2, -1) < 0) continue;
+    if (poll(files, 2, is_flushing ? flush_wait_ms(&flush) : -1) < 0) continue;
     if (files[0].revents != 0) {
       struct relayed_signal relayed;
       int passed[PASSED_FILES_MAX], count = socket_receive(channel, &relayed, sizeof relayed, passed);
       if (count < 0) return false;
       if (count == 2) {
-        if (is_stopping) close(passed[0]);
+        if (is_stopping || has_ended) close(passed[0]);
         else start_guest(passed[0], passed[1], confine);
         close(passed[1]);
         continue;
@@ -129,6 +133,6 @@ bool relay_serve(int channel, pid_t command, bool (*confine)(void), int *status)
       if (guest_count > 0) tree_read(&tree);
       kill_guests();
     }
-    if (has_ended && (!is_stopping || pid < 0)) return true;
+    if (has_ended && pid < 0) return true;
   }
 }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 #include <sys/signalfd.h>
 #include <sys/types.h>
 
@@ -19,8 +20,9 @@ void relay_send_guest(int channel, int listener, int plan);
 
 // MARK: In the container
 
-/// Delivers signals and starts guests until the command has ended. After a stop, it also waits for all other descendants.
+/// Delivers signals and starts guests until the command and its filters have ended. After a stop, it waits for all descendants.
 ///
 /// All signals must be blocked. `*status` gets the command's wait status. False: the driver is gone, or a call has failed.
+/// `*input` is the `pipe_inode` of the command's standard input. It is read after the command's end.
 /// `confine` takes from a guest all rights that the command lacks, and returns whether it has. NULL: there are none.
-bool relay_serve(int channel, pid_t command, bool (*confine)(void), int *status);
+bool relay_serve(int channel, pid_t command, const uint64_t *input, bool (*confine)(void), int *status);

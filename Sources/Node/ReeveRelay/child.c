@@ -6,7 +6,7 @@
 #include <sys/prctl.h>
 #include <termios.h>
 
-#include "../ReeveSpawn/process_tree.h"
+#include "../ReeveSpawn/flush.h"
 
 #define EXIT_NOT_EXECUTABLE 126
 #define EXIT_NOT_FOUND 127
@@ -67,6 +67,7 @@ void child_start(char **words, const struct winsize *size) {
   int streams[3], starting[2];
   if (size != NULL) open_terminal(size, streams);
   else open_pipes(streams);
+  child.input_inode = pipe_inode(streams[0]);
   prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
   if (pipe2(starting, O_CLOEXEC) != 0 || (child.pid = fork()) < 0) fail("create a process");
   if (child.pid == 0) become_command(words, streams);

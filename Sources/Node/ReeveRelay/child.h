@@ -2,6 +2,7 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 #include <stdnoreturn.h>
 #include <sys/ioctl.h>
 #include <sys/types.h>
@@ -14,6 +15,7 @@ struct child {
   bool has_ended;
   int status;
   int input, outputs[2];  // they don't block; -1: closed
+  uint64_t input_inode;   // for flush.h
   int terminal;           // the command's side, which stays open until its end; -1: none
 };
 

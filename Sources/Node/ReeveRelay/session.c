@@ -9,6 +9,7 @@
 #include <termios.h>
 #include <time.h>
 
+#include "../ReeveSpawn/flush.h"
 #include "../ReeveSpawn/unix_sockets.h"
 #include "child.h"
 #include "frames.h"
@@ -17,8 +18,8 @@
 #define DETACHED_SECONDS 60
 // The time between SIGHUP and SIGKILL.
 #define HANG_UP_MS 5000
-// The time in which a filter, such as `tee`, can pass on the last output of the command.
-#define FLUSH_MS 1000
+// The time in which all leftover processes can still write, such as those of a stopped task. Filters get longer.
+#define LINGER_MS 1000
 // The time that a client has to close the stream after EXIT. If the relay closed it first, unread frames could be lost.
 #define CLOSE_MS 10000
 #define START_HEAD 5u
@@ -37,6 +38,7 @@ static int listener = -1;
 static char **held_words;
 static int64_t hang_up_at_ms = NEVER, kill_at_ms = NEVER;
 static bool has_killed;
+static struct flush flush = {.inputs = &child.input_inode, .input_count = 1};
 
 static int64_t now_ms(void) {
   struct timespec now;
@@ -155,9 +157,12 @@ static void read_output(int stream) {
 
 // MARK: Turns
 
+static bool has_open_output(void) { return child.outputs[0] >= 0 || child.outputs[1] >= 0; }
+
 static void meet_deadlines(void) {
   int64_t now = now_ms();
-  if (child.has_ended && kill_at_ms == NEVER && !has_killed) kill_at_ms = now + FLUSH_MS;
+  if (child.has_ended && kill_at_ms == NEVER && !has_killed) kill_at_ms = now + LINGER_MS;
+  if (child.has_ended && !has_open_output() && !has_killed) kill_at_ms = now;
   if (hang_up_at_ms <= now) {
     if (listener >= 0) fprintf(stderr, "reeve: the terminal was closed, because it had no client for %d s\n", DETACHED_SECONDS);
     if (child.pid == 0) exit(EXIT_RELAY_FAILED);
@@ -168,6 +173,12 @@ static void meet_deadlines(void) {
     kill_at_ms = now + HANG_UP_MS;
   }
   if (kill_at_ms > now) return;
+  // Filters have to wait for a slow client.
+  if (unsent.length > 0) flush.idle_ms = 0;
+  if (child.has_ended && client.from >= 0 && flush_descendants(&flush, 0)) {
+    kill_at_ms = now + flush_wait_ms(&flush);
+    return;
+  }
   child_kill_all();
   kill_at_ms = NEVER;
   has_killed = true;
@@ -227,7 +238,7 @@ static void serve(void) {
   sigprocmask(SIG_SETMASK, &exits, NULL);
   int signals = signalfd(-1, &exits, SFD_CLOEXEC | SFD_NONBLOCK);
   if (signals < 0) fail("wait for signals");
-  while (!child.has_ended || (client.from >= 0 && (child.outputs[0] >= 0 || child.outputs[1] >= 0))) turn(signals);
+  while (!child.has_ended || (client.from >= 0 && (has_open_output() || !has_killed))) turn(signals);
   child_kill_all();
   if (client.has_started) send_exit();
 }

@@ -31,10 +31,6 @@
 #define ADOPTED_LOOK_MS 1000
 // The time in which the agent can make room for a task's last output, if the disk is full.
 #define OUTPUT_PATIENCE_MS 10000
-// The longest time in which a filter, as in `exec > >(tee log)`, can pass on the last output of its command.
-#define FLUSH_MAX_MS 2000
-// One check can miss output that is on its way between two processes.
-#define FLUSH_IDLE_LOOKS 3
 // `reboot` and service managers send SIGTERM to all processes, and it may reach a task before the supervisor.
 // No process can tell why another one has exited. Each result therefore waits for the supervisor's own SIGTERM:
 // for a part of the run time, or for the longest time if the status shows a signal.
@@ -95,6 +91,11 @@ void endings_shut_down(uint8_t reason) {
 
 // MARK: Leftover processes
 
+/// Whether a search for strays is worth its cost.
+static bool may_have_strays(const struct task *task) {
+  return task->searched_ms != 0 || task->is_adopted || task->has_output_files || boot_ms() - task->started_ms >= SHORT_TASK_MS;
+}
+
 /// Whether the processes that have outlived the main process may still run. Kills them when their time is over.
 static bool continue_grace(struct task *task) {
   bool has_time = task->order_waits || boot_ms() < (task->kill_at_ms != 0 ? task->kill_at_ms : task->tell_at_ms);
@@ -114,22 +115,32 @@ static bool continue_grace(struct task *task) {
   return false;
 }
 
-/// Whether leftover processes may still be passing on output. Kills them as soon as they are idle.
+/// Whether filters may still be passing on output. Kills the leftover processes afterwards. See flush.h.
 static bool continue_flush(struct task *task) {
-  bool has_unread;
-  if (boot_ms() < task->flush_until_ms && output_has_writer(&task->output, &has_unread)) {
-    task->idle_looks = has_unread || processes_are_busy(task) ? 0 : task->idle_looks + 1;
-    if (task->idle_looks < FLUSH_IDLE_LOOKS) return true;
+  if (task->reason != 0) {
+    // A kill command has arrived, so the filters get the grace period instead.
+    task->is_flushing = false;
+    task->is_spared = true;
+    return false;
   }
-  task->flush_until_ms = 0;
-  task->session_strays = true;
-  kill(-task->pid, SIGKILL);
+  if (flush_wait_ms(&task->flush) > 0) return true;
+  bool has_unread = false;
+  bool has_writer = output_has_writer(&task->output, &has_unread);
+  // A filter waits while the disk is full.
+  if (has_unread) task->flush.idle_ms = 0;
+  // Most tasks leave nothing behind, and must not pay for a snapshot of /proc.
+  bool has_leftovers = has_writer || task->searched_ms != 0 || kill(-task->pid, 0) == 0
+                       || (may_have_strays(task) && has_strays(task->pid));
+  if (has_leftovers && processes_flush(task)) return true;
+  task->is_flushing = false;
+  task->session_strays = has_leftovers && !task->has_lost_pid;
+  if (task->session_strays) kill(-task->pid, SIGKILL);
   return false;
 }
 
 static bool is_gone(struct task *task) {
   if (task->guest_count > 0) return false;
-  if (task->flush_until_ms != 0 && continue_flush(task)) return false;
+  if (task->is_flushing && continue_flush(task)) return false;
   if (task->is_spared && continue_grace(task)) return false;
   // Don't wait for the leftovers of a missing process, because other parents may reap them at any time.
   if (task->is_missing) return true;
@@ -234,19 +245,15 @@ static void drain(struct buffer *out) {
 
 // MARK: Reaping
 
-/// Kills the other processes at the exit of the main process, unless the task is being stopped or they have its output.
+/// Kills the other processes at the exit of the main process, unless they get a grace period or a flush.
 static void kill_or_spare_rest(struct task *task, bool died_of_term) {
   // In a shutdown, SIGTERM may reach a wrapper script before the supervisor. See HELD_MAX_MS.
   task->is_spared = !task->is_stopped_by_driver && (task->kill_at_ms != 0 || task->order_waits || died_of_term);
-  if (task->is_spared) return;
-  bool has_unread;
-  if (task->reason == 0 && output_has_writer(&task->output, &has_unread)) {
-    task->flush_until_ms = boot_ms() + FLUSH_MAX_MS;
-    return;
-  }
+  task->is_flushing = !task->is_spared && task->reason == 0;
+  if (task->is_spared || task->is_flushing) return;
   // No member can escape this by forking.
   kill(-task->pid, SIGKILL);
-  if (task->searched_ms != 0 || boot_ms() - task->started_ms >= SHORT_TASK_MS) task->session_strays = kill_strays(task->pid);
+  if (may_have_strays(task)) task->session_strays = kill_strays(task->pid);
 }
 
 /// Records the exit of a task's main process, and starts draining the task.

@@ -3,6 +3,7 @@
 //   running ──the main process is reaped──▶ draining ──no process is left──▶ ended
 //
 // If a task is being stopped, its leftover processes are killed only at the end of the grace period.
+// Otherwise its filters may finish: see flush.h.
 #pragma once
 
 #include "buffer.h"

@@ -42,8 +42,10 @@ struct tree_process {
   pid_t pid, parent, group, session;
   bool is_selected;
   bool is_target;  // see user_signals.h
+  bool is_filter;  // see flush.h
   bool is_busy;  // it runs, or waits for a CPU or a disk
   bool is_stopped;
+  unsigned long cpu_ticks;
   enum reaction reaction;
 };
 
@@ -90,16 +92,19 @@ static inline void process_set_oom_score(pid_t pid, const char *score) {
 static inline bool process_describe(pid_t pid, struct tree_process *process) {
   char text[1024], state;
   int threads;
+  unsigned long user_ticks, system_ticks;
   process_read(pid, "stat", text, sizeof text);
   *process = (struct tree_process){.pid = pid};
   const char *fields = strrchr(text, ')');
   if (fields == NULL) return false;
-  int count = sscanf(fields, ") %c %d %d %d %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %d", &state,
-                     &process->parent, &process->group, &process->session, &threads);
-  process->is_busy = count == 5 && (state == 'R' || state == 'D');
-  process->is_stopped = count == 5 && state == 'T';
+  int count = sscanf(fields, ") %c %d %d %d %*s %*s %*s %*s %*s %*s %*s %lu %lu %*s %*s %*s %*s %d", &state,
+                     &process->parent, &process->group, &process->session, &user_ticks, &system_ticks, &threads);
+  if (count != 7) return false;
+  process->cpu_ticks = user_ticks + system_ticks;
+  process->is_busy = state == 'R' || state == 'D';
+  process->is_stopped = state == 'T';
   // A process looks like a zombie as soon as its first thread has exited.
-  return count == 5 && (state != 'Z' || threads > 1);
+  return state != 'Z' || threads > 1;
 }
 
 // MARK: Selecting

@@ -136,12 +136,11 @@ void processes_signal(struct task *task, int number) {
   if (number != SIGKILL && runs_driver(task) && signal_detached(task, number, PURPOSE_PAUSE)) kill(task->pid, SIGCONT);
 }
 
-bool processes_are_busy(struct task *task) {
-  select_processes(task);
-  TREE_EACH(process, &tree) {
-    if (process->is_selected && process->is_busy) return true;
-  }
-  return false;
+bool processes_flush(struct task *task) {
+  track_processes(task);
+  task->flush.inputs = &task->input_inode;
+  task->flush.input_count = 1;
+  return flush_look(&task->flush, &tree);
 }
 
 bool processes_remain(struct task *task) {

@@ -21,8 +21,8 @@ void processes_notify(struct task *task, int number, uint8_t target);
 /// Sends SIGKILL, SIGSTOP or SIGCONT to all processes. A detached container gets the last two through its driver.
 void processes_signal(struct task *task, int number);
 
-/// Whether any process is at work, and doesn't just wait for an event.
-bool processes_are_busy(struct task *task);
+/// Calls `flush_look` for the leftover processes.
+bool processes_flush(struct task *task);
 
 /// Whether any process still runs. After `processes_stop`, call it at least once a second.
 bool processes_remain(struct task *task);

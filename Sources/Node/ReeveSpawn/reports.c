@@ -1,3 +1,4 @@
+#define _GNU_SOURCE
 #include "reports.h"
 
 #include <string.h>

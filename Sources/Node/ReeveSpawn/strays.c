@@ -78,4 +78,13 @@ static bool kill_those(pid_t session, choice is_meant) {
 
 bool kill_strays(pid_t session) { return kill_those(session, is_stray); }
 
+static void look_at_one(pid_t pid) { hunt.any |= is_stray(pid, hunt.session); }
+
+bool has_strays(pid_t session) {
+  hunt.session = session;
+  hunt.any = false;
+  each_process(look_at_one);
+  return hunt.any;
+}
+
 bool kill_chosen(bool (*is_meant)(pid_t pid, pid_t session)) { return kill_those(0, is_meant); }

@@ -10,6 +10,9 @@
 /// This scans /proc, so use it only for tasks that ran long enough to justify the cost.
 bool kill_strays(pid_t session);
 
+/// Like `kill_strays`, but it only looks.
+bool has_strays(pid_t session);
+
 /// Kills every process that `is_meant` selects. Returns whether there were any.
 /// `is_meant` must ignore its `session` argument, which is always 0.
 bool kill_chosen(bool (*is_meant)(pid_t pid, pid_t session));

@@ -1,3 +1,4 @@
+#define _GNU_SOURCE
 #include "table.h"
 
 #include <stdlib.h>

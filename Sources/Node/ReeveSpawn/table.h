@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "flush.h"
 #include "groups.h"
 #include "launch.h"
 #include "namespaces.h"
@@ -42,8 +43,10 @@ struct task {
   bool is_reported_gone;         // GONE was sent
   bool gets_oom_score;           // see oom_scores.h
   uint64_t tell_at_ms;           // its result is delayed until then
-  uint64_t flush_until_ms;       // its other processes may pass on output until then; 0: they may not
-  uint8_t idle_looks;            // checks in a row at which they did nothing
+  bool has_output_files;         // its own pipes can't tell whether it has filters
+  bool is_flushing;              // its main process has ended by itself, and filters may pass on output
+  struct flush flush;
+  uint64_t input_inode;          // for `flush`
   uint32_t grace_ms;
   uint64_t kill_at_ms;           // when to send SIGKILL; 0: no kill command, or SIGKILL was sent
   uint64_t over_at_ms;           // deadline of its time limit; 0: no limit, or the deadline was handled

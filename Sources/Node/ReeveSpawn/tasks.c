@@ -96,6 +96,7 @@ static struct launch_result start(struct task *task, const struct command *comma
   if (command->input != INPUT_NONE) around.input = input_open(task->attempt, command->input, &task->input);
   struct launch_result result = {.error = errno, .step = STEP_SLOT};
   if (command->input == INPUT_NONE || around.input >= 0) result = start_limited(task, command, around);
+  if (command->input == INPUT_PIPE) task->input_inode = pipe_inode(around.input);
   if (around.input >= 0) close(around.input);
   close(pipes[0]);
   close(pipes[1]);
@@ -169,6 +170,7 @@ void tasks_spawn(const struct command *command, const uint8_t *kill_reason, stru
   set_time_limit(task, command);
   task->own_grace_ms = command->grace_ms;
   task->output_most = command->output;
+  task->has_output_files = command->output_file.length + command->error_file.length > 0;
   struct launch_result result = start(task, command);
   if (result.pid == 0) {
     input_end(task->attempt, &task->input);
@@ -191,6 +193,7 @@ void tasks_spawn(const struct command *command, const uint8_t *kill_reason, stru
 
 void tasks_adopt(struct task *task) {
   task->input = input_adopt(task->attempt);
+  task->input_inode = pipe_inode(task->input);
   // Without a reader, the task's next write fails. It must then run again.
   if (!output_adopt(&task->output, task->attempt, task->slot) && task->reason == 0) task->reason = REASON_UNKNOWN;
   table_add_pid(task);
@@ -205,7 +208,7 @@ void tasks_adopt(struct task *task) {
 
 // MARK: Killing
 
-static bool takes_signals(const struct task *task) { return task->state == TASK_RUNNING || task->is_spared; }
+static bool takes_signals(const struct task *task) { return task->state == TASK_RUNNING || task->is_spared || task->is_flushing; }
 
 void tasks_order_kill(uint64_t attempt, uint8_t reason, uint32_t grace_ms) {
   struct task *task = table_find(attempt);

@@ -10,8 +10,7 @@
 // Ranks wait if the client is this far behind.
 #define UNSENT_BYTES_MAX (256 << 10)
 #define CHUNK_BYTES 65536
-// A filter such as `tee` may outlive its rank by this time.
-#define FLUSH_MS 2000
+#define PMIX_END_MS 2000
 
 struct runner runner;
 
@@ -114,15 +113,22 @@ static void exchange(int signals, int64_t deadline) {
   if (is_ready(signals)) handle_signals(signals);
 }
 
+static void follow_filters(int signals) {
+  struct flush flush = {.inputs = runner.inputs, .input_count = runner.rank_count};
+  while (runner.client->socket >= 0 && !is_stopping) {
+    // Filters have to wait for a slow client, so that time doesn't count.
+    if (runner.client->unsent.length >= UNSENT_BYTES_MAX) exchange(signals, NEVER);
+    else if (flush_descendants(&flush, runner.pmix_pid)) exchange(signals, now_ms() + flush_wait_ms(&flush));
+    else break;
+  }
+}
+
 static void follow_ranks(int signals) {
   while (runner.running_count > 0 && (runner.client->socket >= 0 || is_stopping)) exchange(signals, NEVER);
-  int64_t deadline = runner.flags & STEP_IS_REMOTE_SHELL ? NEVER : now_ms() + FLUSH_MS;
-  while (runner.client->socket >= 0 && has_open_output() && now_ms() < deadline) {
-    bool is_client_behind = runner.client->unsent.length >= UNSENT_BYTES_MAX;
-    int64_t start = now_ms();
-    exchange(signals, deadline);
-    if (is_client_behind && deadline != NEVER) deadline += now_ms() - start;
-  }
+  // Like ssh, a remote shell waits for the end of its output, and leaves daemons alone.
+  bool is_remote_shell = runner.flags & STEP_IS_REMOTE_SHELL;
+  while (is_remote_shell && runner.client->socket >= 0 && has_open_output()) exchange(signals, NEVER);
+  if (!is_remote_shell) follow_filters(signals);
   while (is_stopping && has_descendants_except(runner.pmix_pid)) exchange(signals, NEVER);
 }
 
@@ -147,7 +153,7 @@ noreturn void runner_main(struct link *client) {
   if (runner.pmix != NULL) {
     // reeve-pmix removes the shared memory of dead ranks before it exits.
     shutdown(runner.pmix->socket, SHUT_WR);
-    for (struct frame frame; link_await(runner.pmix, &frame, now_ms() + FLUSH_MS);) continue;
+    for (struct frame frame; link_await(runner.pmix, &frame, now_ms() + PMIX_END_MS);) continue;
   }
   if (client->socket < 0 || !(runner.flags & STEP_IS_REMOTE_SHELL)) descendants_kill();
   if (runner.pmix_directory != NULL) nftw(runner.pmix_directory, remove_entry, 16, FTW_DEPTH | FTW_PHYS);

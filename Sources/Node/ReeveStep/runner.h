@@ -1,6 +1,7 @@
 // Runs the ranks of one step on one node, and connects them with the client.
 #pragma once
 
+#include "../ReeveSpawn/flush.h"
 #include "environment.h"
 #include "link.h"
 
@@ -22,6 +23,7 @@ struct rank {
 extern struct runner {
   struct link *client, *pmix;
   struct rank *ranks;
+  uint64_t *inputs;  // the `pipe_inode` of each rank's standard input
   int rank_count, running_count, flags;
   int start_error;  // the error number of a rank that couldn't start
   pid_t pmix_pid;

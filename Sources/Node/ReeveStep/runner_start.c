@@ -155,6 +155,7 @@ static int start_rank(struct rank *rank) {
     files[channel] = ends[1];
     fcntl(rank->files[channel], F_SETFL, O_NONBLOCK);
   }
+  runner.inputs[rank - runner.ranks] = pipe_inode(files[CHANNEL_INPUT]);
   if (pipe2(ends, O_CLOEXEC) != 0 || (rank->pid = fork()) < 0) return errno;
   if (rank->pid == 0) become_rank(rank, files, ends[1]);
   runner.running_count++;
@@ -182,6 +183,7 @@ const char *runner_start(void) {
     const char *warning = "warning: reeve-pmix can't start; for Open MPI, install the package libpmix2, or use mpirun\n";
     if (has_old_open_mpi()) link_send(runner.client, FRAME_ERROR, runner.ranks[0].number, warning, strlen(warning));
   }
+  runner.inputs = zeroed(runner.rank_count, sizeof *runner.inputs);
   EACH_RANK(rank) {
     runner.start_error = start_rank(rank);
     if (runner.start_error != 0) return formatted("%s: %s", words[1], strerror(runner.start_error));

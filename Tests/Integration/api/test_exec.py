@@ -114,6 +114,16 @@ def test_a_signal_overtakes_unread_input():
     assert process.wait(PATIENCE_SECONDS) == 9
 
 
+def test_a_filter_passes_on_the_last_output():
+    script = "exec > >(sort); sleep 1000 & echo last"
+    assert cluster.reeve("exec", "host", "--", "bash", "-c", script) == "last\n"
+
+
+def test_a_filter_finishes_its_file():
+    cluster.reeve("exec", "host", "--", "bash", "-c", "exec &>/dev/null; exec > >(sleep 0.3; cat >filtered); echo last")
+    assert cluster.reeve("exec", "host", "--", "cat", "filtered") == "last\n"
+
+
 def test_no_process_outlives_its_client_or_its_task():
     enter("host", LINGER).kill()
     await_no_guests()

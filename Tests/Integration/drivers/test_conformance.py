@@ -246,6 +246,11 @@ class TestCommands(TaskTest):
         self.submit("exit 125")
         self.expect(reason="exit-code", exitCode=125)
 
+    @shared_code
+    def test_a_filter_passes_on_the_last_output(self):
+        self.submit("mkfifo pipe; (sleep 0.3; sort) <pipe & exec >pipe; sleep 1000 & echo last")
+        self.expect_output("last\n")
+
     def test_signal(self):
         self.submit("kill -SEGV $$; sleep 100")
         self.expect(reason="signal", signal=signal.SIGSEGV)

@@ -36,6 +36,8 @@ SCRIPTS = {
     "full disk": ("srun -n2 echo a >/dev/full; echo $?", "1"),
     "wait": ("srun -n2 -W1 sh -c 'sleep ${SLURM_PROCID}000'; echo $?", "1"),
     "daemon": ("srun -n2 setsid -f sh -c 'exec sleep 999 >/dev/null 2>&1'", ""),
+    "filter": ("srun -n2 bash -c 'exec > >(sort); sleep 999 & echo last'", "last last"),
+    "heir of the input": ("srun -n2 bash -c '(sleep 1; echo alive) <&0 &' < <(echo)", ""),
     "signal": ("mkfifo f; srun -n2 sh -c 'echo; exec sleep 999' >f & exec <f; read; read; kill -USR1 $!; wait $!; echo $?", "138"),
     "killed": ("mkfifo f; srun -n2 sh -c 'setsid sleep 999 & echo; wait' >f & exec <f; read; read; kill -KILL $!", ""),
     "tuning": ("srun --cpu-bind=cores --hint=nomultithread true 2>&1", ""),

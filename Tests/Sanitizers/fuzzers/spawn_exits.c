@@ -1,4 +1,5 @@
 // The exits file of an earlier supervisor. A checksum of 0 stands for the right one, which a fuzzer would never find.
+#define _GNU_SOURCE
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

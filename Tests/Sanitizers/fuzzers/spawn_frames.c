@@ -1,4 +1,5 @@
 // The frames from the agent to the supervisor. They have the commands and variables of users.
+#define _GNU_SOURCE
 #include <stdlib.h>
 #include <string.h>
 

@@ -77,6 +77,59 @@ import Testing
     }
   }
 
+  @Test(
+    arguments: [
+      "exec > >(while read -r text; do echo $(echo $text); done)",
+      // These filters print only at the end of their input, which another process keeps open.
+      "exec > >(sort); sleep 1000 &", "exec > >(sort); while :; do /bin/true; done &",
+      "mkfifo pipe; sort <pipe & exec >pipe",
+      // This one is in another process group.
+      "timeout 1000 bash -c 'echo last > >(sleep 0.3; cat)'; exit",
+      // This one works for longer than a filter may pause.
+      "exec > >(for n in 1 2 3; do sleep 2; done; cat)",
+    ],
+    [nil, "out"]
+  )
+  func `a filter passes on the last output`(script: String, file: String?) async throws {
+    try await TestNode.run { node in
+      try node.makeSlots()
+      let events = Events()
+      let (supervisor, _) = try node.connect(events)
+      defer { supervisor.close() }
+      var request = node.shell(1, "\(script)\necho last")
+      (request.outputFiles.stdout, request.outputFiles.stderr) = (file, file)
+      supervisor.spawn([request])
+      #expect(try await events.end(of: 1).reason == 0)
+      #expect(node.text(file == nil ? "slots/1/stdout" : "slots/1/work/out") == "last\n")
+    }
+  }
+
+  @Test func `a daemon that reads from a pipe doesn't keep its task from completing`() async throws {
+    try await TestNode.run { node in
+      try node.makeSlots()
+      let events = Events()
+      let (supervisor, _) = try node.connect(events)
+      defer { supervisor.close() }
+      supervisor.spawn([node.shell(1, "echo | sleep 1000 &")])
+      let end = try await events.end(of: 1)
+      #expect(end.exit == .code(0) && end.reason == 0)
+    }
+  }
+
+  @Test func `a task that is stopped before its filter has finished doesn't complete`() async throws {
+    try await TestNode.run { node in
+      try node.makeSlots()
+      let events = Events()
+      let (supervisor, _) = try node.connect(events)
+      defer { supervisor.close() }
+      let filter = "while kill -0 $$; do :; done; echo alone >../../../state; while :; do :; done"
+      supervisor.spawn([node.shell(1, "exec > >(\(filter))")])
+      try await waitUntil("the command has ended") { node.text("state") == "alone\n" }
+      supervisor.kill([SupervisorKill(attempt: 1, reason: 7, grace: .seconds(600))])
+      #expect(try await events.end(of: 1).reason == 7)
+    }
+  }
+
   @Test func `an escaped writer neither keeps its task from ending nor reaches the next one`() async throws {
     try await TestNode.run { node in
       try node.makeSlots()

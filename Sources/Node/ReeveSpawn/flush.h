@@ -1,0 +1,130 @@
+// Lets the filters of an ended command pass on its last output, as after `exec > >(tee log)`.
+//
+// A filter is an orphan whose standard input is a pipe, or a descendant of such a process. All other leftover processes
+// are killed first, because they may keep that pipe open. A filter then reads the end of its input, and exits.
+// The supervisor, the driver, the relay and the step server all follow this rule.
+#pragma once
+
+#include <sys/stat.h>
+#include <time.h>
+
+#include "process_tree.h"
+
+// A daemon can read from a pipe, too. These limits end it: one for the time without work, and one for the whole time.
+#define FLUSH_IDLE_MS 5000
+#define FLUSH_MAX_MS 60000
+// The time for other processes while they are busy. One may be a filter that hasn't connected its input yet.
+#define FLUSH_BUSY_MS 2000
+// The longest planned pause between two looks.
+#define FLUSH_LOOK_MAX_MS 100
+// A longer pause counts as this, so that a stalled caller shortens no filter's time.
+#define FLUSH_PAUSE_MAX_MS 250
+
+struct flush {
+  const uint64_t *inputs;  // the inodes of the commands' own standard inputs. Their heirs aren't filters
+  size_t input_count;
+  uint64_t looked_ms;      // 0: there was no look yet
+  uint64_t age_ms, idle_ms;
+  uint64_t progress;       // the sum of the filters' read bytes and CPU ticks at the last look
+};
+
+static inline uint64_t flush_now_ms(void) {
+  struct timespec now;
+  clock_gettime(CLOCK_MONOTONIC, &now);
+  return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+/// The time until the next look is due. Looks become rarer, because each one reads all of /proc.
+static inline int flush_wait_ms(const struct flush *flush) {
+  uint64_t pause = flush->age_ms / 4 < FLUSH_LOOK_MAX_MS ? flush->age_ms / 4 + 1 : FLUSH_LOOK_MAX_MS;
+  uint64_t passed = flush_now_ms() - flush->looked_ms;
+  return passed < pause ? (int)(pause - passed) : 0;
+}
+
+/// The inode of an open pipe. 0: it is another kind of file.
+static inline uint64_t pipe_inode(int file) {
+  struct stat found;
+  return fstat(file, &found) == 0 && S_ISFIFO(found.st_mode) ? found.st_ino : 0;
+}
+
+static inline bool flush_reads_pipe(const struct flush *flush, pid_t pid) {
+  char path[32];
+  snprintf(path, sizeof path, "/proc/%d/fd/0", (int)pid);
+  struct statx found;
+  // The input may be a file whose server doesn't answer.
+  if (statx(AT_FDCWD, path, AT_STATX_DONT_SYNC, STATX_TYPE | STATX_INO, &found) != 0) return false;
+  for (size_t i = 0; i < flush->input_count; i++) {
+    if (flush->inputs[i] == found.stx_ino) return false;
+  }
+  return S_ISFIFO(found.stx_mode);
+}
+
+/// Sets `is_filter` in the selection. Returns whether there are any filters.
+static inline bool flush_mark_filters(const struct flush *flush, struct process_tree *tree) {
+  bool has_filters = false;
+  TREE_EACH(process, tree) {
+    const struct tree_process *parent = tree_find(tree, process->parent);
+    bool is_orphan = process->is_selected && (parent == NULL || !parent->is_selected);
+    process->is_filter = is_orphan && flush_reads_pipe(flush, process->pid);
+    has_filters |= process->is_filter;
+  }
+  for (bool has_grown = has_filters; has_grown;) {
+    has_grown = false;
+    TREE_EACH(process, tree) {
+      const struct tree_process *parent = process->is_filter ? NULL : tree_find(tree, process->parent);
+      if (parent != NULL && parent->is_filter) process->is_filter = has_grown = true;
+    }
+  }
+  return has_filters;
+}
+
+/// Whether a filter is busy, or has read or computed since the last look.
+static inline bool flush_sees_work(struct flush *flush, const struct process_tree *tree) {
+  uint64_t progress_before = flush->progress;
+  bool is_busy = false;
+  flush->progress = 0;
+  TREE_EACH(process, tree) {
+    if (!process->is_filter) continue;
+    char text[64];
+    process_read(process->pid, "io", text, sizeof text);
+    if (strncmp(text, "rchar:", 6) == 0) flush->progress += strtoull(text + 6, NULL, 10);
+    // The state shows only the first thread.
+    flush->progress += process->cpu_ticks;
+    is_busy |= process->is_busy;
+  }
+  return is_busy || flush->progress != progress_before;
+}
+
+/// Looks at the leftover processes, which must be selected. False: the flush is over, and they can all be killed.
+static inline bool flush_look(struct flush *flush, struct process_tree *tree) {
+  uint64_t now = flush_now_ms();
+  uint64_t passed = flush->looked_ms == 0 ? 0 : now - flush->looked_ms;
+  if (passed > FLUSH_PAUSE_MAX_MS) passed = FLUSH_PAUSE_MAX_MS;
+  flush->looked_ms = now;
+  flush->age_ms += passed;
+  bool has_filters = flush_mark_filters(flush, tree);
+  TREE_EACH(process, tree) {
+    if (process->is_selected && !process->is_filter && process->is_busy && flush->age_ms < FLUSH_BUSY_MS) return true;
+  }
+  if (!has_filters) return false;
+  flush->idle_ms = flush_sees_work(flush, tree) ? 0 : flush->idle_ms + passed;
+  bool has_time = flush->idle_ms < FLUSH_IDLE_MS && flush->age_ms < FLUSH_MAX_MS;
+  TREE_EACH(process, tree) {
+    if (process->is_selected && !(process->is_filter && has_time)) kill(process->pid, SIGKILL);
+  }
+  return has_time;
+}
+
+/// Continues the flush for the descendants of a subreaper, except the child `helper`. 0: there is none.
+///
+/// Call it again after `flush_wait_ms`, or earlier. False: the flush is over.
+static inline bool flush_descendants(struct flush *flush, pid_t helper) {
+  static struct process_tree tree;
+  if (waitid(P_ALL, 0, &(siginfo_t){0}, WEXITED | WNOHANG | WNOWAIT) != 0) return false;
+  if (flush_wait_ms(flush) > 0) return true;
+  tree_read(&tree);
+  pid_t own = getpid();
+  TREE_EACH(process, &tree) process->is_selected = process->parent == own && process->pid != helper;
+  tree_select_descendants(&tree);
+  return flush_look(flush, &tree);
+}
