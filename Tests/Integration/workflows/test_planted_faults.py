@@ -59,6 +59,16 @@ class DamagedFile(Story):
         super().get_files()
 
 
+class HiddenInput(Story):
+    """The second job of a chain reads past Reeve, which therefore can't know the version."""
+
+    def submit(self, job, *options):
+        if job["id"].endswith("-link1"):
+            task = job["tasks"][0]
+            task.update(inputs=[], command=f"cp {self.project.directory}/seen0.0 r0.0; {task['command']}")
+        return super().submit(job, *options)
+
+
 FAULTS = {
     "wrong producer": (WrongProducer, "resume", "wrong result"),
     "hidden edit": (HiddenEdit, "table", "wrong result"),
@@ -89,3 +99,12 @@ def test_case_passes_without_a_planted_fault(cluster, client):
     actions = sorted({(action, "s0") for _, action, _ in FAULTS.values()})
     (story,) = cluster.play([Story({"steps": [WRITER, READER], "actions": actions} | client)])
     assert "outcome: equal" in story.events, story.fault
+
+
+@pytest.mark.parametrize("repeat", ["retry", "resume"])
+def test_judge_finds_two_versions_in_a_chain(cluster, repeat):
+    chain = [["add", {}], ["add", {"0": "first"}], [repeat, 0, [0]], ["add", {"0": "same", "1": "same"}]]
+    case = {"steps": [WRITER], "chain": chain}
+    honest, deceived = cluster.play([Story(case), HiddenInput(case)])
+    assert "event: two versions noticed" in honest.events, honest.fault
+    assert (deceived.fault or "").startswith("versions mixed:"), deceived.fault
