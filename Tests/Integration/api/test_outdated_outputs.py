@@ -1,4 +1,5 @@
 """Files of earlier rounds survive on absent nodes and in checkpoints."""
+import getpass
 import json
 
 import pytest
@@ -88,6 +89,7 @@ def test_reader_notices_two_versions_through_resumed_jobs(api_cluster, is_equal)
     cluster.try_reeve(*make, "--resume", split, "--", "sh", "-c", "exit 1")
     cluster.reeve(*make, "--resume", split, "--", "sh", "-c", f"echo {1 if is_equal else 2} | tee test >train")
     if not is_equal:
-        assert f'"model" of {fit}/cp comes from an older one than "test" of {split}/sh' in cluster.try_reeve(*score).stderr
+        message = cluster.try_reeve(*score).stderr.replace(f"{getpass.getuser()}@", "")
+        assert f'"model" of {fit}/cp comes from an older one than "test" of {split}/sh' in message
         cluster.reeve(*learn, "--resume", fit, "--", "cp", "train", "model")
     cluster.reeve(*score)
