@@ -25,8 +25,8 @@ extension ClusterTests.ParallelTests {
       "completed",
       "failed", "cancelled", "blocked", "queued", "assigned", "open", "reason", "exitCode", "signal",
       "skipped", "keptUntil", "dependencyFailed", "nodeLocalStarts", "rackLocalStarts", "remoteStarts",
-      "remoteBytes", "powerCutTasks", "progress", "lostOutputRepeats", "changedInputRepeats", "role",
-      "dataWarnings", "number", "comment",
+      "remoteBytes", "powerCutTasks", "progress", "lostOutputRepeats", "changedInputRepeats", "requeues",
+      "role", "dataWarnings", "number", "comment",
     ]
     private let room: Set = ["cpus", "memory", "disk", "cpusFree", "memoryFree", "diskFree"]
 

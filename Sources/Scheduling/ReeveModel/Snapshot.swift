@@ -195,6 +195,7 @@ package struct SnapshotJob: Hashable, Sendable {
   package var reasons: FailureReasons
   package var locality: LocalityCounts
   package var usage: UsageSum
+  package var requeues: UInt32
 
   package init(
     job: SubmittedJob,
@@ -210,6 +211,7 @@ package struct SnapshotJob: Hashable, Sendable {
     lastEnd: LastEnd = LastEnd(),
     reasons: FailureReasons = [],
     usage: UsageSum = UsageSum(),
+    requeues: UInt32 = 0,
     locality: LocalityCounts = LocalityCounts()
   ) {
     self.job = job
@@ -226,6 +228,7 @@ package struct SnapshotJob: Hashable, Sendable {
     self.reasons = reasons
     self.locality = locality
     self.usage = usage
+    self.requeues = requeues
   }
 }
 

@@ -206,6 +206,7 @@ function drawHead(holder, known) {
       ? link('Share and offers of its framework', 'shares', { framework: job.frameworkId })
       : job.open && 'open for more tasks',
     job.locality && localityOf(job.locality),
+    job.requeues > 0 && `${count(job.requeues, 'task')} ran again because an attempt was interrupted`,
     job.lostOutputRepeats > 0 && `${count(job.lostOutputRepeats, 'task')} ran again because an output was lost`,
     job.changedInputRepeats > 0 && `${count(job.changedInputRepeats, 'task')} ran again because an input had changed`,
     ...job.dataWarnings.map((warning) => named(warning)),

@@ -1,5 +1,6 @@
 """Requeues and signals real tasks, with the commands of Reeve and of Slurm."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -63,6 +64,21 @@ def test_a_drain_fails_a_script_with_no_requeue_even_if_it_exits_with_0(cluster,
     finally:
         cluster.reeve("nodes", "resume", node)
     assert lines(cluster, log, 1) == [node]
+
+
+WAITING_CLIENTS = {
+    "run": ["reeve", "run", "--", "sh", "-c"],
+    "submit": ["reeve", "submit", "--wait", "--", "sh", "-c"],
+    "sbatch": ["bin/sbatch", "--wait", "--wrap"],
+}
+
+
+@pytest.mark.parametrize("client", WAITING_CLIENTS)
+def test_a_waiting_client_reports_a_repeat(cluster, client):
+    script = f"[ -e ran-{client} ] || {{ touch ran-{client}; {cluster.program} requeue $REEVE_JOB_ID; sleep 600; }}"
+    program, *words = WAITING_CLIENTS[client]
+    ended = cluster.run(cluster.program if program == "reeve" else program, *words, script)
+    assert ended.returncode == 0 and re.search("1 task ran again|took 2 attempts", ended.stderr), ended
 
 
 @pytest.mark.parametrize("nodes", [1, 2])

@@ -133,13 +133,13 @@ import Testing
     for state in TaskState.allCases { job.counts[state] = 1 << Int(state.rawValue) }
     (job.isOpen, job.cancelledBy, job.dependencyFailures) = (true, ["bob"], 5)
     job.locality = LocalityCounts(nodeLocal: 1, rackLocal: 2, remote: 3, remoteBytes: 4_096)
-    job.repeats = RepeatCounts(lost: 6, outdated: 7)
+    job.repeats = RepeatCounts(lost: 6, outdated: 7, requeued: 8)
     let expected = """
       {"jobId": "7", "name": "n", "user": "ada", "labels": {"a": "b"}, "state": "JOB_STATE_RUNNING", "open": true,
        "taskCounts": {"total": 255, "pending": 7, "running": 8, "completed": 16, "failed": 32, "cancelled": 192,
          "blocked": 1, "queued": 2, "dependencyFailed": 5, "notNeeded": 128},
        "locality": {"nodeLocalStarts": 1, "rackLocalStarts": 2, "remoteStarts": 3, "remoteBytes": 4096},
-       "lostOutputRepeats": 6, "changedInputRepeats": 7,
+       "lostOutputRepeats": 6, "changedInputRepeats": 7, "requeues": 8,
        "createTime": "1970-01-01T00:00:01Z", "endTime": "1970-01-01T00:00:02Z",
        "filesExpireTime": "1970-01-01T00:00:03Z", "cancellingUsers": ["bob"]}
       """

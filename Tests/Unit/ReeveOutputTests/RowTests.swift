@@ -120,7 +120,7 @@ import Testing
       "id name user labels state submitted ended tasks pending running completed failed cancelled "
       + "blocked queued assigned open reason exitCode signal skipped keptUntil dependencyFailed "
       + "nodeLocalStarts rackLocalStarts remoteStarts remoteBytes powerCutTasks progress "
-      + "lostOutputRepeats changedInputRepeats role dataWarnings number comment"
+      + "lostOutputRepeats changedInputRepeats requeues role dataWarnings number comment"
     #expect(JobRow(.init(JobProgress(id: JobID("j")))).fields.map(\.name).joined(separator: " ") == names)
   }
 

@@ -107,6 +107,7 @@ extension RandomValues {
       lastEnd: LastEnd(reason: reason(), status: i32()),
       reasons: FailureReasons(reason()),
       usage: usageSum(),
+      requeues: u32(),
       locality: bool() ? locality() : LocalityCounts()
     )
   }

@@ -1208,6 +1208,12 @@ public nonisolated struct Reeve_Api_V1_Job: @unchecked Sendable {
     set {_uniqueStorage()._changedInputRepeats = newValue}
   }
 
+  /// The number of times that a task was requeued, such as after a lost node, a preemption or a drain.
+  public var requeues: Int32 {
+    get {_storage._requeues}
+    set {_uniqueStorage()._requeues = newValue}
+  }
+
   /// Up to 8 lines about shared inputs. They name the nodes whose copies differ, or that didn't answer.
   public var dataWarnings: [String] {
     get {_storage._dataWarnings}
@@ -2488,7 +2494,7 @@ nonisolated extension Reeve_Api_V1_CheckpointPolicy: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Job"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}state\0\u{3}task_counts\0\u{1}open\0\u{3}create_time\0\u{3}end_time\0\u{3}files_expire_time\0\u{3}cancelling_users\0\u{1}locality\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}stopped\0\u{3}power_cut_task_count\0\u{1}progress\0\u{3}framework_id\0\u{3}lost_output_repeats\0\u{3}changed_input_repeats\0\u{1}role\0\u{4}\u{5}data_warnings\0\u{4}\u{3}resume_report\0\u{3}reused_by\0\u{4}\u{6}option_warnings\0\u{2}+number\0\u{1}comment\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}state\0\u{3}task_counts\0\u{1}open\0\u{3}create_time\0\u{3}end_time\0\u{3}files_expire_time\0\u{3}cancelling_users\0\u{1}locality\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}stopped\0\u{3}power_cut_task_count\0\u{1}progress\0\u{3}framework_id\0\u{3}lost_output_repeats\0\u{3}changed_input_repeats\0\u{1}role\0\u{1}requeues\0\u{4}\u{4}data_warnings\0\u{4}\u{3}resume_report\0\u{3}reused_by\0\u{4}\u{6}option_warnings\0\u{2}+number\0\u{1}comment\0")
 
   fileprivate class _StorageClass {
     var _jobID: String = String()
@@ -2512,6 +2518,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _frameworkID: String = String()
     var _lostOutputRepeats: Int32 = 0
     var _changedInputRepeats: Int32 = 0
+    var _requeues: Int32 = 0
     var _dataWarnings: [String] = []
     var _role: String = String()
     var _resumeReport: Reeve_Api_V1_ResumeReport? = nil
@@ -2550,6 +2557,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
       _frameworkID = source._frameworkID
       _lostOutputRepeats = source._lostOutputRepeats
       _changedInputRepeats = source._changedInputRepeats
+      _requeues = source._requeues
       _dataWarnings = source._dataWarnings
       _role = source._role
       _resumeReport = source._resumeReport
@@ -2597,6 +2605,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 20: try { try decoder.decodeSingularInt32Field(value: &_storage._lostOutputRepeats) }()
         case 21: try { try decoder.decodeSingularInt32Field(value: &_storage._changedInputRepeats) }()
         case 22: try { try decoder.decodeSingularStringField(value: &_storage._role) }()
+        case 23: try { try decoder.decodeSingularInt32Field(value: &_storage._requeues) }()
         case 27: try { try decoder.decodeRepeatedStringField(value: &_storage._dataWarnings) }()
         case 30: try { try decoder.decodeSingularMessageField(value: &_storage._resumeReport) }()
         case 31: try { try decoder.decodeSingularStringField(value: &_storage._reusedBy) }()
@@ -2681,6 +2690,9 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
       if !_storage._role.isEmpty {
         try visitor.visitSingularStringField(value: _storage._role, fieldNumber: 22)
       }
+      if _storage._requeues != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._requeues, fieldNumber: 23)
+      }
       if !_storage._dataWarnings.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._dataWarnings, fieldNumber: 27)
       }
@@ -2729,6 +2741,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._frameworkID != rhs_storage._frameworkID {return false}
         if _storage._lostOutputRepeats != rhs_storage._lostOutputRepeats {return false}
         if _storage._changedInputRepeats != rhs_storage._changedInputRepeats {return false}
+        if _storage._requeues != rhs_storage._requeues {return false}
         if _storage._dataWarnings != rhs_storage._dataWarnings {return false}
         if _storage._role != rhs_storage._role {return false}
         if _storage._resumeReport != rhs_storage._resumeReport {return false}

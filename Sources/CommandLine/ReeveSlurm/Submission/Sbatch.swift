@@ -111,7 +111,9 @@ enum Sbatch: SlurmCommand {
 
   /// - Returns: the highest exit code of the job's tasks. 1: a task has ended in another way.
   private static func wait(for job: String, _ client: ClusterClient) async throws -> Int32 {
-    guard try await client.wait(for: job).state != .completed else { return 0 }
+    let endedJob = try await client.wait(for: job)
+    if !endedJob.repeatsText.isEmpty { SlurmProgram.notice("job \(job): \(endedJob.repeatsText)") }
+    guard endedJob.state != .completed else { return 0 }
     return try await client.tasks(of: job, states: [.failed]).reduce(1) {
       max($0, $1.reason == .exitCode ? $1.exitCode : 1)
     }

@@ -86,10 +86,13 @@ package struct RepeatCounts: Hashable, Sendable {
   package var lost: Int
   /// Repeats of started or completed tasks, because a direct or indirect producer gave other results.
   package var outdated: Int
+  /// Repeats of tasks whose attempt was evicted, or lost with its node.
+  package var requeued: Int
 
-  package init(lost: Int = 0, outdated: Int = 0) {
+  package init(lost: Int = 0, outdated: Int = 0, requeued: Int = 0) {
     self.lost = lost
     self.outdated = outdated
+    self.requeued = requeued
   }
 }
 

@@ -50,6 +50,7 @@ package struct JobRow: Row {
       Field("progress", job.hasProgress ? .object(job.progress.fields) : .null),
       Field("lostOutputRepeats", .integer(job.lostOutputRepeats)),
       Field("changedInputRepeats", .integer(job.changedInputRepeats)),
+      Field("requeues", .integer(job.requeues)),
       Field("role", .word(job.role)),
       Field("dataWarnings", .list(job.dataWarnings.map { .text($0) })),
       Field("number", .integer(job.number)),
@@ -121,8 +122,11 @@ extension Reeve_Api_V1_TaskCounts {
 extension Reeve_Api_V1_Job {
   /// Says how many tasks Reeve has repeated, and why. Empty: none.
   package var repeatsText: String {
-    [(lostOutputRepeats, "an output was lost"), (changedInputRepeats, "an input had changed")]
-      .filter { count, _ in count > 0 }
+    let causes = [
+      (requeues, "an attempt was interrupted"), (lostOutputRepeats, "an output was lost"),
+      (changedInputRepeats, "an input had changed"),
+    ]
+    return causes.filter { count, _ in count > 0 }
       .map { count, cause in "\(Amounts.count(Int(count), "task")) ran again because \(cause)" }
       .joined(separator: ", and ")
   }

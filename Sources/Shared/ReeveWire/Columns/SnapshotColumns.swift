@@ -11,6 +11,7 @@ extension Reeve_V1_SnapshotJobs {
     lastReasons = snapshotJobs.map { UInt32($0.lastEnd.reason.rawValue) }
     reasonSets = snapshotJobs.map(\.reasons.rawValue)
     usages = snapshotJobs.map { Reeve_V1_UsageSum($0.usage) }
+    requeues = snapshotJobs.map(\.requeues)
     lastStatuses = snapshotJobs.map(\.lastEnd.status)
     for (index, job) in snapshotJobs.enumerated() {
       priorities += job.priorities.map { Reeve_V1_SnapshotPriority($0, of: index) }
@@ -32,6 +33,7 @@ extension Array where Element == SnapshotJob {
     try check("last_reasons", length: reasons.count, is: wire.jobs.count)
     try check("reason_sets", length: wire.reasonSets.count, is: wire.jobs.count)
     try check("usages", length: wire.usages.count, is: wire.jobs.count)
+    try check("requeues", length: wire.requeues.count, is: wire.jobs.count)
     try check("attempts_after_end", length: wire.attemptsAfterEnd.count, is: wire.jobs.count)
     try check("last_statuses", length: statuses.count, is: wire.jobs.count)
     self = []
@@ -47,6 +49,7 @@ extension Array where Element == SnapshotJob {
           SnapshotJob(job: job, ended: WallTime(microseconds: endedMicros[i]), states: states, lastEnd: last)
         )
         self[i].usage = try UsageSum(wire: wire.usages[i])
+        self[i].requeues = wire.requeues[i]
         self[i].attemptAfterEnd = AttemptID(wire.attemptsAfterEnd[i])
         self[i].reasons = FailureReasons(rawValue: wire.reasonSets[i])
       } catch { throw error.inside("jobs[\(i)]") }

@@ -645,6 +645,8 @@ package nonisolated struct Reeve_V1_SnapshotJobs: Sendable {
 
   package var usages: [Reeve_V1_UsageSum] = []
 
+  package var requeues: [UInt32] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2172,7 +2174,7 @@ nonisolated extension Reeve_V1_SnapshotNode: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_SnapshotJobs: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotJobs"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{3}ended_micros\0\u{1}states\0\u{3}last_reasons\0\u{3}last_statuses\0\u{1}priorities\0\u{3}called_off\0\u{1}closed\0\u{1}resized\0\u{1}reopened\0\u{1}localities\0\u{3}attempts_after_end\0\u{2}\u{1c}usages\0\u{4}2reason_sets\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{3}ended_micros\0\u{1}states\0\u{3}last_reasons\0\u{3}last_statuses\0\u{1}priorities\0\u{3}called_off\0\u{1}closed\0\u{1}resized\0\u{1}reopened\0\u{1}localities\0\u{3}attempts_after_end\0\u{2}\u{1c}usages\0\u{1}requeues\0\u{4}1reason_sets\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2193,6 +2195,7 @@ nonisolated extension Reeve_V1_SnapshotJobs: SwiftProtobuf.Message, SwiftProtobu
       case 11: try { try decoder.decodeRepeatedMessageField(value: &self.localities) }()
       case 12: try { try decoder.decodeRepeatedFixed64Field(value: &self.attemptsAfterEnd) }()
       case 40: try { try decoder.decodeRepeatedMessageField(value: &self.usages) }()
+      case 41: try { try decoder.decodeRepeatedUInt32Field(value: &self.requeues) }()
       case 90: try { try decoder.decodeRepeatedUInt64Field(value: &self.reasonSets) }()
       default: break
       }
@@ -2239,6 +2242,9 @@ nonisolated extension Reeve_V1_SnapshotJobs: SwiftProtobuf.Message, SwiftProtobu
     if !self.usages.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.usages, fieldNumber: 40)
     }
+    if !self.requeues.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.requeues, fieldNumber: 41)
+    }
     if !self.reasonSets.isEmpty {
       try visitor.visitPackedUInt64Field(value: self.reasonSets, fieldNumber: 90)
     }
@@ -2260,6 +2266,7 @@ nonisolated extension Reeve_V1_SnapshotJobs: SwiftProtobuf.Message, SwiftProtobu
     if lhs.localities != rhs.localities {return false}
     if lhs.attemptsAfterEnd != rhs.attemptsAfterEnd {return false}
     if lhs.usages != rhs.usages {return false}
+    if lhs.requeues != rhs.requeues {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -86,6 +86,15 @@ import Testing
     #expect(master.state(1) == .queued)
   }
 
+  @Test mutating func `a job counts a requeue, unless the attempt returns with its node`() {
+    run(.requeue)
+    let start = master.start(1)
+    loseNode()
+    #expect(master.core.state.jobs.jobs[0].requeues == 1)
+    say(.up) { $0.started = [start] }
+    #expect(master.core.state.jobs.jobs[0].requeues == 0)
+  }
+
   @Test mutating func `with the choice fail, the task fails`() {
     run(.fail)
     loseNode()

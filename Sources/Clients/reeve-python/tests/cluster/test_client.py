@@ -211,6 +211,17 @@ def test_errors_have_code_field_and_hint(client: Client) -> None:
         client.logs(job)
 
 
+def test_run_and_wait_report_a_repeat(client: Client, tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
+    mark = tmp_path / "ran"
+    with ThreadPoolExecutor(1) as threads:
+        result = threads.submit(client.run, f"[ -e {mark} ] || {{ touch {mark}; sleep 600; }}", id="repeated")
+        while not mark.exists() and not result.done():
+            time.sleep(0.01)
+        client.requeue("repeated")
+        assert result.result().requeues == client.wait("repeated").requeues == 1
+    assert caplog.messages.count("tasks ran again job=repeated count=1") == 2
+
+
 def test_run_never_returns_the_job_of_another_call(client: Client) -> None:
     names = [f"run-{number}" for number in range(12)]
     with ThreadPoolExecutor(3) as threads:
@@ -218,8 +229,6 @@ def test_run_never_returns_the_job_of_another_call(client: Client) -> None:
     with pytest.raises(ReeveError, match="priority"):
         client.run(["true"], priority=10**7)
     assert client.run(["false"]).state == "failed"
-    with pytest.raises(ReeveError, match="can't be requeued"):
-        client.requeue(client.run(["true"]))
 
     async def interrupt() -> None:
         async with AsyncClient() as other:

@@ -25,6 +25,7 @@ extension Reeve_Api_V1_Job {
     dataWarnings = job.dataWarnings
     lostOutputRepeats = Int32(clamping: job.repeats.lost)
     changedInputRepeats = Int32(clamping: job.repeats.outdated)
+    requeues = Int32(clamping: job.repeats.requeued)
     reason = Reeve_Api_V1_FailureReason(job.reason)
     let exit = ExitReport(job)
     if let code = exit.code { exitCode = code }

@@ -102,6 +102,7 @@ extension ClusterState {
     hold(1, of: template, on: rack)
     // The attempt wasn't wasted after all, and its end will count its whole run time.
     countLoss(of: start.task, from: missingAttempt.started, to: lostAt, times: -1)
+    if jobs[jobs[job].head].requeues > 0 { jobs[jobs[job].head].requeues -= 1 }
     begin([start], queued: &queued)
   }
 
@@ -136,6 +137,7 @@ extension ClusterState {
     jobs[attempt.job].move(jobs[attempt.job].taskIndex(task), to: .queued)
     // Attempts that were returned before their start don't count as lost.
     if lost || attempt.hasStarted {
+      jobs[jobs[attempt.job].head].requeues &+= 1
       changeRetryState(of: task) {
         $0 = $0 ?? RetryState()
         $0?.lose(PastAttempt(lost: attempt))
@@ -154,6 +156,7 @@ extension ClusterState {
       let change = templates[attempt.template.index].change(forMemoryStep: end.memoryStep)
       resize([TaskRange(first: end.task, count: 1)], by: change)
     } else if end.isRequeued(under: templates[attempt.template.index]) {
+      jobs[jobs[attempt.job].head].requeues &+= 1
       // Only preemptions by another task count towards the limit, not those by a drain or a role.
       if end.preemptor != TaskNumber(0), retryState.preemptions < .max { retryState.preemptions += 1 }
       if end.reason.isEviction { retryState.preemptor = end.preemptor }

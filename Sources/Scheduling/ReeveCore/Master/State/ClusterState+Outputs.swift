@@ -12,7 +12,7 @@ extension ClusterState {
 
   /// The repeats that the tasks of a job have caused.
   func repeatCounts(of head: JobNumber) -> RepeatCounts {
-    var counts = RepeatCounts()
+    var counts = RepeatCounts(requeued: Int(jobs[head].requeues))
     for row in repeats.isEmpty ? [] : Self.rows(of: jobs.tasks(of: [head]), in: repeats) {
       counts.lost += Int(row.value.losses)
       counts.outdated += Int(row.value.outdatedTasks)

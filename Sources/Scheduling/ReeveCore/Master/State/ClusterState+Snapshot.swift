@@ -172,6 +172,7 @@ extension ClusterState {
       lastEnd: job.lastEnd,
       reasons: job.reasons,
       usage: job.usage,
+      requeues: job.requeues,
       locality: job.locality
     )
   }

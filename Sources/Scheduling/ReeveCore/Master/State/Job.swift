@@ -64,6 +64,8 @@ package struct Job: Equatable, Sendable {
   package var locality = LocalityCounts()
   /// All ended attempts. The first part of an open job counts for all parts.
   package var usage = UsageSum()
+  /// Attempts that were lost or evicted, and whose task was queued again. The first part counts for all.
+  package var requeues: UInt32 = 0
   private let graph: Dependents
   /// The `each` dependencies of arrays, by entry.
   private let eachDependencies: [Int: [EachDependency]]
@@ -203,6 +205,7 @@ extension Job {
     reasons = savedJob.reasons
     locality = savedJob.locality
     usage = savedJob.usage
+    requeues = savedJob.requeues
     (self.priorities, self.unstartedEnds, self.resized) = (priorities, unstartedEnds, resized)
     hasRetriedEndedTasks = savedJob.hasRetriedEndedTasks
     countDependencyFailures()

@@ -17,7 +17,7 @@ from .._api import task_service_pb2 as tasks_pb
 from ..cluster import Cluster
 from ..errors import ReeveError
 from . import local_files, spec, submission
-from .connection import RUN_JOBS, Connection
+from .connection import RUN_JOBS, Connection, log
 from .data import DataCopy, DataSet, decode_data_copy, decode_data_set
 from .files import Sandbox, TaskFile
 from .forecasts import Forecast, decode_forecast
@@ -103,10 +103,8 @@ class Client:
         """Runs one task, and returns its ended job. It reuses an open call, which is faster than `submit` and `wait`.
 
         A failed job raises no exception, so check its `state`. If you interrupt the wait, the job continues.
-        `on_node_loss` is "fail" by default, so that your command never runs twice unnoticed.
         """
         name, task = submission.single_task(command, after)
-        settings["on_node_loss"] = settings.get("on_node_loss") or "fail"
         settings["name"] = settings.get("name") or name
         # Looking for the files that a resume compares would cost as much as the call.
         may_resume = bool(settings.get("id") or settings.get("resume"))
@@ -114,7 +112,7 @@ class Client:
         # The call carries many jobs, so its header can't identify this one.
         cast(jobs_pb.CreateJobRequest, request).request_id = uuid.uuid4().hex
         (job,) = self._connection.stream(RUN_JOBS, lambda: request, job_pb2.Job, is_long=True)
-        return decode_job(job)
+        return _report_repeats(decode_job(job))
 
     def submit_graph(self, tasks: Iterable[TaskSpec], **settings: Unpack[JobSettings]) -> Job:
         """Submits tasks that can depend on each other. A task's own settings take precedence over `settings`."""
@@ -184,7 +182,7 @@ class Client:
         """
         for latest in self.watch(job, timeout=timeout):
             if latest.ended:
-                return latest
+                return _report_repeats(latest)
         raise ReeveError("unavailable", f'the master stopped reporting on job "{job}" before it ended')
 
     def watch(self, job: Target, *, timeout: Time | None = None) -> Iterator[Job]:
@@ -650,6 +648,12 @@ class Client:
             return tasks_pb.StreamLogsRequest(**ids, stream=kind, follow=follow, tail_lines=lines)
 
         return self._connection.stream("TaskService/StreamLogs", request, tasks_pb.StreamLogsResponse, is_long=follow)
+
+
+def _report_repeats(job: Job) -> Job:
+    if count := job.requeues + job.lost_output_repeats + job.changed_input_repeats:
+        log.warning("tasks ran again job=%s count=%d", job.id, count)
+    return job
 
 
 def _job_id(target: Target) -> str:

@@ -133,6 +133,8 @@ class Job:
     """How often a completed task ran again, because one of its outputs was lost."""
     changed_input_repeats: int = 0
     """How often a task ran again, because a task that it had read from gave other results."""
+    requeues: int = 0
+    """How often a task ran again, such as after a lost node, a preemption or a drain."""
     role: str = ""
     """The role whose share the tasks use."""
     data_warnings: tuple[str, ...] = ()
@@ -327,6 +329,7 @@ def decode_job(job: job_pb2.Job) -> Job:
         lost_output_repeats=job.lost_output_repeats,
         data_warnings=tuple(job.data_warnings),
         changed_input_repeats=job.changed_input_repeats,
+        requeues=job.requeues,
     )
 
 
