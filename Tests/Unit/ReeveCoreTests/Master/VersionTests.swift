@@ -52,6 +52,12 @@ import Testing
 
   private func problem(of task: Int) -> String { master.referred[task]?.map(\.problem).joined() ?? "" }
 
+  private mutating func problem(ofNew id: String, reads: [String]) -> String {
+    let task = submit(id, reads: reads)
+    #expect(master.referred[task] != nil)
+    return problem(of: task)
+  }
+
   /// Completes `split`, and a chain of jobs after it.
   private mutating func runChain(length: Int) {
     complete(submit("split"), with: ["x": 1, "test": 1])
@@ -70,16 +76,17 @@ import Testing
     let model = "fit\(length):model\(length)"
     let both =
       "split/t: \"model\(length)\" of fit\(length)/t comes from an older one than \"test\" of split/t."
-    #expect(problem(of: submit("score", reads: [model, "split:test"])).contains(both))
-    #expect(problem(of: submit("old", reads: [model])) == "")
-    #expect(problem(of: submit("new", reads: ["split:x", "split:test"])) == "")
+    let mixed = problem(ofNew: "score", reads: [model, "split:test"])
+    #expect(mixed.contains(both))
+    #expect(problem(ofNew: "old", reads: [model]) == "")
+    #expect(problem(ofNew: "new", reads: ["split:x", "split:test"]) == "")
   }
 
   @Test mutating func `an equal repeat is no new version`() {
     runChain(length: 1)
     retry("split")
     complete(1, with: ["x": 1, "test": 1])
-    #expect(problem(of: submit("score", reads: ["fit1:model1", "split:test"])) == "")
+    #expect(problem(ofNew: "score", reads: ["fit1:model1", "split:test"]) == "")
   }
 
   @Test mutating func `a repeat of the job between ends the conflict, even with an equal result`() {
