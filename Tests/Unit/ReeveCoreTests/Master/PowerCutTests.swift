@@ -250,6 +250,87 @@ import Testing
     try check()
   }
 
+  /// Completes a task on node 2, which syncs no files.
+  private mutating func completeElsewhere(_ task: Int, writing paths: [String] = []) {
+    offer()
+    var end = master.end(task, .none)
+    end.node = 2
+    let files = paths.map { WrittenFile(path: $0, origin: end.attempt, digest: 1) }
+    end.detail = TaskEnd.Detail()
+    end.detail?.outputs.set(files: files)
+    master.report { [end] in $0.ends = [end] }
+  }
+
+  @Test(arguments: [false, true])
+  mutating func `dependents that completed while the node was lost fail, and earlier ones don't`(
+    hasNewLeader: Bool
+  ) throws {
+    _ = master.place("n2")
+    completeFirst()
+    submitDependent("early")
+    completeElsewhere(2)
+    report(Self.before, .lost)
+    var spec = JobSpec.of(3, id: "late", edges: [[], [0], [1]])
+    spec.externalDependencies = [ExternalDependency(entry: 0, job: "first")]
+    master.submit(spec)
+    for task in 3...5 { completeElsewhere(task) }
+    if hasNewLeader {
+      master = MasterStory(after: master.entries)
+      var registration = RackReport()
+      registration.nodes = [Self.status(Self.cut)]
+      master.connect(registering: registration)
+    } else {
+      report(Self.cut)
+    }
+    #expect((1...5).map(master.state) == [.succeeded, .succeeded, .failed, .failed, .failed])
+    #expect(try view("late").details?.end?.message.contains("node \"n1\" had a power cut") == true)
+    try check()
+    master.order(.retry(alsoCancelled: false), "late")
+    offer()
+    #expect([1, 3].map(master.state) == [.assigned, .blocked])
+    try check()
+  }
+
+  @Test mutating func `readers and dependents of a revoked task fail in other jobs, too`() throws {
+    _ = master.place("n2")
+    completeFirst()
+    report(Self.before, .lost)
+    var late = JobSpec.of(2, id: "late")
+    late.externalDependencies = [ExternalDependency(entry: 0, job: "first")]
+    late.templates[0].outputs = ["*"]
+    master.submit(late)
+    completeElsewhere(2, writing: ["bad"])
+    completeElsewhere(3, writing: ["good"])
+    for (task, path) in [(4, "bad"), (5, "good")] {
+      var reader = JobSpec.of(1, id: path)
+      reader.templates[0].inputs = ["late:\(path)"]
+      master.submit(reader)
+      completeElsewhere(task)
+    }
+    var last = JobSpec.of(1, id: "last")
+    last.externalDependencies = [ExternalDependency(entry: 0, job: "bad")]
+    master.submit(last)
+    completeElsewhere(6)
+    report(Self.cut)
+    #expect((2...6).map(master.state) == [.failed, .succeeded, .failed, .succeeded, .failed])
+    try check()
+  }
+
+  @Test mutating func `in an unfinished job, a dependent that completed before the loss keeps its result`()
+    throws
+  {
+    _ = master.place("n2")
+    master.submit(.of(4, edges: [[], [0], [1], [0, 2]]))
+    offer()
+    end(1)
+    completeElsewhere(2)
+    report(Self.before, .lost)
+    for task in [3, 4] { completeElsewhere(task) }
+    report(Self.cut)
+    #expect((1...4).map(master.state) == [.succeeded, .succeeded, .succeeded, .failed])
+    try check()
+  }
+
   @Test mutating func `a new leader waits for the node, too`() throws {
     completeFirst()
     submitDependent(isHeld: true)

@@ -35,11 +35,67 @@ extension ClusterState {
 
   /// The unfinished jobs with dependencies on these jobs, sorted.
   func jobsWaiting(for targets: [JobNumber]) -> [JobNumber] {
+    jobsDepending(on: targets).filter { jobs[$0].counts.unfinished > 0 }
+  }
+
+  private func jobsDepending(on targets: [JobNumber]) -> [JobNumber] {
     var upstreamJobs = Set(targets.filter { jobs[$0].hasDependents })
     for job in Set(targets + targets.map { jobs[$0].head }) {
       upstreamJobs.formUnion(externalDependents[job]?.jobs ?? [])
     }
-    return upstreamJobs.filter { jobs[$0].counts.unfinished > 0 }.sorted()
+    return upstreamJobs.sorted()
+  }
+
+  /// The completed dependents of the given tasks, without the jobs that ended before an attempt.
+  func completedDependents(of sourceTasks: NodesOfTasks, since first: AttemptID) -> [TaskRange] {
+    let completed = jobsDepending(on: sourceTasks.jobs)
+      .filter { !jobs.isOver(jobs[$0].head) || jobs[jobs[$0].head].attemptAfterEnd > first }
+      .flatMap { jobs[$0].runs(in: 0..<jobs[$0].count) { state, _ in state == .succeeded } }
+    return dependents(among: completed, of: sourceTasks).distinct
+  }
+
+  /// The completed tasks among `runs` that can begin a new round, with their completed dependents in the same job.
+  func revocableTasks(among runs: [TaskRange]) -> [TaskRange] {
+    func completed(_ indices: Range<Int>, _ job: JobNumber) -> [TaskRange] {
+      jobs[job].runs(in: indices) { state, _ in state == .succeeded }
+    }
+    var tasks: [TaskRange] = []
+    for (job, ranges) in jobs.taskIndices(of: runs.distinct) {
+      let head = jobs[job].head
+      let hasTargets = jobs.parts(of: head).allSatisfy {
+        jobs[$0].externalTargets.allSatisfy { jobs.has($0.job) }
+      }
+      guard hasTargets, jobs[head].framework == .batch, jobs.reusers(of: head).isEmpty else { continue }
+      tasks += ranges.flatMap { completed($0, job) }
+    }
+    let search = DependentSearch(after: tasks, in: self) { indices, job in
+      completed(indices, job).map { jobs[job].taskIndices($0) }
+    }
+    return (tasks + search.ranges(in: self)).distinct
+  }
+
+  /// The started tasks that read files of some producers, also without a dependency. Beyond the budget, all may.
+  func startedReaders(of producers: [TaskRange]) -> [TaskRange] {
+    let rows = Self.rows(of: producers, in: outputs).filter { row in
+      row.value.files.contains { !$0.distantReaders.isEmpty }
+    }
+    let dataSets = Set(rows.map { jobs[jobs.job(of: $0.task)].spec.fileID.text })
+    guard !dataSets.isEmpty else { return [] }
+    var (budget, values) = (WorkBudget(), ReferredValues())
+    var readers: [TaskRange] = []
+    for job in jobs.jobs where job.inputSets.contains(where: dataSets.contains) {
+      for task in job.runs(in: 0..<job.count, where: { state, _ in state == .succeeded || state.hasAttempt })
+        .tasks
+      {
+        let taskIndex = job.taskIndex(task)
+        if budget.spend(items: 1, steps: values.takeSteps()) {
+          let files = values.lookUpLaunch(of: taskIndex, in: job.number, self).files
+          guard files.contains(where: { producers.hasTask($0.task) }) else { continue }
+        }
+        readers.append(job.run(taskIndex..<taskIndex + 1), joining: taskIndex > 0)
+      }
+    }
+    return readers
   }
 
   /// The first of the given tasks whose files a task may read.
@@ -61,7 +117,8 @@ extension ClusterState {
     }
     let retry = "`reeve retry \(selector(taskIndex, job).shellWord)`"
     guard let source = firstSource(among: writes.marked, of: taskIndex, in: job) else {
-      return "A power cut had hit a dependency, which has been retried since. Repeat this task with \(retry)."
+      return
+        "A power cut had hit a dependency. If that has failed, retry it. Then repeat this task with \(retry)."
     }
     let name = selector(source.taskIndices.lowerBound, source.job)
     let advice =

@@ -38,7 +38,8 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     var tasks = cluster.state.candidates(after: affectedTasks) { $0 == .assigned || $0 == .queued && !$1 }
-    if let first = queue.powerCuts.firstUnguardedAttempt(of: node) {
+    let first = queue.powerCuts.firstUnguardedAttempt(of: node, in: cluster.state)
+    if let first {
       let lateAttempts = cluster.state.active.filter { $0.value.hasStarted && $0.value.attempt >= first }
       tasks += cluster.state.jobs.ranges(ofSorted: lateAttempts.keys.sorted())
     }
@@ -48,6 +49,34 @@ extension MasterCore {
       at: wall,
       into: &effects
     )
+    guard let first else { return }
+    let completed = cluster.state.completedDependents(of: affectedTasks, since: first)
+    // Marked dependents have ended before the power cut.
+    let spared =
+      queue.powerCuts.sparedTasks(of: node)
+      + cluster.state.writes.markedTasks(among: completed, in: cluster.state.jobs)
+    revokeResults(of: completed.subtracting(spared.distinct), after: node, at: wall, into: &effects)
+  }
+
+  /// Fails completed tasks that may have read lost files, and their dependents and readers that have started.
+  private mutating func revokeResults(
+    of tasks: [TaskRange],
+    after node: NodeNumber,
+    at wall: WallTime,
+    into effects: inout [MasterEffect]
+  ) {
+    var revoked = cluster.state.revocableTasks(among: tasks)
+    while !revoked.isEmpty {
+      let readers = cluster.state.startedReaders(of: revoked)
+      beginRound(of: revoked, at: wall, into: &effects)
+      var sources = NodesOfTasks()
+      sources.set(node, of: revoked, in: cluster.state.jobs)
+      let started = cluster.state.candidates(after: sources) { state, _ in state.hasAttempt }
+      let failing = revoked + readers + cluster.state.dependents(among: started, of: sources)
+      _ = end(failing.distinct, .dataMissing, at: wall, into: &effects)
+      let dependents = cluster.state.completedDependents(of: sources, since: .none)
+      revoked = cluster.state.revocableTasks(among: readers + dependents)
+    }
   }
 
   /// Pauses the dependents of unsynced tasks while their nodes are away, and resumes them afterwards.

@@ -6,8 +6,8 @@ import ReeveModel
 struct PowerCutGuard: Sendable {
   private enum AbsentNode: Sendable {
     case awaited(until: Instant)
-    /// Attempts from this one on were assigned without the node's report.
-    case givenUp(before: AttemptID)
+    /// Attempts from this one on were assigned without the node's report. The `spared` dependents had started earlier.
+    case givenUp(before: AttemptID, spared: [TaskRange])
   }
 
   /// The nodes with unsynced tasks that aren't up.
@@ -38,8 +38,14 @@ struct PowerCutGuard: Sendable {
   }
 
   /// The first attempt that didn't wait for an absent node. `nil`: all have waited.
-  func firstUnguardedAttempt(of node: NodeNumber) -> AttemptID? {
-    if case .givenUp(let attempt) = absences[node] { attempt } else { nil }
+  func firstUnguardedAttempt(of node: NodeNumber, in state: ClusterState) -> AttemptID? {
+    if case .givenUp(let attempt, _) = absences[node] { return attempt }
+    return state.registry[node].isLost ? state.registry[node].lostBefore : nil
+  }
+
+  /// The dependents that are known to have started before a node was given up.
+  func sparedTasks(of node: NodeNumber) -> [TaskRange] {
+    if case .givenUp(_, let tasks) = absences[node] { tasks } else { [] }
   }
 
   /// Returns the tasks that may enter the queue, and holds back the others.
@@ -48,6 +54,9 @@ struct PowerCutGuard: Sendable {
       state.doomedByPowerCut(among: runs), state.dependents(among: runs, of: unsyncedTasks)
     )
     doomed += failing
+    for case (let node, .givenUp(let attempt, let spared)) in absences where !spared.isEmpty {
+      absences[node] = .givenUp(before: attempt, spared: spared.subtracting(runs.distinct))
+    }
     if !waiting.isEmpty { paused = (paused + waiting).distinct }
     return runs.subtracting(failing).subtracting(waiting)
   }
@@ -65,7 +74,7 @@ struct PowerCutGuard: Sendable {
       guard case .awaited(let end) = absences[node] else { continue }
       let isInterrupted = cluster.racks[rack].nodes[node]?.health.interruption != nil
       if end <= now || state.registry[node].isLostForGood || isInterrupted {
-        absences[node] = .givenUp(before: state.firstFreeAttempt)
+        absences[node] = Self.giveUp(node, withUnsynced: rows.flatMap(\.tasks), in: state)
       } else {
         tasks.set(node, of: rows.flatMap(\.tasks), in: state.jobs)
         nextDeadline = min(nextDeadline ?? end, end)
@@ -77,5 +86,22 @@ struct PowerCutGuard: Sendable {
     let changedTasks = paused.subtracting(waiting) + waiting.subtracting(paused)
     (unsyncedTasks, paused) = (tasks, waiting)
     return changedTasks
+  }
+
+  private static func giveUp(_ node: NodeNumber, withUnsynced tasks: [TaskRange], in state: ClusterState)
+    -> AbsentNode
+  {
+    let entry = state.registry[node]
+    // An earlier leader may have started any dependent since.
+    if entry.isLost, entry.lostBefore.term < state.term {
+      return .givenUp(before: entry.lostBefore, spared: [])
+    }
+    var sources = NodesOfTasks()
+    sources.set(node, of: tasks, in: state.jobs)
+    let started = state.candidates(after: sources) { state, _ in state == .running || state == .succeeded }
+    return .givenUp(
+      before: state.firstFreeAttempt,
+      spared: state.dependents(among: started, of: sources).distinct
+    )
   }
 }
