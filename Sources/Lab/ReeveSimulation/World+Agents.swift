@@ -96,6 +96,7 @@ extension World {
     addTrace(.agent(agentIndex), 32, "its machine dies\(wiped ? ", and its disk with it" : "")")
     if agents[agentIndex].lifecycle.isUp { end(.agent(agentIndex), silently: true) }
     agents[agentIndex].core = nil
+    if !options.hasPowerCuts, !wiped { keepSingleStarts(on: agentIndex) }
     for process in agents[agentIndex].machine.running { disconnect(process, inOrder: false) }
     agents[agentIndex].machine.running.removeAll()
     agents[agentIndex].location = nil

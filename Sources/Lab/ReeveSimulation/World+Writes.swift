@@ -37,6 +37,19 @@ extension World {
     post(.synced(record), to: .agent(agentIndex))
   }
 
+  /// Keeps the records of the starts that must not be repeated, on a machine that dies without losing files.
+  ///
+  /// A real node has these records, or reports a power cut. The other records vanish, which tests more.
+  mutating func keepSingleStarts(on agentIndex: Int) {
+    for process in agents[agentIndex].machine.running where process.spawn.template.onNodeLoss == .fail {
+      var end = TaskEnd(attempt: process.spawn.attempt, task: process.spawn.task, reason: .nodeLost)
+      end.started = process.started
+      end.ended = wallClock(of: .agent(agentIndex))
+      agents[agentIndex].machine.ends.append(end)
+      observe(.exited(agent: agentIndex, end))
+    }
+  }
+
   mutating func cutPower(of agentIndex: Int) {
     observe(.filesLost(agent: agentIndex, agents[agentIndex].machine.writes.unsynced))
     agents[agentIndex].machine.writes.unsynced = []
