@@ -40,17 +40,19 @@ extension RackCore: Narrated {
       let held = line.starts(on: node, "running").map {
         NodeRegistration.HeldAttempt(start: $0, resources: .cores(1))
       }
-      return .nodeConnected(
-        line.session,
-        .node(
-          node,
-          line.cores,
-          running: held,
-          ends: line.ends(on: node),
-          incarnation: UInt64(max(1, line.count("incarnation"))),
-          obeyed: line.generation("obeyed")
-        )
+      var registration = NodeRegistration.node(
+        node,
+        line.cores,
+        running: held,
+        ends: line.ends(on: node),
+        incarnation: UInt64(max(1, line.count("incarnation"))),
+        obeyed: line.generation("obeyed")
       )
+      if line.count("lost-epoch") > 0 {
+        let lost = WriteEpoch(UInt32(line.count("lost-epoch")))
+        registration.writes = NodeWrites(unsynced: lost.next...lost.next, lost: lost...lost)
+      }
+      return .nodeConnected(line.session, registration)
     case "report":
       let report = NodeReport(
         starts: line.starts(on: node),

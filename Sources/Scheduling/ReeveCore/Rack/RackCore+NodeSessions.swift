@@ -347,3 +347,15 @@ extension RackCore {
     }.min()
   }
 }
+
+extension NodeTable.Node {
+  /// Whether the node may have forgotten launches that its registration lacks.
+  ///
+  /// This is so if its incarnation is new, if a power cut may have destroyed its records of starts, or if
+  /// another rack scheduler has commanded it since and acknowledged its ends.
+  fileprivate func hasForgotten(_ registration: NodeRegistration) -> Bool {
+    guard incarnation != 0 else { return false }
+    if let lost = registration.writes?.lost, lost != writes?.lost { return true }
+    return incarnation != registration.incarnation || welcomed < registration.obeyed
+  }
+}

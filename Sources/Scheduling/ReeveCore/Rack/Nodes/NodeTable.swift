@@ -98,14 +98,6 @@ package struct NodeTable: Sendable {
     var awaitingDriver: [AttemptID] = []
     var awaitingHook: [AttemptID] = []
     var writes: NodeWrites?
-
-    /// Whether the node may have forgotten launches that its registration lacks.
-    ///
-    /// This is so if its incarnation is new, or if another rack scheduler has commanded it since and
-    /// acknowledged its ends.
-    package func hasForgotten(_ registration: NodeRegistration) -> Bool {
-      incarnation != 0 && (incarnation != registration.incarnation || welcomed < registration.obeyed)
-    }
   }
 
   /// The kind of change that the master doesn't know yet.
