@@ -190,6 +190,37 @@ import Testing
     }
   }
 
+  @Test(arguments: ["one", "two"], [false, true])
+  func `a write to an input counts by its content, even with the old size and time`(
+    content: String,
+    restarts: Bool
+  ) async throws {
+    try await withStore { node, store, sandbox in
+      try put("one", "\(sandbox)/a")
+      let name = try store.publish(["a"], from: sandbox, set: "job", origin: AttemptID(1))[0].item.name
+      let (writer, reader) = ("\(node.directory)/writer", "\(node.directory)/reader")
+      for directory in [writer, reader] { mkdir(directory, 0o700) }
+      let links = try store.link([name], into: writer)
+      var (before, after) = (stat(), stat())
+      stat("\(writer)/a", &before)
+      chmod("\(writer)/a", 0o600)
+      let file = open("\(writer)/a", O_WRONLY)
+      #expect(pwrite(file, content, 3, 0) == 3)
+      // The clock of files advances in ticks.
+      repeat {
+        futimens(file, [before.st_atim, before.st_mtim])
+        fstat(file, &after)
+      } while after.st_ctim.tv_nsec == before.st_ctim.tv_nsec
+      close(file)
+      let later = try restarts ? DataStore(directory: node.directory) : store
+      let laterLinks = try later.link([name], into: reader)
+      let isChanged = content != "one"
+      #expect(later.markChanged(among: links, in: writer).isEmpty != isChanged)
+      #expect(later.dropChanged([name]).isEmpty != isChanged)
+      #expect(later.markChanged(among: laterLinks, in: reader).isEmpty != isChanged)
+    }
+  }
+
   /// An item of ten bytes that the store no longer has.
   private func item(_ store: DataStore, _ sandbox: String) throws -> DataItem {
     try put("0123456789", "\(sandbox)/x")

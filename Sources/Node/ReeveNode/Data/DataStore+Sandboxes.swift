@@ -40,7 +40,10 @@ extension DataStore {
       for name in names {
         guard let row = row(name) else { throw DataError(.missing, "\(name) not found in the node's store") }
         guard FileStamp(path: row.path) == row.stamp else { throw changed(name) }
-        links.append(try link(name, in: files) { linkat(AT_FDCWD, row.path, $0, $1, 0) })
+        let created = try link(name, in: files) { parent, last in
+          changeLinks(of: name) { linkat(AT_FDCWD, row.path, parent, last, 0) }
+        }
+        links.append(created)
       }
       for (name, path) in shared { links.append(try link(name, in: files) { symlinkat(path, $0, $1) }) }
     } catch {
@@ -73,6 +76,7 @@ extension DataStore {
   /// all other tasks on the node.
   package func markChanged(among links: [SandboxLink], in sandbox: String) -> [SandboxLink] {
     links.filter { link in
+      revealWrites(to: link.name)
       guard let file = openLinkedFile(link, in: sandbox) else { return false }
       defer { close(file) }
       if FileStamp(file: file) == link.stamp || undoTouch(of: file, link) { return false }
@@ -110,6 +114,6 @@ extension DataStore {
   /// Removes the links, so that only the task's own files remain. Links that the task has replaced stay.
   package func unlink(_ links: [SandboxLink], from sandbox: String) {
     let files = SandboxFiles(root: sandbox)
-    for link in links { files.remove(link.name.path, inode: link.inode) }
+    for link in links { changeLinks(of: link.name) { files.remove(link.name.path, inode: link.inode) } }
   }
 }

@@ -13,6 +13,7 @@ package final class DataStore: Sendable {
     var stamp: FileStamp
     /// The file's location.
     var path: String
+    var changes = StatusChanges()
   }
 
   private struct State {
@@ -41,7 +42,7 @@ package final class DataStore: Sendable {
       guard FileStamp(path: path) == row.stamp, isOfThisBoot || Self.isWhole(path, row.held.item) else {
         continue
       }
-      rows[row.held.item.name] = Row(held: row.held, stamp: row.stamp, path: path)
+      rows[row.held.item.name] = Row(held: row.held, stamp: row.stamp, path: path, changes: .unknown)
     }
     try index.rewrite(rows.values.map { DataIndex.IndexedFile(held: $0.held, stamp: $0.stamp) })
     try GroupSync.shared.sync([self.directory])
@@ -80,6 +81,36 @@ package final class DataStore: Sendable {
   var rows: [Row] { state.withLock { Array($0.rows.values) } }
 
   func row(_ name: DataName) -> Row? { state.withLock { $0.rows[name] } }
+
+  /// Adds or removes a link to a stored file, without taking that for a write.
+  func changeLinks<Value: Sendable>(of name: DataName, _ change: () -> Value) -> Value {
+    state.withLock { state in
+      guard let path = state.rows[name]?.path else { return change() }
+      state.rows[name]?.changes.observe(path)
+      defer { state.rows[name]?.changes.ignoreChange(of: path) }
+      return change()
+    }
+  }
+
+  /// Changes the stamp of a file that a task has written to, even if the task has restored its time.
+  func revealWrites(to name: DataName) {
+    let observed = state.withLock { state -> Row? in
+      guard let path = state.rows[name]?.path else { return nil }
+      state.rows[name]?.changes.observe(path)
+      return state.rows[name]
+    }
+    guard let row = observed, row.changes.foreignCount != row.changes.verifiedCount else { return }
+    let isWhole = Self.isWhole(row.path, row.held.item)
+    state.withLock { state in
+      guard state.rows[name]?.stamp == row.stamp, FileStamp(path: row.path) == row.stamp else { return }
+      if isWhole {
+        state.rows[name]?.changes.verifiedCount = row.changes.foreignCount
+      } else {
+        let otherTime = timespec(tv_sec: Int(row.stamp.modifiedNanos / 1_000_000_000) - 2, tv_nsec: 0)
+        utimensat(AT_FDCWD, row.path, [otherTime, otherTime], AT_SYMLINK_NOFOLLOW)
+      }
+    }
+  }
 
   /// Returns the path of a stored file.
   ///
