@@ -94,6 +94,28 @@ def test_no_stored_result_outlives_an_edit(racks, upload):
         assert run()[: len(values)] == list(values.values()), name
 
 
+@pytest.mark.parametrize("call", ["glob.glob('new/*')", "read('new/file')"])
+def test_no_stored_result_outlives_a_new_file(racks, call):
+    program = f"""
+        import glob
+        def read(path):
+            try:
+                return Path(path).read_text()
+            except FileNotFoundError:
+                return ""
+        with ReeveExecutor(1, state="found") as pool:
+            print(*pool.submit(lambda: (len({call}), os.urandom(8).hex())).result())
+    """
+    file = racks.directory / "new/file"
+    file.parent.mkdir(exist_ok=True)
+    file.unlink(missing_ok=True)
+    first = racks.output(*python(program))
+    (racks.directory / f"unrelated{len(call)}").touch()
+    assert racks.output(*python(program)) == first
+    file.write_text("x")
+    assert (first[0], racks.output(*python(program))[0]) == ("0", "1")
+
+
 def test_a_worker_with_an_old_module_does_not_survive_a_restart(racks):
     program = """
         def call():

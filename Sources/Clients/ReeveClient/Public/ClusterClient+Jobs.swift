@@ -20,7 +20,7 @@ extension ClusterClient {
   ///   - id: The ID of the job. Empty: Reeve assigns a number.
   ///   - directory: A directory to send with `upload`. Each task starts in a copy of it. `nil`: none.
   /// - Returns: The new job.
-  /// - Throws: `invalid` with the wrong field, or `conflict` if another job has the ID.
+  /// - Throws: `invalid` with the wrong field, or `conflict` if you have used the ID before.
   @concurrent public func submit(
     _ spec: Reeve_Api_V1_JobSpec,
     id: String = "",
@@ -63,7 +63,7 @@ extension ClusterClient {
   ///
   /// Use it for many short jobs. It reuses an open stream, which is faster than `submit` and `wait`.
   /// - Returns: The ended job. Check its `state`, because a failed job isn't an error.
-  /// - Throws: `invalid` with the wrong field, or `conflict` if another job has the ID.
+  /// - Throws: `invalid` with the wrong field, or `conflict` if you have used the ID before.
   @concurrent public func run(_ spec: Reeve_Api_V1_JobSpec, id: String = "") async throws -> Reeve_Api_V1_Job
   {
     guard spec.tasks.count <= Self.chunkTasks else { return try await wait(for: submit(spec, id: id).jobID) }
@@ -93,8 +93,7 @@ extension ClusterClient {
   ///
   /// `options` has values for its `params`, and settings for all its tasks.
   /// The other parameters and the errors are those of `submit(_:id:upload:)`.
-  /// - Throws: `syntax`, `unknown-key` or `invalid` with the place in the text, or `conflict` if another job has the
-  ///   ID.
+  /// - Throws: `syntax`, `unknown-key` or `invalid` with the place in the text, or `conflict` for a used ID.
   @concurrent public func submit(
     jobFile: String,
     options: Reeve_Api_V1_JobFileOptions = .init(),

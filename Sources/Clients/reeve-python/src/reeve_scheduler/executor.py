@@ -2,6 +2,7 @@
 
 import itertools
 import sys
+import warnings
 import weakref
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import Executor, Future
@@ -99,6 +100,7 @@ class ReeveExecutor(Executor):
             if record:
                 resources.callback(record.close)
                 chosen["id"] = record.identity(settings.get("id"), self._setup.hex())
+                _warn_of_unchecked(settings, record)
             self._thread = PoolThread(Pool(options, chosen, welcome, record), resources.close)
         except BaseException:
             resources.close()
@@ -180,6 +182,14 @@ def default_worker_count(settings: WorkerSettings) -> int:
     with Client(cluster=settings.get("cluster")) as client:
         count = sum(round(node.cpus * 1_000) // max(millis, 1) for node in client.nodes())
     return max(1, min(count, _DEFAULT_WORKERS_MAX))
+
+
+def _warn_of_unchecked(settings: WorkerSettings, record: Record) -> None:
+    """Warns if stored results can depend on contents that only the nodes see."""
+    keys = ", ".join(f"`{key}`" for key in ("image", "inputs", "secrets") if settings.get(key))
+    if keys and record.has_results():
+        hint = "delete the directory of `state` if they have changed"
+        warnings.warn(f"stored results are used without a check of the contents of {keys}; {hint}", stacklevel=3)
 
 
 def _require_positive(**counts: int | None) -> None:

@@ -37,17 +37,17 @@ def _make_private(directory: Path) -> Path:
 
 
 def _status(path: str | bytes) -> os.stat_result | None:
-    """Returns `None` unless this machine has a regular file there."""
+    """Returns `None` unless this machine has a regular file or a directory there."""
     try:
         status = os.stat(path)
     except (OSError, ValueError):
         return None
-    return status if stat.S_ISREG(status.st_mode) else None
+    return status if stat.S_ISREG(status.st_mode) or stat.S_ISDIR(status.st_mode) else None
 
 
-def _stamp(status: os.stat_result) -> str:
+def _stamp(status: os.stat_result | None) -> str:
     """Returns a text that changes with each write. Unlike the time of modification, `st_ctime` can't be restored."""
-    return f"{status.st_size} {status.st_ctime_ns}"
+    return f"{status.st_size} {status.st_ctime_ns}" if status else "absent"
 
 
 def _digest(path: bytes) -> bytes:
@@ -59,8 +59,7 @@ def _digest(path: bytes) -> bytes:
 
 
 def _is_unchanged(path: bytes, stamp: str, digest: bytes) -> bool:
-    status = _status(path)
-    return status is not None and (_stamp(status) == stamp or (bool(digest) and _digest(path) == digest))
+    return _stamp(_status(path)) == stamp or (bool(digest) and _digest(path) == digest)
 
 
 def are_current(sources: Mapping[str, float]) -> bool:
@@ -126,10 +125,10 @@ class Record:
         """Records the state of files that a worker has read at these times. Call it before its results are stored."""
         with self._database:
             for name, used in sources.items():
-                if not (status := _status(path := os.fsencode(name))):
-                    continue
+                path = os.fsencode(name)
+                status = _status(path)
                 known = self._database.execute("select stamp, digest from sources where path = ?", [path]).fetchone()
-                if status.st_ctime > used or (known and not _is_unchanged(path, *known)):
+                if (status and status.st_ctime > used) or (known and not _is_unchanged(path, *known)):
                     # Results come from two versions, so no state of the file matches.
                     self._database.execute("insert or replace into sources values (?, '', x'')", [path])
                 elif not known:
@@ -159,6 +158,10 @@ class Record:
         """Returns the recorded result of a call. `None`: it has none."""
         row = self._database.execute("select succeeded, outcome from results where key = ?", [key]).fetchone()
         return frames.Result(key, bool(row[0]), row[1], 0) if row else None
+
+    def has_results(self) -> bool:
+        """Whether any call has a recorded result."""
+        return bool(self._database.execute("select 1 from results limit 1").fetchone())
 
     def add_results(self, results: Iterable[frames.Result]) -> None:
         """Stores results, and ignores duplicates."""

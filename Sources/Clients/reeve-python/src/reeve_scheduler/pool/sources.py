@@ -11,10 +11,11 @@ from . import pickling
 
 # These files describe a machine.
 _SYSTEM_PATHS = ("/dev/", "/proc/", "/run/", "/sys/")
+_IMPORT_MODULES = ("importlib", "_frozen_importlib", "pkg_resources", "pkgutil")
 
 
 class Sources:
-    """The modules that this process has run, and the files that it has opened through Python, unless it wrote them."""
+    """The modules that this process has run, and the paths that it has read through Python, unless it wrote them."""
 
     def __init__(self) -> None:
         # Each worker has a new sandbox. The executor compares the upload itself.
@@ -44,6 +45,12 @@ class Sources:
         elif event == "import":
             # Only the event for a compiled module has a file.
             self._note(arguments[1], is_read=True)
+        elif event == "sqlite3.connect":
+            self._note(arguments[0], is_read=True)
+        elif event in ("os.listdir", "os.scandir"):
+            # Each import lists the caller's directory, where most programs also save their results.
+            if not sys._getframe(1).f_globals.get("__name__", "").startswith(_IMPORT_MODULES):
+                self._note(arguments[0] or ".", is_read=True)
 
     def _note(self, file: Any, is_read: bool) -> None:
         with suppress(OSError, TypeError):
