@@ -22,7 +22,7 @@ with Client() as client:
 """
 
 
-def run(project, variables, has_upload):
+def run(text, project, variables, has_upload):
     """Returns the ended process."""
     job = project.job()
     (project.directory / "job.json").write_text(json.dumps(job))
@@ -32,5 +32,5 @@ def run(project, variables, has_upload):
         "env": {"SETTING": project.variables["SETTING"]},
         "upload": "upload" if has_upload else None,
     }
-    command = [sys.executable, "-B", "-c", CELL, json.dumps(settings)]
+    command = [sys.executable, "-B", "-c", text, json.dumps(settings)]
     return subprocess.run(command, cwd=project.directory, env=variables, capture_output=True, text=True, timeout=support.PATIENCE_SECONDS)

@@ -35,6 +35,8 @@ def names_two(message, producers):
 class Story:
     """After `play`, `fault` is `None` or a text that starts with the kind of the fault and a colon."""
 
+    cell_text = cell.CELL
+
     def __init__(self, case):
         self.case, self.loss, self.fault, self.symptom = case, case.get("loss"), None, None
         self.events, self.is_ready_for_loss = set(), threading.Event()
@@ -126,7 +128,7 @@ class Story:
         options += ["--env", f"SETTING={project.variables['SETTING']}"] + ["--upload", "upload"] * ("uploads" in self.case)
         options += ["--resume", project.id] * (action != "submit")
         if "cell" in self.case:
-            ended = cell.run(project, self.variables, "uploads" in self.case)
+            ended = cell.run(self.cell_text, project, self.variables, "uploads" in self.case)
             self.events.add("event: cell run" + " again" * (action != "submit"))
         else:
             ended = self.submit(project.job(), *options)

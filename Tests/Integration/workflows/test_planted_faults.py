@@ -37,6 +37,15 @@ class HiddenEdit(Story):
         super().run_reference()
 
 
+class OldJob(Story):
+    """The client seems to return the earlier job for a used ID."""
+
+    cell_text = Story.cell_text.replace('client.submit_file("job.json", resume=settings["id"], **settings)', "pass")
+
+    def __init__(self, case):
+        super().__init__(case | {"cell": True})
+
+
 class NeedlessRun(Story):
     def submit(self, job, *options):
         return super().submit(job, *options, *["--rerun=s1"] * ("--resume" in options))
@@ -72,6 +81,7 @@ class HiddenInput(Story):
 FAULTS = {
     "wrong producer": (WrongProducer, "resume", "wrong result"),
     "hidden edit": (HiddenEdit, "table", "wrong result"),
+    "old job": (OldJob, "table", "wrong result"),
     "mixed results": (MixedResults, "repeat", "wrong result"),
     "needless run": (NeedlessRun, "memory", "wrong tasks ran"),
     "damaged file": (DamagedFile, "get", "wrong files"),
