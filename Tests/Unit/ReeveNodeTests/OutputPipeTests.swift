@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import ReeveModel
 import ReeveNode
 import Testing
 
