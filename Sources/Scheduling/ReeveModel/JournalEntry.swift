@@ -72,6 +72,8 @@ package enum JournalEntry: Hashable, Sendable {
   case rackGranted(RackOwnership)
   case nodePlaced(RegisteredNode, RackNumber)
   case nodeMarked(NodeNumber, lost: Bool)
+  /// The node may have no record of earlier starts, because it has a new disk or had a power cut.
+  case nodeReset(NodeNumber, incarnation: UInt64)
   /// An operator took the node out of service, or put it back.
   case nodeDrained(NodeNumber, Drain)
   case nodeResumed(NodeNumber)

@@ -132,6 +132,8 @@ package struct SnapshotNode: Hashable, Sendable {
   package var isLost: Bool
   package var lostBefore: AttemptID
   package var movedBefore: AttemptID
+  package var resetBefore: AttemptID
+  package var incarnation: UInt64
   package var isReturning: Bool
   package var isForgotten: Bool
   package var drain: Drain?
@@ -145,6 +147,8 @@ package struct SnapshotNode: Hashable, Sendable {
     isLost: Bool,
     lostBefore: AttemptID,
     movedBefore: AttemptID,
+    resetBefore: AttemptID,
+    incarnation: UInt64,
     isReturning: Bool,
     isForgotten: Bool,
     drain: Drain?,
@@ -156,6 +160,8 @@ package struct SnapshotNode: Hashable, Sendable {
     self.isLost = isLost
     self.lostBefore = lostBefore
     self.movedBefore = movedBefore
+    self.resetBefore = resetBefore
+    self.incarnation = incarnation
     self.isReturning = isReturning
     self.isForgotten = isForgotten
     (self.drain, self.windows) = (drain, windows)

@@ -109,7 +109,7 @@ struct Accounts {
       .sharesPinned, .shareRecorded,
       .jobsArchived,
       .jobUnarchived,
-      .jobsForgotten, .nodeKept, .versionSet, .nodeForgotten,
+      .jobsForgotten, .nodeKept, .nodeReset, .versionSet, .nodeForgotten,
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged,
       .roleSet, .roleForgotten, .limitChanged, .accessChanged, .commanded, .receiptIssued, .poolChanged,

@@ -212,6 +212,8 @@ extension RandomValues {
           isLost: $0.bool(),
           lostBefore: $0.attempt(),
           movedBefore: $0.attempt(),
+          resetBefore: $0.attempt(),
+          incarnation: $0.bits(64),
           isReturning: $0.bool(),
           isForgotten: $0.bool(),
           drain: $0.some { $0.drain() },

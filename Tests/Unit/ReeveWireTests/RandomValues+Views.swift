@@ -42,7 +42,7 @@ extension RandomValues {
     return record
   }
 
-  static let factKinds = 0..<61
+  static let factKinds = 0..<62
   mutating func fact(_ kind: Int) -> JournalEntry {
     switch kind {
     case 0: .termBegan(term())
@@ -79,6 +79,7 @@ extension RandomValues {
     case 27: .nodeDrained(node(), drain())
     case 28: .nodeResumed(node())
     case 60: .windowsSet(node(), list { $0.window() })
+    case 61: .nodeReset(node(), incarnation: bits(64))
     case 29: .nodeKept(node(), bool())
     case 30: .resumed(list { $0.start() })
     case 22: .frameworkSubscribed(subscribedFramework())

@@ -46,7 +46,7 @@ struct Attempts: Checker {
       .sharesPinned, .shareRecorded,
       .jobsArchived,
       .jobUnarchived,
-      .jobsForgotten, .nodeKept, .versionSet, .nodeForgotten,
+      .jobsForgotten, .nodeKept, .nodeReset, .versionSet, .nodeForgotten,
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged,
       .roleSet, .roleForgotten, .limitChanged, .accessChanged, .commanded, .receiptIssued, .poolChanged,

@@ -155,7 +155,7 @@ struct ReferenceLedger: Sendable {
       add(framework.openJob(before: TaskNumber(UInt64(tasks.count)), TemplateNumber(0)))
     case .windowsSet(let node, []), .nodeForgotten(let node): nodesWithWindows.remove(node)
     case .windowsSet(let node, _): nodesWithWindows.insert(node)
-    case .nodeMarked, .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted,
+    case .nodeMarked, .nodeReset, .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted,
       .filesRecorded, .sharesPinned, .shareRecorded, .jobsArchived, .jobUnarchived, .jobsForgotten, .nodeKept,
       .versionSet,
       .frameworkRemoved, .endsAcknowledged, .roleSet, .roleForgotten, .accessChanged,

@@ -193,7 +193,7 @@ extension InvariantChecks {
     case .termBegan, .started, .nodePlaced, .nodeMarked, .nodeResumed, .windowsSet, .filesDeleted,
       .filesRecorded,
       .sharesPinned, .shareRecorded,
-      .nodeKept, .versionSet,
+      .nodeKept, .nodeReset, .versionSet,
       .nodeForgotten,
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged, .roleForgotten, .limitChanged, .accessChanged, .commanded,

@@ -99,7 +99,7 @@ package struct ForecastSnapshot: Sendable {
     var agent = AgentCore(
       name: node.name,
       address: node.address,
-      incarnation: 1,
+      incarnation: max(1, node.incarnation),
       total: node.total,
       attributes: node.attributes.filter { $0 != timeLeft },
       units: node.units,

@@ -172,6 +172,8 @@ package struct NodeStatus: Hashable, Sendable {
   package var awaitingDriver: [AttemptID] = []
   /// The attempts in a slow prolog or epilog.
   package var awaitingHook: [AttemptID] = []
+  /// From the last registration of its agent. 0: the rack scheduler has had none.
+  package var incarnation: UInt64 = 0
   /// `nil`: never reported.
   package var writes: NodeWrites?
   /// The last reported health.

@@ -45,6 +45,8 @@ extension Reeve_V1_Fact {
     case .rackGranted(let grant): rackGranted = Reeve_V1_RackGranted(grant)
     case .nodePlaced(let node, let rack): nodePlaced = Reeve_V1_NodePlaced(node, in: rack)
     case .nodeMarked(let node, let isLost): (nodeMarked.node, nodeMarked.lost) = (node.rawValue, isLost)
+    case .nodeReset(let node, let incarnation):
+      (nodeReset.node, nodeReset.incarnation) = (node.rawValue, incarnation)
     case .nodeAwaited(let attempts): nodeAwaited = Reeve_V1_LostColumns(attempts)
     case .nodeReturned(let tasks): nodeReturned.tasks = tasks.map { $0.rawValue }
     case .windowsSet(let node, let windows):
@@ -117,6 +119,7 @@ extension JournalEntry {
     case .nodePlaced(let row):
       self = .nodePlaced(try part("node_placed", row, RegisteredNode.init(placed:)), RackNumber(row.rack))
     case .nodeMarked(let markedNode): self = .nodeMarked(NodeNumber(markedNode.node), lost: markedNode.lost)
+    case .nodeReset(let row): self = .nodeReset(NodeNumber(row.node), incarnation: row.incarnation)
     case .nodeAwaited(let columns): self = .nodeAwaited(try [LostAttempt]("node_awaited", wire: columns))
     case .nodeReturned(let row): self = .nodeReturned(try .init("node_returned.tasks", wire: row.tasks))
     case .windowsSet(let row):

@@ -61,6 +61,7 @@ extension Reeve_V1_NodeState {
     (problem, interruption, stopMicros, requestsDrain) = status.health.wire
     doubt = status.trialReason
     awaitingHook = status.awaitingHook.map(\.rawValue)
+    incarnation = status.incarnation
     awaitingDriver = status.awaitingDriver.map(\.rawValue)
     if let nodeWrites = status.writes { writes = Reeve_V1_NodeWrites(nodeWrites) }
     units = status.units.map { Reeve_V1_Units($0) }
@@ -90,6 +91,7 @@ extension NodeStatus {
     silentSince = WallTime(microseconds: wire.silentSinceMicros)
     gpuRemainders = wire.gpuRemainders.map { Int64($0) }
     awaitingHook = wire.awaitingHook.map { AttemptID($0) }
+    incarnation = wire.incarnation
     awaitingDriver = wire.awaitingDriver.map { AttemptID($0) }
     if wire.hasWrites { writes = try NodeWrites("writes", wire: wire.writes) }
     if wire.hasData { data = try DataFigures("data", wire: wire.data) }

@@ -20,7 +20,7 @@ extension JournalEntry {
       .jobClosed, .accessChanged, .poolChanged, .messagesChanged, .scheduleChanged, .writesSettled, .resized,
       .repeatsCounted,
       .rackGranted, .nodePlaced, .nodeMarked, .nodeDrained, .nodeResumed, .windowsSet, .filesDeleted,
-      .nodeKept, .versionSet,
+      .nodeKept, .nodeReset, .versionSet,
       .nodeForgotten:
       _ = try JournalEntry(wire: Reeve_V1_Fact(self))
     }

@@ -194,6 +194,8 @@ extension Reeve_V1_SnapshotNode {
     lost = node.isLost
     lostBefore = node.lostBefore.rawValue
     movedBefore = node.movedBefore.rawValue
+    resetBefore = node.resetBefore.rawValue
+    incarnation = node.incarnation
     returning = node.isReturning
     forgotten = node.isForgotten
     if let drain = node.drain { self.drain = Reeve_V1_Drain(drain) }
@@ -209,6 +211,8 @@ extension SnapshotNode {
       isLost: wire.lost,
       lostBefore: AttemptID(wire.lostBefore),
       movedBefore: AttemptID(wire.movedBefore),
+      resetBefore: AttemptID(wire.resetBefore),
+      incarnation: wire.incarnation,
       isReturning: wire.returning,
       isForgotten: wire.forgotten,
       drain: wire.hasDrain ? try part("drain") { () throws(WireError) in try Drain(wire: wire.drain) } : nil,

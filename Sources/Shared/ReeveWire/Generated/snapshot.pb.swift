@@ -594,6 +594,18 @@ package nonisolated struct Reeve_V1_SnapshotNode: @unchecked Sendable {
     set {_uniqueStorage()._movedBefore = newValue}
   }
 
+  /// the first attempt after its last NodeReset, or after its removal
+  package var resetBefore: UInt64 {
+    get {_storage._resetBefore}
+    set {_uniqueStorage()._resetBefore = newValue}
+  }
+
+  /// of its agent; 0: unknown
+  package var incarnation: UInt64 {
+    get {_storage._incarnation}
+    set {_uniqueStorage()._incarnation = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2048,7 +2060,7 @@ nonisolated extension Reeve_V1_SnapshotUnacknowledged: SwiftProtobuf.Message, Sw
 
 nonisolated extension Reeve_V1_SnapshotNode: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotNode"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placed\0\u{1}lost\0\u{1}forgotten\0\u{3}lost_before\0\u{1}returning\0\u{1}drain\0\u{1}kept\0\u{3}moved_before\0\u{2}b\u{2}windows\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placed\0\u{1}lost\0\u{1}forgotten\0\u{3}lost_before\0\u{1}returning\0\u{1}drain\0\u{1}kept\0\u{3}moved_before\0\u{3}reset_before\0\u{1}incarnation\0\u{2}`\u{2}windows\0")
 
   fileprivate class _StorageClass {
     var _placed: Reeve_V1_NodePlaced? = nil
@@ -2060,6 +2072,8 @@ nonisolated extension Reeve_V1_SnapshotNode: SwiftProtobuf.Message, SwiftProtobu
     var _drain: Reeve_V1_Drain? = nil
     var _kept: Bool = false
     var _movedBefore: UInt64 = 0
+    var _resetBefore: UInt64 = 0
+    var _incarnation: UInt64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2079,6 +2093,8 @@ nonisolated extension Reeve_V1_SnapshotNode: SwiftProtobuf.Message, SwiftProtobu
       _drain = source._drain
       _kept = source._kept
       _movedBefore = source._movedBefore
+      _resetBefore = source._resetBefore
+      _incarnation = source._incarnation
     }
   }
 
@@ -2105,6 +2121,8 @@ nonisolated extension Reeve_V1_SnapshotNode: SwiftProtobuf.Message, SwiftProtobu
         case 6: try { try decoder.decodeSingularMessageField(value: &_storage._drain) }()
         case 7: try { try decoder.decodeSingularBoolField(value: &_storage._kept) }()
         case 8: try { try decoder.decodeSingularFixed64Field(value: &_storage._movedBefore) }()
+        case 9: try { try decoder.decodeSingularFixed64Field(value: &_storage._resetBefore) }()
+        case 10: try { try decoder.decodeSingularFixed64Field(value: &_storage._incarnation) }()
         case 170: try { try decoder.decodeRepeatedMessageField(value: &_storage._windows) }()
         default: break
         }
@@ -2142,6 +2160,12 @@ nonisolated extension Reeve_V1_SnapshotNode: SwiftProtobuf.Message, SwiftProtobu
       if _storage._movedBefore != 0 {
         try visitor.visitSingularFixed64Field(value: _storage._movedBefore, fieldNumber: 8)
       }
+      if _storage._resetBefore != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._resetBefore, fieldNumber: 9)
+      }
+      if _storage._incarnation != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._incarnation, fieldNumber: 10)
+      }
       if !_storage._windows.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._windows, fieldNumber: 170)
       }
@@ -2163,6 +2187,8 @@ nonisolated extension Reeve_V1_SnapshotNode: SwiftProtobuf.Message, SwiftProtobu
         if _storage._drain != rhs_storage._drain {return false}
         if _storage._kept != rhs_storage._kept {return false}
         if _storage._movedBefore != rhs_storage._movedBefore {return false}
+        if _storage._resetBefore != rhs_storage._resetBefore {return false}
+        if _storage._incarnation != rhs_storage._incarnation {return false}
         return true
       }
       if !storagesAreEqual {return false}

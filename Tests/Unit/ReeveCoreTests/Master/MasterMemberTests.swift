@@ -261,6 +261,23 @@ import Testing
     #expect(master.newEntries == [])
   }
 
+  @Test(arguments: [true, false])
+  mutating func `a gang that may not run again fails if a node with a new disk lacks its member`(isNew: Bool)
+  {
+    assign { $0.onNodeLoss = .fail }
+    start(0)
+    start(1)
+    var registration = RackReport()
+    registration.nodes = [status(2, .up)]
+    registration.nodes[0].incarnation = isNew ? 6 : 0
+    master.connect("b", on: 3, incarnation: 9, registering: registration)
+    let ends = (0..<2).map {
+      TaskEnd(attempt: name($0).attempt, task: 1, node: node($0), reason: .gangStopped)
+    }
+    master.report(on: 1) { $0.ends = ends }
+    #expect(master.state(1) == (isNew ? .failed : .queued))
+  }
+
   @Test mutating func `a node can't end the member of another node`() {
     run()
     report(1) { $0.ends = [TaskEnd(attempt: $1.first, task: 1, node: 2)] }

@@ -64,19 +64,30 @@ import Testing
     #expect(next(&master) == [])
   }
 
-  enum Doubt: CaseIterable { case none, lostNode, powerCut }
+  enum Doubt: CaseIterable { case none, lostNode, powerCut, newDisk, removedNode }
 
   @Test(arguments: Doubt.allCases)
   mutating func `a task that may not run again is placed again only if it can't have started`(doubt: Doubt) {
-    run(.fail, started: false)
-    var registration = RackReport()
-    registration.nodes = [NodeStatus(number: 1, name: "n1", state: doubt == .lostNode ? .lost : .up)]
-    if doubt == .powerCut {
-      let epoch = WriteEpoch(1)
-      registration.nodes[0].writes = NodeWrites(unsynced: epoch.next...epoch.next.next, lost: epoch...epoch)
+    var node = NodeStatus(number: 1, name: "n1", state: .up)
+    node.incarnation = 5
+    master.connect()
+    _ = master.place("n1")
+    master.report { $0.nodes = [node] }
+    var spec = JobSpec.of(1)
+    spec.templates[0].onNodeLoss = .fail
+    master.submit(spec)
+    master.offer(.cores(1))
+    let epoch = WriteEpoch(1)
+    switch doubt {
+    case .none: break
+    case .lostNode: node.state = .lost
+    case .powerCut: node.writes = NodeWrites(unsynced: epoch.next...epoch.next.next, lost: epoch...epoch)
+    case .newDisk: node.incarnation = 6
+    case .removedNode: master = MasterStory(after: master.entries + [.nodeForgotten(1)])
     }
-    master.turn(.rackConnected(SessionNumber(9), RackHello(rack: "r", address: "r", incarnation: 9)))
-    master.turn(.rackRegistered(SessionNumber(9), registration))
+    var registration = RackReport()
+    registration.nodes = doubt == .removedNode ? [] : [node]
+    master.connect(on: 9, incarnation: 9, registering: registration)
     #expect(master.state(1) == (doubt == .none ? .queued : .failed))
   }
 

@@ -91,6 +91,27 @@ import Testing
   }
 
   @Test(arguments: [true, false])
+  mutating func `a launch that must not be repeated fails if the moved node has a new disk`(isReported: Bool)
+  {
+    var spec = JobSpec.of(1, id: "once")
+    spec.templates[0].onNodeLoss = .fail
+    master.submit(spec)
+    master.offer(.cores(1), on: 1)
+    let sent = master.lost(4)
+    move()
+    var node = NodeStatus(number: 1, name: "n1", state: .up, total: .cores(4))
+    node.incarnation = 6
+    master.report(on: 2) { $0.nodes = [node] }
+    if isReported {
+      master.report(on: 1) { $0.lost = [sent] }
+    } else {
+      master.connect("a", on: 3, incarnation: 9)
+    }
+    #expect(master.state(4) == .failed && master.reason(4) == .nodeLost)
+    #expect(master.core.violations() == [] && master.replayed == master.core.state)
+  }
+
+  @Test(arguments: [true, false])
   mutating func `a launch that the old rack has forgotten waits for the moved node`(hasArrived: Bool) {
     move()
     master.connect("a", on: 3, incarnation: 9)

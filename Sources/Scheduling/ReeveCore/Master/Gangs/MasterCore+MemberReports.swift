@@ -142,9 +142,7 @@ extension MasterCore {
       else { return nil }
       let isLost = cluster.state.registry[member.node].isLostForGood
       guard isLost || statuses[member.node]?.state == .up else { return nil }
-      // A power cut can destroy the node's record of the start.
-      let mayRunAgain = cluster.state.templates[cluster.state.template(of: task).index].mayRunAgain
-      let isInDoubt = !mayRunAgain && statuses[member.node]?.writes?.lost != nil
+      let isInDoubt = isInDoubt(TaskAttempt(attempt: attempt, task: task), on: member.node)
       let reason: FailureReason = isLost || member.hasStarted || isInDoubt ? .nodeLost : .couldNotStart
       return TaskEnd(attempt: attempt, task: task, node: member.node, reason: reason)
     }

@@ -139,8 +139,8 @@ extension MasterCore {
   /// Handles the lost attempts whose node belongs to another rack by now.
   ///
   /// The other rack reports their end. An unstarted attempt is awaited until the node has registered there.
-  /// If the registration lacks the attempt, it never arrived.
-  /// - Returns: the remaining attempts, on the rack's own nodes.
+  /// If the registration lacks the attempt, it never arrived, unless the node has lost its records.
+  /// - Returns: the attempts that are lost.
   mutating func dropAttemptsOfMovedNodes(
     _ lostAttempts: [LostAttempt],
     by rack: RackNumber,
@@ -154,22 +154,25 @@ extension MasterCore {
     guard lostAttempts.contains(where: { isGone($0.node) }) else { return lostAttempts }
     var awaitedAttempts: [LostAttempt] = []
     var unstarted: [TaskAttempt] = []
+    var remaining = lostAttempts.filter { !isGone($0.node) }
     for attempt in lostAttempts where isGone(attempt.node) {
       guard let activeTask = cluster.state.current(attempt.name.task, attempt.name.attempt),
         !activeTask.hasStarted
       else {
         continue
       }
-      if cluster.isUp(attempt.node) {
-        unstarted.append(attempt.name)
-      } else {
+      if !cluster.isUp(attempt.node) {
         awaitedAttempts.append(attempt)
+      } else if isInDoubt(attempt.name, on: attempt.node) {
+        remaining.append(attempt)
+      } else {
+        unstarted.append(attempt.name)
       }
     }
     if !awaitedAttempts.isEmpty { commit(.nodeAwaited(awaitedAttempts), into: &effects) }
     for attempt in awaitedAttempts { markChanged(attempt.name.task) }
     takeBack(unstarted, at: now, into: &effects)
-    return lostAttempts.filter { !isGone($0.node) }
+    return remaining
   }
 
   /// Awaits started attempts whose node has moved and hasn't registered with its new rack. If the node is

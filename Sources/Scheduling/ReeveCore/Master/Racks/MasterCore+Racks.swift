@@ -340,6 +340,7 @@ extension MasterCore {
         continue
       }
       cluster.racks[rack].recordStatus(node)
+      noteReset(of: node, into: &effects)
       membership.noteInterruption(of: node)
       frameworks.evictions.recordStatus(node)
       followHealth(of: node, at: now, into: &effects)

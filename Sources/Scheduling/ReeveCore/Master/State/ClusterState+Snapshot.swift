@@ -86,6 +86,8 @@ extension ClusterState {
           isLost: node.isLost,
           lostBefore: node.lostBefore,
           movedBefore: node.movedBefore,
+          resetBefore: node.resetBefore,
+          incarnation: node.incarnation,
           isReturning: node.isReturning,
           isForgotten: node.isForgotten,
           drain: registry.drains[NodeNumber(UInt32(i) + 1)],

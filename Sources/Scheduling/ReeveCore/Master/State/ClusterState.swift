@@ -150,11 +150,14 @@ package struct ClusterState: Equatable, Sendable {
       lastGeneration = max(lastGeneration, grant.generation)
     case .nodePlaced(let node, let rack): place(node, in: rack)
     case .nodeMarked(let node, let isLost): mark(node, lost: isLost)
+    case .nodeReset(let node, let incarnation):
+      registry.reset(node, incarnation: incarnation, before: firstFreeAttempt)
     case .nodeDrained(let node, let drain): self.drain(node, drain)
     case .windowsSet(let node, let windows): registry.setWindows(windows, of: node)
     case .nodeResumed(let node): registry.drain(node, nil)
     case .nodeKept(let node, let isKept): registry.setKept(node, isKept)
     case .nodeForgotten(let node):
+      registry.reset(node, incarnation: 0, before: firstFreeAttempt)
       registry.forget(node)
       pools.files.forget(node)
       inventories.forget(node)

@@ -75,6 +75,10 @@ package struct NodeRegistry: Equatable, Sendable {
     package var lostBefore = AttemptID.none
     /// For a node that has changed its rack: a former rack may have sent it attempts below this one.
     package var movedBefore = AttemptID.none
+    /// Attempts below this one may have started on the node, although it will never report them.
+    package var resetBefore = AttemptID.none
+    /// Tells the node's disk from earlier ones. 0: unknown.
+    package var incarnation: UInt64 = 0
     /// The node was lost but has registered again. Its rack expects it and may already send it launches.
     package var isReturning = false
     /// The node was removed from the list. Its number isn't reused.
@@ -153,6 +157,16 @@ package struct NodeRegistry: Equatable, Sendable {
 
   mutating func noteMove(of node: NodeNumber, before attempt: AttemptID) {
     nodes[node.index - 1].movedBefore = attempt
+  }
+
+  mutating func reset(_ node: NodeNumber, incarnation: UInt64, before attempt: AttemptID) {
+    nodes[node.index - 1].incarnation = incarnation
+    nodes[node.index - 1].resetBefore = attempt
+  }
+
+  /// Whether an attempt of a rack may have started on a node that has since lost its records, or was removed.
+  func mayBeOnResetNode(_ attempt: AttemptID, of rack: RackNumber) -> Bool {
+    nodes.contains { attempt < $0.resetBefore && ($0.rack == rack || attempt < $0.movedBefore) }
   }
 
   /// Whether an attempt of a rack may be on a lost node. Only for attempts without a reported start.

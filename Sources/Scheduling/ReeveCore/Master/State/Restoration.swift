@@ -162,6 +162,7 @@ package struct Restoration: Sendable {
       registry.mark(node.node.number, lost: node.isLost, before: node.lostBefore)
       if node.isReturning { registry.place(node.node, in: node.rack) }
       registry.noteMove(of: node.node.number, before: node.movedBefore)
+      registry.reset(node.node.number, incarnation: node.incarnation, before: node.resetBefore)
       registry.drain(node.node.number, node.drain)
       registry.setWindows(node.windows, of: node.node.number)
       registry.setKept(node.node.number, node.isKept)

@@ -75,7 +75,6 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     let unheard = Set(nodes.lazy.filter { $0.state == .unknown }.map(\.number))
-    let hasPowerCut = nodes.contains { $0.writes?.lost != nil }
     var unstarted: [TaskAttempt] = []
     var started: [LostAttempt] = []
     var awaitedAttempts: [LostAttempt] = []
@@ -96,8 +95,7 @@ extension MasterCore {
       } else if template.onNodeLoss != .requeue, cluster.state.registry.mayBeOnLostNode(attempt, of: rack) {
         // The attempt may have started on a node that was lost while the rack had no master.
         started.append(LostAttempt(name, on: NodeNumber(0)))
-      } else if !template.mayRunAgain, hasPowerCut {
-        // A power cut can destroy the node's record of the start.
+      } else if !template.mayRunAgain, cluster.state.registry.mayBeOnResetNode(attempt, of: rack) {
         started.append(LostAttempt(name, on: NodeNumber(0)))
       } else {
         unstarted.append(name)
@@ -109,6 +107,23 @@ extension MasterCore {
     }
     takeBack(unstarted, at: now, into: &effects)
     lose(started, at: now, into: &effects)
+  }
+
+  /// Journals that a node may have lost its records of starts, with its disk or in a power cut.
+  ///
+  /// The first incarnation counts too, because a rack can use a node before it has reported it.
+  mutating func noteReset(of node: NodeStatus, into effects: inout [MasterEffect]) {
+    guard node.incarnation != 0 else { return }
+    let hasNewDisk = node.incarnation != cluster.state.registry[node.number].incarnation
+    // A lost node has had no launches since its last report.
+    guard hasNewDisk || node.writes?.lost != nil && node.state != .lost else { return }
+    commit(.nodeReset(node.number, incarnation: node.incarnation), into: &effects)
+  }
+
+  /// Whether a task must not run again, and a node that lacks its attempt may have started it all the same.
+  func isInDoubt(_ name: TaskAttempt, on node: NodeNumber) -> Bool {
+    name.attempt < cluster.state.registry[node].resetBefore
+      && !cluster.state.templates[cluster.state.template(of: name.task).index].mayRunAgain
   }
 
   /// Whether the next loss of a node is a failure of the task, to which its retries apply.

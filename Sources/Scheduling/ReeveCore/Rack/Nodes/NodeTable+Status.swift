@@ -72,6 +72,7 @@ extension NodeTable {
     }
     status.total.disk = row.diskBytes
     (status.data, status.version) = (row.data, row.version)
+    status.incarnation = row.incarnation
     status.writes = row.writes
     status.awaitingDriver = row.state == .lost ? [] : row.awaitingDriver
     status.awaitingHook = row.state == .lost ? [] : row.awaitingHook
