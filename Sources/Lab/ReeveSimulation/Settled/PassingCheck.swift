@@ -36,7 +36,7 @@ struct PassingCheck: Sendable {
     guard ledger.tasks[index].role == ledger.tasks[task.index].role else { return }
     // Among equal ranks, a user who has had less may catch up first.
     if ledger.ordersUsers, let rank = ledger.rank(at: index), rank == ledger.rank(at: task.index),
-      service.lead(of: ledger.tasks[task.index].user, over: ledger.tasks[index].user) > 0
+      service.lead(of: ledger.account(at: task.index), over: ledger.account(at: index)) > 0
     {
       return watched = nil
     }
