@@ -5,30 +5,33 @@ import ReeveModel
 struct TrueEnds: Checker {
   static let invariant = "an end on record is the end of that very attempt"
   private var ends: [AttemptID: TaskEnd] = [:]
-  private var spawnedAttempts: Set<AttemptID> = []
+  private var agentsBySpawnedAttempt: [AttemptID: Int] = [:]
+  private var interruptedAgents: Set<Int> = []
 
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     if case .exited(_, let end) = event { ends[end.attempt] = end }
-    if case .spawned(_, let spawn, _, _, _) = event { spawnedAttempts.insert(spawn.attempt) }
+    if case .spawned(let agent, let spawn, _, _, _) = event { agentsBySpawnedAttempt[spawn.attempt] = agent }
+    if case .interrupted(let agent) = event { interruptedAgents.insert(agent) }
     let recorded: [TaskEnd] =
       switch event {
       case .durable(.ended(let ends)): ends.filter { ledger.gangs[$0.task] == nil }
       case .durable(.membersEnded(let ends)):
         ends.filter {
-          $0.started != .none && $0.reason != .interrupted && spawnedAttempts.contains($0.attempt)
+          $0.started != .none && $0.reason != .interrupted && agentsBySpawnedAttempt[$0.attempt] != nil
         }
       default: []
       }
     return recorded.compactMap { end in
       switch end.reason {
       case .cancelled, .jobStopped, .nodeLost, .dependencyFailed, .notNeeded: return nil
+      case .interrupted where wasLostAfterNotice(end.attempt): return nil
       case .dataMissing
       where ends[end.attempt]?.reason == FailureReason.none
         && ledger.task(end.task).map(ledger.mayRejectRepeat) == true:
         return nil
       case .dataMissing, .dataUnavailable:
         // The inputs never arrived, so the attempt can't have started.
-        return spawnedAttempts.contains(end.attempt)
+        return agentsBySpawnedAttempt[end.attempt] != nil
           ? "task \(end.task) ends with \(end.reason), and \(end.attempt) was begun" : nil
       default: break
       }
@@ -42,5 +45,12 @@ struct TrueEnds: Checker {
       }
       return nil
     }
+  }
+
+  /// Whether an attempt went down with a machine whose end was announced. That is part of the interruption.
+  private func wasLostAfterNotice(_ attempt: AttemptID) -> Bool {
+    guard let agent = agentsBySpawnedAttempt[attempt], interruptedAgents.contains(agent) else { return false }
+    guard let reason = ends[attempt]?.reason else { return true }
+    return reason == .nodeLost || reason == .exitUnknown
   }
 }
