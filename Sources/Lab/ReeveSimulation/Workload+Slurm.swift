@@ -68,7 +68,9 @@ extension Workload {
     let task = job.spec.taskName(at: random.below(job.spec.count), TaskLayout(of: job.spec))
     let selector = TaskSelector(job: job.spec.id, task: random.chance(0.5) ? task : nil)
     // Only a cancel ends some jobs, so their new round would last forever.
-    let endsByItself = job.spec.user == "slurm" || !isEndless(job.spec) && !job.spec.mayWaitForNodes
+    let mayNeverFit =
+      job.spec.mayWaitForNodes || job.spec.templates.contains { $0.resources == Self.tooLarge }
+    let endsByItself = job.spec.user == "slurm" || !isEndless(job.spec) && !mayNeverFit
     let command = OperatorCommand.requeue(alsoEnded: endsByItself && random.chance(0.3))
     addChange(command, of: selector, job, within: .seconds(20))
   }

@@ -136,7 +136,7 @@ struct Workload: Sendable {
   }
 
   /// The largest resources that a task may request.
-  private static let tooLarge = Resources(
+  static let tooLarge = Resources(
     cpuMillis: Limits.cpuMillis,
     memory: Limits.bytes,
     disk: Limits.bytes
