@@ -85,6 +85,23 @@ import Testing
     #expect(why.sentence == "Waiting for a new machine. 2 machines of pool \"a\" were ordered 40s ago.")
   }
 
+  @Test mutating func `a lookup that waits doesn't register the node of a machine that has gone`() {
+    master.submit(.of(1))
+    wait()
+    master.turn(.providerReplied(.started(pool: "a", key: "1-1", .success(1))))
+    master.turn(.providerReplied(.listed(pool: "a", .success([machine]))))
+    wait()
+    #expect(phases == [.starting])
+    master.turn(.rackDisconnected(SessionNumber(1)))
+    master.turn(.nodeLocated(master.request(), node: "n1", rack: nil))
+    master.turn(.providerReplied(.listed(pool: "a", .success([]))))
+    wait()
+    #expect(phases == [])
+    master.connect()
+    wait(4)
+    #expect(master.core.state.registry.node(named: "n1") == nil)
+  }
+
   @Test mutating func `held and blocked tasks, and those beyond the role's limit, order nothing`() {
     var change = RoleChange(name: Role.batchName)
     change.limit = .amounts(Resources(cpuMillis: 8_000, memory: .max, disk: .max))

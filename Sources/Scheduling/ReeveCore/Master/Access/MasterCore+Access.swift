@@ -164,6 +164,10 @@ extension MasterCore {
     if let record = cluster.state.credentials.record(ofNode: name) {
       commit(.accessChanged(.dropped([record.id])), into: &effects)
     }
+    // A later answer would register the node again. An agent that still runs asks anew.
+    for lookup in membership.takeLookups(ofNode: name) {
+      effects.append(.located(lookup.request, .failure(unserved(cluster.state.registry[lookup.rack].name))))
+    }
     guard let node = cluster.state.registry.node(named: name) else { return 0 }
     let members = cluster.state.members { $0 == node }
     let attempts = cluster.state.active.filter {

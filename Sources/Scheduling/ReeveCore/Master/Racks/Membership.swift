@@ -49,6 +49,11 @@ extension Membership {
     return dueLookups
   }
 
+  mutating func takeLookups(ofNode name: String) -> [PendingNodeLookup] {
+    defer { lookups.removeAll { $0.node == name } }
+    return lookups.filter { $0.node == name }
+  }
+
   /// Records the answer to a lookup. Only nodes that name no rack may be moved.
   mutating func noteLocated(_ node: NodeNumber, isPinned: Bool) {
     if isPinned { unpinned.remove(node) } else { unpinned.insert(node) }
