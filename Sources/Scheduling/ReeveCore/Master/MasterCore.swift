@@ -78,6 +78,7 @@ package struct MasterCore: Core {
     package var idleShapeBytesMax = 1 << 20
     /// Whether agents register their shares, so that unknown ones can be rejected.
     package var knowsShares = false
+    package var budgets = AllocationBudgets()
     package init() {}
   }
 

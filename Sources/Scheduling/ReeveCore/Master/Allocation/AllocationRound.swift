@@ -47,9 +47,9 @@ struct AllocationRound: Sendable {
   var gangCount = 0
   /// The gangs that have got a plan, in fair order, each with the value of `placementCount` at that time.
   var planned: [(request: AllocationRequest, placementCount: Int)] = []
-  /// How many more plans may be made, and revised. Each examines all suitable nodes.
-  var plansLeft = 16
-  var revisionsLeft = 16
+  /// How many more plans may be made, and revised.
+  var plansLeft: Int
+  var revisionsLeft: Int
   /// The nodes that suit any of these gangs.
   var plannedNodes = NodeBitset()
 
@@ -76,7 +76,10 @@ struct AllocationRound: Sendable {
   var isInterrupted = false
   var granted = (turns: 0, tasks: 0)
   var accountCount = 0
-  var forecastsLeft = forecastsMax
+  var forecastsLeft: Int
+  /// Whether a hold, or a task, has had the choice among only a part of its nodes.
+  var hasSampledNodes = false
+  var hasUnscoredNodes = false
   /// The numbers of lanes that were examined for `gpuDemands`, and of attempts in new timelines.
   var gpuLaneCount = 0
   private(set) var examinedAttemptCount = 0
@@ -85,8 +88,6 @@ struct AllocationRound: Sendable {
   /// The racks whose backlog was below its target, and that no long task waits for. `nil`: not needed yet.
   var racksWithBacklogRoom: [RackNumber]?
 
-  /// The number of examined nodes after which further reservations wait for the next round.
-  static let forecastsMax = 2_000
   /// Estimates and kills change a timeline without a new revision of its node.
   private static let timelineLifetime = TimeSpan.seconds(1)
 
@@ -99,8 +100,14 @@ struct AllocationRound: Sendable {
 
   enum Phase: Sendable { case granting, sharing, ended }
 
-  init(at now: Instant = Instant(microseconds: .min), wallTime: WallTime = .none) {
+  init(
+    _ budgets: AllocationBudgets,
+    at now: Instant = Instant(microseconds: .min),
+    wallTime: WallTime = .none
+  ) {
     (self.now, self.wallTime) = (now, wallTime)
+    forecastsLeft = budgets.forecastsMax
+    (plansLeft, revisionsLeft) = (budgets.plansMax, budgets.revisionsMax)
   }
 
   var placementCount: Int { launches.count + slices.count + gangCount }

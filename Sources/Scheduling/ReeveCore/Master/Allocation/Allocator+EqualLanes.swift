@@ -10,16 +10,17 @@ struct EqualLanes: Sendable {
   fileprivate var holders: Set<RequestKey>?
   fileprivate(set) var skippedCount = 0
 
-  /// Each lane is examined at least once in this many complete rounds.
-  fileprivate static let period = 16
+  /// Whether the round may skip a lane.
+  @inline(__always) static func maySkip(
+    _ lane: ReadyQueue.LaneIndex,
+    inCompleteRound number: Int,
+    period: Int
+  ) -> Bool {
+    !(lane.queue + lane.lane + number).isMultiple(of: period)
+  }
 }
 
 extension Allocator {
-  /// Whether the round may skip a lane.
-  @inline(__always) static func maySkip(_ lane: ReadyQueue.LaneIndex, inCompleteRound number: Int) -> Bool {
-    !(lane.queue + lane.lane + number).isMultiple(of: EqualLanes.period)
-  }
-
   /// Passes over the next lanes of a request's queue, too, as long as equal ones have found no node.
   mutating func skipEqualLanes(
     after request: AllocationRequest,
@@ -27,7 +28,7 @@ extension Allocator {
     _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue
   ) {
-    guard round.passedLaneCount > Self.shallowDepth, isBusy, let run = request.run,
+    guard round.passedLaneCount > settings.budgets.shallowDepth, isBusy, let run = request.run,
       !queue.ready.shares.isBelowGuarantee(request.role), preemption(for: run, &cluster, queue) == nil
     else { return }
     let holders = round.equalLanes.holders ?? holdingRequests()
@@ -41,7 +42,8 @@ extension Allocator {
     }
     queue.ready.passOverLanes(of: run.laneIndex.queue) { lane, kind in
       let key = RequestKey(.lane(lane), kind.shape)
-      guard Self.maySkip(lane, inCompleteRound: completeRoundCount),
+      guard
+        EqualLanes.maySkip(lane, inCompleteRound: completeRoundCount, period: settings.budgets.skipPeriod),
         let refusal = round.equalLanes.refusals[kind.ofAnyUser], refusal.rank <= run.cappedRank,
         !holders.contains(key)
       else { return false }

@@ -33,8 +33,6 @@ struct NodeSearch {
 extension Allocator {
   /// Moves a request's own reserved nodes before all others, and those of other requests behind them.
   private static let reservationPenalty = 1e6
-  /// A busy master packs tasks onto the best of this many nodes, so that larger clusters cost no more.
-  private static let scoredNodesMax = 1_024
 
   /// Finds the nodes for a request, after reserving nodes for the blocked requests that it would pass.
   mutating func searchNodes(
@@ -74,12 +72,14 @@ extension Allocator {
     }
     skipRefusingNodes(in: &search, &cluster)
     var nodes = search.nodes
-    if isBusy, search.rule == .pack, preference == nil, nodes.count > Self.scoredNodesMax + holds.count,
+    if isBusy, search.rule == .pack, preference == nil,
+      nodes.count > settings.budgets.scoredNodesMax + holds.count,
       !cluster.shapes.isGang(request.shape)
     {
-      nodes = nodes.subtracting(holds.nodes).prefix(atLeast: Self.scoredNodesMax)
+      nodes = nodes.subtracting(holds.nodes).prefix(atLeast: settings.budgets.scoredNodesMax)
       for node in holds.nodes(of: request.key) { nodes[node] = search.nodes[node] }
       search.unscored = search.nodes.subtracting(nodes)
+      if !search.unscored.isEmpty { round.hasUnscoredNodes = true }
     }
     setCandidates(nodes, of: &search, &cluster)
     guard bestNode(in: &search, &cluster) != nil else { throw obstacle(to: request, on: firstNode, &cluster) }

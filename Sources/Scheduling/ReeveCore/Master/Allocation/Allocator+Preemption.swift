@@ -17,7 +17,7 @@ extension Allocator {
     guard cluster.state.policy.preempts else { return }
     // Nodes that are reserved for earlier tasks.
     var forbiddenNodes = NodeBitset()
-    var nodesLeft = AllocationRound.forecastsMax
+    var nodesLeft = settings.budgets.forecastsMax
     for request in round.blocked {
       guard let run = request.run else { continue }
       if !cluster.shapes.isGang(run.shape), let preemption = preemption(for: run, &cluster, queue),
@@ -143,7 +143,8 @@ extension Allocator {
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) -> [TaskNumber] {
-    let countMax = cluster.shapes[run.shape].placement.rackAntiAffinity == nil ? Self.preemptorsMax : 1
+    let countMax =
+      cluster.shapes[run.shape].placement.rackAntiAffinity == nil ? settings.budgets.preemptorsMax : 1
     let pending = reservations.pendingCount(for: run.laneIndex)
     guard pending < min(countMax, queue.ready.count(at: run.laneIndex)) else { return [] }
     let readiness = queue.readiness(as: run.shape, in: cluster)
@@ -161,9 +162,6 @@ extension Allocator {
       allowedCount
     ).map(\.first)
   }
-
-  /// The maximum number of tasks of a lane that preempt others at the same time.
-  private static let preemptorsMax = 64
 
   /// A node as it will be after the pending preemptions.
   mutating func preemptionSite(

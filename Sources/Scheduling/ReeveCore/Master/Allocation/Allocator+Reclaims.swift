@@ -21,11 +21,8 @@ struct AnnouncedReclaim: Sendable {
 
 // Resources that are reclaimed for roles below their guarantee.
 extension Allocator {
-  /// The maximum number of tasks for which resources are reclaimed at a time, and the pause after that.
-  private static let reclaimedMax = 16
+  /// The pause after a reclaim.
   private static let reclaimInterval = TimeSpan.seconds(1)
-  /// The maximum number of tasks of a request whose victims are predicted. Each costs a search of a rack.
-  private static let announcedMax = 256
 
   /// Reclaims resources from roles above their share, for a request that has waited for `reclaimAfter`.
   mutating func reclaim(
@@ -39,7 +36,8 @@ extension Allocator {
     else { return }
     var dueRequests: [(request: AllocationRequest, count: Int)] = []
     var starving: Set<RequestKey> = []
-    for request in round.blocked.prefix(queue.ready.shares.hasGuarantees ? Allocator.shallowDepth : 0) {
+    for request in round.blocked.prefix(queue.ready.shares.hasGuarantees ? settings.budgets.shallowDepth : 0)
+    {
       // Others shouldn't lose their work for offers that are never answered.
       guard request.key.demandKey == nil || frameworks[request.key.framework].timer.silenceCount == 0 else {
         continue
@@ -56,9 +54,11 @@ extension Allocator {
       // Resources that become free at once shouldn't cost a framework its workers.
       if starvingSince + settings.reserveAfter > round.now {
         scheduleRound(at: starvingSince + settings.reserveAfter)
-      } else if !isGang, announcedReclaims[request.key]?.count ?? 0 < min(count, Self.announcedMax) {
+      } else if !isGang,
+        announcedReclaims[request.key]?.count ?? 0 < min(count, settings.budgets.announcedMax)
+      {
         announceReclaim(
-          of: min(count, Self.announcedMax),
+          of: min(count, settings.budgets.announcedMax),
           for: request,
           due: time,
           &cluster,
@@ -80,7 +80,10 @@ extension Allocator {
     var surplus = surplus(for: request, besides: roles, &cluster, queue)
     let racks = racks(with: surplus, for: request, &cluster)
     guard !racks.isEmpty else { return }
-    let announced = announcedReclaims[request.key]?.takeTasks(atMost: Self.reclaimedMax, on: racks)
+    let announced = announcedReclaims[request.key]?.takeTasks(
+      atMost: settings.budgets.reclaimedMax,
+      on: racks
+    )
     var row = ReservationTable.Reservation(
       name: request.key,
       rack: announced?.rack ?? racks[turn / dueRequests.count % racks.count],
@@ -90,7 +93,7 @@ extension Allocator {
     for _
       in 0..<min(
         count,
-        announced?.count ?? Self.reclaimedMax,
+        announced?.count ?? settings.budgets.reclaimedMax,
         cluster.antiAffinityLimit(row.shape, on: row.rack)
       )
     where !row.reclaimLimits.isEmpty {

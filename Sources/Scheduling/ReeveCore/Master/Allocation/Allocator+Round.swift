@@ -30,7 +30,7 @@ extension Allocator {
   ) {
     if !round.isCutShort { earlierReasons = round.reasons }
     let (limitHolds, timelines) = (round.heldLimits, round.timelines)
-    round = AllocationRound(at: now.boot, wallTime: now.wall)
+    round = AllocationRound(settings.budgets, at: now.boot, wallTime: now.wall)
     if isBusy { round.timelines = timelines }
     (round.formerLimitHolds, holds.refusals) = (limitHolds, HoldRefusals())
     refreshNodes(at: now.boot, &cluster)
@@ -39,7 +39,7 @@ extension Allocator {
       holds.changedNodes += opened
     }
     queue.ready.beginRound()
-    queue.ready.shares.roleTolerance = cluster.isLarge ? ShareTree.turnTolerance : 0
+    queue.ready.shares.roleTolerance = isLarge(&cluster) ? ShareTree.turnTolerance : 0
     data.beginRound(queue.ready, cluster.racks, at: now.boot)
     round.grants = reservations.all { $0.key == nil && $0.node != nil }.reversed()
   }
@@ -146,7 +146,7 @@ extension Allocator {
     settleGangs(&cluster)
     announcePromisedMemory(&cluster)
     announceReservedNodes(&cluster)
-    if cluster.isLarge { pacer.charge(round) } else { pacer = RoundPacer() }
+    if isLarge(&cluster) { pacer.charge(round) } else { pacer = RoundPacer(settings.budgets) }
     guard !round.postponed.isEmpty || !gangs.launched.isEmpty else { return }
     for rack in cluster.state.registry.rackList { cluster.nodes.removeCharges(of: rack) { $0 == .round } }
   }
@@ -156,13 +156,14 @@ extension Allocator {
     contenders = round.isCutShort ? contenders.union(round.contenders) : round.contenders
     let stillWaiting = Array(round.postponed).filter { starvation[$0] != nil }
     let (hasSkipped, number) = (round.equalLanes.skippedCount > 0, completeRoundCount)
+    let period = settings.budgets.skipPeriod
     starvation.update(
       blocked: countsWaits ? round.blocked.map(\.key) + stillWaiting : [],
       isComplete: !round.isCutShort,
       at: round.now
     ) { key in
       guard hasSkipped, let lane = key.lane else { return false }
-      return Self.maySkip(lane, inCompleteRound: number)
+      return EqualLanes.maySkip(lane, inCompleteRound: number, period: period)
     }
     if !round.isCutShort { completeRoundCount += 1 }
     failedPreemptions.expire(at: round.now, isAnyBlocked: !round.blocked.isEmpty)
@@ -171,7 +172,7 @@ extension Allocator {
       scheduleRound(at: round.now + .microseconds(1))
     } else if round.isCutShort {
       scheduleRound(at: nextDeepRound)
-    } else if round.passedLaneCount > Self.shallowDepth {
+    } else if round.passedLaneCount > settings.budgets.shallowDepth {
       let lanes = Int64(round.passedLaneCount * (1 + queue.ready.queues.count / Self.queuesPerPause))
       nextDeepRound = round.now + .microseconds(Self.pausePerLane.microseconds * lanes)
     }

@@ -136,7 +136,7 @@ extension Allocator {
       }
       guard let turn = queue.ready.shares.nextTurn() else { return nil }
       let member = queue.ready.shares[turn.index]
-      if cluster.isLarge, RoundPacer.interrupts(round) {
+      if isLarge(&cluster), pacer.interrupts(round) {
         if !round.isInterrupted { queue.ready.passOverAll() }
         (round.isCutShort, round.isInterrupted) = (true, true)
       }
@@ -159,7 +159,7 @@ extension Allocator {
         )
       }
       guard let run = queue.ready.run(in: turn) else { return nil }
-      if round.passedLaneCount >= Self.shallowDepth, round.now < nextDeepRound {
+      if round.passedLaneCount >= settings.budgets.shallowDepth, round.now < nextDeepRound {
         round.isCutShort = true
         queue.ready.passOverAll()
       } else if !queue.dropStale(run, in: cluster) {

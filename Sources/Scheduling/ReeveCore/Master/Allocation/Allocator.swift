@@ -14,9 +14,9 @@ struct Allocator: Sendable {
   var contenders: Set<FrameworkNumber> = []
   var holds = HoldTable()
   var gangs = GangPlanner()
-  var pacer = RoundPacer()
+  var pacer: RoundPacer
   /// The current round, or the last one.
-  var round = AllocationRound()
+  var round: AllocationRound
   /// The part of each limit that endless attempts use.
   var endlessUse = (amounts: [LimitOwner: ResourceSet](), validUntil: Instant(microseconds: .min))
   /// The interval at which the endless attempts are summed up again. That examines all attempts.
@@ -39,16 +39,18 @@ struct Allocator: Sendable {
   /// The time at which the last round has left something to do.
   var nextRound: Instant?
 
-  /// Number of lanes that each round may pass over. Deeper rounds leave a pause in proportion to their
-  /// depth, so that many blocked shapes take only a part of the master's time.
-  static let shallowDepth = 128
+  /// The pause after a round that has passed more than `shallowDepth` lanes.
   static let pausePerLane = TimeSpan.microseconds(10)
   /// Each lane also costs a comparison of all queues. This many of them count like another lane.
   static let queuesPerPause = 200
   /// Without this pause, most rounds of a hurried forecast would only review a hold.
   private static let hurriedReviewPause = TimeSpan.seconds(60)
 
-  init(settings: MasterCore.Settings) { self.settings = settings }
+  init(settings: MasterCore.Settings) {
+    self.settings = settings
+    pacer = RoundPacer(settings.budgets)
+    round = AllocationRound(settings.budgets)
+  }
 }
 
 extension Allocator {

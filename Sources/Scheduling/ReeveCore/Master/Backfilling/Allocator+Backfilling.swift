@@ -290,7 +290,7 @@ extension Allocator {
     holds[node]?.validUntil = best.validUntil
     guard let reviewAt = row.reviewAt, reviewAt <= round.now else { return }
     // Half of the round's work is left for new reservations.
-    if best.shortage >= row.shortage, round.forecastsLeft > AllocationRound.forecastsMax / 2 {
+    if best.shortage >= row.shortage, round.forecastsLeft > settings.budgets.forecastsMax / 2 {
       let (shape, scope) = (row.request.shape, scope(of: row.request, &cluster, frameworks))
       let unheld = cluster.suitableNodes(for: shape).subtracting(holds.closedNodes)
       let allowed = cluster.allowedNodes(among: unheld, for: shape, within: scope)

@@ -21,11 +21,6 @@ struct GPUDemand: Sendable {
 
 // Keeps GPUs from being stranded (Verma et al., "Large-scale cluster management at Google with Borg", §3.2).
 extension Allocator {
-  /// Each shape costs a pass over the nodes with idle GPUs.
-  private static let gpuShapesMax = 32
-  /// Each round examines this many lanes, but a few of each queue.
-  private static let gpuLanesMax = 256
-
   /// Holds room on the nodes whose idle GPUs waiting tasks could use.
   mutating func holdRoomForGPUs(
     _ cluster: inout Cluster,
@@ -103,7 +98,9 @@ extension Allocator {
       }
     }
     round.gpuDemands = Array(
-      round.gpuDemands.sorted { ($0.priority, $0.count) > ($1.priority, $1.count) }.prefix(Self.gpuShapesMax)
+      round.gpuDemands.sorted { ($0.priority, $0.count) > ($1.priority, $1.count) }.prefix(
+        settings.budgets.gpuShapesMax
+      )
     )
   }
 
@@ -112,7 +109,7 @@ extension Allocator {
     var requests = round.frameworkGPURequests
     for index in queue.ready.queues.indices {
       for lane in queue.ready.queues[index].gpuLanes.prefix(
-        max(4, Self.gpuLanesMax / queue.ready.queues.count)
+        max(settings.budgets.gpuLanesPerQueueMin, settings.budgets.gpuLanesMax / queue.ready.queues.count)
       ) {
         guard let run = queue.firstReady(at: ReadyQueue.LaneIndex(queue: index, lane: lane), in: cluster)
         else { continue }

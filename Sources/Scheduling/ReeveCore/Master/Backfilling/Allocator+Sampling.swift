@@ -2,10 +2,6 @@ import ReeveModel
 
 // An overloaded allocator chooses holds among a sample of the nodes, like Borg's relaxed randomization.
 extension Allocator {
-  /// A round that has examined this many attempts has taken several milliseconds.
-  private static let thoroughAttemptsMax = 10_000
-  /// A sample has this many nodes, and two more for each wanted one.
-  private static let sampleSizeMin = 16
   /// Samples share no timelines, so each of their nodes counts as this many forecasts.
   static let sampledForecastPrice = 4
 
@@ -14,7 +10,7 @@ extension Allocator {
 
   /// Whether this round, or the rounds before it, were too expensive to compare all nodes.
   @inline(__always) var isOverloaded: Bool {
-    isHurried || isBusy || round.examinedAttemptCount > Self.thoroughAttemptsMax
+    isHurried || isBusy || round.examinedAttemptCount > settings.budgets.thoroughAttemptsMax
   }
 
   /// The nodes of a set among which `count` are chosen. Samples go round the racks, so that each has few of them.
@@ -23,12 +19,15 @@ extension Allocator {
     if nodesByRack.count != cluster.nodes.rows.count {
       nodesByRack = cluster.nodes.racks.flatMap { $0.nodes }
     }
-    var (sample, missingCount) = (NodeBitset(), Self.sampleSizeMin + 2 * min(count, nodesByRack.count))
+    var (sample, missingCount) = (
+      NodeBitset(), settings.budgets.sampleSizeMin + 2 * min(count, nodesByRack.count)
+    )
     for _ in nodesByRack.indices where missingCount > 0 {
       lastSampled = lastSampled + 1 < nodesByRack.count ? lastSampled + 1 : 0
       let node = nodesByRack[lastSampled]
       if nodes[node] { (sample[node], missingCount) = (true, missingCount - 1) }
     }
+    if sample.count < nodes.count { round.hasSampledNodes = true }
     return sample
   }
 

@@ -28,7 +28,7 @@ extension Allocator {
     if gang.task != task { gang = WaitingGang(task: task, since: now) }
     defer { gangs.waiting[request.key] = gang }
     // Many gangs can be without a plan, so only the first ones are examined in each round.
-    if gang.obstacle != nil, round.forecastsLeft < AllocationRound.forecastsMax / 2,
+    if gang.obstacle != nil, round.forecastsLeft < settings.budgets.forecastsMax / 2,
       now < gang.forecastsExpire
     {
       return []
@@ -55,8 +55,8 @@ extension Allocator {
       if forecasts.count >= cluster.shapes[request.shape].nodes { domains.append(forecasts) }
     }
     gang.obstacle = domains.isEmpty ? obstacle : nil
-    if domains.isEmpty, round.forecastsLeft >= AllocationRound.forecastsMax / 2 {
-      round.forecastsLeft -= min(gang.forecasts.count, AllocationRound.forecastsMax / 4)
+    if domains.isEmpty, round.forecastsLeft >= settings.budgets.forecastsMax / 2 {
+      round.forecastsLeft -= min(gang.forecasts.count, settings.budgets.forecastsMax / 4)
     }
     return domains
   }
