@@ -50,6 +50,15 @@ package enum CoverageMark: Int, Sendable, CaseIterable {
   case passedTaskStarted
   case passedBesideEndless
   case hundredsOfShapes
+  // Turns of the master after a round that has reached one of its budgets.
+  case roundDelayed
+  case roundInterrupted
+  case roundShallow
+  case lanesSkipped
+  case nodesSampled
+  case nodesUnscored
+  case forecastsUsedUp
+  case gpuShapesUsedUp
   /// Attempts that got more memory while they ran, and those that had too little.
   case resized
   case ranOutOfMemory

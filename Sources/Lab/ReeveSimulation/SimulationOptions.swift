@@ -76,6 +76,8 @@ package struct SimulationOptions: Sendable {
   var delaysResults: Bool { bug == nil && seed % 19 < 6 }
   /// Whether two users compete for a node with equal tasks.
   var hasRivals: Bool { bug == .favoursUser || seed.isMultiple(of: 20) }
+  /// Whether the allocator follows the rules of a large cluster.
+  var hasTinyBudgets: Bool { seed % 11 >= 8 && bug == nil }
 
   /// The settings of the master.
   ///
@@ -87,6 +89,7 @@ package struct SimulationOptions: Sendable {
     settings.nodeTimeout = seed % 4 == 0 ? Limits.defaultNodeTimeout : .seconds(10)
     if hasArchive { settings.idleShapeBytesMax = 0 }
     if hasArchive { settings.finishedMax.jobs = seed.isMultiple(of: 3) ? 2 : 0 }
+    if hasTinyBudgets { settings.budgets = AllocationBudgets(tinyFor: seed) }
     return settings
   }
 

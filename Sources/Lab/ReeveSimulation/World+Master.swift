@@ -71,6 +71,7 @@ extension World {
     let time = clock(of: .master)
     master.core.decide(at: time, into: &effects)
     noteDecisions(effects)
+    invariants.tally.countShortcuts(of: master.core)
     var outgoingEffects: [MasterEffect] = []
     // Early effects may leave now, because all entries of earlier turns are durable.
     let earlyEffects = master.undurableEffects.isEmpty && master.disk.isIdle ? effects.takeEarlyEffects() : []
