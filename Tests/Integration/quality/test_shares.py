@@ -19,7 +19,7 @@ def misses(table):
 
 
 def test_each_cell_misses_exactly_its_recorded_targets():
-    table = support.output_of(support.PROGRAMS / "reeve", "simulate", "--shares", "all")
+    table = support.output_of(support.PROGRAMS / "reeve", "simulate", "--shares", "all", timeout=580)
     print(table)
     before, recorded, after = re.split(r"(?m)^(CELL  [^`]*)", PAGE.read_text())
     if os.environ.get("REEVE_RECORD") == "1":

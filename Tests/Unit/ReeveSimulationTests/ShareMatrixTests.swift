@@ -19,6 +19,21 @@ import Testing
     #expect(result.misses == ["shares"] && result.shares[1] > 0.75, "\(result.shares)")
   }
 
+  @Test(.slow, .optimised) func `a planted bug that favours the first 50 of 200 users is found`() throws {
+    let cell = ShareCell.matrix[43]
+    var planted = cell
+    for i in 0..<50 { planted.users[i].weight = 2 }
+    let result = ShareResult(of: cell, on: try planted.run())
+    #expect(result.misses.contains("shares") && result.largestGap > 0.1, "\(result.largestGap)")
+  }
+
+  @Test(.slow) func `a cell is judged by the mean of three seeds`() throws {
+    let cell = ShareCell.matrix[36]
+    let gaps = try [2, 3, 4].map { ShareResult(of: cell, on: try cell.run(seed: $0)).largestGap }
+    #expect(Set(gaps).count == 3)
+    #expect(try ShareMatrix(running: "37", seed: 2).rows.map(\.result.largestGap) == [gaps.reduce(0, +) / 3])
+  }
+
   @Test func `any two values of two factors meet in a cell`() {
     let factors: [[ShareCell.Trait]] = [
       [.frameworks, .mixed], [.short], [.unequal], [.limits], [.racks], [.weights],

@@ -2,7 +2,7 @@ import ReeveModel
 
 extension ShareCell {
   /// All cells. Their numbers begin at 1.
-  package static let matrix: [ShareCell] = pairwise + selected
+  package static let matrix: [ShareCell] = pairwise + selected + large
 
   /// A covering array: any two values of two factors meet in a cell.
   ///
@@ -89,5 +89,10 @@ extension ShareCell {
     ShareCell(3, [.cpu, .node], [.both, .limits], seconds: 20),
     // No schedule reaches the ideal, because a task on a whole node leaves its GPUs idle.
     ShareCell(2, [.gpu, .node], [.limits]),
+  ]
+
+  /// Cells in which the master paces its rounds, samples nodes and skips lanes.
+  private static let large = [
+    ShareCell(logWith: .node), ShareCell(logWith: .gpus), ShareCell(logWith: .gang),
   ]
 }

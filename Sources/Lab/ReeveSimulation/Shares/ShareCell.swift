@@ -1,13 +1,15 @@
 import ReeveCore
 package import ReeveModel
 
-/// One cell of the matrix of shares: users who always have tasks waiting, on a small cluster.
+/// One cell of the matrix of shares: users who always have tasks waiting.
 package struct ShareCell: Sendable {
   /// The needs of a task on each of its nodes.
   package struct Request: Sendable {
     package let name: String
     let perNode: ResourceSet
     let nodes: Int
+    /// The limits of a user's tasks in a cell with the trait `log`.
+    var timeLimits: [TimeSpan] = []
 
     init(_ name: String, cpus: Int64 = 1, memoryGiB: Int64 = 1, gpus: Int64 = 0, nodes: Int = 1) {
       (self.name, self.nodes) = (name, nodes)
@@ -15,6 +17,14 @@ package struct ShareCell: Sendable {
         Resources(cpuMillis: cpus * 1_000, memory: memoryGiB << 30),
         .gpus(millis: gpus * 1_000)
       )
+    }
+
+    func template(sleeping time: TimeSpan) -> TaskTemplate {
+      var template = TaskTemplate.sleeping(time)
+      template.resources = perNode.standard
+      template.placement.units = .gpus(millis: perNode[CustomResourceAmount.gpuName])
+      template.nodes = nodes
+      return template
     }
 
     static let cpu = Request("cpu")
@@ -43,6 +53,8 @@ package struct ShareCell: Sendable {
     case racks
     /// The second user has the weight 3.
     case weights
+    /// The users have the sizes and time limits of a job log, and arrive together.
+    case log
   }
 
   package struct User: Sendable {
@@ -99,6 +111,17 @@ package struct ShareCell: Sendable {
     period = TimeSpan.seconds(3 * seconds)..<TimeSpan.seconds((3 + rounds) * seconds)
   }
 
+  /// The indices of the users who differ only in their names. In a log, their time limits may differ, too.
+  var groups: [[Int]] {
+    let kinds = users.map {
+      ($0.request.name, traits.contains(.log) ? .zero : $0.meanRunTime, $0.weight, $0.hasJob, $0.hasFramework)
+    }
+    return kinds.indices.compactMap { user in
+      let group = kinds.indices.filter { kinds[$0] == kinds[user] }
+      return group.first == user ? group : nil
+    }
+  }
+
   /// Submits the work of all users. Run times vary by half of their mean, so that tasks don't end together.
   func start(seed: UInt64) throws(Refusal) -> VirtualCluster {
     var policy = PolicySetting.ofNewCluster
@@ -109,9 +132,14 @@ package struct ShareCell: Sendable {
     cluster.runTime = { [meanRunTime = cluster.runTime] spawn in
       meanRunTime(spawn).map { .microseconds(Int64(Double($0.microseconds) * (0.5 + chance.fraction()))) }
     }
-    for user in users {
-      submitTasks(of: user, to: cluster)
-      cluster.run(for: .seconds(1))
+    for (index, user) in users.enumerated() {
+      if traits.contains(.log) {
+        cluster.sendToMaster(.callerSeen(Caller(user: user.name, access: .user)))
+        cluster.submit(logJob(ofUser: index))
+      } else {
+        submitTasks(of: user, to: cluster)
+        cluster.run(for: .seconds(1))
+      }
     }
     return cluster
   }
@@ -127,10 +155,7 @@ package struct ShareCell: Sendable {
 
   /// Submits twice as many tasks as the whole cluster could run.
   private func submitTasks(of user: User, to cluster: VirtualCluster) {
-    var template = TaskTemplate.sleeping(user.meanRunTime)
-    template.resources = user.request.perNode.standard
-    template.placement.units = .gpus(millis: user.request.perNode[CustomResourceAmount.gpuName])
-    template.nodes = user.request.nodes
+    var template = user.request.template(sleeping: user.meanRunTime)
     if traits.contains(.limits) { template.timeLimit = user.meanRunTime + user.meanRunTime }
     let rounds = Int(period.upperBound.seconds / user.meanRunTime.seconds)
     let count = 2 * rounds * template.resources.count(in: nodes.total.standard) / template.nodes

@@ -4,11 +4,17 @@ package import ReeveModel
 package struct ShareMatrix: Sendable {
   package private(set) var rows: [(number: Int, result: ShareResult)] = []
 
-  /// Runs the cells. `selection` is `all`, or numbers with commas.
+  /// One seed can move a gap by several points, so a cell is judged by the mean of this many.
+  private static let seedCount: UInt64 = 3
+
+  /// Runs the cells with `seed` and the next seeds. `selection` is `all`, or numbers with commas.
   package init(running selection: String, seed: UInt64 = 1) throws(Refusal) {
     for number in try Self.numbers(in: selection) {
       let cell = ShareCell.matrix[number - 1]
-      rows.append((number, ShareResult(of: cell, on: try cell.run(seed: seed))))
+      let results = try (0..<Self.seedCount).map { offset throws(Refusal) in
+        ShareResult(of: cell, on: try cell.run(seed: seed &+ offset))
+      }
+      rows.append((number, ShareResult(of: cell, meanOf: results)))
     }
   }
 
@@ -43,8 +49,11 @@ package struct ShareMatrix: Sendable {
   private static func columns(of result: ShareResult) -> [String] {
     func percent(_ share: Double) -> String { Amounts.decimal(100 * share, whole: true) }
     func tenths(_ value: Double) -> String { Amounts.decimal(value, whole: false) }
-    let (cell, groups) = (result.cell, groups(of: result.cell))
+    let (cell, groups) = (result.cell, result.cell.groups)
     let shares = groups.map { group in
+      if cell.traits.contains(.log) {
+        return "\(percent(result.shares.sum(at: group)))/\(percent(result.idealShares.sum(at: group)))"
+      }
       let shares = group.map { result.shares[$0] }
       let (least, most) = (percent(shares.min() ?? 0), percent(shares.max() ?? 0))
       return "\(least)\(least == most ? "" : "-" + most)/\(percent(result.idealShares[group[0]]))"
@@ -62,14 +71,5 @@ package struct ShareMatrix: Sendable {
       shares.joined(separator: " "), waits.joined(separator: " "),
       cell.traits.map(\.rawValue).joined(separator: ","),
     ]
-  }
-
-  /// The indices of the users who differ only in their names.
-  private static func groups(of cell: ShareCell) -> [[Int]] {
-    let kinds = cell.users.map { ($0.request.name, $0.meanRunTime, $0.weight, $0.hasJob, $0.hasFramework) }
-    return kinds.indices.compactMap { user in
-      let group = kinds.indices.filter { kinds[$0] == kinds[user] }
-      return group.first == user ? group : nil
-    }
   }
 }

@@ -7,6 +7,8 @@ package struct ShareResult: Sendable {
   /// The mean dominant share of each user.
   package let shares: [Double]
   package let idealShares: [Double]
+  /// The largest difference between a share and its ideal. In a log, the shares of equal users are added up.
+  package let largestGap: Double
   /// The longest time between two starts of each user, in seconds.
   package let longestWaits: [Double]
   package let cpuUse: (actual: Double, ideal: Double)
@@ -33,6 +35,7 @@ package struct ShareResult: Sendable {
     let (use, idealUse) = (held.reduce(.zero, +), ideal.reduce(.zero, +))
     self.cell = cell
     (shares, idealShares) = (held.map { $0.max() }, ideal.map { $0.max() })
+    largestGap = Self.largestGap(of: zip(shares, idealShares).map { $0 - $1 }, in: cell)
     longestWaits = attempts.map { Self.longestWait(between: $0, during: period) }
     cpuUse = (use.x, idealUse.x)
     gpuUse = idealUse.z > 0 ? (use.z, idealUse.z) : nil
@@ -41,7 +44,20 @@ package struct ShareResult: Sendable {
       .reduce(0, +)
   }
 
-  package var largestGap: Double { zip(shares, idealShares).map { abs($0 - $1) }.max() ?? 0 }
+  /// The mean of each figure over several runs. Gaps in opposite directions don't cancel each other.
+  package init(of cell: ShareCell, meanOf runs: [ShareResult]) {
+    self.cell = cell
+    shares = cell.users.indices.map { user in runs.mean { $0.shares[user] } }
+    idealShares = cell.users.indices.map { user in runs.mean { $0.idealShares[user] } }
+    largestGap = runs.mean(\.largestGap)
+    longestWaits = cell.users.indices.map { user in runs.mean { $0.longestWaits[user] } }
+    cpuUse = (runs.mean(\.cpuUse.actual), runs.mean(\.cpuUse.ideal))
+    let gpuUses = runs.compactMap(\.gpuUse)
+    gpuUse = gpuUses.isEmpty ? nil : (gpuUses.mean(\.actual), gpuUses.mean(\.ideal))
+    let racks = runs.compactMap(\.gangs)
+    gangs = racks.isEmpty ? nil : (racks.mean(\.inOneRack), racks.mean(\.meanRacks))
+    lostWork = runs.mean(\.lostWork)
+  }
 
   /// The names of the targets that the cell misses. Use is relative to the ideal, which may leave CPUs idle.
   package var misses: [String] {
@@ -50,6 +66,14 @@ package struct ShareResult: Sendable {
       ("gpus", gpuUse.map { $0.actual >= 0.9 * $0.ideal } ?? true), ("racks", gangs?.inOneRack ?? 1 >= 0.7),
     ]
     return targets.filter { !$0.isMet }.map(\.name)
+  }
+
+  /// One of 200 users has half a point, and can't miss the target. So a log compares sums: of the users with the
+  /// same request, and of each quarter of the users in the order of their submissions.
+  private static func largestGap(of differences: [Double], in cell: ShareCell) -> Double {
+    guard cell.traits.contains(.log) else { return differences.map(abs).max() ?? 0 }
+    let quarters = Dictionary(grouping: differences.indices) { 4 * $0 / differences.count }.values
+    return (cell.groups + quarters).map { abs(differences.sum(at: $0)) }.max() ?? 0
   }
 
   private static func fractions(_ part: ResourceSet, of total: ResourceSet) -> IdealShares.Fractions {
@@ -87,4 +111,12 @@ package struct ShareResult: Sendable {
       Double(counts.reduce(0, +)) / Double(counts.count)
     )
   }
+}
+
+extension [Double] {
+  func sum(at indices: [Int]) -> Double { indices.reduce(0) { $0 + self[$1] } }
+}
+
+extension Array {
+  fileprivate func mean(_ figure: (Element) -> Double) -> Double { map(figure).reduce(0, +) / Double(count) }
 }
