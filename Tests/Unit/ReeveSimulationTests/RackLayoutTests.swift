@@ -88,6 +88,29 @@ private let rackCounts = [1, 2, 4]
     #expect(cluster.starts("large").count == 1)
   }
 
+  @Test(.slow) func `a large task outlasts long tasks without a time limit`() throws {
+    let cluster = try makeCluster([NodeBlueprint(cpus: 4)], 1)
+    cluster.add("service")
+    cluster.add("large", cpus: 4, seconds: 1)
+    cluster.add("short", seconds: 1)
+    cluster.run(until: .seconds(900))
+    cluster.add("long", seconds: 600)
+    cluster.run(until: .seconds(1_000))
+    cluster.execute(.cancel, [TaskSelector(job: "service")])
+    cluster.add("later")
+    cluster.run(until: .seconds(1_510))
+    #expect(cluster.starts("large").count == 1)
+  }
+
+  @Test func `a short task uses the CPUs beside GPUs that nobody can use yet`() throws {
+    let cluster = try makeCluster([NodeBlueprint(cpus: 8, gpus: 2)], 1)
+    cluster.add("first", cpus: 5, seconds: 99, limit: .seconds(99))
+    cluster.add("train", cpus: 8, gpus: 2)
+    cluster.add("long", limit: .seconds(999))
+    cluster.add("short", count: 3, seconds: 10, limit: .seconds(10))
+    #expect(["long", "short"].map { cluster.starts($0).count } == [0, 3])
+  }
+
   @Test(.slow, arguments: rackCounts) func `no small task passes many urgent large ones`(racks: Int) throws {
     let cluster = try makeCluster(NodeBlueprint(cpus: 8) * 20, racks)
     cluster.addSmallTasks()

@@ -25,6 +25,12 @@ package struct TaskNeeds: Hashable, Sendable {
     hasOtherClaims = !units.isEmpty || !group.isEmpty || isExclusive
   }
 
+  package static var wholeNode: TaskNeeds {
+    var needs = TaskNeeds(.zero)
+    needs.makeExclusive()
+    return needs
+  }
+
   mutating func makeExclusive() { (isExclusive, hasOtherClaims) = (true, true) }
 
   var hasClaims: Bool { gpuMillis > 0 || hasOtherClaims }

@@ -23,6 +23,10 @@ extension TaskTemplate {
   }
 }
 
+extension ClusterState {
+  func timeNeed(of task: TaskNumber) -> TimeNeed { templates[template(of: task).submitted.index].timeNeed }
+}
+
 extension Now {
   /// When the machine's clock shows a time, unless it is set before.
   func instant(showing time: WallTime) -> Instant {

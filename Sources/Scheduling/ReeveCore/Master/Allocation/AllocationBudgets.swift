@@ -42,27 +42,3 @@ package struct AllocationBudgets: Sendable {
 
   package init() {}
 }
-
-/// A way in which the allocator has saved work, because it has reached one of its `AllocationBudgets`.
-package enum AllocationShortcut: Sendable, CaseIterable {
-  case delayedRound, interruptedRound, shallowRound, skippedLanes, sampledNodes, unscoredNodes
-  case lastForecast, lastPlan, lastRevision, lastGPUShape
-}
-
-extension MasterCore {
-  /// Whether the last round has taken a shortcut. The simulator counts them.
-  package func hasTaken(_ shortcut: AllocationShortcut) -> Bool {
-    switch shortcut {
-    case .delayedRound: allocator.pacer.deadline != nil
-    case .interruptedRound: allocator.round.isInterrupted
-    case .shallowRound: allocator.round.isCutShort && !allocator.round.isInterrupted
-    case .skippedLanes: allocator.round.equalLanes.skippedCount > 0
-    case .sampledNodes: allocator.round.hasSampledNodes
-    case .unscoredNodes: allocator.round.hasUnscoredNodes
-    case .lastForecast: allocator.round.forecastsLeft <= 0
-    case .lastPlan: allocator.round.plansLeft <= 0
-    case .lastRevision: allocator.round.revisionsLeft <= 0
-    case .lastGPUShape: allocator.round.gpuDemands.count == settings.budgets.gpuShapesMax
-    }
-  }
-}

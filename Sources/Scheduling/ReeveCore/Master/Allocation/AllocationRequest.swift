@@ -1,8 +1,8 @@
-import ReeveModel
+package import ReeveModel
 
 /// Identifies equal tasks that compete for nodes, from round to round.
-struct RequestKey: Hashable, Sendable {
-  enum Source: Hashable, Sendable {
+package struct RequestKey: Hashable, Sendable {
+  package enum Source: Hashable, Sendable {
     case lane(ReadyQueue.LaneIndex)
     case demand(FrameworkNumber, key: UInt32)
     /// Tasks of a framework that a rack has returned. They need no new offer.
@@ -12,7 +12,7 @@ struct RequestKey: Hashable, Sendable {
   let source: Source
   let shape: ShapeNumber
 
-  init(_ source: Source, _ shape: ShapeNumber) { (self.source, self.shape) = (source, shape) }
+  package init(_ source: Source, _ shape: ShapeNumber) { (self.source, self.shape) = (source, shape) }
 
   var lane: ReadyQueue.LaneIndex? { if case .lane(let lane) = source { lane } else { nil } }
   var demandKey: UInt32? { if case .demand(_, let key) = source { key } else { nil } }
@@ -29,19 +29,56 @@ struct RequestKey: Hashable, Sendable {
 
 /// A request in its turn.
 struct AllocationRequest: Sendable {
-  let key: RequestKey
+  var task: Applicant
   /// The first tasks of a lane. `nil`: the request belongs to a framework.
-  var run: ReadyQueue.LaneRun?
+  let run: ReadyQueue.LaneRun?
   /// The job of the first task, or of the framework.
   let job: JobNumber
   let member: ShareTree.MemberIndex
   let account: Int
+  /// The nodes in service for which it can wait. `findNodes` sets them.
+  var nodes = NodeBitset()
   var scope = NodeScope()
-  /// `nil`: the request may use the room of idle GPUs.
-  var gpuDuty: GPUDuty?
-  /// Only set while nodes have maintenance windows.
-  var timeNeed = TimeNeed()
 
+  init(_ run: ReadyQueue.LaneRun, of member: ShareTree.MemberIndex, _ account: Int, _ shapes: ShapeTable) {
+    let place = RequestRank.Place(
+      queue: run.laneIndex.queue,
+      position: run.front.position,
+      rank: run.cappedRank,
+      rankWithShare: run.globalPosition.rank
+    )
+    task = Applicant(
+      key: RequestKey(.lane(run.laneIndex), run.shape),
+      needs: shapes.needs(of: run.shape),
+      rank: RequestRank(role: member.role, place: place),
+      bound: run.limit
+    )
+    self.run = run
+    self.job = run.front.job
+    self.member = member
+    self.account = account
+  }
+
+  /// A request of the framework with this job.
+  init(
+    _ key: RequestKey,
+    in job: JobNumber,
+    of member: ShareTree.MemberIndex,
+    _ account: Int,
+    _ shapes: ShapeTable
+  ) {
+    task = Applicant(
+      key: key,
+      needs: shapes.needs(of: key.shape),
+      rank: RequestRank(role: member.role, place: nil)
+    )
+    self.run = nil
+    self.job = job
+    self.member = member
+    self.account = account
+  }
+
+  var key: RequestKey { task.key }
   var shape: ShapeNumber { key.shape }
   /// Index in `ShareTree`.
   var role: Int { member.role }
@@ -55,8 +92,6 @@ struct NodeScope: Sendable {
   var nodes: Set<Int>?
   /// The nodes that its framework has declined for some time.
   var refusedNodes: Set<Int> = []
-  /// The nodes on which a maintenance window would stop it.
-  var barredNodes = NodeBitset()
   /// The racks that a gang prefers.
   var nearRacks: Set<RackNumber> = []
   /// The nodes that a gang prefers, and until when it waits for them.
@@ -83,19 +118,17 @@ enum WaitReason: Error, Sendable {
   case awaitingInputNodes
   /// Nodes are free, but not the preferred ones.
   case awaitingPreferredNodes
-  /// The task fits only into room that is held for another request.
-  case heldNode(Int, for: RequestKey)
-  /// The task fits only into room that idle GPUs need.
-  case gpuRoom(Int, for: RequestKey)
-  /// The task fits only on nodes on which a maintenance window would stop it.
-  case maintenance(Int, TimeNeed)
+  /// The task would delay a claim on each node on which it fits.
+  case claimed(node: Int, rule: RuleReference, owner: RequestKey?)
   /// A gang fits, but its plan has fewer racks.
   case awaitingRack
   case noRoom
 
+  init(_ claim: Claim) { self = .claimed(node: claim.node, rule: claim.rule, owner: claim.owner) }
+
   var concernsNodes: Bool {
     switch self {
-    case .heldNode, .gpuRoom, .maintenance, .awaitingRack, .noRoom: true
+    case .claimed, .awaitingRack, .noRoom: true
     case .limit, .heldLimit, .paused, .locatingInputs, .awaitingInputNodes, .awaitingPreferredNodes: false
     }
   }

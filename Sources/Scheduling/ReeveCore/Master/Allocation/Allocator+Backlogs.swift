@@ -5,7 +5,7 @@ extension Allocator {
   /// Sends tasks that fit on no node now to the rack whose backlog is furthest below its target.
   ///
   /// No task joins a backlog while a framework waits, because the backlog would take all resources that become
-  /// free. A task that has a reserved node or could preempt others stays in the queue, too. So does a task that
+  /// free. A task that has claimed a node or could preempt others stays in the queue, too. So does a task that
   /// may be long, if it has a rival. It would replace the rival's tasks, and keep more than its share.
   /// - Returns: whether any task has left the queue.
   mutating func joinBacklog(
@@ -19,7 +19,7 @@ extension Allocator {
   ) -> Bool {
     guard var choice = rackWithBacklog(for: run, &cluster, data),
       round.contenders.allSatisfy({ $0 == .batch }), contenders.allSatisfy({ $0 == .batch }),
-      holds.nodes(of: request.key).count < waitingCount(of: request, &cluster, queue, frameworks),
+      claims.nodes(of: request.key).count < waitingCount(of: request, &cluster, queue, frameworks),
       preemption(for: run, &cluster, queue) == nil
     else { return false }
     guard cluster.isKnownAsShort(run.front.first, on: choice.rack) || !hasRival(request.account, queue) else {
@@ -27,10 +27,10 @@ extension Allocator {
       round.racksWithBacklogRoom?.removeAll { cluster.hasRoomForTask(run.shape, on: $0) }
       return false
     }
-    if !round.unreserved.isEmpty {
-      reserveNodes(before: request, &cluster, queue, frameworks)
-      guard let unreserved = rackWithBacklog(for: run, &cluster, data) else { return false }
-      choice = unreserved
+    if !round.unclaimed.isEmpty {
+      claimNodes(before: request, &cluster, queue, frameworks)
+      guard let open = rackWithBacklog(for: run, &cluster, data) else { return false }
+      choice = open
     }
     let sharingInputs =
       run.hasAffinity ? data.windows[run.laneIndex]?.count(sharingInputsOf: run.front.first) : nil
@@ -82,7 +82,7 @@ extension Allocator {
     for rack in racks where nearRacks?.contains(rack) ?? true {
       let room = backlogRoom(on: rack, at: now, &cluster)
       guard room > best?.room ?? 0, cluster.racks[rack].mayWait(run.shape, needs, at: now),
-        cluster.hasRoomForTask(run.shape, on: rack, besides: holds.closedNodes)
+        cluster.hasRoomForTask(run.shape, on: rack, besides: closedNodes)
       else { continue }
       best = (rack, room)
     }
@@ -93,7 +93,7 @@ extension Allocator {
     cluster.racks[rack].backlogTarget(at: now) - cluster.state.registry[rack].waitingCount
   }
 
-  /// Recalls tasks from backlogs that could start elsewhere, or beside a reservation.
+  /// Recalls tasks from backlogs that could start elsewhere, or beside a claim.
   ///
   /// Idle racks get tasks through the master, never from each other.
   mutating func recallForIdleNodes(at now: Instant, _ cluster: inout Cluster, _ queue: SchedulingQueue) {
@@ -115,7 +115,7 @@ extension Allocator {
     for node in cluster.nodes.fittingNodes(for: shape, in: cluster.shapes).members() {
       let other = cluster.nodes.rows[node].rack
       // Tasks that wait although they fit are waiting for a node with their data.
-      if other == rack, !holds.isClosedToRack(node) { return 0 }
+      if other == rack, !isClosedToRack(node) { return 0 }
       count += min(
         cluster.nodes.rooms[node].count(of: cluster.shapes.needs(of: shape)),
         cluster.antiAffinityLimit(shape, on: other)

@@ -54,10 +54,8 @@ extension Allocator {
   }
 
   private func holdingRequests() -> Set<RequestKey> {
-    var keys = Set(holds.byOwner.keys)
-    keys.formUnion(gangs.waiting.keys)
+    var keys = Set(waits.keys)
     for hold in round.formerLimitHolds.values { keys.insert(hold.owner) }
-    if let successor = gangs.successor { keys.insert(successor.key) }
     return keys
   }
 }

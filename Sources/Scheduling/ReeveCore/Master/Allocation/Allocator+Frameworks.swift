@@ -43,13 +43,8 @@ extension Allocator {
       return try placeGang(of: request, by: preference, &cluster, &queue, &frameworks)
     }
     do throws(WaitReason) {
-      var search = try searchNodes(
-        for: request,
-        by: preference.isEmpty ? nil : preference,
-        &cluster,
-        queue,
-        frameworks
-      )
+      let nodes = try admit(request, &cluster, queue, frameworks)
+      var search = searchNodes(nodes, for: request, by: preference.isEmpty ? nil : preference, &cluster)
       while count > 0, let (node, room) = bestNode(in: &search, &cluster) {
         setAside(min(count, room), of: demand.declared, on: node, in: &search, &cluster, &queue, &frameworks)
         count -= min(count, room)
@@ -76,9 +71,7 @@ extension Allocator {
       $0.preference.inputShares = nodes.reduce(into: [:]) { $0[$1] = 1 }
       $0.profileVersion = version
     }
-    let barredNodes = request.scope.barredNodes
     request.scope = scope(of: request.key, &cluster, frameworks)
-    request.scope.barredNodes = barredNodes
   }
 
   private func pinnedSlicesLeft(for framework: FrameworkNumber) -> Int {
@@ -99,11 +92,11 @@ extension Allocator {
     let amounts = cluster.shapes.amounts(of: name.shape)
     noteGrant(of: count, to: search.request, &cluster, &queue)
     // A node that was freed for the framework is pinned, too. Otherwise the backlog could take it.
-    let wasFreed = holds[node]?.request == search.request.key
+    let wasFreed = claims.awaits(name, on: node)
     if demand.isPinned || wasFreed && count <= pinnedSlicesLeft(for: name.framework) {
       var row = ReservationTable.Reservation(name: name, rack: rack, account: search.request.account)
       if charge(count, to: node, in: &search, &cluster).cause != nil || search.preference != nil
-        || holds.isClosedToRack(node)
+        || isClosedToRack(node)
       {
         row.predictedNode = node
       }

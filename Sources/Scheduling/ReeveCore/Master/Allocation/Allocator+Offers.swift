@@ -56,10 +56,7 @@ extension Allocator {
     _ frameworks: inout FrameworkSessions
   ) -> OfferTable.OutstandingOffer? {
     guard let row = offers.remove(id) else { return nil }
-    if let charges = row.charges {
-      for rack in cluster.racks(of: row) { cluster.nodes.removeCharges(of: rack) { $0 == .slices(charges) } }
-    }
-    holds.addOffers(-1, on: row.members)
+    if let charges = row.charges { cluster.nodes.removeCharges(of: row.rack) { $0 == .slices(charges) } }
     for reservation in row.reservations { release(reservation, &cluster) }
     frameworks[row.framework].offer(-row.count, of: row.key, row.shape, cluster.shapes.amounts(of: row.shape))
     return row
@@ -130,15 +127,15 @@ extension Allocator {
 
   mutating func offerGang(
     on nodes: [Int],
+    to request: AllocationRequest,
     for key: UInt32,
-    in search: inout NodeSearch,
-    at now: Instant,
     _ cluster: inout Cluster,
     _ frameworks: inout FrameworkSessions
   ) {
-    let (name, charges) = (search.request.key, offers.newChargeNumber())
-    for node in nodes { _ = charge(1, to: node, for: .slices(charges), in: &search, &cluster) }
-    holds.addOffers(1, on: nodes)
+    let name = request.key
+    for claim in OfferRule.claims(for: .init(to: name, of: request.task.needs, on: nodes)) {
+      claims.add(claim)
+    }
     frameworks[name.framework].offer(1, of: key, name.shape, cluster.shapes.amounts(of: name.shape))
     let row = OfferTable.OutstandingOffer(
       framework: name.framework,
@@ -149,8 +146,7 @@ extension Allocator {
       rack: cluster.nodes.rows[nodes[0]].rack,
       node: cluster.nodes.rooms[nodes[0]].number,
       members: nodes,
-      charges: charges,
-      createdAt: now
+      createdAt: round.now
     )
     var offer = makeOffer(row, &cluster)
     offer.nodes = nodes.map { cluster.nodes.rows[$0].attributes.node }

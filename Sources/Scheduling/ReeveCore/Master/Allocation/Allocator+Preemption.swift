@@ -15,8 +15,6 @@ extension Allocator {
     _ frameworks: inout FrameworkSessions
   ) {
     guard cluster.state.policy.preempts else { return }
-    // Nodes that are reserved for earlier tasks.
-    var forbiddenNodes = NodeBitset()
     var nodesLeft = settings.budgets.forecastsMax
     for request in round.blocked {
       guard let run = request.run else { continue }
@@ -35,21 +33,11 @@ extension Allocator {
           nodesLeft > 0 ? round.now : round.now + settings.preemptAfter
         )
         if dueAt <= round.now {
-          nodesLeft -= preempt(
-            for: request,
-            run,
-            preemption,
-            besides: forbiddenNodes,
-            &cluster,
-            &queue,
-            &frameworks
-          )
-          holds.trim(request.key, to: waitingCount(of: request, &cluster, queue, frameworks))
+          nodesLeft -= preempt(for: request, run, preemption, &cluster, &queue, &frameworks)
         } else {
           scheduleRound(at: dueAt)
         }
       }
-      for node in holds.nodes(of: request.key) { forbiddenNodes[node] = true }
     }
   }
 
@@ -59,7 +47,6 @@ extension Allocator {
     for request: AllocationRequest,
     _ run: ReadyQueue.LaneRun,
     _ preemption: ReservationRequest.Preemption,
-    besides forbiddenNodes: NodeBitset,
     _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
@@ -67,11 +54,8 @@ extension Allocator {
     let tasks = preemptors(in: run, withPriority: preemption.below, &cluster, queue, frameworks)
     guard !tasks.isEmpty else { return 0 }
     let needs = cluster.shapes.needs(of: run.shape)
-    var unexamined = cluster.suitableNodes(for: run.shape).subtracting(forbiddenNodes)
-    // A plan loses each node on which tasks are preempted, so a stream of preemptors would starve its gang.
-    for node in unexamined.intersection(holds.nodes).members() where isProtected(node, from: request) {
-      if let holder = holds[node]?.request, cluster.shapes.isGang(holder.shape) { unexamined[node] = false }
-    }
+    // A stream of preemptors would starve the tasks that have claimed a node before them.
+    var unexamined = request.nodes.subtracting(claims.awaitedNodes(before: request.task))
     var sites: [PreemptionSite] = []
     for task in tasks {
       var cheapest = sites.cheapest(for: needs)
@@ -125,13 +109,25 @@ extension Allocator {
       let rack = cluster.nodes.rows[node].rack
       return cluster.nodes.isDependable(node) && cluster.isAllowed(node, for: request)
         && hasTimeToPreempt(on: node, for: request, &cluster)
-        && countBesideGPURoom(of: request, on: node, &cluster) > 0
+        && claims.amounts(keptFrom: request.task, on: node) == .zero
         && cluster.racks[rack].mayPreempt(preemption)
         && failedPreemptions.mayBeAsked(rack, for: request.shape)
     }
     let pending = reservations.pending
     return nodes.map {
       preemptionSite($0, allowing: preemption.allows, after: pending, at: round.now, &cluster, queue)
+    }
+  }
+
+  /// Whether a task can still start on a node after the slowest victim has stopped.
+  private func hasTimeToPreempt(on node: Int, for request: AllocationRequest, _ cluster: inout Cluster)
+    -> Bool
+  {
+    let deadline = deadline(for: request.task, on: node, &cluster)
+    guard deadline < .distantFuture else { return true }
+    return cluster.occupants(of: node, at: round.now).allSatisfy { occupant in
+      let template = cluster.state.templates[cluster.state.template(of: occupant.name.task).submitted.index]
+      return round.now + TimeNeed.stopTime(grace: template.grace, template.checkpoint) <= deadline
     }
   }
 

@@ -28,9 +28,9 @@ extension Allocator {
     }
     // Anti-affinity between racks is read from the state, so each task is committed before the next.
     let count = cluster.shapes[request.shape].placement.rackAntiAffinity == nil ? countMax : 1
-    var search: NodeSearch
+    let nodes: NodeBitset
     do throws(WaitReason) {
-      search = try searchNodes(for: request, &cluster, queue, frameworks)
+      nodes = try admit(request, &cluster, queue, frameworks)
     } catch {
       if let run = request.run {
         if wait != nil { data.windows[run.laneIndex]?.noteFullCluster() }
@@ -41,6 +41,7 @@ extension Allocator {
       block(request, &cluster, &queue, frameworks)
       throw error
     }
+    var search = searchNodes(nodes, for: request, &cluster)
     if let wait, let run = request.run {
       return try placeNearInputs(count, of: run, in: &search, waitingUpTo: wait, &cluster, &queue, &data)
     }

@@ -71,6 +71,16 @@ extension Allocator {
     }
     withdrawReclaims(besides: starving, &frameworks)
     guard !dueRequests.isEmpty else { return }
+    reclaim(forOneOf: dueRequests, &cluster, &queue, &frameworks)
+  }
+
+  /// Asks one rack to stop attempts for some tasks of one request.
+  private mutating func reclaim(
+    forOneOf dueRequests: [(request: AllocationRequest, count: Int)],
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue,
+    _ frameworks: inout FrameworkSessions
+  ) {
     // Requests and racks take turns, because the surplus on one rack may be useless for one request.
     let turn = reclaims.count
     reclaims = (round.now + Self.reclaimInterval, turn + 1)
@@ -149,10 +159,7 @@ extension Allocator {
     _ queue: SchedulingQueue
   ) -> [ReservationTable.Reservation] {
     var surplus = surplus
-    let (racks, suitable) = (
-      racks(with: surplus, for: request, &cluster),
-      cluster.suitableNodes(for: request.shape).subtracting(request.scope.barredNodes)
-    )
+    let racks = racks(with: surplus, for: request, &cluster)
     // Several requests of a role share its guarantee, so they share their victims, too.
     var rows: [ReservationTable.Reservation] = []
     for rack in racks where rows.count < count {
@@ -165,7 +172,7 @@ extension Allocator {
         }
       )
       let hasSurplus = { [limits] (role: RoleNumber, _: Int32) in limits[role] != nil }
-      var sites = cluster.nodes.nodes(of: rack).filter { suitable[$0] && cluster.nodes.isDependable($0) }
+      var sites = cluster.nodes.nodes(of: rack).filter { request.nodes[$0] && cluster.nodes.isDependable($0) }
         .map { preemptionSite($0, allowing: hasSurplus, after: [], at: round.now, &cluster, queue) }
       while rows.count < count,
         let (site, victims) = sites.cheapest(for: cluster.shapes.needs(of: request.shape), within: limits)
@@ -200,7 +207,7 @@ extension Allocator {
     due: Instant,
     _ frameworks: inout FrameworkSessions
   ) {
-    let deadline = WallTime(microseconds: round.wallTime.microseconds + (due - round.now).microseconds)
+    let deadline = WallTime(microseconds: round.clock.wall.microseconds + (due - round.now).microseconds)
     announcedReclaims[request.key] = reclaim
     frameworks.evictions.reclaims.merge(reclaim.victims.map { ($0, deadline) }, uniquingKeysWith: min)
   }

@@ -30,14 +30,10 @@ extension Allocator {
   ) {
     if !round.isCutShort { earlierReasons = round.reasons }
     let (limitHolds, timelines) = (round.heldLimits, round.timelines)
-    round = AllocationRound(settings.budgets, at: now.boot, wallTime: now.wall)
-    if isBusy { round.timelines = timelines }
-    (round.formerLimitHolds, holds.refusals) = (limitHolds, HoldRefusals())
+    round = AllocationRound(settings.budgets, at: now)
+    round.formerLimitHolds = limitHolds
+    round.timelines = timelines
     refreshNodes(at: now.boot, &cluster)
-    if !holds.maintenance.isEmpty || !cluster.state.registry.windows.isEmpty {
-      let opened = holds.maintenance.refresh(at: now, &cluster)
-      holds.changedNodes += opened
-    }
     queue.ready.beginRound()
     queue.ready.shares.roleTolerance = isLarge(&cluster) ? ShareTree.turnTolerance : 0
     data.beginRound(queue.ready, cluster.racks, at: now.boot)
@@ -81,9 +77,9 @@ extension Allocator {
     weighAccounts(&cluster, &queue, frameworks)
     enterFrameworks(&cluster, &queue, frameworks)
     round.accountCount = queue.ready.shares.accounts.count
-    chargeReturnedGangs(&cluster)
-    holdRoomForGPUs(&cluster, &queue, frameworks)
-    reviewReservedNodes(&cluster, queue, frameworks)
+    forgetEndedVictims(&cluster)
+    makeStandingClaims(&cluster, &queue, frameworks)
+    renewClaims(&cluster, &queue, frameworks)
   }
 
   /// Gives a request its turn. The first rule that allows it no task passes it over.
@@ -95,18 +91,20 @@ extension Allocator {
     _ frameworks: inout FrameworkSessions,
     _ data: inout DataLocality
   ) {
+    var request = request
     do throws(WaitReason) {
-      var request = request
-      try applyMaintenance(to: &request, &cluster, queue, frameworks)
+      try findNodes(of: &request, &cluster, queue, frameworks)
+      rankAgainstGPUs(&request, &cluster, queue, frameworks)
       let count = min(turnLength, try allowance(for: request, &cluster, &queue, frameworks))
       try checkPace(of: request, &cluster, queue)
-      applyGPURooms(to: &request, &cluster, queue, frameworks)
       if request.key.demandKey != nil {
         try offerSlices(count, to: request, &cluster, &queue, &frameworks, &data)
       } else {
         try assignTasks(count, of: request, &cluster, &queue, &frameworks, &data)
       }
     } catch {
+      claims.renewClaims(of: request.task, start: plan(of: request.key)?.backfillEnd)
+      if round.postponed.contains(request.key) { reviseClaims(of: request, &cluster, queue, frameworks) }
       passOver(request, because: error, &cluster, &queue)
     }
   }
@@ -142,13 +140,10 @@ extension Allocator {
     dropUnneededPreemptions(&cluster, &queue, &frameworks)
     preempt(&cluster, &queue, &frameworks)
     reclaim(&cluster, &queue, &frameworks)
-    settleReservedNodes(&cluster, queue, frameworks)
-    settleGangs(&cluster)
+    settleClaims(&cluster, queue, frameworks)
     announcePromisedMemory(&cluster)
-    announceReservedNodes(&cluster)
+    announceClosedNodes(&cluster)
     if isLarge(&cluster) { pacer.charge(round) } else { pacer = RoundPacer(settings.budgets) }
-    guard !round.postponed.isEmpty || !gangs.launched.isEmpty else { return }
-    for rack in cluster.state.registry.rackList { cluster.nodes.removeCharges(of: rack) { $0 == .round } }
   }
 
   /// Remembers the blocked requests of a round. `countsWaits`: whether anything depends on how long they wait.

@@ -90,6 +90,7 @@ extension Allocator {
     let amounts = chargedAmounts(of: request, &cluster) * count
     queue.ready.shares.addCommitted(amounts, to: request.role)
     if request.run == nil { queue.ready.shares.charge(amounts, to: request.member) }
+    if !waits.isEmpty { waits[request.key]?.since = round.now }
     for owner in formerlyHeldLimits(of: request, &cluster) { round.formerLimitHolds[owner] = nil }
   }
 
@@ -118,7 +119,7 @@ extension Allocator {
         && frameworks[number].demand(named: key)?.declines ?? 0 == 0
       {
         round.frameworkGPURequests.append(
-          AllocationRequest(key: key, job: job, member: index, account: member.account)
+          AllocationRequest(key, in: job, of: index, member.account, cluster.shapes)
         )
       }
     }
@@ -148,31 +149,16 @@ extension Allocator {
       }
       if case .framework(let number) = member.source, let key = round.frameworkRequests[number]?.first {
         let job = cluster.state.frameworks[number].job
-        return (
-          AllocationRequest(
-            key: key,
-            job: job,
-            member: turn.index,
-            account: member.account,
-            scope: scope(of: key, &cluster, frameworks)
-          ), turn.length
-        )
+        var request = AllocationRequest(key, in: job, of: turn.index, member.account, cluster.shapes)
+        request.scope = scope(of: key, &cluster, frameworks)
+        return (request, turn.length)
       }
       guard let run = queue.ready.run(in: turn) else { return nil }
       if round.passedLaneCount >= settings.budgets.shallowDepth, round.now < nextDeepRound {
         round.isCutShort = true
         queue.ready.passOverAll()
       } else if !queue.dropStale(run, in: cluster) {
-        let key = RequestKey(.lane(run.laneIndex), run.shape)
-        return (
-          AllocationRequest(
-            key: key,
-            run: run,
-            job: run.front.job,
-            member: turn.index,
-            account: member.account
-          ), turn.length
-        )
+        return (AllocationRequest(run, of: turn.index, member.account, cluster.shapes), turn.length)
       }
     }
   }

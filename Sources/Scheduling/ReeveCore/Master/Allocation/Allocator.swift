@@ -12,8 +12,14 @@ struct Allocator: Sendable {
   var failedPreemptions = FailedPreemptions()
   /// Frameworks with demand that fitted on no rack in the last allocation.
   var contenders: Set<FrameworkNumber> = []
-  var holds = HoldTable()
-  var gangs = GangPlanner()
+  var claims = ClaimTable()
+  var waits: [RequestKey: WaitingTask] = [:]
+  /// The nodes that claims have lately barred a request from, and until when that closes them to their racks.
+  var barred = (nodes: NodeBitset(), until: Instant.distantPast)
+  /// The closed nodes that racks know of, and whether any rack knows of promised memory.
+  var announcedNodes = NodeBitset()
+  var hasPromisedMemory = false
+  var gangs = GangTransitions()
   var pacer: RoundPacer
   /// The current round, or the last one.
   var round: AllocationRound
@@ -43,8 +49,6 @@ struct Allocator: Sendable {
   static let pausePerLane = TimeSpan.microseconds(10)
   /// Each lane also costs a comparison of all queues. This many of them count like another lane.
   static let queuesPerPause = 200
-  /// Without this pause, most rounds of a hurried forecast would only review a hold.
-  private static let hurriedReviewPause = TimeSpan.seconds(60)
 
   init(settings: MasterCore.Settings) {
     self.settings = settings
@@ -62,9 +66,7 @@ extension Allocator {
   /// The next time at which a round is needed without an event.
   var nextDeadline: Instant? {
     if let pauseEnd { return pauseEnd }
-    var review = holds.nextDeadline
-    if isHurried, let due = review { review = max(due, round.now + Self.hurriedReviewPause) }
-    return [nextRound, review, failedPreemptions.nextDeadline].compactMap(\.self).min()
+    return [nextRound, failedPreemptions.nextDeadline].compactMap(\.self).min()
   }
 }
 
@@ -96,7 +98,7 @@ extension Allocator {
 
   /// The offers for gangs of which a node has left the service or its rack.
   func incompleteOffers(_ cluster: inout Cluster) -> [OfferID] {
-    guard holds.hasOffers else { return [] }
+    guard offers.hasGangs else { return [] }
     return offers.all { offer in
       offer.members.contains {
         !cluster.nodes.rows[$0].isInService || !cluster.nodes.takesMembers($0, in: cluster.state.registry)
@@ -108,17 +110,17 @@ extension Allocator {
 // Changes between rounds.
 extension Allocator {
   func refreshNodes(at now: Instant, _ cluster: inout Cluster) {
-    cluster.refreshNodes(reserved: holds.nodes, at: now)
+    cluster.refreshNodes(reserved: claims.awaitedNodes, at: now)
   }
 
-  func isClosedToRack(_ node: Int) -> Bool { holds.isClosedToRack(node) }
-
-  mutating func releaseHolds(where isVoid: (FrameworkNumber) -> Bool) {
-    let nodes = holds.byOwner.filter { isVoid($0.key.framework) }.values.flatMap { $0.nodes }
-    for node in nodes.sorted() { holds.release(node) }
+  mutating func releaseClaims(where isVoid: (FrameworkNumber) -> Bool) {
+    for key in waits.keys where isVoid(key.framework) {
+      claims.trim(key, to: 0)
+      waits[key] = nil
+    }
   }
 
-  /// Drops the preemptions, reservations and holds on a rack whose session is over.
+  /// Drops the preemptions, reservations and claims on a rack whose session is over.
   mutating func forgetRack(
     _ rack: RackNumber,
     at now: Instant,
@@ -134,15 +136,17 @@ extension Allocator {
     }
     forgetGangVictims(on: rack, at: now, &cluster)
     dropReservations(&cluster, &frameworks) { $0.rack == rack || mayGangContinue && $0.isPending }
-    for node in cluster.nodes.nodes(of: rack) { holds.release(node) }
-    holds.maintenance.open(cluster.nodes.nodes(of: rack))
-    holds.replaceGPURooms(by: holds.gpuRooms.filter { cluster.nodes.rows[$0.key].rack != rack })
+    for node in cluster.nodes.nodes(of: rack) {
+      claims.displaceAll(on: node)
+      announcedNodes[node] = false
+    }
   }
 
   /// Restores the plans that ended with the sessions of the real racks.
   mutating func beginForecast(continuing live: Allocator) {
-    (holds, failedPreemptions) = (live.holds, live.failedPreemptions)
-    holds.changedNodes += live.holds.closedNodes.members()
+    claims = live.claims
+    waits = live.waits
+    failedPreemptions = live.failedPreemptions
     // Otherwise each day at a limit would take thousands of rounds.
     endlessUseInterval = .seconds(600)
   }
@@ -153,10 +157,9 @@ extension Allocator {
   func referencedShapes() -> [ShapeNumber] {
     var shapes = offers.rows.values.map { $0.shape }
     shapes += reservations.rows.values.map { $0.shape }
-    shapes += holds.byOwner.keys.map { $0.shape }
-    shapes += gangs.waiting.keys.map { $0.shape }
+    shapes += claims.shapes
+    shapes += waits.keys.map { $0.shape }
     shapes += announcedReclaims.keys.map { $0.shape }
-    shapes += holds.gpuRooms.values.map { $0.owner.shape }
     return shapes
   }
 

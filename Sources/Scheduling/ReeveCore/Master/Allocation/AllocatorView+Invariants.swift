@@ -10,7 +10,7 @@ extension AllocatorView {
       allocator.pauseEnd == nil
     else { return [] }
     let keys =
-      allocator.holds.byOwner.keys
+      Array(allocator.claims.nodesByRequest.keys)
       + allocator.reservations.pending.map { $0.name }
     return keys.compactMap { key in
       guard let lane = key.lane else { return nil }
@@ -36,7 +36,7 @@ extension AllocatorView {
     for row in allocator.offers.rows.values {
       offered[row.framework.index] += cluster.shapes.amounts(of: row.shape) * row.count
       // The free resources that a rack reports already exclude its reservations for pinned slices.
-      if let charges = row.charges { chargedCounts[charges] = max(row.count, row.members.count) }
+      if let charges = row.charges { chargedCounts[charges] = row.count }
     }
     for row in allocator.reservations.rows.values where !row.isOffered {
       offered[row.framework.index] += cluster.shapes.amounts(of: row.shape)

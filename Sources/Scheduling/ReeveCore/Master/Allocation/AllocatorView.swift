@@ -1,3 +1,4 @@
+import OrderedCollections
 import ReeveModel
 
 /// The allocator and its inputs, for queries. Don't keep it across a commit, which would then copy all jobs.
@@ -9,25 +10,30 @@ struct AllocatorView {
   let leadership: Leadership
 
   /// The plans of gangs, the oldest first.
-  var plans: [GangPlan] {
-    allocator.holds.byOwner.values.sorted { $0.number < $1.number }.compactMap { $0.plan }
+  var plans: [(request: AllocationRequest, plan: GangPlan)] {
+    allocator.claims.nodesByRequest.keys.compactMap { key in
+      allocator.waits[key].flatMap { wait in wait.plan.map { (wait.request, $0) } }
+    }
   }
 
   /// Tells the scaler which nodes gangs wait for, and which are kept from waiting tasks.
-  func noteHolds(on nodes: inout [ObservedNode]) {
+  func noteClaims(on nodes: inout [ObservedNode]) {
     let planned = Set(plannedGangs.flatMap { $0.nodes })
-    let closed = Set(allocator.holds.maintenance.closedNodes.members().map { cluster.nodes.rooms[$0].number })
+    let barred = Set(
+      allocator.barred.nodes.intersection(allocator.claims.nodes).members().map {
+        cluster.nodes.rooms[$0].number
+      }
+    )
     for i in nodes.indices {
       if planned.contains(nodes[i].status.number) { nodes[i].wasUsed = true }
-      nodes[i].awaitsMaintenance = closed.contains(nodes[i].status.number)
+      nodes[i].awaitsMaintenance = barred.contains(nodes[i].status.number)
     }
   }
 
   /// The gangs of `plans`. The task is `nil` if it belongs to a framework, the start if it is unknown.
   var plannedGangs: [(task: TaskNumber?, start: Instant?, nodes: [NodeNumber])] {
-    plans.map { plan in
-      let nodes = allocator.holds.nodes(of: plan.request.key).map { cluster.nodes.rooms[$0].number }
-      return (plan.request.run?.front.first, plan.start, nodes)
+    plans.map { request, plan in
+      (request.run?.front.first, plan.start, plan.nodes.map { cluster.nodes.rooms[$0].number })
     }
   }
 }

@@ -16,7 +16,7 @@ struct OfferTable: Sendable {
     var reservations: [ReservationID] = []
     /// The indices in `OfferedNodes` of a gang's nodes, by rank. Empty: each slice has one node.
     var members: [Int] = []
-    /// The number of its charges in `OfferedNodes`. `nil`: the slices are pinned.
+    /// The number of its charges in `OfferedNodes`. `nil`: the offer names its nodes.
     var charges: UInt64?
     var createdAt: Instant
 
@@ -27,10 +27,15 @@ struct OfferTable: Sendable {
   private(set) var rows: [OfferID: OutstandingOffer] = [:]
   /// The offers of each framework since its oldest open one, in the order of their creation. Some may be answered.
   private var creationOrder: [FrameworkNumber: Deque<OfferID>] = [:]
+  /// The open offers for gangs, the oldest first.
+  private var gangIDs: [OfferID] = []
   private var nextNumber: UInt64 = 1
   private var lastChargeNumber: UInt64 = 0
 
   subscript(id: OfferID) -> OutstandingOffer? { rows[id] }
+
+  var hasGangs: Bool { !gangIDs.isEmpty }
+  var gangs: [OutstandingOffer] { gangIDs.compactMap { rows[$0] } }
 
   /// A number for the charges of slices, which are set aside before their offer has an ID.
   mutating func newChargeNumber() -> UInt64 {
@@ -42,6 +47,7 @@ struct OfferTable: Sendable {
     let id = OfferID(term: term, number: nextNumber)
     nextNumber += 1
     rows[id] = row
+    if !row.members.isEmpty { gangIDs.append(id) }
     creationOrder[row.framework, default: []].append(id)
     return id
   }
@@ -50,6 +56,7 @@ struct OfferTable: Sendable {
   mutating func remove(_ id: OfferID) -> OutstandingOffer? {
     guard let row = rows.removeValue(forKey: id), var order = creationOrder.removeValue(forKey: row.framework)
     else { return nil }
+    if !row.members.isEmpty { gangIDs.removeAll { $0 == id } }
     while let first = order.first, rows[first] == nil { order.removeFirst() }
     if !order.isEmpty { creationOrder[row.framework] = order }
     return row

@@ -135,7 +135,7 @@ extension MasterCore {
     cluster.templateInterner = TemplateInterner()
     cluster.shapes.sweepBytes = 0
     frameworks.match(cluster.state.frameworks, disconnectedSince: now.boot)
-    allocator.releaseHolds { [table = cluster.state.frameworks] in !table.rows.has($0.index) }
+    allocator.releaseClaims { [table = cluster.state.frameworks] in !table.rows.has($0.index) }
   }
 
   /// Rejects a new round in jobs whose dependencies have no record any more.

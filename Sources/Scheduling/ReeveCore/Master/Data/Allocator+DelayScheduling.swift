@@ -36,11 +36,11 @@ extension Allocator {
       tasksMax: countMax,
       window: data.windows.removeValue(forKey: run.laneIndex) ?? InputWindow(shape: run.shape)
     )
-    // A reserved node was freed for these tasks, so they don't wait for another.
+    // A claimed node was freed for these tasks, so they don't wait for another.
     let delay = matchTasks(
       &matching,
       in: &search,
-      waitingUpTo: holds.nodes(of: search.request.key).isEmpty ? wait : .zero,
+      waitingUpTo: claims.nodes(of: search.request.key).isEmpty ? wait : .zero,
       &cluster,
       &queue,
       data
@@ -58,7 +58,9 @@ extension Allocator {
     if run.nextRank.map({ $0 > run.front.rank || isLocating }) ?? false {
       var count = min(countMax, queue.ready.count(at: run.laneIndex))
       while count > 0, let (node, room) = bestNode(in: &search, &cluster) {
-        count -= charge(min(count, room), to: node, for: .round, in: &search, &cluster).count
+        claims.add(InputWaitRule.claim(for: min(count, room), of: search.needs, on: node))
+        search.forgetAdmission(on: node)
+        count -= min(count, room)
       }
     }
     throw delay?.reason ?? .noRoom

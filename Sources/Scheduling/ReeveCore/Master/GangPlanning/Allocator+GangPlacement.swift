@@ -18,10 +18,10 @@ extension Allocator {
       throw error
     }
     if let key = request.key.demandKey {
-      offerGang(on: nodes, for: key, in: &search, at: round.now, &cluster, &frameworks)
+      offerGang(on: nodes, to: request, for: key, &cluster, &frameworks)
     } else {
       guard let task = takeGang(of: request, &cluster, &queue, &frameworks) else { return }
-      if holds.plan(of: request.key) != nil {
+      if plan(of: request.key) != nil {
         gangs.launched.append(TaskAttempt(attempt: cluster.state.firstFreeAttempt, task: task))
       }
       for node in nodes {
@@ -32,8 +32,8 @@ extension Allocator {
     }
     noteGrant(of: 1, to: request, &cluster, &queue)
     round.gangCount += 1
-    holds.trim(request.key, to: 0)
-    gangs.waiting[request.key] = nil
+    claims.trim(request.key, to: 0)
+    waits[request.key] = nil
   }
 
   /// Lets the allocator wait for all members of some gangs, if further gangs wait.
@@ -52,26 +52,22 @@ extension Allocator {
     }
   }
 
-  /// Keeps the nodes of a planned gang that a rack has returned, until its last member has ended.
-  ///
-  /// Otherwise later tasks would take them before the gang is back in the queue.
-  mutating func chargeReturnedGangs(_ cluster: inout Cluster) {
-    guard !gangs.launched.isEmpty else { return }
-    gangs.launched = gangs.launched.filter {
-      cluster.state.current($0.task, $0.attempt)?.hasStarted == false
-    }
+  /// The members that have ended, of the planned gangs that a rack has returned.
+  mutating func returnedMembers(_ cluster: inout Cluster) -> [ReturnedGangRule.Member] {
+    gangs.launched.removeAll { cluster.state.current($0.task, $0.attempt)?.hasStarted != false }
+    var members: [ReturnedGangRule.Member] = []
     for task in gangs.launched.map(\.task) {
       guard let gang = cluster.state.gangs[task], gang.ends.contains(where: \.isReturnedMember) else {
         continue
       }
-      let shape = cluster.shapes.number(of: cluster.state.shape(of: cluster.state.template(of: task)))
+      let shape = cluster.state.shape(of: cluster.state.template(of: task))
       for member in gang.members where member.hasEnded && cluster.state.registry.has(member.node) {
         let rack = cluster.state.registry[member.node].rack
         guard let node = cluster.nodes.index(of: member.node, in: rack) else { continue }
-        let charge = NodeCharge(owner: .round, shape: shape, count: 1, node: node)
-        cluster.nodes.charge(charge, cluster.shapes.needs(of: shape), to: rack)
+        members.append((node, TaskNeeds(shape.resources, shape.placement)))
       }
     }
+    return members
   }
 
   private mutating func takeGang(
@@ -98,14 +94,10 @@ extension Allocator {
     _ frameworks: FrameworkSessions
   ) throws(WaitReason) -> (NodeSearch, [Int]) {
     let shape = cluster.shapes[request.shape]
-    let fitting = cluster.nodes.fittingNodes(for: request.shape, in: cluster.shapes).members()
-    // A gang that doesn't fit passes no other request, so it must cause no reservations.
-    guard !cluster.nodes.domains(of: fitting, for: shape).isEmpty else { throw .noRoom }
     guard !isBehindRackWait(request) else { throw .awaitingRack }
-    var search = try searchNodes(for: request, by: preference, &cluster, queue, frameworks)
-    let usable = search.rankedNodes.filter {
-      cluster.nodes.takesMembers($0, in: cluster.state.registry) && room(on: $0, in: &search, &cluster) > 0
-    }
+    let admitted = try admit(request, &cluster, queue, frameworks)
+    let search = searchNodes(admitted, for: request, by: preference, &cluster)
+    let usable = search.rankedNodes.filter { cluster.nodes.takesMembers($0, in: cluster.state.registry) }
     var dependable = usable.filter { cluster.nodes.isDependable($0) }
     if let (preferred, deadline) = request.scope.preferred {
       let free = dependable.filter(preferred.contains)
@@ -124,7 +116,7 @@ extension Allocator {
       }
       return (search, nodes)
     }
-    throw Set(fitting).subtracting(usable).min().map { obstacle(to: request, on: $0, &cluster) } ?? .noRoom
+    throw .noRoom
   }
 
   /// Whether an equal gang of the same queue waits for fewer racks. Equal tasks keep their order across lanes.
@@ -144,13 +136,18 @@ extension Allocator {
     _ cluster: inout Cluster,
     _ queue: SchedulingQueue
   ) -> Bool {
-    guard let hold = holds.byOwner[request.key], hold.plan?.isCompact == true,
-      let gang = gangs.waiting[request.key],
-      cluster.nodes.rackCount(of: hold.nodes) < cluster.nodes.rackCount(of: nodes),
+    guard let plan = plan(of: request.key), plan.isCompact, let wait = waits[request.key],
+      cluster.nodes.rackCount(of: plan.nodes) < cluster.nodes.rackCount(of: nodes),
       !cluster.state.policy.preempts || request.run.flatMap({ preemption(for: $0, &cluster, queue) }) == nil
     else { return false }
-    let deadline = gang.rackDeadline ?? gang.latestStart(ratherThan: round.now, limit: request.run?.limit)
-    gangs.waiting[request.key]?.rackDeadline = deadline
+    let deadline =
+      wait.rackDeadline
+      ?? GangRule.latestCompactStart(
+        ratherThan: round.now,
+        waitingSince: wait.since,
+        limit: request.task.bound
+      )
+    waits[request.key]?.rackDeadline = deadline
     guard round.now < deadline else { return false }
     scheduleRound(at: deadline)
     return true

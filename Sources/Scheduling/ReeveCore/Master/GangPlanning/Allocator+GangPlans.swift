@@ -1,11 +1,12 @@
+import OrderedCollections
 import ReeveModel
 
-// Plans the starts of blocked gangs, so that later tasks never delay them (backfilling).
-//
-// A plan holds one node per member, all for the same time. They are chosen again after each change.
+// Gives blocked gangs their plans. A plan is made again in each turn of its gang, and after each start that can change it.
 extension Allocator {
-  /// For the fewest racks, a gang accepts this multiple of its wait, or of the work that its victims lose.
-  static let rackTolerance = 3.0
+  /// The plan of a gang that has claims.
+  func plan(of request: RequestKey) -> GangPlan? {
+    claims.nodes(of: request).isEmpty ? nil : waits[request]?.plan
+  }
 
   /// Notes that a gang was next and can't start. Gangs that suit too few nodes are ignored.
   ///
@@ -16,313 +17,174 @@ extension Allocator {
     _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) {
-    let nodes = holdableNodes(for: request, &cluster)
-    guard suffice(nodes, for: request, &cluster) else { return }
+    guard suffice(cluster.suitableNodes(for: request.shape), for: request, &cluster) else { return }
     let victimRules = [
       reclaimRule(for: request, &cluster, queue, frameworks),
       priorityRule(for: request, at: round.now, &cluster, queue),
     ].compactMap(\.self)
-    let hasPlan = holds.plan(of: request.key) != nil
     let isDue =
       request.key.demandKey == nil
       || starvation.hasWaited(request.key, for: settings.reserveAfter, at: round.now)
-    if mayPlan(request, &cluster),
-      !victimRules.isEmpty || hasPlan || gangs.successor?.key == request.key
-        || isDue
-          && !round.blocked.contains(where: { holdableNodes(for: $0, &cluster).intersects(nodes) })
-    {
-      // A new plan passes all blocked requests, so these choose first.
-      if !hasPlan || request.run.map({ round.hasUnreservedLane(before: $0) }) == true {
-        reserveNodes(before: request, &cluster, queue, frameworks)
-      }
-      for rule in victimRules where mayPlan(request, &cluster) {
-        preempt(forGang: request, by: rule, &cluster, queue, &frameworks)
-      }
-      planGang(request, &cluster, queue, frameworks)
+    let isFirst = isDue && !round.blocked.contains { $0.nodes.intersects(request.nodes) }
+    // A plan with victims passes all blocked requests, so these choose first.
+    if !victimRules.isEmpty { claimNodes(before: request, &cluster, queue, frameworks) }
+    for rule in victimRules where mayPlan(request, &cluster) {
+      preempt(forGang: request, by: rule, &cluster, queue, &frameworks)
     }
-    // Two incomplete plans could wait for each other's nodes.
-    if hasPlan, holds.nodes(of: request.key).count < cluster.shapes[request.shape].nodes,
-      !round.planned.contains(where: { $0.request.key == request.key })
-    {
-      reserve([], forGang: request)
-      scheduleRound(at: round.now + .microseconds(1))
-    }
-    queue.ready.shares.noteWait(of: request.member)
-    keepHeldLimits(for: request, &cluster)
-    round.block(request, reserved: holds.nodes(of: request.key).filter { !round.binding[$0] })
+    let hasPlan = plan(of: request.key) != nil
+    block(request, &cluster, &queue, frameworks)
+    if !hasPlan, isFirst || !victimRules.isEmpty { planGang(request, &cluster, queue, frameworks) }
   }
 
-  /// Gives a blocked gang a plan, unless earlier ones need its nodes.
+  private func mayPlan(_ request: AllocationRequest, _ cluster: inout Cluster) -> Bool {
+    plan(of: request.key) != nil
+      || round.plansLeft > 0 && claimsLeft(for: request.task, &cluster) > 0 && maySearchNodes(for: request)
+  }
+
+  /// Chooses the nodes of a blocked gang, unless other waiting tasks get too many of them first.
+  ///
+  /// If it `isPassed` by a later request, it may stand in line for these.
   mutating func planGang(
     _ request: AllocationRequest,
+    isPassed: Bool = false,
     _ cluster: inout Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
     guard mayPlan(request, &cluster) else { return }
-    guard choosePlan(for: request, &cluster, queue, frameworks) else { return }
-    round.planned.append((request, round.placementCount))
-    round.plansLeft -= 1
-    round.plannedNodes.formUnion(holdableNodes(for: request, &cluster))
-    guard round.planned.count == cluster.state.policy.reservationsMax ?? .max else {
-      return
-    }
-    // An earlier gang takes the plan of a later one.
-    for (key, hold) in holds.byOwner
-    where hold.plan != nil && !round.planned.contains(where: { $0.request.key == key }) {
-      if !isBound(request, byReservationOn: hold.nodes[0]) { holds.trim(key, to: 0) }
-    }
-  }
-
-  private func mayPlan(_ request: AllocationRequest, _ cluster: inout Cluster) -> Bool {
-    guard round.planned.count < cluster.state.policy.reservationsMax ?? .max,
-      !round.planned.contains(where: { $0.request.key == request.key })
-    else { return false }
-    // Many gangs for one kind of node must not use up the plans for others.
-    guard
-      round.plansLeft > 0
-        || holdableNodes(for: request, &cluster).members(besides: round.plannedNodes).count
-          >= cluster.shapes[request.shape].nodes
-    else { return false }
-    guard let successor = gangs.successor, successor.key != request.key, holds.plan(of: request.key) == nil
-    else { return true }
-    return request.run?.cappedRank ?? 0 < successor.rank
-      || !holdableNodes(for: request, &cluster).intersects(successor.nodes)
-  }
-
-  /// Makes a request without a hold the `successor` of a rival's plan, if its own side takes its turn.
-  mutating func noteSuccessor(
-    _ blocked: AllocationRequest,
-    passedBy overtaker: AllocationRequest,
-    _ cluster: inout Cluster
-  ) {
-    guard gangs.successor == nil, holds.byOwner[blocked.key] == nil, blocked.role == overtaker.role else {
-      return
-    }
-    let nodes = holdableNodes(for: blocked, &cluster)
-    let hasRival = round.planned.contains { rival, _ in
-      (rival.role != blocked.role || rival.account != blocked.account && overtaker.account == blocked.account)
-        && holds.nodes(of: rival.key).contains { nodes[$0] }
-    }
-    if hasRival { gangs.successor = (blocked.key, blocked.run?.cappedRank ?? 0, nodes) }
-  }
-
-  /// Chooses the nodes of plans again if tasks have started since.
-  mutating func refreshGangPlans(
-    _ cluster: inout Cluster,
-    _ queue: SchedulingQueue,
-    _ frameworks: FrameworkSessions
-  ) {
-    for index in round.planned.indices
-    where round.planned[index].placementCount < round.placementCount && round.revisionsLeft > 0 {
-      let request = round.planned[index].request
-      guard holds.plan(of: request.key)?.isProvisional ?? true else { continue }
-      round.revisionsLeft -= 1
-      round.planned[index].placementCount = round.placementCount
-      choosePlan(for: request, &cluster, queue, frameworks)
-    }
-  }
-
-  /// The sets of nodes among which a gang can wait for all of its members, besides those of earlier plans.
-  mutating func gangDomains(
-    for request: AllocationRequest,
-    within sample: NodeBitset? = nil,
-    _ cluster: inout Cluster
-  ) -> [[Int]] {
-    var taken = NodeBitset()
-    for (earlier, _) in round.planned.prefix(while: { $0.request.key != request.key }) {
-      for node in holds.nodes(of: earlier.key) { taken[node] = true }
-    }
-    let holdable = holdableNodes(for: request, &cluster)
-    let suitable = (sample?.intersection(holdable) ?? holdable).members(besides: taken)
-    let nodes = cluster.nodes.awaitable(
-      among: suitable,
-      planned: holds.nodes(of: request.key),
-      in: cluster.state.registry
+    let isNew = plan(of: request.key) == nil
+    let keepsNodes = !isNew && hasSearchedLately(for: request.key) && !isPreempting(request.key)
+    beginSearch(for: request)
+    let rule = gangRule(for: request, &cluster)
+    let plan = choosePlan(
+      by: rule,
+      for: request,
+      keepsNodes: keepsNodes,
+      isPassed: isPassed,
+      &cluster,
+      queue,
+      frameworks
     )
-    return cluster.nodes.domains(of: nodes, for: cluster.shapes[request.shape])
+    if isNew, plan != nil || isOverloaded && obstacle(to: request.key) != nil { round.plansLeft -= 1 }
+    guard let plan else { return claims.trim(request.key, to: 0) }
+    replaceClaims(of: request.key, by: rule.claims(for: plan))
+    claims.renewClaims(of: request.task, start: plan.backfillEnd)
+    enforceClaimLimit(for: request.task, &cluster)
+    waits[request.key]?.plan = plan
+    waits[request.key]?.placementCount = round.placementCount
+    waits[request.key]?.reviewAt = plan.endlessFrom ?? .distantFuture
+    waits[request.key]?.obstacle = nil
+    if plan.hasAlternatives, !round.flexibleGangs.contains(request.key) {
+      round.flexibleGangs.append(request.key)
+    }
   }
 
-  /// Whether a node's next free resources belong to a task that comes before a gang.
-  func isPromised(_ node: Int, before request: AllocationRequest, _ cluster: inout Cluster) -> Bool {
-    cluster.nodes.rows[node].offer.availability == .preempting
-      || isBound(request, byReservationOn: node) && holds[node]?.request != request.key
-  }
-
-  /// Inside a mutating function, this loop would copy the core for each node.
-  @inline(never) private func unpromised(
-    among nodes: [Int],
-    before request: AllocationRequest,
-    _ cluster: inout Cluster
-  ) -> [Int] { nodes.filter { !isPromised($0, before: request, &cluster) } }
-
-  /// - Returns: whether enough nodes are worth waiting for.
-  @discardableResult private mutating func choosePlan(
+  /// Tries ever larger sets of nodes. The present ones are in each, so that the start never gets later.
+  private mutating func choosePlan(
+    by rule: GangRule,
     for request: AllocationRequest,
+    keepsNodes: Bool,
+    isPassed: Bool,
     _ cluster: inout Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
-  ) -> Bool {
-    let count = cluster.shapes[request.shape].nodes
-    guard let (best, isCompact) = bestChoice(for: request, &cluster, queue, frameworks),
-      let last = best.earliest.last
-    else {
-      // An earlier gang may have waited for these nodes.
-      if holds.plan(of: request.key) != nil { scheduleRound(at: round.now + .microseconds(1)) }
-      reserve([], forGang: request)
-      return false
-    }
-    let timely = last.ready.map { start in best.all.filter { $0.ready.map { $0 <= start } ?? false } }
-    let chosen = busiest(count, of: (timely ?? best.earliest).map(\.node), for: request, &cluster)
-    let nodes = unpromised(among: chosen, before: request, &cluster)
-    let unlimited = best.earliest.last { $0.endlessFrom != nil }
-    let plan = GangPlan(
-      request: request,
-      start: last.ready,
-      backfillEnd: unlimited == nil ? best.earliest.compactMap(\.ready).max() ?? round.now : nil,
-      last: unlimited ?? last,
-      isProvisional: nodes.count < count || timely?.count ?? 0 > count,
-      isCompact: isCompact
-    )
-    reserve(nodes, forGang: request)
-    holds.setPlan(plan, of: request.key)
-    if let time = best.earliest.compactMap(\.endlessFrom).min() { scheduleRound(at: time) }
-    return true
-  }
-
-  /// The nodes for which a gang waits. Each preference applies only if it keeps a start that was planned before.
-  private mutating func bestChoice(
-    for request: AllocationRequest,
-    _ cluster: inout Cluster,
-    _ queue: SchedulingQueue,
-    _ frameworks: FrameworkSessions
-  ) -> (NodeChoice, isCompact: Bool)? {
-    let (count, held) = (cluster.shapes[request.shape].nodes, Set(holds.nodes(of: request.key)))
-    let (maintenance, rooms) = (holds.maintenance, cluster.nodes.rooms)
-    // A node that is free now must still be clear of its maintenance window when the last one is ready.
-    func choose(among set: [MemberForecast]) -> NodeChoice? {
-      let choice = NodeChoice(count, among: set, held: held)
-      guard !maintenance.isEmpty, let start = choice?.start else { return choice }
-      let end = start + request.timeNeed.span
-      let clear = set.filter { maintenance.isClear(rooms[$0.node].number, until: end) }
-      return clear.count == set.count ? choice : choose(among: clear)
-    }
-    func earliest(of sets: [[MemberForecast]]) -> NodeChoice? {
-      sets.compactMap(choose).min { $0.order < $1.order }
-    }
-    guard var best = earliest(of: memberForecasts(for: request, &cluster)),
-      let gang = gangs.waiting[request.key]
-    else { return nil }
-    // With a limit of reservations, the policy is the textbook one.
-    guard cluster.state.policy.reservationsMax == nil else { return (best, false) }
-    let former = holds.plan(of: request.key)
-    let promise = former?.start.map { max($0, best.start ?? $0) }
-    // The owner's next gangs get its own nodes anyway, so only others raise its share.
-    if queue.ready.shares.isBehind(request.account, by: cluster.shapes.amounts(of: request.shape)),
-      waitingCount(of: request, &cluster, queue, frameworks) > 1,
-      let others = earliest(of: [best.all.filter { !$0.isOwn }]), others.starts(by: promise),
-      others.start != nil || best.start == nil
+  ) -> GangPlan? {
+    var nodes = NodeBitset()
+    for node in claims.nodes(of: request.key) { nodes[node] = request.nodes[node] }
+    if keepsNodes,
+      let plan = rule.plan(among: memberOptions(on: nodes, for: request, &cluster, queue, frameworks))
     {
-      best = others
+      return plan
     }
-    guard gang.rackDeadline.map({ round.now < $0 }) ?? true else { return (best, false) }
-    let sets = cluster.nodes.compactSets(of: best.all, count: count) { $0.node }
-    let nearSets = sets.filter { set in
-      set.contains { request.scope.nearRacks.contains(cluster.nodes.rows[$0.node].rack) }
+    let (unclaimed, awaited) = claimableNodes(for: request, &cluster)
+    // The nodes of a gang's victims may be anywhere.
+    var additions =
+      isPreempting(request.key)
+      ? [unclaimed] : [sample(of: unclaimed, toChoose: rule.size, &cluster), unclaimed]
+    if isPassed, mayStandInLine(request, on: awaited) {
+      additions += [sample(of: awaited, toChoose: rule.size, &cluster), awaited]
     }
-    let isPreempting = gangs.victims.values.contains { $0.preemptor == request.key }
-    let latest =
-      isPreempting
-      ? best.start : promise ?? best.start.map { gang.latestStart(ratherThan: $0, limit: request.run?.limit) }
-    for case let compact? in [earliest(of: nearSets), earliest(of: sets)] where compact.starts(by: latest) {
-      return (compact, true)
-    }
-    return (best, false)
-  }
-
-  /// Chooses among nodes that are all ready in time. The free ones that are left over are in few racks.
-  private func busiest(
-    _ count: Int,
-    of nodes: [Int],
-    for request: AllocationRequest,
-    _ cluster: inout Cluster
-  )
-    -> [Int]
-  {
-    guard nodes.count > count else { return nodes }
-    let needs = cluster.shapes.needs(of: request.shape)
-    var freeCounts: [RackNumber: Int] = [:]
-    for node in nodes where cluster.nodes.rooms[node].fits(needs) {
-      freeCounts[cluster.nodes.rows[node].rack, default: 0] += 1
-    }
-    // A backlog can fill a node before its rack learns of a new reservation.
-    let mayMove = cluster.racks.rows.allSatisfy { $0.backlog.isEmpty }
-    let keys = nodes.map { node -> (Int, Double, Int, RackNumber) in
-      let (room, rack) = (cluster.nodes.rooms[node], cluster.nodes.rows[node].rack)
-      let isKept = !mayMove && holds[node]?.request == request.key
-      let shortage = room.claimed.exclusiveCount > 0 ? 1 : room.shortage(of: needs)
-      return (isKept ? 0 : 1, -shortage, freeCounts[rack] ?? 0, rack)
-    }
-    return nodes.indices.sorted { keys[$0] < keys[$1] }.prefix(count).map { nodes[$0] }
-  }
-
-  /// Replaces the reserved nodes of a gang.
-  private mutating func reserve(
-    _ nodes: [Int],
-    forGang request: AllocationRequest
-  ) {
-    let dropped = Set(holds.nodes(of: request.key)).subtracting(nodes)
-    for node in holds.nodes(of: request.key) { round.unbind(node) }
-    for node in nodes {
-      if holds[node]?.request != request.key {
-        holds.reserve(node, HeldNode(request: request.key), role: request.role)
+    for (index, addition) in additions.enumerated() where index == 0 || !addition.subtracting(nodes).isEmpty {
+      nodes.formUnion(addition)
+      if let plan = rule.plan(among: memberOptions(on: nodes, for: request, &cluster, queue, frameworks)) {
+        return plan
       }
-      holds[node]?.protectedRank = request.run?.cappedRank ?? 0
-      if request.gpuDuty != nil { holds[node]?.leavesGPURoom = true }
-      round.bind(node)
     }
-    for node in dropped { holds.release(node) }
+    return nil
   }
 
-  /// Number of tasks of a request that leave a planned node ready in time.
-  mutating func backfillCount(
-    of request: AllocationRequest,
-    on node: Int,
-    beside plan: GangPlan,
-    at now: Instant,
-    _ cluster: inout Cluster
-  ) -> Int {
-    if let limit = request.run?.limit, plan.backfillEnd.map({ now + limit <= $0 }) ?? true {
-      return .max
+  /// Makes the plans again that could avoid the tasks which have started since.
+  mutating func reviseGangPlans(
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) {
+    for key in round.flexibleGangs where round.revisionsLeft > 0 && plan(of: key)?.hasAlternatives == true {
+      guard let wait = waits[key], wait.placementCount < round.placementCount else { continue }
+      round.revisionsLeft -= 1
+      planGang(wait.request, &cluster, queue, frameworks)
     }
-    let revision = cluster.revision(of: node)
-    if holds.windows[node]?.revision != revision {
-      let needs = cluster.shapes.needs(of: plan.request.shape)
-      let window = memberTimeline(of: node, &cluster).backfillWindow(
-        for: needs,
-        notBefore: plan.start
-      )
-      holds.windows[node] = (window, revision)
-    }
-    return holds.windows[node]?.limits.spare.count(of: cluster.shapes.needs(of: request.shape)) ?? 0
   }
 
-  /// Forgets the gangs that no longer wait, and the victims that have ended.
-  mutating func settleGangs(_ cluster: inout Cluster) {
-    // Without a plan in its way, the successor has had its chance.
-    if let (key, _, nodes) = gangs.successor,
-      holds.byOwner[key] != nil || !round.isCutShort && !round.blocked.contains(where: { $0.key == key })
-        || !round.planned.contains(where: { holds.nodes(of: $0.request.key).contains { nodes[$0] } })
+  func isPreempting(_ request: RequestKey) -> Bool {
+    gangs.victims.values.contains { $0.preemptor == request }
+  }
+
+  private func gangRule(for request: AllocationRequest, _ cluster: inout Cluster) -> GangRule {
+    let shape = cluster.shapes[request.shape]
+    var rule = GangRule(for: request.task, size: shape.nodes, needsOneRack: shape.sameRack)
+    rule.promisedStart = plan(of: request.key)?.start
+    rule.nearRacks = request.scope.nearRacks
+    // A backlog can fill a node before its rack learns of a new claim.
+    rule.keepsNodes = cluster.racks.rows.contains { !$0.backlog.isEmpty }
+    // With a limit of reservations, the policy is the textbook one.
+    if cluster.state.policy.reservationsMax == nil, let wait = waits[request.key],
+      round.now < wait.rackDeadline ?? .distantFuture
     {
-      gangs.successor = nil
+      rule.rackPatience = isPreempting(request.key) ? .ifAsEarly : .since(wait.since)
     }
-    guard !gangs.waiting.isEmpty || !gangs.victims.isEmpty
-    else { return }
-    gangs.victims = gangs.victims.filter {
-      cluster.state.current($0.key, $0.value.attempt) != nil
+    return rule
+  }
+
+  /// Empty: the nodes are too few.
+  private mutating func memberOptions(
+    on nodes: NodeBitset,
+    for request: AllocationRequest,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) -> [GangRule.Option] {
+    guard suffice(nodes, for: request, &cluster) else { return [] }
+    let seeksOthers =
+      cluster.state.policy.reservationsMax == nil
+      && waitingCount(of: request, &cluster, queue, frameworks) > 1
+    let planned = claims.nodes(of: request.key)
+    let own = Set(planned)
+    var options: [GangRule.Option] = []
+    for node in cluster.nodes.awaitable(among: nodes.members(), planned: planned, in: cluster.state.registry)
+    {
+      guard let (timeline, start) = outlook(of: request, on: node, &cluster) else { continue }
+      // The room of a rack's victims belongs to their preemptor.
+      let isPreempting = cluster.nodes.rows[node].offer.availability == .preempting
+      let bound = isPreempting ? StartBound(shortage: 1) : start
+      var option = GangRule.Option(node: node, rack: cluster.nodes.rows[node].rack, start: bound)
+      option.deadline = deadline(for: request.task, on: node, &cluster)
+      guard start.time ?? round.now <= option.deadline else { continue }
+      let isExclusive = cluster.nodes.rooms[node].claimed.exclusiveCount > 0
+      option.shortage = isExclusive ? 1 : cluster.nodes.rooms[node].shortage(of: request.task.needs)
+      option.isClaimed = own.contains(node)
+      option.replacesOwnTask = seeksOthers && hasOwnSlot(in: timeline, for: request, &cluster)
+      options.append(option)
     }
-    guard !round.isCutShort else { return }
-    let blocked = Set(round.blocked.map(\.key))
-    gangs.waiting = gangs.waiting.filter { blocked.contains($0.key) }
+    return options
+  }
+
+  /// Whether some nodes are enough for one task of a request.
+  func suffice(_ nodes: NodeBitset, for request: AllocationRequest, _ cluster: inout Cluster) -> Bool {
+    guard cluster.shapes.isGang(request.shape) else { return !nodes.isEmpty }
+    guard cluster.shapes[request.shape].sameRack else {
+      return nodes.count >= cluster.shapes[request.shape].nodes
+    }
+    return !cluster.nodes.domains(of: nodes.members(), for: cluster.shapes[request.shape]).isEmpty
   }
 }

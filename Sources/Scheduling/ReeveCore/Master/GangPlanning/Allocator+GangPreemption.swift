@@ -41,7 +41,7 @@ extension Allocator {
     return nil
   }
 
-  /// Stops attempts if that makes room for all members. The gang's plan then reserves their nodes.
+  /// Stops attempts if that makes room for all members. The gang's plan then claims their nodes.
   mutating func preempt(
     forGang request: AllocationRequest,
     by rule: GangVictimRule,
@@ -89,7 +89,6 @@ extension Allocator {
         decide(.evict(victim, preemptor: request.run?.front.first))
       }
     }
-    gangs.waiting[request.key]?.forecastsExpire = round.now
   }
 
   /// The cheapest victims. Empty: none are needed, or all of them wouldn't be enough.
@@ -112,14 +111,16 @@ extension Allocator {
     }
     let (pending, needs) = (reservations.pending, cluster.shapes.needs(of: request.shape))
     var (cheapest, compact) = ([GangVictimSelection](), [GangVictimSelection]())
-    for domain in gangDomains(for: request, &cluster) {
+    let unclaimed = request.nodes.members(besides: claims.awaitedNodes(before: request.task))
+    for domain in cluster.nodes.domains(of: unclaimed, for: cluster.shapes[request.shape]) {
       let nodes = domain.filter { node in
-        cluster.nodes.isDependable(node) && !isPromised(node, before: request, &cluster)
+        cluster.nodes.rows[node].offer.availability == .open
+          && cluster.nodes.takesMembers(node, in: cluster.state.registry)
           && failedPreemptions.mayBeAsked(cluster.nodes.rows[node].rack, for: request.shape)
       }
       let sites = nodes.map {
         var site = preemptionSite($0, allowing: isPreemptible, after: pending, at: round.now, &cluster, queue)
-        site.room.free -= gpuRoom(on: $0, keptFrom: request) ?? .zero
+        site.room.free -= claims.amounts(keptFrom: request.task, on: $0)
         return site
       }
       let count = cluster.shapes[request.shape].nodes
@@ -127,7 +128,7 @@ extension Allocator {
         continue
       }
       cheapest.append(selection)
-      compact += cluster.nodes.compactSets(of: sites, count: count) { $0.node }.compactMap {
+      compact += sites.compactSets(of: count) { cluster.nodes.rows[$0.node].rack }.compactMap {
         GangVictimSelection(among: $0, for: needs, count: count, within: limits)
       }
     }
@@ -136,13 +137,33 @@ extension Allocator {
     }
     guard var best = cheapest.min(by: { $0.cost < $1.cost }), !best.victims.isEmpty else { return [] }
     if let other = compact.min(by: { $0.cost < $1.cost }), other.cost.priority <= best.cost.priority,
-      other.cost.work <= Self.rackTolerance * best.cost.work
+      other.cost.work <= GangRule.rackTolerance * best.cost.work
     {
       best = other
     }
     let attempts = Set(best.victims.map { AttemptID($0.sequence) })
     return cluster.state.active.filter { attempts.contains($0.value.attempt) }
       .map { TaskAttempt(attempt: $0.value.attempt, task: $0.key) }.sorted { $0.attempt < $1.attempt }
+  }
+
+  /// Whether the attempt of a task has been told to stop, or is a gang whose members are ending.
+  func isStopping(_ task: TaskNumber, _ cluster: inout Cluster) -> Bool {
+    guard let active = cluster.state.active[task] else { return false }
+    return active.killReason != .none || gangs.victims[task]?.attempt == active.attempt
+      || cluster.state.gangs[task]?.ends.isEmpty == false
+  }
+
+  /// The members on a rack that will end without a further preemption.
+  func stoppingMembers(on rack: RackNumber, _ cluster: inout Cluster) -> [AttemptID] {
+    var members: [GangRecord.Member] = []
+    for (task, gang) in cluster.state.gangs where isStopping(task, &cluster) { members += gang.members }
+    return members.filter { !$0.hasEnded && cluster.state.registry[$0.node].rack == rack }.map(\.attempt)
+      .sorted()
+  }
+
+  mutating func forgetEndedVictims(_ cluster: inout Cluster) {
+    guard !gangs.victims.isEmpty else { return }
+    gangs.victims = gangs.victims.filter { cluster.state.current($0.key, $0.value.attempt) != nil }
   }
 
   /// Forgets the victims of a rack whose session is over, because it may not have got the commands.

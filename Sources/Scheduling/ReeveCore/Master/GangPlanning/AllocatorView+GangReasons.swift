@@ -23,30 +23,31 @@ extension AllocatorView {
       sentences.append("Without --same-rack, enough nodes would be free.")
     }
     var explanation = Explanation(task: view, code: tasksAhead > 0 ? .priority : .resources, sentence: "")
-    if let plan = plans.first(where: { $0.request.run?.front.first == view.number }) {
+    if let (request, plan) = plans.first(where: { $0.request.run?.front.first == view.number }) {
       if let recorded, recorded.code == .gathering { sentences.append(recorded.sentence) }
       explanation.code =
-        allocator.gangs.victims.values.contains { $0.preemptor == plan.request.key }
+        allocator.isPreempting(request.key)
         ? .preempting : .gathering
       sentences.append(
         explanation.code == .preempting
           ? "Other tasks are being preempted for it." : sentence(about: plan)
       )
-    } else if let obstacle = allocator.gangs.waiting.values.filter({ $0.task == view.number }).compactMap(
-      \.obstacle
-    ).first {
+    } else if let obstacle = allocator.waits.values.filter({ $0.request.run?.front.first == view.number })
+      .compactMap(\.obstacle).first
+    {
       sentences.append(
         "No nodes are reserved for it, because \(blockerText(obstacle)) has no time limit and may never end."
       )
     } else if let recorded {
-      explanation.code = .reserved
+      let isBehindRackWait = recorded.code == .gathering
+      explanation.code = isBehindRackWait ? .reserved : recorded.code
       sentences.append(
-        recorded.code == .reserved ? recorded.sentence : "An earlier task waits for nodes in fewer racks."
+        isBehindRackWait ? "An earlier task waits for nodes in fewer racks." : recorded.sentence
       )
     } else if tasksAhead > 0 {
       sentences.append("\(tasksAhead == 1 ? "1 task is" : "\(tasksAhead) tasks are") ahead in the queue.")
-    } else if let plan = plans.first {
-      sentences.append("Nodes are reserved for \(ownerName(of: plan.request.key)) first.")
+    } else if let (request, _) = plans.first {
+      sentences.append("Nodes are reserved for \(ownerName(of: request.key)) first.")
     } else if freeCount >= shape.nodes {
       explanation.code = .notYetConsidered
     }
@@ -79,14 +80,14 @@ extension AllocatorView {
       : "It waits for \(blockerText(plan.last))\(plan.start == nil ? ", which has no time limit" : "")."
   }
 
-  private func blockerText(_ forecast: MemberForecast) -> String {
-    "\(name(ofTask: forecast.blocker)) on node \(name(of: forecast.node))"
+  private func blockerText(_ obstacle: (node: Int, blocker: TaskNumber?)) -> String {
+    "\(name(ofTask: obstacle.blocker)) on node \(name(of: obstacle.node))"
   }
 
   /// The task or framework whose plan includes a node. Empty: none.
   func plannedOwner(of number: NodeNumber) -> String {
     guard let node = cluster.nodes.index(of: number, in: cluster.state.registry[number].rack),
-      let key = allocator.holds[node]?.request, allocator.holds.plan(of: key) != nil
+      let key = allocator.claims[node].first(where: { $0.rule.type == GangRule.self })?.owner
     else { return "" }
     return key.lane == nil
       ? cluster.state.jobs[cluster.state.frameworks[key.framework].job].spec.id.text : ownerName(of: key)

@@ -19,7 +19,7 @@ extension OfferedNodes {
 
   /// The largest sets of nodes that a gang may span. Sets with too few nodes are left out.
   func domains(of nodes: [Int], for shape: Shape) -> [[Int]] {
-    (shape.sameRack ? groupedByRack(nodes) : [nodes]).filter { $0.count >= shape.nodes }
+    (shape.sameRack ? nodes.groupedByRack { rows[$0].rack } : [nodes]).filter { $0.count >= shape.nodes }
   }
 
   /// Chooses nodes in the fewest racks, the first ones of each. `nil`: there are too few.
@@ -27,7 +27,7 @@ extension OfferedNodes {
   /// The last members go to the rack with the fewest nodes that suffice (best fit), so that others stay whole.
   func inFewestRacks(among nodes: [Int], for shape: Shape) -> [Int]? {
     guard nodes.count >= shape.nodes else { return nil }
-    var (groups, chosen) = (groupedByRack(nodes).sorted { $0.count < $1.count }, [Int]())
+    var (groups, chosen) = (nodes.groupedByRack { rows[$0].rack }.sorted { $0.count < $1.count }, [Int]())
     while true {
       let missingCount = shape.nodes - chosen.count
       if let group = groups.first(where: { $0.count >= missingCount }) {
@@ -38,34 +38,38 @@ extension OfferedNodes {
     }
   }
 
-  /// Parts of a list of nodes that have `count` of them in the fewest racks. Empty: all its racks are needed.
-  ///
-  /// With several racks in a part, only neighbours in size are combined.
-  func compactSets<Item>(of items: [Item], count: Int, node: (Item) -> Int) -> [[Item]] {
-    let groups = Dictionary(grouping: items) { rows[node($0)].rack }.sorted {
-      ($1.value.count, $0.key) < ($0.value.count, $1.key)
-    }
-    var (rackCount, sum) = (0, 0)
-    for group in groups where sum < count { (rackCount, sum) = (rackCount + 1, sum + group.value.count) }
-    guard rackCount < groups.count else { return [] }
-    return (0...groups.count - rackCount).map { groups[$0..<$0 + rackCount].flatMap { $0.value } }.filter {
-      $0.count >= count
-    }
-  }
-
   func rackCount(of nodes: [Int]) -> Int { Set(nodes.map { rows[$0].rack }).count }
+}
 
+extension Array {
   /// The nodes of each rack. Racks are in the order of their first nodes.
-  private func groupedByRack(_ nodes: [Int]) -> [[Int]] {
-    var (groups, groupIndices) = ([[Int]](), [RackNumber: Int]())
-    for node in nodes {
-      let index = groupIndices[rows[node].rack] ?? groups.count
+  func groupedByRack(_ rack: (Element) -> RackNumber) -> [[Element]] {
+    var groups: [[Element]] = []
+    var groupIndices: [RackNumber: Int] = [:]
+    for node in self {
+      let index = groupIndices[rack(node)] ?? groups.count
       if index == groups.count {
-        groupIndices[rows[node].rack] = index
+        groupIndices[rack(node)] = index
         groups.append([])
       }
       groups[index].append(node)
     }
     return groups
+  }
+
+  /// Parts of a list of nodes that have `size` of them in the fewest racks. Empty: all its racks are needed.
+  ///
+  /// With several racks in a part, only neighbours in size are combined.
+  func compactSets(of size: Int, rack: (Element) -> RackNumber) -> [[Element]] {
+    let groups = groupedByRack(rack).sorted { ($1.count, rack($0[0])) < ($0.count, rack($1[0])) }
+    var rackCount = 0
+    var sum = 0
+    for group in groups where sum < size {
+      rackCount += 1
+      sum += group.count
+    }
+    guard rackCount < groups.count else { return [] }
+    let sets = (0...groups.count - rackCount).map { Array(groups[$0..<$0 + rackCount].joined()) }
+    return sets.filter { $0.count >= size }
   }
 }

@@ -55,7 +55,7 @@ extension Allocator {
     let amounts = chargedAmounts(of: request, &cluster)
     let count = quota.count(of: amounts, usage: used)
     guard count > 0 else {
-      guard quota.count(of: amounts, usage: .zero) > 0, !cluster.suitableNodes(for: request.shape).isEmpty
+      guard quota.count(of: amounts, usage: .zero) > 0, !request.nodes.isEmpty
       else { throw .limit(owner) }
       if case .role = owner { queue.ready.shares.noteWaitWithinRole(of: request.account) }
       if round.heldLimits[owner] == nil {
@@ -93,18 +93,15 @@ extension Allocator {
     scheduleRound(at: endlessUse.validUntil)
     // The request keeps its nodes. Otherwise later tasks would take these and the limit in turn.
     round.postponed.insert(request.key)
-    for node in holds.nodes(of: request.key) where !round.binding[node] { round.bind(node) }
   }
 
   /// Lets a request that has waited for a limit keep its part while it waits for nodes.
   ///
-  /// Otherwise later tasks would take the limit back each time, before the request gets a hold.
+  /// Otherwise later tasks would take the limit back each time, before the request gets a claim.
   mutating func keepHeldLimits(for request: AllocationRequest, _ cluster: inout Cluster) {
     for owner in formerlyHeldLimits(of: request, &cluster) where round.heldLimits[owner] == nil {
       guard let hold = round.formerLimitHolds[owner], hold.rank == -.infinity else { continue }
-      var nodes = holdableNodes(for: request, &cluster)
-      nodes.subtract(holds.hopelessNodes(for: request.shape))
-      guard !nodes.isEmpty, gangs.waiting[request.key]?.obstacle == nil,
+      guard obstacle(to: request.key) == nil,
         request.key.lane.map({ reservations.pendingCount(for: $0) }) ?? 0 == 0
       else { return }
       round.heldLimits[owner] = hold

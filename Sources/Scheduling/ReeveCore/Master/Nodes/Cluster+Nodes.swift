@@ -53,7 +53,7 @@ extension Cluster {
   /// Whether a request may use a node and its rack.
   func isAllowed(_ node: Int, for shape: ShapeNumber, within scope: NodeScope) -> Bool {
     let rack = nodes.rows[node].rack
-    guard !scope.refusedNodes.contains(node), !scope.barredNodes[node] else { return false }
+    guard !scope.refusedNodes.contains(node) else { return false }
     return (scope.racks.isEmpty || scope.racks.contains(rack)) && scope.nodes?.contains(node) ?? true
       && antiAffinityLimit(shape, on: rack) > 0
   }
@@ -66,7 +66,7 @@ extension Cluster {
   mutating func allowedNodes(among candidates: NodeBitset, for shape: ShapeNumber, within scope: NodeScope)
     -> NodeBitset
   {
-    var allowed = candidates.subtracting(scope.barredNodes)
+    var allowed = candidates
     guard scope.isRestricted || !scope.refusedNodes.isEmpty || shapes[shape].placement.rackAntiAffinity != nil
     else { return allowed }
     for node in allowed.members() where !isAllowed(node, for: shape, within: scope) { allowed[node] = false }
@@ -163,7 +163,7 @@ extension Cluster {
   mutating func chargeLaunches(for offer: OfferTable.OutstandingOffer, usedSlices: Int)
     -> [PredictedPlacement]
   {
-    guard let number = offer.charges, offer.members.isEmpty else { return [] }
+    guard let number = offer.charges else { return [] }
     var (remainingSlices, placements) = (usedSlices, [PredictedPlacement]())
     for var charge in nodes.removeCharges(of: offer.rack, where: { $0 == .slices(number) })
     where remainingSlices > 0 {

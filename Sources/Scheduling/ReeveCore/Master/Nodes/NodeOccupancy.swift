@@ -1,4 +1,4 @@
-import ReeveModel
+package import ReeveModel
 
 /// An index of the attempts on each node. Reservations and preemptions are planned from it.
 ///
@@ -28,8 +28,6 @@ struct NodeOccupancy: Sendable {
     var since: Instant
     /// Whether the node is only predicted. The entry then ends when the attempt starts.
     var isPredicted: Bool
-    /// Whether the memory of the attempt is known not to grow.
-    var isFixed = false
   }
 
   /// Adds a launch on its predicted node, or an attempt that has started.
@@ -96,17 +94,6 @@ struct NodeOccupancy: Sendable {
       && nodes[node.index].entries.contains { $0.since + Self.endlessThresholdMin <= now }
   }
 
-  /// Whether an attempt on a node may be able to grow. Each other attempt is looked up only once.
-  mutating func mayHaveGrowth(on node: NodeNumber, _ state: borrowing ClusterState) -> Bool {
-    guard node.index < nodes.count else { return false }
-    for index in nodes[node.index].entries.indices where !nodes[node.index].entries[index].isFixed {
-      let template = state.active[nodes[node.index].entries[index].name.task]?.template
-      if let template, state.templates[template.index].memoryMax != nil { return true }
-      nodes[node.index].entries[index].isFixed = true
-    }
-    return false
-  }
-
   /// Grows when an attempt is added to the node.
   func revision(of node: NodeNumber) -> UInt64 { node.index < nodes.count ? nodes[node.index].revision : 0 }
 
@@ -155,39 +142,46 @@ struct NodeOccupancy: Sendable {
       let guess =
         entry.since + expectedRunTime > now
         ? entry.since + expectedRunTime : latestEnd ?? now + (now - entry.since)
-      nodeOccupants.append(
-        NodeOccupant(
-          name: entry.name,
-          job: active.job,
-          needs: needs,
-          since: entry.since,
-          expectedEnd: min(guess, latestEnd ?? guess),
-          latestEnd: latestEnd,
-          endlessFrom: latestEnd == nil
-            ? entry.since + max(waitLimit, expectedRunTime + expectedRunTime) : nil,
-          nodes: state.templates[template.index].nodes,
-          canGrow: state.templates[template.index].memoryMax != nil,
-          isKilled: active.killReason != .none
-        )
-      )
+      var occupant = NodeOccupant(needs: needs, since: entry.since, latestEnd: latestEnd)
+      occupant.name = entry.name
+      occupant.job = active.job
+      occupant.expectedEnd = min(guess, latestEnd ?? guess)
+      if latestEnd == nil {
+        occupant.endlessFrom = entry.since + max(waitLimit, expectedRunTime + expectedRunTime)
+      }
+      occupant.nodes = state.templates[template.index].nodes
+      occupant.canGrow = state.templates[template.index].memoryMax != nil
+      occupant.isKilled = active.killReason != .none
+      nodeOccupants.append(occupant)
     }
     return nodeOccupants
   }
 }
 
 /// An attempt on a node, with the times at which it may free its resources.
-struct NodeOccupant: Sendable {
-  var name: TaskAttempt
-  var job: JobNumber
+package struct NodeOccupant: Sendable {
+  /// The task is 0 if the occupant stands for a claim.
+  package var name = TaskAttempt(attempt: .none, task: TaskNumber(0))
+  var job = JobNumber(0)
   var needs: TaskNeeds
   var since: Instant
-  var expectedEnd: Instant
+  package var expectedEnd: Instant
   /// The end of the time limit. `nil`: it has none.
   var latestEnd: Instant?
-  /// The time from which no reservation waits for the attempt. `nil`: it has a time limit.
-  var endlessFrom: Instant?
+  /// The time from which no claim waits for the attempt. `nil`: never.
+  package var endlessFrom: Instant?
   /// The number of nodes of the attempt's task.
   var nodes = 1
   var canGrow = false
   var isKilled = false
+
+  package init(needs: TaskNeeds, since: Instant, latestEnd: Instant?) {
+    self.needs = needs
+    self.since = since
+    self.latestEnd = latestEnd
+    expectedEnd = latestEnd ?? .distantFuture
+  }
+
+  /// `nil`: the occupant stands for a claim.
+  var task: TaskNumber? { name.attempt == .none ? nil : name.task }
 }

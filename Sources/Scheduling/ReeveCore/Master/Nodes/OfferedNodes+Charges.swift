@@ -7,8 +7,6 @@ struct NodeCharge: Sendable {
     case batch(UInt64)
     /// Slices for a framework, by a number of the allocator. The charge ends with their offer.
     case slices(UInt64)
-    /// Tasks that wait for their inputs. The charge ends with the allocator's round.
-    case round
   }
 
   var owner: Owner

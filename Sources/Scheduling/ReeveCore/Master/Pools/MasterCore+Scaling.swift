@@ -7,7 +7,7 @@ extension MasterCore {
     if membership.observer.takeExpiry(at: now.boot) { releaseExpiredFiles(at: now.wall, into: &effects) }
     var observation = ScalerObservation()
     observation.nodes = membership.observer.observe(cluster, at: now.wall)
-    allocation.noteHolds(on: &observation.nodes)
+    allocation.noteClaims(on: &observation.nodes)
     noteNeededFiles(on: &observation.nodes, at: now, into: &effects)
     if !leadership.isDiskLow {
       var usageByRole: [String: ResourceSet] = [:]

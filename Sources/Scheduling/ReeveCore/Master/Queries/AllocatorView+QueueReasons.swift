@@ -168,7 +168,8 @@ extension AllocatorView {
       matching: matching(healthyNodes).count,
       largeEnough: largeEnough(healthyNodes),
       fitsNow: cluster.room(for: shape, on: rack).reduce(0) {
-        allocator.holds.nodes[$1.node] ? $0 : min($0 + (shape.isGang ? 1 : $1.count), NodeCapacity.countMax)
+        allocator.claims.awaitedNodes[$1.node]
+          ? $0 : min($0 + (shape.isGang ? 1 : $1.count), NodeCapacity.countMax)
       },
       free: cluster.nodes.free(in: rack)
     )

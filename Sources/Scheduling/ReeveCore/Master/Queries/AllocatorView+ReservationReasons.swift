@@ -1,3 +1,4 @@
+import OrderedCollections
 import ReeveModel
 
 // Explanations of queued tasks that leave resources idle, or that can't use idle ones.
@@ -7,10 +8,8 @@ extension AllocatorView {
     if let row = allocator.reservations.pending.first(where: { isWanted($0.name) }) {
       return (row.rack, row.shape)
     }
-    for node in allocator.holds.nodes.members() {
-      if let name = allocator.holds[node]?.request, isWanted(name) {
-        return (cluster.nodes.rows[node].rack, name.shape)
-      }
+    for (key, nodes) in allocator.claims.nodesByRequest where isWanted(key) {
+      return (cluster.nodes.rows[nodes[0]].rack, key.shape)
     }
     return nil
   }
@@ -32,8 +31,7 @@ extension AllocatorView {
         sentence: "\(next)Tasks \(victims) are being preempted for it in rack \(rack)."
       )
     }
-    for (key, hold) in allocator.holds.byOwner where key.shape == shape {
-      let nodes = hold.nodes
+    for (key, nodes) in allocator.claims.nodesByRequest where key.shape == shape {
       guard let index = key.lane.flatMap({ position(of: view, in: $0, among: nodes.count) }) else { continue }
       return Explanation(
         task: view,
@@ -66,12 +64,10 @@ extension AllocatorView {
   }
 
   /// Explains why a task in a backlog doesn't get a node on which it fits. No round sees such a task.
-  func heldRoom(fitting view: TaskView) -> Explanation? {
+  func claimedRoom(fitting view: TaskView) -> Explanation? {
     for (node, _) in cluster.state.registry.rackList.flatMap({ cluster.room(for: view.shape, on: $0) }) {
-      let reason: WaitReason? =
-        allocator.holds[node].map { .heldNode(node, for: $0.request) }
-        ?? allocator.holds.gpuRooms[node].map { .gpuRoom(node, for: $0.owner) }
-      guard let (code, sentence) = reason.flatMap({ words(for: $0, of: view) }) else { continue }
+      let claim = allocator.claims[node].last { $0.owner != nil && $0.count > 0 }
+      guard let (code, sentence) = claim.flatMap({ words(for: WaitReason($0), of: view) }) else { continue }
       return Explanation(
         task: view,
         code: code,
@@ -115,19 +111,9 @@ extension AllocatorView {
         .localityWait,
         "The preferred nodes are busy. After at most \(wait), the task can start in their racks or elsewhere."
       )
-    case .heldNode(let node, let owner):
-      return cluster.shapes.has(owner.shape) ? (.reserved, sentence(aboutHoldOn: node, for: owner)) : nil
-    case .gpuRoom(let node, let owner):
-      return (
-        .reserved,
-        "Node \(name(of: node)) keeps CPUs and memory for \(ownerName(of: owner)), which can use its idle GPUs."
-      )
-    case .maintenance(let node, let need):
-      let rule =
-        need.isLimited
-        ? "By its time limit, the task needs \(Quantity.text(need.span)) before that."
-        : "With a time limit that ends before it, the task could start there."
-      return sentence(aboutWindowOf: cluster.nodes.rooms[node].number).map { (.reserved, "\($0) \(rule)") }
+    case .claimed(let node, let rule, let owner):
+      guard owner.map({ cluster.shapes.has($0.shape) }) ?? true else { return nil }
+      return rule.type.explain(conflict(of: view, with: owner, on: node))
     case .awaitingRack: return (.gathering, "It waits for nodes in fewer racks.")
     case .noRoom: return nil
     }
@@ -136,7 +122,7 @@ extension AllocatorView {
   /// Names the current or next maintenance window of a node. `nil`: it has none.
   func sentence(aboutWindowOf node: NodeNumber) -> String? {
     guard let window = cluster.state.registry.windows[node]?.first else { return nil }
-    let (now, period) = (allocator.holds.maintenance.now.machineWall, window.period)
+    let (now, period) = (allocator.round.clock.machineWall, window.period)
     func wait(_ time: WallTime) -> String {
       Amounts.span(.microseconds(time.microseconds - now.microseconds))
     }
@@ -149,19 +135,24 @@ extension AllocatorView {
   /// Whether the last round has passed over such tasks because of a maintenance window.
   func awaitsMaintenance(_ shape: Shape, _ need: TimeNeed) -> Bool {
     let number = cluster.shapes.existingNumber(shape)
-    for case (let key, .maintenance(_, need)) in allocator.round.reasons where key.shape == number {
-      return true
+    return allocator.round.reasons.contains { key, reason in
+      guard key.shape == number, case .claimed(_, let rule, _) = reason else { return false }
+      return rule.type == MaintenanceRule.self && key.lane.flatMap(queue.ready.timeNeed) == need
     }
-    return false
   }
 
-  private func sentence(aboutHoldOn node: Int, for request: RequestKey) -> String {
-    let shape = cluster.shapes[request.shape]
-    let mayBackfill =
-      shape.nodes > 1 ? cluster.state.policy.backfills : allocator.holds.windows[node]?.limits.start != nil
-    return "Node \(name(of: node)) is reserved for \(ownerName(of: request)), which comes first and needs "
-      + "\(shape.nodes > 1 ? shape.nodesText : shape.amounts.words)."
-      + (mayBackfill ? " With a short enough time limit, this task could start first." : "")
+  private func conflict(of view: TaskView, with owner: RequestKey?, on node: Int) -> ClaimConflict {
+    let shape = owner.map { cluster.shapes[$0.shape] }
+    let index = allocator.claims[node].lastIndex { $0.owner == owner }
+    let start = index.flatMap { allocator.claims.start(ofClaim: $0, on: node) }
+    return ClaimConflict(
+      node: name(of: node),
+      owner: owner.map(ownerName) ?? "",
+      ownerNeeds: shape.map { $0.isGang ? $0.nodesText : $0.amounts.words } ?? "",
+      mayBackfill: cluster.state.policy.backfills && start != nil,
+      window: sentence(aboutWindowOf: cluster.nodes.rooms[node].number),
+      timeNeed: cluster.state.timeNeed(of: view.number)
+    )
   }
 
   /// Without `amounts`, the rest of the limit is held.
@@ -203,7 +194,7 @@ extension AllocatorView {
   func offered(_ view: TaskView) -> Explanation? {
     let needs = TaskNeeds(view.resources, view.placement)
     let blocking = allocator.offers.all { offer in
-      cluster.racks(of: offer).flatMap { cluster.nodes.racks[$0.index - 1].charges }.contains { charge in
+      cluster.nodes.racks[offer.rack.index - 1].charges.contains { charge in
         guard charge.owner == offer.charges.map({ .slices($0) }), let node = charge.node else { return false }
         var room = cluster.nodes.rooms[node]
         room.reset(to: cluster.nodes.rows[node].offer, isInService: true)

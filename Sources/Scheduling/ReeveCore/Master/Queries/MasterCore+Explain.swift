@@ -143,7 +143,7 @@ extension MasterCore {
       return Explanation(task: view, code: .starting, sentence: sentence)
     }
     let waiting = cluster.shapes.existingNumber(view.shape).map { cluster.racks[rack].waiting($0) } ?? 0
-    if waiting > 0, let explanation = allocation.heldRoom(fitting: view) { return explanation }
+    if waiting > 0, let explanation = allocation.claimedRoom(fitting: view) { return explanation }
     return waiting > 0
       ? Explanation(
         task: view,

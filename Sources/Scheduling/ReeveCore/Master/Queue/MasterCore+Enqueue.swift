@@ -29,6 +29,6 @@ extension MasterCore {
     queue.rebuild(from: cluster.state, at: now)
     frameworks.clearReturned()
     data.windows = [:]
-    allocator.releaseHolds { _ in true }
+    allocator.releaseClaims { _ in true }
   }
 }

@@ -50,6 +50,11 @@ extension ReadyQueue {
     return queues[queue].laneIndexByKey[kind].map { LaneIndex(queue: queue, lane: $0) }
   }
 
+  /// `nil`: the cluster has no maintenance windows, or the lane no longer exists.
+  func timeNeed(at laneIndex: LaneIndex) -> TimeNeed? {
+    count(at: laneIndex) > 0 ? queues[laneIndex.queue].lanes[laneIndex.lane].kind.timeNeed : nil
+  }
+
   /// All tasks of a lane.
   func tasks(at laneIndex: LaneIndex) -> ReadyTasks { queues[laneIndex.queue].lanes[laneIndex.lane].ready }
 

@@ -40,7 +40,7 @@ package struct ReadyTaskRange: Comparable, Hashable, Sendable {
 }
 
 /// Position of a task in the queue.
-package struct QueuePosition: Comparable, Sendable {
+package struct QueuePosition: Comparable, Hashable, Sendable {
   package var rank: Double
   /// Decides between equal ranks: the earlier job, and then the longer chain.
   package var tieBreaker: UInt64

@@ -16,10 +16,8 @@ struct ShareTree: Sendable {
     /// The step of some member with the best rank whose next task needs no GPU. `nil`: there is none.
     fileprivate var stepWithoutGPUs: Double?
     fileprivate var isStale = true
-    /// The least service and the largest share of the accounts that have waited in the last round.
+    /// The least service of the accounts that have waited in the last round.
     fileprivate var leastService: Double?
-    fileprivate var largestShare = 0.0
-    fileprivate var hasRivals = false
   }
 
   struct Account: Sendable {
@@ -210,14 +208,12 @@ struct ShareTree: Sendable {
     guard accounts.count > 1 else { return }
     for i in roles.indices {
       roles[i].standing.changeBoth { $0.addService(for: seconds) }
-      (roles[i].leastService, roles[i].largestShare) = (nil, 0)
+      roles[i].leastService = nil
     }
     for i in accounts.indices {
       accounts[i].standing.addService(for: seconds)
       guard accounts[i].standing.isWaiting else { continue }
       let role = accounts[i].role
-      roles[role].hasRivals = roles[role].leastService != nil
-      roles[role].largestShare = max(roles[role].largestShare, accounts[i].standing.share)
       roles[role].leastService = min(roles[role].leastService ?? .infinity, accounts[i].standing.service)
     }
     for i in accounts.indices { accounts[i].standing.keepUp(with: roles[accounts[i].role].leastService) }
@@ -322,18 +318,6 @@ struct ShareTree: Sendable {
       : (roles[role].standing[forGPUs: amounts.hasGPUs], roles[otherRole].standing[forGPUs: amounts.hasGPUs])
     let step = amounts.dominantShare(of: total)
     return 1 + Int(steps: step / a.weight + step / b.weight, in: b.share - a.share)
-  }
-
-  /// Whether an account, or its role, would still have less than a waiting rival after one more task.
-  func isBehind(_ account: Int, by amounts: ResourceSet) -> Bool {
-    let (step, role) = (amounts.dominantShare(of: total), accounts[account].role)
-    let roleShare = roles[role].standing[forGPUs: amounts.hasGPUs].share + step / roles[role].role.weight
-    return roles[role].hasRivals
-      && accounts[account].standing.share + step / accounts[account].standing.weight
-        < roles[role].largestShare
-      || roles.indices.contains {
-        roles[$0].leastService != nil && roleShare < roles[$0].standing[forGPUs: amounts.hasGPUs].share
-      }
   }
 
   func isBelowGuarantee(_ role: Int) -> Bool { roles[role].isBelowGuarantee }

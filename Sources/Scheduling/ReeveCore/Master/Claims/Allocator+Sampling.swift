@@ -1,6 +1,6 @@
 import ReeveModel
 
-// An overloaded allocator chooses holds among a sample of the nodes, like Borg's relaxed randomization.
+// An overloaded allocator chooses claims among a sample of the nodes, like Borg's relaxed randomization.
 extension Allocator {
   /// Samples share no timelines, so each of their nodes counts as this many forecasts.
   static let sampledForecastPrice = 4
@@ -29,24 +29,5 @@ extension Allocator {
     }
     if sample.count < nodes.count { round.hasSampledNodes = true }
     return sample
-  }
-
-  /// The nodes among which a gang chooses. They include its plan, so that the start never gets later.
-  ///
-  /// A complete plan is only compared with other nodes when its forecasts expire.
-  mutating func sample(forGang request: AllocationRequest, _ cluster: inout Cluster) -> NodeBitset {
-    let (held, count) = (holds.nodes(of: request.key), cluster.shapes[request.shape].nodes)
-    var nodes = NodeBitset()
-    if held.count < count || gangs.waiting[request.key]?.forecastsExpire ?? round.now <= round.now {
-      let holdable = holdableNodes(for: request, &cluster)
-      let unbound = holdable.subtracting(round.binding)
-      nodes = sample(
-        of: suffice(unbound, for: request, &cluster) ? unbound : holdable,
-        toChoose: count,
-        &cluster
-      )
-    }
-    for node in held { nodes[node] = true }
-    return nodes
   }
 }

@@ -1,0 +1,107 @@
+import ReeveModel
+
+// Finds the inputs of `IdleGPURule`, and the requests that must respect its claims.
+extension Allocator {
+  /// Collects the waiting tasks with GPUs that have claimed no node. The most urgent come first.
+  mutating func findGPUDemands(
+    _ cluster: inout Cluster,
+    _ queue: inout SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) {
+    var demands: [IdleGPURule.Demand] = []
+    var indices: [ShapeNumber: Int] = [:]
+    var planned = round.formerLimitHolds.mapValues { $0.amounts }
+    for var request in gpuRequests(&cluster, &queue) where obstacle(to: request.key) == nil {
+      round.gpuLaneCount += 1
+      do { try findNodes(of: &request, &cluster, queue, frameworks) } catch { continue }
+      let readyCount =
+        request.key.lane.map(queue.ready.count)
+        ?? frameworks[request.key.framework].waitingCount(of: request.key)
+      guard readyCount > 0, suffice(request.nodes, for: request, &cluster) else { continue }
+      let wantedCount = min(waitingCount(of: request, &cluster, queue, frameworks), NodeCapacity.countMax)
+      let allowedCount = plan(
+        wantedCount,
+        of: request,
+        withinLimitsBesides: &planned,
+        &cluster,
+        queue,
+        frameworks
+      )
+      let priority = priority(for: request, &cluster, queue)
+      let index = indices[request.shape] ?? demands.count
+      if index == demands.count {
+        let size = cluster.shapes[request.shape].nodes
+        demands.append(
+          .init(of: request.key, priority: priority, for: 0, request.task.needs, nodesPerTask: size)
+        )
+        indices[request.shape] = index
+      }
+      demands[index].count += max(0, allowedCount - claimedTaskCount(of: request.key, &cluster))
+      demands[index].limitedCount += min(readyCount, NodeCapacity.countMax) - allowedCount
+      demands[index].nodes.formUnion(
+        cluster.allowedNodes(among: request.nodes, for: request.shape, within: NodeScope())
+      )
+      guard priority > demands[index].priority else { continue }
+      demands[index].owner = request.key
+      demands[index].priority = priority
+    }
+    demands.sort { ($0.priority, $0.count) > ($1.priority, $1.count) }
+    round.gpuDemands = Array(demands.prefix(settings.budgets.gpuShapesMax))
+  }
+
+  /// The requests of frameworks with GPUs, and the first such lanes of each queue.
+  private func gpuRequests(_ cluster: inout Cluster, _ queue: inout SchedulingQueue) -> [AllocationRequest] {
+    var requests = round.frameworkGPURequests
+    let budgets = settings.budgets
+    for index in queue.ready.queues.indices {
+      let member = queue.ready.queues[index].member
+      let laneCount = max(budgets.gpuLanesPerQueueMin, budgets.gpuLanesMax / queue.ready.queues.count)
+      for lane in queue.ready.queues[index].gpuLanes.prefix(laneCount) {
+        guard let run = queue.firstReady(at: ReadyQueue.LaneIndex(queue: index, lane: lane), in: cluster)
+        else { continue }
+        requests.append(
+          AllocationRequest(run, of: member, queue.ready.shares[member].account, cluster.shapes)
+        )
+      }
+    }
+    return requests
+  }
+
+  private func priority(for request: AllocationRequest, _ cluster: inout Cluster, _ queue: SchedulingQueue)
+    -> Int32
+  {
+    guard let run = request.run, cluster.state.policy.looksAtPriorities else { return 0 }
+    return priority(of: run.front, &cluster, queue)
+  }
+
+  /// Obliges a request without GPUs to respect the claims for them.
+  ///
+  /// A task would starve if these took all its nodes, or each node that it claims. It then ignores them while its user
+  /// has less than one such task.
+  func rankAgainstGPUs(
+    _ request: inout AllocationRequest,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) {
+    guard !round.gpuDemands.isEmpty, request.task.needs.gpuMillis == 0 else { return }
+    // A task that may reclaim running work may also take idle room.
+    if countWithinGuarantee(of: request, &cluster, queue) > 0,
+      starvation.hasWaited(request.key, for: settings.reclaimAfter, at: round.now)
+    {
+      return
+    }
+    var task = request.task
+    task.rank.priorityAgainstGPUs = priority(for: request, &cluster, queue)
+    let nodes = request.nodes.subtracting(claims.nodes(barring: task, at: round.now))
+    if !suffice(nodes, for: request, &cluster)
+      || claims.nodes(of: request.key).contains(where: { !nodes[$0] })
+    {
+      let user = cluster.state.jobs.user(of: request.job)
+      let used = limitedUse(of: user, cluster, frameworks).dominantShare(of: cluster.total)
+      guard used >= cluster.shapes.amounts(of: request.shape).dominantShare(of: cluster.total) else { return }
+    }
+    request.task = task
+    request.nodes = nodes
+  }
+}

@@ -1,0 +1,32 @@
+import ReeveModel
+
+// Growth follows the rule of backfilling: the attempt ends before a known start, or it fits next to that task.
+extension Allocator {
+  /// Tells racks which memory the first waiting task of each node counts on.
+  mutating func announcePromisedMemory(_ cluster: inout Cluster) {
+    guard hasPromisedMemory || !claims.awaitedNodes.isEmpty else { return }
+    var byRack: [RackNumber: [PromisedMemory]] = [:]
+    for node in claims.awaitedNodes.members() {
+      guard let memory = promisedMemory(on: node, &cluster) else { continue }
+      byRack[cluster.nodes.rows[node].rack, default: []].append(memory)
+    }
+    for rack in cluster.state.registry.rackList { cluster.racks.promise(byRack[rack] ?? [], on: rack) }
+    hasPromisedMemory = !byRack.isEmpty
+  }
+
+  /// `nil`: the start is unknown, or no attempt that can grow runs beyond it.
+  private mutating func promisedMemory(on node: Int, _ cluster: inout Cluster) -> PromisedMemory? {
+    guard round.timeline(of: node, in: &cluster).occupants.contains(where: \.canGrow),
+      let index = claims[node].firstIndex(where: { $0.requestRank != nil })
+    else { return nil }
+    updateClaims(on: node, &cluster)
+    guard let start = claims.start(ofClaim: index, on: node), start < .distantFuture else { return nil }
+    let occupants = timeline(of: node, &cluster).occupants
+    let ending = Set(
+      occupants.filter { $0.latestEnd ?? .distantFuture <= max(start, round.now) }.map(\.name.attempt)
+    )
+    guard occupants.contains(where: { $0.canGrow && !ending.contains($0.name.attempt) }) else { return nil }
+    let bytes = claims[node][index].needs.resources.memory
+    return PromisedMemory(node: cluster.nodes.rooms[node].number, bytes: bytes, ending: ending)
+  }
+}

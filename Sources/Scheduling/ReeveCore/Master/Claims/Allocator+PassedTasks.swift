@@ -1,0 +1,187 @@
+import ReeveModel
+
+// Blocked tasks claim nodes only when a later one is about to pass them.
+//
+// Until then the order alone protects them, and racks can use their backlogs on all nodes.
+extension Allocator {
+  /// The shortest time between two reviews of a task's claims. It grows with the wait, so that they stay in the end.
+  private static let reviewIntervalMin = TimeSpan.seconds(2)
+  /// A look at this many claims costs as much as the forecast for one node.
+  private static let claimsPerForecast = 32
+
+  /// Lets the blocked requests claim nodes that another one could take.
+  ///
+  /// `passes` tells whether the other request passes a blocked one. By default, it passes all.
+  mutating func claimNodes(
+    before overtaker: AllocationRequest,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions,
+    passing passes: (AllocationRequest) -> Bool = { _ in true }
+  ) {
+    var keptCount = 0
+    for position in round.unclaimed.indices {
+      let index = round.unclaimed[position]
+      if round.blocked[index].nodes.intersects(overtaker.nodes), passes(round.blocked[index]) {
+        let blocked = round.blocked[index]
+        if deservesClaim(blocked, before: overtaker, &cluster),
+          !claimNodes(for: blocked, before: overtaker, &cluster, queue, frameworks)
+        {
+          continue
+        }
+      }
+      round.unclaimed[keptCount] = index
+      keptCount += 1
+    }
+    round.unclaimed.removeLast(round.unclaimed.count - keptCount)
+  }
+
+  /// The policy decides between the jobs of a role. Others get claims at the latest after `reserveAfter`.
+  private func deservesClaim(
+    _ blocked: AllocationRequest,
+    before overtaker: AllocationRequest,
+    _ cluster: inout Cluster
+  ) -> Bool {
+    if blocked.run != nil && overtaker.run != nil {
+      if cluster.state.policy.backfills || cluster.shapes.isGang(blocked.shape) { return true }
+      if blocked.role == overtaker.role { return false }
+    }
+    return starvation.hasWaited(blocked.key, for: settings.reserveAfter, at: round.now)
+  }
+
+  /// Claims a node for each task of a request that comes before another request.
+  /// - Returns: whether a still later request may need more claims for it.
+  private mutating func claimNodes(
+    for blocked: AllocationRequest,
+    before overtaker: AllocationRequest,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) -> Bool {
+    let claimedCount = claims.nodes(of: blocked.key).count
+    guard !cluster.shapes.isGang(blocked.shape) else {
+      if claimedCount == 0 { planGang(blocked, isPassed: true, &cluster, queue, frameworks) }
+      return false
+    }
+    guard round.forecastsLeft > 0, maySearchNodes(for: blocked) else { return false }
+    // Each later request can come here for each blocked one.
+    if isOverloaded { round.forecastsLeft -= 1 }
+    let waitingCount = waitingCount(of: blocked, &cluster, queue, frameworks)
+    let wantedCount = min(waitingCount, count(of: blocked, before: overtaker, &cluster, queue))
+    var missingCount = min(wantedCount - claimedCount, claimsLeft(for: blocked.task, &cluster))
+    guard missingCount > 0 else { return claimedCount >= wantedCount && wantedCount < waitingCount }
+    beginSearch(for: blocked)
+    round.forecastsLeft -= claims.awaitedNodes.count / Self.claimsPerForecast
+    let (unclaimed, awaited) = claimableNodes(for: blocked, &cluster)
+    var options = taskOptions(
+      on: unclaimed,
+      toChoose: missingCount,
+      for: blocked,
+      &cluster,
+      queue,
+      frameworks
+    )
+    if options.isEmpty, mayStandInLine(blocked, on: awaited) {
+      missingCount = 1
+      options = taskOptions(on: awaited, toChoose: 1, for: blocked, &cluster, queue, frameworks)
+    }
+    for claim in PassedTaskRule.claims(for: missingCount, of: blocked.task, among: options) {
+      claims.add(claim)
+    }
+    enforceClaimLimit(for: blocked.task, &cluster)
+    planReview(of: blocked.key, among: options)
+    return options.count >= missingCount && wantedCount < waitingCount
+  }
+
+  /// Number of tasks of a blocked request that would start before a later request, if they fitted.
+  private func count(
+    of blocked: AllocationRequest,
+    before overtaker: AllocationRequest,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue
+  ) -> Int {
+    let amounts = cluster.shapes.amounts(of: blocked.shape)
+    let levelCount = queue.ready.shares.count(
+      of: amounts,
+      levelling: blocked.account,
+      with: overtaker.account
+    )
+    guard let run = blocked.run, let laterRun = overtaker.run, blocked.role == overtaker.role else {
+      return levelCount
+    }
+    let isSameQueue = blocked.member == overtaker.member
+    let isMoreUrgent = queue.ready.shares.fullSharePenalty == 0 && run.cappedRank < laterRun.cappedRank
+    let count = queue.ready.tasks(at: run.laneIndex).count(
+      before: isSameQueue ? laterRun.front.position : run.front.position.endOfRank,
+      atMost: min(cluster.nodes.rows.count, isSameQueue || isMoreUrgent ? .max : levelCount)
+    )
+    return max(1, count)
+  }
+
+  /// Moves the claims of single tasks to better nodes, and away from endless attempts.
+  mutating func reviewClaims(
+    of request: AllocationRequest,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) {
+    guard let reviewAt = waits[request.key]?.reviewAt, reviewAt <= round.now else { return }
+    beginSearch(for: request)
+    var own = NodeBitset()
+    for node in claims.nodes(of: request.key) { own[node] = true }
+    var nodes = own
+    // Half of the round's work is left for new claims.
+    if round.forecastsLeft > settings.budgets.forecastsMax / 2 {
+      let unclaimed = claimableNodes(for: request, &cluster).unclaimed.subtracting(claims.awaitedNodes)
+      nodes.formUnion(sample(of: unclaimed, toChoose: own.count, &cluster))
+    }
+    let options = taskOptions(on: nodes, toChoose: nodes.count, for: request, &cluster, queue, frameworks)
+    replaceClaims(
+      of: request.key,
+      by: PassedTaskRule.claims(for: own.count, of: request.task, among: options)
+    )
+    planReview(of: request.key, among: options)
+  }
+
+  /// Plans the next review of a request's claims, which were chosen among some options.
+  private mutating func planReview(of key: RequestKey, among options: [PassedTaskRule.Option]) {
+    let nodes = Set(claims.nodes(of: key))
+    guard let wait = waits[key], !nodes.isEmpty else { return }
+    waits[key]?.obstacle = nil
+    let endless = options.filter { nodes.contains($0.node) }.compactMap(\.endlessFrom).min()
+    let regular =
+      wait.reviewAt > round.now
+      ? wait.reviewAt : round.now + max(Self.reviewIntervalMin, round.now - wait.firstSearch)
+    waits[key]?.reviewAt = min(regular, endless ?? regular)
+  }
+
+  private mutating func taskOptions(
+    on nodes: NodeBitset,
+    toChoose count: Int,
+    for request: AllocationRequest,
+    _ cluster: inout Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) -> [PassedTaskRule.Option] {
+    let seeksOthers = waitingCount(of: request, &cluster, queue, frameworks) > 1
+    let own = Set(claims.nodes(of: request.key))
+    var options: [PassedTaskRule.Option] = []
+    for node in sample(of: nodes, toChoose: count, &cluster).members() where cluster.nodes.isDependable(node)
+    {
+      round.forecastsLeft -= isOverloaded ? Self.sampledForecastPrice : 1
+      guard let (timeline, start) = outlook(of: request, on: node, &cluster) else { continue }
+      let wait = timeline.expectedWait(of: request.task.needs)
+      guard round.now + wait <= deadline(for: request.task, on: node, &cluster) else { continue }
+      var option = PassedTaskRule.Option(
+        node: node,
+        expectedWait: wait,
+        shortage: cluster.nodes.rooms[node].shortage(of: request.task.needs)
+      )
+      option.endlessFrom = start.endlessFrom
+      option.isClaimed = own.contains(node)
+      option.replacesOwnTask = seeksOthers && hasOwnSlot(in: timeline, for: request, &cluster)
+      options.append(option)
+    }
+    return options
+  }
+}

@@ -1,0 +1,152 @@
+import OrderedCollections
+import ReeveModel
+
+/// The first task of a blocked request that has claims, or has searched for nodes in vain.
+struct WaitingTask: Sendable {
+  /// The request at its last search.
+  var request: AllocationRequest
+  /// The start of the wait. It begins again when an equal task starts.
+  var since: Instant
+  let firstSearch: Instant
+  var lastSearch: Instant
+  /// The next time at which its claims are reviewed without an event.
+  var reviewAt = Instant.distantPast
+  /// A node with an endless attempt that the last search has found.
+  var obstacle: (node: Int, blocker: TaskNumber?)?
+  /// The last plan of a gang, and the round's `placementCount` at that time.
+  var plan: GangPlan?
+  var placementCount = 0
+  /// The end of a gang's wait for fewer racks. `nil`: it hasn't fitted anywhere yet.
+  var rackDeadline: Instant?
+}
+
+// The search for nodes that single tasks and gangs can claim.
+extension Allocator {
+  /// An overloaded allocator examines other nodes for a waiting task only at this interval.
+  private static let searchInterval = TimeSpan.seconds(1)
+  /// Without this pause, most rounds of a hurried forecast would only review a claim.
+  private static let hurriedReviewPause = TimeSpan.seconds(60)
+
+  /// The node with an endless attempt, if such attempts leave a request nothing to claim.
+  func obstacle(to request: RequestKey) -> (node: Int, blocker: TaskNumber?)? {
+    waits.isEmpty || !claims.nodes(of: request).isEmpty ? nil : waits[request]?.obstacle
+  }
+
+  func hasSearchedLately(for request: RequestKey) -> Bool {
+    isOverloaded && waits[request].map { round.now < $0.lastSearch + Self.searchInterval } ?? false
+  }
+
+  func maySearchNodes(for request: AllocationRequest) -> Bool {
+    obstacle(to: request.key) == nil || !hasSearchedLately(for: request.key)
+  }
+
+  mutating func beginSearch(for request: AllocationRequest) {
+    var wait =
+      waits[request.key]
+      ?? WaitingTask(request: request, since: round.now, firstSearch: round.now, lastSearch: round.now)
+    if wait.request.run?.front.first != request.run?.front.first {
+      wait.since = round.now
+      wait.rackDeadline = nil
+    }
+    if !hasSearchedLately(for: request.key) { wait.lastSearch = round.now }
+    wait.request = request
+    wait.obstacle = nil
+    waits[request.key] = wait
+  }
+
+  mutating func scheduleReview(at time: Instant) {
+    guard round.now < time, time < .distantFuture else { return }
+    scheduleRound(at: isHurried ? max(time, round.now + Self.hurriedReviewPause) : time)
+  }
+
+  /// The further nodes that a request can claim at once, and those that other waiting tasks get before it.
+  func claimableNodes(for request: AllocationRequest, _ cluster: inout Cluster) -> (
+    unclaimed: NodeBitset, awaited: NodeBitset
+  ) {
+    var nodes = cluster.allowedNodes(among: request.nodes, for: request.shape, within: request.scope)
+    for node in claims.nodes(of: request.key) { nodes[node] = false }
+    let awaited = claims.awaitedNodes(before: request.task).intersection(nodes)
+    return (nodes.subtracting(awaited), awaited)
+  }
+
+  /// Whether a passed request may claim nodes behind the claims of others.
+  ///
+  /// Otherwise a rival could renew its claims for ever, while the request's own user or role uses up their share.
+  /// Behind a task that outranks it, it only has to wait.
+  func mayStandInLine(_ request: AllocationRequest, on nodes: NodeBitset) -> Bool {
+    !nodes.isEmpty && claims.nodes(of: request.key).isEmpty && !claims.outrank(request.task.rank, on: nodes)
+  }
+
+  /// The future of a node for a request, with the latest start of its task. `nil`: an endless attempt is in the way.
+  mutating func outlook(of request: AllocationRequest, on node: Int, _ cluster: inout Cluster) -> (
+    timeline: NodeTimeline, start: StartBound
+  )? {
+    var timeline = timeline(of: node, &cluster)
+    if claims.nodes[node] {
+      updateClaims(on: node, &cluster)
+      claims.addClaims(before: request.task, on: node, to: &timeline)
+    }
+    round.examinedAttemptCount += 1
+    let start = timeline.start(of: request.task.needs, waitingSince: waits[request.key]?.since ?? round.now)
+    guard let endless = start.endlessFrom, endless <= round.now else { return (timeline, start) }
+    if waits[request.key]?.obstacle == nil { waits[request.key]?.obstacle = (node, start.blocker) }
+    return nil
+  }
+
+  /// Whether a task would only replace one of the same user.
+  ///
+  /// The first task of a request gets such a node anyway. Further ones must claim others to raise the user's share.
+  func hasOwnSlot(in timeline: NodeTimeline, for request: AllocationRequest, _ cluster: inout Cluster) -> Bool
+  {
+    let user = cluster.state.jobs.user(of: request.job)
+    return !timeline.room.fits(request.task.needs)
+      && timeline.hasSlot(for: request.task.needs) {
+        cluster.state.jobs.has($0) && cluster.state.jobs.user(of: $0) == user
+      }
+  }
+
+  /// Claims on the same nodes as before keep their place in line.
+  mutating func replaceClaims(of request: RequestKey, by newClaims: [Claim]) {
+    let formerNodes = Set(claims.nodes(of: request))
+    for claim in newClaims where !formerNodes.contains(claim.node) { claims.add(claim) }
+    for node in formerNodes.subtracting(newClaims.map(\.node)).sorted() { claims.release(node, of: request) }
+  }
+
+  /// The policy limits only the claims of the queue.
+  private var claimingLanes: [RequestKey] { claims.nodesByRequest.keys.filter { $0.lane != nil } }
+
+  /// The number of further tasks for which the policy allows claims, if a task displaces those that it outranks.
+  func claimsLeft(for task: Applicant, _ cluster: inout Cluster) -> Int {
+    guard let limit = cluster.state.policy.reservationsMax, task.key.lane != nil else { return .max }
+    let others = claimingLanes.filter { claims.rank(of: $0).map(task.rank.outranks) != true }
+    return others.reduce(limit) { $0 - claimedTaskCount(of: $1, &cluster) }
+  }
+
+  mutating func enforceClaimLimit(for task: Applicant, _ cluster: inout Cluster) {
+    guard let limit = cluster.state.policy.reservationsMax, task.key.lane != nil else { return }
+    var count = claimingLanes.reduce(0) { $0 + claimedTaskCount(of: $1, &cluster) }
+    for key in claimingLanes.reversed()
+    where count > limit && claims.rank(of: key).map(task.rank.outranks) == true {
+      count -= claimedTaskCount(of: key, &cluster)
+      claims.trim(key, to: 0)
+    }
+  }
+
+  func claimedTaskCount(of request: RequestKey, _ cluster: inout Cluster) -> Int {
+    let count = claims.nodes(of: request).count
+    return cluster.shapes.isGang(request.shape) ? min(count, 1) : count
+  }
+
+  /// The timeline of a node. The attempts that are being stopped end now.
+  mutating func timeline(of node: Int, _ cluster: inout Cluster) -> NodeTimeline {
+    var timeline = round.timeline(of: node, in: &cluster)
+    var stopping: [Int] = []
+    for index in timeline.occupants.indices
+    where timeline.occupants[index].isKilled || timeline.occupants[index].nodes > 1 || !gangs.victims.isEmpty
+    {
+      if isStopping(timeline.occupants[index].name.task, &cluster) { stopping.append(index) }
+    }
+    timeline.endOccupants(at: stopping)
+    return timeline
+  }
+}
