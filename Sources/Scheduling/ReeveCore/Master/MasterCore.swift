@@ -146,10 +146,7 @@ package struct MasterCore: Core {
       forget(node, by: user, for: request, at: now, into: &effects)
     case .accessRequested(let request, let access, let user):
       handle(access, by: user, for: request, at: now, into: &effects)
-    case .asked(let request, let query):
-      enqueueReadyTasks(at: now)
-      if leadership.isLeading, query.needsShares { allocator.weighAccounts(&cluster, &queue, frameworks) }
-      effects.append(.answered(request, answer(query, at: now)))
+    case .asked(let request, let query): reply(to: query, for: request, at: now, into: &effects)
     case .shareRequested(let number, let request): resolve(request, for: number, at: now.boot, into: &effects)
     case .shareScanned(let request, let scan, let set, let node):
       record(scan, of: set, on: node, for: request, into: &effects)
@@ -163,13 +160,7 @@ package struct MasterCore: Core {
     case .restricted(let event): handle(restricted: event, at: now, into: &effects)
     case .once(let id, let event): handle(once: event, as: id, at: now, into: &effects)
     case .receiptWanted(let request, let id, let outcome):
-      if let outcome, cluster.state.receipts.receipt(for: id) == nil {
-        commit(
-          .receiptIssued(cluster.state.makeReceipt(for: id, outcome, at: now.wall), changes: 0),
-          into: &effects
-        )
-      }
-      effects.append(.receiptFound(request, cluster.state.receipts.receipt(for: id)))
+      findReceipt(id, issuing: outcome, for: request, at: now, into: &effects)
     case .watchOpened(let request, let jobs): openWatch(jobs, for: request, into: &effects)
     case .followOpened(let request, let selector): openFollow(selector, for: request, into: &effects)
     case .frameworkSubscribed(let session, let info, let job):

@@ -19,9 +19,7 @@ extension Reeve_V1_Fact {
     case .resumed(let starts): resumed = Reeve_V1_StartColumns(starts)
     case .ended(let ends): ended = Reeve_V1_EndColumns(ends)
     case .retried(let ends): retried = Reeve_V1_EndColumns(ends)
-    case .calledOff(let runs, let reason, let wall):
-      calledOff.tasks = Reeve_V1_TaskRuns(runs)
-      (calledOff.reason, calledOff.wallMicros) = (UInt32(reason.rawValue), wall.microseconds)
+    case .calledOff(let runs, let reason, let wall): calledOff = .init(runs, reason, at: wall)
     case .endOrdered(let tasks, let reason):
       (endOrdered.tasks, endOrdered.reason) = (tasks.map { $0.rawValue }, UInt32(reason.rawValue))
     case .held(let runs): held = Reeve_V1_TaskRuns(runs)
@@ -298,6 +296,14 @@ extension Reeve_V1_Assigned {
     self.init()
     (self.rack, firstAttempt) = (rack.rawValue, first.rawValue)
     tasks = numbers.map { $0.rawValue }
+  }
+}
+
+extension Reeve_V1_CalledOff {
+  fileprivate init(_ runs: [TaskRange], _ reason: FailureReason, at wall: WallTime) {
+    self.init()
+    tasks = Reeve_V1_TaskRuns(runs)
+    (self.reason, wallMicros) = (UInt32(reason.rawValue), wall.microseconds)
   }
 }
 

@@ -124,7 +124,7 @@ extension MasterCore {
       }
       spec.inheritPreferences { cluster.state.jobs[part].spec.templates.dropFirst($0).first?.preferences }
     }
-    return try isDuplicate(spec)
+    return try cluster.state.isDuplicate(spec)
   }
 
   /// Gives tasks the amounts of a slice that they don't set themselves.

@@ -1,6 +1,17 @@
 import ReeveModel
 
 extension MasterCore {
+  mutating func reply(
+    to query: Query,
+    for request: RequestNumber,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
+    enqueueReadyTasks(at: now)
+    if leadership.isLeading, query.needsShares { allocator.weighAccounts(&cluster, &queue, frameworks) }
+    effects.append(.answered(request, answer(query, at: now)))
+  }
+
   func answer(_ query: Query, at now: Now) -> Answer {
     switch query {
     case .jobs(let filter): listJobs(filter, at: now)

@@ -20,4 +20,21 @@ extension MasterCore {
     commit(.receiptIssued(receipt, changes: effects[start...].count(where: \.isRecord)), into: &effects)
     effects.append(answer)
   }
+
+  /// Answers with the receipt of a command. If there is none, one is issued for `outcome`.
+  mutating func findReceipt(
+    _ id: CommandID,
+    issuing outcome: CommandReceipt.Outcome?,
+    for request: RequestNumber,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
+    if let outcome, cluster.state.receipts.receipt(for: id) == nil {
+      commit(
+        .receiptIssued(cluster.state.makeReceipt(for: id, outcome, at: now.wall), changes: 0),
+        into: &effects
+      )
+    }
+    effects.append(.receiptFound(request, cluster.state.receipts.receipt(for: id)))
+  }
 }

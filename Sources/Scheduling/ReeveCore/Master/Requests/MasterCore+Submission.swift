@@ -23,7 +23,7 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) throws(Refusal) -> Submission {
-    var spec = try withID(spec)
+    var spec = try cluster.state.withID(spec)
     var warnings = spec.optionWarnings(in: optionContext(of: spec.user, at: now)) + spec.valueWarnings
     applyDefaults(to: &spec)
     try resolveInputSets(of: &spec)
@@ -31,10 +31,10 @@ extension MasterCore {
     if let head = cluster.state.jobs[spec.id, of: spec.user], cluster.state.jobs[head].framework != .batch {
       throw isOfFramework(spec.id)
     }
-    let isResumption = spec.hasFiles && !isRepeatedCall(spec)
-    if isResumption { try prepareResumption(&spec) }
+    let isResumption = spec.hasFiles && !cluster.state.isRepeatedCall(spec)
+    if isResumption { try cluster.state.prepareResumption(&spec) }
     spec.role = try cluster.state.role(ofSubmitted: spec, isResumption: isResumption)
-    let duplicate = isResumption ? false : try isDuplicate(spec)
+    let duplicate = isResumption ? false : try cluster.state.isDuplicate(spec)
     if !duplicate {
       warnings += try cluster.state.messages.checkRule(of: spec)
       let job = try admitted(spec, journalHasSpace: journalHasSpace, at: now)
@@ -58,47 +58,6 @@ extension MasterCore {
     context.hasDefaultTime = limits.defaultTime(of: user) != nil
     context.defaultMemory = limits.defaultMemory(of: user)
     return context
-  }
-
-  /// Gives a job without a chosen ID its number. A repeated call gets the number of the first one.
-  private func withID(_ spec: JobSpec) throws(Refusal) -> JobSpec {
-    let existing = cluster.state.jobs.ids.job(withKey: spec.key)
-    let existingID = existing.map { cluster.state.jobs[$0].spec.id }
-    if let existing, cluster.state.jobs[existing].spec.user != spec.user {
-      throw Refusal(
-        .denied,
-        field: "key",
-        "another user has used the key",
-        hint: "use a new key for each job"
-      )
-    }
-    guard spec.id.text.isEmpty else {
-      guard let existingID, existingID != spec.id, spec.addition.isEmpty else { return spec }
-      throw Refusal(
-        .conflict,
-        field: "key",
-        "the key was already used for job \(existingID.text.quoted)",
-        hint: "use a new key for each job"
-      )
-    }
-    var spec = spec
-    spec.id = existingID ?? cluster.state.jobs.ids.next
-    // The user can only mean an earlier job. Otherwise the job would wait for itself.
-    if let external = spec.externalDependencies.first(where: { $0.job == spec.id && !$0.kind.isLenient }) {
-      throw Refusal(
-        .unknownDependency,
-        field: "tasks[\(external.entry)].after",
-        "job \(spec.id.text.quoted) not found",
-        hint: "submit that job first, or list all jobs with `reeve ps --all`"
-      )
-    }
-    return spec
-  }
-
-  /// Whether a known job was submitted by the same call, whose answer was lost.
-  private func isRepeatedCall(_ spec: JobSpec) -> Bool {
-    guard !spec.key.isEmpty, let head = cluster.state.jobs[spec.id, of: spec.user] else { return false }
-    return cluster.state.jobs[head].spec.key == spec.key
   }
 
   private func admitted(_ spec: JobSpec, journalHasSpace: Bool, at now: Now) throws(Refusal) -> SubmittedJob {
@@ -151,92 +110,6 @@ extension MasterCore {
       externalTargets: try cluster.state.externalTargets(of: spec),
       constraints: constraints
     )
-  }
-
-  /// Whether the same request has succeeded before. Any other request with a used ID is rejected.
-  ///
-  /// An equal job isn't enough, because the files that it reads may have changed.
-  func isDuplicate(_ spec: JobSpec) throws(Refusal) -> Bool {
-    guard spec.addition.isEmpty else { return try knownPart(spec) }
-    guard let number = cluster.state.jobs[spec.id, of: spec.user] else { return false }
-    guard isRepeatedCall(spec) else {
-      throw Refusal(
-        .conflict,
-        field: "id",
-        "job \"\(spec.id)\" already exists",
-        hint: "choose another ID, or \(nextStep(with: number))"
-      )
-    }
-    guard cluster.state.jobs[number].spec.isSame(as: spec) else { throw .reusedRequestID }
-    return true
-  }
-
-  /// The advice for a user who has submitted a job with the ID of this one.
-  private func nextStep(with number: JobNumber) -> String {
-    let job = cluster.state.jobs[number]
-    let id = job.spec.id
-    if !cluster.state.jobs.isOver(number) { return "wait for this job with `reeve wait \(id)`" }
-    if job.spec.files.isDeleted || job.spec.isOpen {
-      return "free this one with `reeve delete --forget \(id)`"
-    }
-    return "run only the failed and changed tasks with --resume \(id)"
-  }
-
-  /// Whether the same tasks were added to an open job before. Different tasks with this name are rejected.
-  private func knownPart(_ spec: JobSpec) throws(Refusal) -> Bool {
-    guard let head = cluster.state.jobs[spec.id, of: spec.user] else {
-      throw cluster.state.noJob(spec.id.text)
-    }
-    guard let openJob = cluster.state.jobs.open(head) else {
-      throw Refusal(
-        .conflict,
-        field: "job",
-        "job \"\(spec.id)\" isn't open",
-        hint: "submit a job with --open to add tasks later"
-      )
-    }
-    if let part = openJob.part(named: spec.addition) {
-      if cluster.state.jobs[part].spec.isSame(as: spec) { return true }
-      throw Refusal(
-        .conflict,
-        field: "addition",
-        "other tasks were already added to job \"\(spec.id)\" as \(spec.addition.quoted)",
-        hint: "choose another name for these tasks"
-      )
-    }
-    guard openJob.isOpen else {
-      throw Refusal(
-        .conflict,
-        field: "job",
-        "job \"\(spec.id)\" is closed",
-        hint: "submit the tasks as a new job"
-      )
-    }
-    if let duplicateName = takenName(among: spec, openJob) {
-      throw Refusal(
-        .duplicate,
-        field: "tasks[\(duplicateName)].id",
-        "task \(spec.taskNames[duplicateName].quoted) already exists in job \"\(spec.id)\"",
-        hint: "choose another ID"
-      )
-    }
-    return false
-  }
-
-  /// First entry whose name is taken in an open job. Names of an array's tasks count, too.
-  private func takenName(among spec: JobSpec, _ openJob: OpenJob) -> Int? {
-    (0..<spec.entryCount).first { entry in
-      let name = spec.taskNames[entry]
-      if openJob.location(ofEntry: name) != nil { return true }
-      if let (stem, number) = JobSpec.numbered(name), let entryLocation = openJob.location(ofEntry: stem),
-        cluster.state.jobs[entryLocation.part].spec.array(ofEntry: entryLocation.entry)?.element(
-          ofIndex: number
-        ) != nil
-      {
-        return true
-      }
-      return spec.array(ofEntry: entry).map { openJob.hasEntry(calledLikeATaskOf: $0, named: name) } ?? false
-    }
   }
 
   func isOfFramework(_ id: JobID) -> Refusal {

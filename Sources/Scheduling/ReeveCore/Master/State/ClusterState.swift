@@ -156,12 +156,7 @@ package struct ClusterState: Equatable, Sendable {
     case .windowsSet(let node, let windows): registry.setWindows(windows, of: node)
     case .nodeResumed(let node): registry.drain(node, nil)
     case .nodeKept(let node, let isKept): registry.setKept(node, isKept)
-    case .nodeForgotten(let node):
-      registry.reset(node, incarnation: 0, before: firstFreeAttempt)
-      registry.forget(node)
-      pools.files.forget(node)
-      inventories.forget(node)
-      writes.settle(nil, of: node, in: jobs)
+    case .nodeForgotten(let node): forgetNode(node)
     case .writesSettled(let node, let reported): writes.settle(reported, of: node, in: jobs)
     case .poolChanged(let change): pools.apply(change)
     case .messagesChanged(let change): messages.apply(change)
@@ -175,6 +170,14 @@ package struct ClusterState: Equatable, Sendable {
     let isNew = framework.number == frameworks.next
     frameworks.subscribe(framework)
     if isNew { add(framework.openJob(before: jobs.nextTask, nextTemplate), queued: &queued) }
+  }
+
+  private mutating func forgetNode(_ node: NodeNumber) {
+    registry.reset(node, incarnation: 0, before: firstFreeAttempt)
+    registry.forget(node)
+    pools.files.forget(node)
+    inventories.forget(node)
+    writes.settle(nil, of: node, in: jobs)
   }
 
   private mutating func endHolds(of runs: [TaskRange], queued: inout [TaskRange]) {

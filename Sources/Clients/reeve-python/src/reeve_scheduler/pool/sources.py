@@ -49,7 +49,8 @@ class Sources:
             self._note(arguments[0], is_read=True)
         elif event in ("os.listdir", "os.scandir"):
             # Each import lists the caller's directory, where most programs also save their results.
-            if not sys._getframe(1).f_globals.get("__name__", "").startswith(_IMPORT_MODULES):
+            module = sys._getframe(1).f_globals.get("__name__", "")
+            if not module.startswith(_IMPORT_MODULES):
                 self._note(arguments[0] or ".", is_read=True)
 
     def _note(self, file: Any, is_read: bool) -> None:
