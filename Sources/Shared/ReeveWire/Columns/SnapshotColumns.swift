@@ -78,6 +78,9 @@ extension Array where Element == SnapshotJob {
     for job in wire.reopened { self[Int(job)].hasRetriedEndedTasks = true }
     for closedJob in wire.closed {
       try check("closed", indices: [closedJob.job], of: count)
+      guard closedJob.wallMicros != 0 else {
+        throw WireError("closed.wall_micros", "a closed job has the time 0")
+      }
       self[Int(closedJob.job)].closed = try WallTime("closed.wall_micros", wire: closedJob.wallMicros)
       self[Int(closedJob.job)].closedFor = try FailureReason("closed.reason", number: closedJob.reason)
     }

@@ -315,7 +315,7 @@ extension Reeve_V1_JobClosed {
 }
 
 extension Reeve_V1_NodePlaced {
-  fileprivate init(_ placed: RegisteredNode, in rack: RackNumber) {
+  init(_ placed: RegisteredNode, in rack: RackNumber) {
     self.init()
     (node, name, self.rack) = (placed.number.rawValue, placed.name, rack.rawValue)
     if placed.lowestGeneration != .none { since = Reeve_V1_Generation(placed.lowestGeneration) }

@@ -186,10 +186,7 @@ extension SnapshotFramework {
 extension Reeve_V1_SnapshotNode {
   fileprivate init(_ node: SnapshotNode) {
     self.init()
-    placed.node = node.node.number.rawValue
-    placed.name = node.node.name
-    placed.rack = node.rack.rawValue
-    if node.node.lowestGeneration != .none { placed.since = Reeve_V1_Generation(node.node.lowestGeneration) }
+    placed = Reeve_V1_NodePlaced(node.node, in: node.rack)
     kept = node.isKept
     lost = node.isLost
     lostBefore = node.lostBefore.rawValue
