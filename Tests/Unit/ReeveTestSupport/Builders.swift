@@ -226,9 +226,10 @@ extension NodeStatus {
     _ total: Resources,
     free: Resources? = nil,
     running: Int = 0,
-    attributes: [String: String] = [:]
+    attributes: [String: String] = [:],
+    incarnation: UInt64 = 0
   ) -> NodeStatus {
-    NodeStatus(
+    var status = NodeStatus(
       number: number,
       name: "n-\(number)",
       state: state,
@@ -238,5 +239,7 @@ extension NodeStatus {
       address: "n-\(number):1",
       attributes: .named(attributes)
     )
+    status.incarnation = incarnation
+    return status
   }
 }

@@ -32,7 +32,7 @@ struct Form: Sendable, CustomTestStringConvertible {
       let model = make(&random)
       let back = try trip(model)
       #expect(back == model)
-      return random.isFull ? unsetFields(of: model).filter { !$0.hasSuffix(Self.untold) } : []
+      return random.isFull ? unsetFields(of: model).filter(Self.isSent) : []
     }
     read = { bytes in
       let model = try decode(Wire(serializedBytes: bytes))
@@ -41,8 +41,13 @@ struct Form: Sendable, CustomTestStringConvertible {
     }
   }
 
-  /// Views of tasks leave this field out, because they list all attempts by name.
-  private static let untold = ".details.end.past"
+  /// Whether messages have the field at `path`.
+  ///
+  /// Views of tasks leave out the past, because they list all attempts by name. Racks aren't told whether
+  /// their nodes are virtual.
+  private static func isSent(_ path: String) -> Bool {
+    !path.hasSuffix(".details.end.past") && ![".nodes[].isVirtual", ".arrivals[].isVirtual"].contains(path)
+  }
 
   static let all: [Form] = jobs + columns + sessions + views + journal
 }

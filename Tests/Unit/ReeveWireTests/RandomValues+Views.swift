@@ -129,7 +129,7 @@ extension RandomValues {
     var files = JobFiles()
     (files.id, files.isDeleted, files.source, files.sourceEnded) = (job(), bool(), JobNumber(u32()), wall())
     files.reused.set([1..<3], to: count(1...99))
-    files.counterparts.set([0..<4], to: count(1...99))
+    files.counterparts.set([2..<4], to: count(1...99))
     (files.values, files.keptIDs) = ([1: outputs()], list { $0.job() })
     return files
   }

@@ -136,7 +136,7 @@ import Testing
     let running = [1, 2].map { AttemptID($0).held(on: 1, .cores(1)) }
     story.at(3, .nodeConnected(3, .node(1, .cores(3), running: running)))
     #expect(story.launched == [1: [5]])
-    #expect(story.report.nodes == [.node(1, .up, .cores(3), free: .zero, running: 3)])
+    #expect(story.report.nodes == [.node(1, .up, .cores(3), free: .zero, running: 3, incarnation: 1)])
   }
 
   @Test mutating func `only the newest session of a node counts`() {

@@ -13,7 +13,7 @@ import Testing
     #expect(story.registration == nil)
     story.at(2, .nodeConnected(2, .node(2, .cores(4))))
     var report = RackReport()
-    report.nodes = [.node(1, .up, .cores(8)), .node(2, .up, .cores(4))]
+    report.nodes = [.node(1, .up, .cores(8), incarnation: 1), .node(2, .up, .cores(4), incarnation: 1)]
     report.offer = RackOffer(
       nodes: report.nodes.map {
         NodeOffer(node: $0.number, free: $0.total, profile: NodeProfile(name: $0.name, total: $0.total))
@@ -64,7 +64,7 @@ import Testing
     story.at(20_001, .masterConnected(2, .rack(1, nodes: [1])))
     #expect(story.registration == nil)
     story.at(20_002, .nodeConnected(2, .node(1, .cores(2))))
-    #expect(story.registration?.nodes == [.node(1, .up, .cores(2))])
+    #expect(story.registration?.nodes == [.node(1, .up, .cores(2), incarnation: 1)])
   }
 
   @Test mutating func `without expected nodes, the registration is sent at once`() {
@@ -89,7 +89,8 @@ import Testing
     #expect(story.registration?.countedIn == 0)
     #expect(
       story.registration?.nodes == [
-        .node(1, .up, .cores(2), free: .zero, running: 2), .node(2, .up, .cores(2), free: .zero, running: 2),
+        .node(1, .up, .cores(2), free: .zero, running: 2, incarnation: 1),
+        .node(2, .up, .cores(2), free: .zero, running: 2, incarnation: 1),
       ]
     )
   }
@@ -118,10 +119,10 @@ import Testing
     story.at(1, .masterOrdered(1, .launch(1, .of([1], as: 1, carrying: [oneCore]))))
     story.at(2, .nodeDisconnected(1, 1), .masterDisconnected(1))
     story.at(3, .masterConnected(2, .rack(1, nodes: [2])))
-    #expect(story.registration?.nodes == [.node(2, .up, .cores(8))])
+    #expect(story.registration?.nodes == [.node(2, .up, .cores(8), incarnation: 1)])
     #expect(story.registration?.waiting == [])
     story.at(4, .nodeConnected(3, .node(1, .cores(8))))
-    #expect(story.report.nodes == [.node(1, .up, .cores(8))])
+    #expect(story.report.nodes == [.node(1, .up, .cores(8), incarnation: 1)])
   }
 
   @Test mutating func `a node that is removed and expected again delays the registration`() {
@@ -131,7 +132,11 @@ import Testing
     story.at(4, .masterConnected(3, .rack(1, nodes: [1, 2])))
     #expect(story.registration == nil)
     story.at(5, .nodeConnected(3, .node(1, .cores(8))))
-    #expect(story.registration?.nodes == [.node(1, .up, .cores(8)), .node(2, .up, .cores(8))])
+    #expect(
+      story.registration?.nodes == [
+        .node(1, .up, .cores(8), incarnation: 1), .node(2, .up, .cores(8), incarnation: 1),
+      ]
+    )
   }
 
   @Test mutating func `nodes are welcomed as soon as the generation is known`() {
@@ -159,7 +164,11 @@ import Testing
     story.at(12_001, .nodeConnected(3, .node(1, .cores(8))))
     #expect(story.registration == nil)
     story.at(12_002, .nodeConnected(4, .node(2, .cores(8))))
-    #expect(story.registration?.nodes == [.node(1, .up, .cores(8)), .node(2, .up, .cores(8))])
+    #expect(
+      story.registration?.nodes == [
+        .node(1, .up, .cores(8), incarnation: 1), .node(2, .up, .cores(8), incarnation: 1),
+      ]
+    )
   }
 
   @Test mutating func `launches of an older generation are not started`() {

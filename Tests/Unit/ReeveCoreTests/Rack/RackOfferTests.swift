@@ -77,14 +77,14 @@ import Testing
     story.at(200, .masterOrdered(1, .launch(1, .of([1], as: 1, carrying: [oneCore]))))
     story.at(250, .nodeReported(1, 1, NodeReport(ends: [AttemptID(1).end(on: 1)])))
     #expect(story.report.ends.count == 1)
-    #expect(story.report.nodes == [.node(1, .up, .cores(4, memory: 8))])
+    #expect(story.report.nodes == [.node(1, .up, .cores(4, memory: 8), incarnation: 1)])
   }
 
   @Test mutating func `a changed state of a node is reported at once, without other nodes`() {
     story.at(200, .masterOrdered(1, .launch(1, .of([1], as: 1, carrying: [oneCore]))))
     story.at(201, .masterOrdered(1, .launch(2, .of([2], as: 1))))
     story.at(202, .nodeDisconnected(2, 2))
-    #expect(story.report.nodes == [.node(2, .suspect, .cores(4, memory: 8))])
+    #expect(story.report.nodes == [.node(2, .suspect, .cores(4, memory: 8), incarnation: 1)])
     #expect(story.availability[2] == .outOfService)
   }
 }

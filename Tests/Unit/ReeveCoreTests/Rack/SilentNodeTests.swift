@@ -18,7 +18,7 @@ import Testing
     #expect(story.effects == [])
     #expect(story.core.nextDeadline == Now.ms(3_002).boot)
     story.at(3_002)
-    #expect(story.report.nodes == [.node(1, .suspect, .cores(2), free: .zero, running: 2)])
+    #expect(story.report.nodes == [.node(1, .suspect, .cores(2), free: .zero, running: 2, incarnation: 1)])
     #expect(story.availability == [1: .outOfService])
     story.at(3_100, .masterOrdered(1, .launch(2, .of([3], as: 1))))
     #expect(story.launched == [:])
@@ -39,7 +39,7 @@ import Testing
   @Test mutating func `any message ends the suspicion`() {
     story.at(3_002, .masterOrdered(1, .launch(2, .of([3], as: 1))))
     story.at(3_500, .nodeReported(1, 1, NodeReport(ends: [AttemptID(1).end(on: 1)])))
-    #expect(story.report.nodes == [.node(1, .up, .cores(2), free: .zero, running: 2)])
+    #expect(story.report.nodes == [.node(1, .up, .cores(2), free: .zero, running: 2, incarnation: 1)])
     #expect(story.launched == [1: [3]])
     story.at(6_499, .nodeBeat(1, 1))
     story.at(9_498)
@@ -53,7 +53,7 @@ import Testing
     #expect(story.report.lost.map(\.name) == [])
     story.at(10_002)
     #expect(story.report.lost.map(\.name) == [AttemptID(1).named, AttemptID(2).named])
-    var lost = NodeStatus.node(1, .lost, .cores(2), free: .zero)
+    var lost = NodeStatus.node(1, .lost, .cores(2), free: .zero, incarnation: 1)
     (lost.trialReason, lost.silentSince) = ("timed out with 2 tasks", .ms(2))
     #expect(story.report.nodes == [lost])
     #expect(story.report.returned == [AttemptID(3).named])
@@ -68,7 +68,7 @@ import Testing
     story.wait(until: 10_002)
     story.at(10_002, .nodeBeat(1, 1))
     #expect(story.report.lost.map(\.name) == [])
-    #expect(story.report.nodes == [.node(1, .up, .cores(2), free: .zero, running: 2)])
+    #expect(story.report.nodes == [.node(1, .up, .cores(2), free: .zero, running: 2, incarnation: 1)])
   }
 
   @Test mutating func `a disconnected node is suspect at once, and lost 10 s after its last message`() {
@@ -96,7 +96,7 @@ import Testing
     let running = [1, 2].map { AttemptID($0).held(on: 1, .cores(1)) }
     story.at(11_000, .nodeConnected(2, .node(1, .cores(2), running: running)))
     #expect(story.report.started == running.map(\.start))
-    #expect(story.report.nodes == [.node(1, .up, .cores(2), free: .zero, running: 2)])
+    #expect(story.report.nodes == [.node(1, .up, .cores(2), free: .zero, running: 2, incarnation: 1)])
   }
 
   @Test mutating func `a suspended rack scheduler extends the deadlines of its nodes`() {
