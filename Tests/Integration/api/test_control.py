@@ -48,7 +48,9 @@ def test_a_script_requeues_itself_and_keeps_its_output(cluster):
     [ $SLURM_RESTART_COUNT ] || { scontrol requeue $SLURM_JOB_ID; echo answer $?; }"""
     job = sbatch(cluster, script, "--output=again", "--wait")
     cluster.output("bin/scontrol", "requeue", job)
-    assert lines(cluster, "again", 4) == ["start", "answer 0", "start 1", "start 2"]
+    output = lines(cluster, "again", 5)
+    assert re.search(rf"JOB {job} ON node-\d CANCELLED AT \S+ DUE TO JOB REQUEUE", output.pop(2))
+    assert output == ["start", "answer 0", "start 1", "start 2"]
     job = sbatch(cluster, ":", "--no-requeue", "--wait")
     assert "presently disabled" in cluster.run("bin/scontrol", "requeue", job).stderr
 
