@@ -71,7 +71,7 @@ class HTTPTests(unittest.TestCase):
         return message(name).FromString(response.read())
 
     def test_protobuf_is_accepted_and_returned(self):
-        body = encoded("CreateJobRequest", job_id="binary", spec={"tasks": [{"command": ["seq", "9999"]}]})
+        body = encoded("CreateJobRequest", job_id="binary", request_id="binary", spec={"tasks": [{"command": ["seq", "9999"]}]})
         self.assertEqual(self.decoded("Job", 200, "POST", "/v1/jobs", body).job_id, "binary")
         self.addCleanup(self.ask, "DELETE", "/v1/jobs/binary")
         self.ask("POST", "/v1/jobs", body, Content_Type=PROTOBUF, Accept=f"{PROTOBUF}; q=0.5, application/json")

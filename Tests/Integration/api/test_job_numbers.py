@@ -55,7 +55,7 @@ def test_restarts_count_over_all_rounds(api_cluster, submit):
 def test_a_singleton_waits_for_all_earlier_namesakes(api_cluster, submit):
     first, second = submit("-H -J one"), submit("-J one -d singleton")
     third = submit("-J one -d singleton", "true", "--id=third")
-    assert submit("-J one -d singleton", "true", "--id=third") == third
+    assert "already exists" in api_cluster.try_reeve("submit", "--id=third", "job.sh").stderr
     api_cluster.reeve("cancel", second)
     assert blocked(api_cluster, third, submit("-J other -d singleton")) == [1, 0]
     api_cluster.reeve("cancel", first)
