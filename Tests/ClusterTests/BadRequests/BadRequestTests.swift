@@ -18,7 +18,7 @@ extension ClusterTests.ParallelTests {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let pids = try ["master", "rack", "agent"].map { try cluster.pid($0) }
         try await API.run(cluster) { api in
-          let good = try await api.scheduler.submit(.with { $0.job = BadRequest.job })
+          let good = try await api.scheduler.submit(.with { $0.job = BadRequest.repeatableJob })
           #expect(!good.hasProblem, "\(good.problem)")
         }
         for group in BadRequest.groups {
@@ -111,6 +111,13 @@ extension BadRequest {
     ]
   }
 
+  /// The good job with the key of a request. A repeat succeeds and changes nothing.
+  static var repeatableJob: Reeve_V1_JobSpec {
+    var repeatable = job
+    repeatable.key = "request"
+    return repeatable
+  }
+
   static let long = String(repeating: "a", count: 5_000)
 
   /// Submits a damaged copy of the good job: alone, and between two good ones on a stream.
@@ -126,7 +133,7 @@ extension BadRequest {
       bad.id = "bad"
       change(&bad)
       let alone = try await api.scheduler.submit(.with { [bad] in $0.job = bad })
-      let replies = try await api.submit([job, bad, job])
+      let replies = try await api.submit([repeatableJob, bad, repeatableJob])
       #expect(replies.map(\.hasProblem) == [false, true, false], "\(description): \(replies)")
       return [alone.problem, replies[1].problem]
     }

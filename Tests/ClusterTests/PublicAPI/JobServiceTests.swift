@@ -162,7 +162,9 @@ extension ClusterTests.ParallelTests {
         try await api.tasks.resizeTasks(JobAPI.request("'selector': {\(task)}, 'change': {'cpus': 999}"))
       }
       _ = try await api.jobs.cancelJob(JobAPI.request("'jobId': 'busy'"))
-      #expect(try await followed == "up\n")
+      let lines = try await followed.split(separator: "\n")
+      let notice = "reeve: error: *** JOB busy ON \(node) CANCELLED AT "
+      #expect(lines.count == 2 && lines[0] == "up" && lines[1].hasPrefix(notice), "\(lines)")
       #expect(try await api.wait("busy").state == .cancelled)
     }
 
