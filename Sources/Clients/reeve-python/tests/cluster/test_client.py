@@ -98,29 +98,30 @@ def test_a_setting_without_an_effect_causes_a_warning(client: Client) -> None:
 def test_the_master_accepts_every_setting(client: Client) -> None:
     node = next(client.nodes(state="up"))
     assert (node.cpus, node.memory) == (4, 4 << 30)
-    job = client.submit(
-        r"cat; printf '\377' >&2",
-        cpus="500m",
-        memory="100MiB",
-        max_memory="200MiB",
-        disk="10MB",
-        time_limit=timedelta(minutes=5),
-        warning=Signal("USR1", before=10),
-        grace_period="1s",
-        deadline="1h",
-        begin_time=datetime.now() - timedelta(minutes=1),
-        priority=3,
-        retries=Retry(2, exit_codes=[75], reasons=[FailureReason.NODE_LOST]),
-        on_node_loss="fail",
-        stdin="one\ntwo\n",
-        checkpoint=Checkpoint("state"),
-        constraints=[Constraint("node", [node.name])],
-        placement="spread",
-        apart="alone",
-        apart_by="rack",
-        name="everything",
-        labels={"test": "settings"},
-    )
+    with pytest.warns(UserWarning, match="isn't restarted with more memory"):
+        job = client.submit(
+            r"cat; printf '\377' >&2",
+            cpus="500m",
+            memory="100MiB",
+            max_memory="200MiB",
+            disk="10MB",
+            time_limit=timedelta(minutes=5),
+            warning=Signal("USR1", before=10),
+            grace_period="1s",
+            deadline="1h",
+            begin_time=datetime.now() - timedelta(minutes=1),
+            priority=3,
+            retries=Retry(2, exit_codes=[75], reasons=[FailureReason.NODE_LOST]),
+            on_node_loss="fail",
+            stdin="one\ntwo\n",
+            checkpoint=Checkpoint("state"),
+            constraints=[Constraint("node", [node.name])],
+            placement="spread",
+            apart="alone",
+            apart_by="rack",
+            name="everything",
+            labels={"test": "settings"},
+        )
     assert client.wait(job).name == "everything"
     task = client.task(job)
     assert (task.state, task.exit_code, task.reason, task.node) == ("completed", 0, None, node.name)
