@@ -94,7 +94,7 @@ def test_no_stored_result_outlives_an_edit(racks, upload):
         assert run()[: len(values)] == list(values.values()), name
 
 
-@pytest.mark.parametrize("call", ["glob.glob('new/*')", "read('new/file')"])
+@pytest.mark.parametrize("call", ["glob.glob('new/*')", "read('new/file')", "'x' * Path('new/file').exists()"])
 def test_no_stored_result_outlives_a_new_file(racks, call):
     program = f"""
         import glob
@@ -116,12 +116,34 @@ def test_no_stored_result_outlives_a_new_file(racks, call):
     assert (first[0], racks.output(*python(program))[0]) == ("0", "1")
 
 
+def test_stored_results_follow_the_status_of_files_but_not_of_outputs(racks):
+    program = """
+        import shutil
+        def call():
+            os.makedirs("examined/copies/all", exist_ok=True)
+            shutil.copy2(os.__file__, os.path.realpath("examined/copies/all/copy"))
+            return os.path.getsize("examined/file"), os.path.isdir("examined/folder"), os.urandom(8).hex()
+        with ReeveExecutor(1, state="status") as pool:
+            print(*pool.submit(call).result())
+    """
+    examined = racks.directory / "examined"
+    (examined / "folder").mkdir(parents=True)
+    (examined / "file").write_text("x")
+    first = racks.output(*python(program))
+    (examined / "folder/unrelated").touch()
+    assert racks.output(*python(program)) == first
+    (examined / "file").write_text("xx")
+    assert racks.output(*python(program)).startswith("2 True")
+    (examined / "folder").rename(examined / "moved")
+    assert racks.output(*python(program)).startswith("2 False")
+
+
 def test_a_worker_with_an_old_module_does_not_survive_a_restart(racks):
     program = """
         def call():
             import edited
             Path("imported").touch()
-            while not Path("go").exists():
+            while not os.access("go", os.F_OK):
                 time.sleep(0.05)
             return edited.VALUE
         with ReeveExecutor(1, state="restart", failover="10m") as pool:
@@ -185,7 +207,8 @@ def test_a_killed_program_continues_with_its_workers_and_results(racks):
         def square(n):
             with open("runs", "a") as runs:
                 print(n, file=runs)
-            while n >= 4 and not Path("continue").exists():
+            # The state would notice `exists`, and run all calls again.
+            while n >= 4 and not os.access("continue", os.F_OK):
                 time.sleep(0.05)
             return n * n
         with ReeveExecutor(1, state="state", failover="10m") as pool:

@@ -10,6 +10,9 @@ LENGTH = struct.Struct("!Q")
 PIECE_BYTES = 64 << 10
 """Frames are encrypted in pieces, because the buffers of TLS never shrink."""
 
+ONLY_EXISTENCE = "/."
+"""Ends the path of a source if it only matters that this directory exists."""
+
 
 class Hello(NamedTuple):
     """Says that a worker is initialized. Its calls that aren't listed were lost."""

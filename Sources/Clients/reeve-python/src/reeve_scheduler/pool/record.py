@@ -45,8 +45,16 @@ def _status(path: str | bytes) -> os.stat_result | None:
     return status if stat.S_ISREG(status.st_mode) or stat.S_ISDIR(status.st_mode) else None
 
 
-def _stamp(status: os.stat_result | None) -> str:
+def _is_newer(path: bytes, used: float) -> bool:
+    status = _status(path)
+    return status is not None and status.st_ctime > used and not path.endswith(frames.ONLY_EXISTENCE.encode())
+
+
+def _stamp(path: bytes) -> str:
     """Returns a text that changes with each write. Unlike the time of modification, `st_ctime` can't be restored."""
+    status = _status(path)
+    if status and path.endswith(frames.ONLY_EXISTENCE.encode()):
+        return "present"
     return f"{status.st_size} {status.st_ctime_ns}" if status else "absent"
 
 
@@ -59,12 +67,12 @@ def _digest(path: bytes) -> bytes:
 
 
 def _is_unchanged(path: bytes, stamp: str, digest: bytes) -> bool:
-    return _stamp(_status(path)) == stamp or (bool(digest) and _digest(path) == digest)
+    return _stamp(path) == stamp or (bool(digest) and _digest(path) == digest)
 
 
 def are_current(sources: Mapping[str, float]) -> bool:
     """Whether no file has changed since a worker has read it."""
-    return all(status.st_ctime <= used for path, used in sources.items() if (status := _status(path)))
+    return not any(_is_newer(os.fsencode(path), used) for path, used in sources.items())
 
 
 class Record:
@@ -126,15 +134,13 @@ class Record:
         with self._database:
             for name, used in sources.items():
                 path = os.fsencode(name)
-                status = _status(path)
+                stamp = _stamp(path)
                 known = self._database.execute("select stamp, digest from sources where path = ?", [path]).fetchone()
-                if (status and status.st_ctime > used) or (known and not _is_unchanged(path, *known)):
+                if _is_newer(path, used) or (known and not _is_unchanged(path, *known)):
                     # Results come from two versions, so no state of the file matches.
                     self._database.execute("insert or replace into sources values (?, '', x'')", [path])
                 elif not known:
-                    self._database.execute(
-                        "insert into sources values (?, ?, ?)", [path, _stamp(status), _digest(path)]
-                    )
+                    self._database.execute("insert into sources values (?, ?, ?)", [path, stamp, _digest(path)])
 
     def credential(self) -> str:
         """Returns the pool's credential for TLS, and creates it on first use."""

@@ -1,13 +1,16 @@
 """Notes the files that a worker reads. A stored result is valid only while they are unchanged."""
 
+import functools
 import os
+import stat
 import sys
 import time
 from collections import deque
+from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
-from . import pickling
+from . import frames, pickling
 
 # These files describe a machine.
 _SYSTEM_PATHS = ("/dev/", "/proc/", "/run/", "/sys/")
@@ -22,20 +25,58 @@ class Sources:
         self._ignored = (*_SYSTEM_PATHS, os.environ["REEVE_SANDBOX"] + "/")
         self._seen: set[str] = set()
         self._new: deque[tuple[str, float]] = deque()
+        self._examined: set[str] = set()
+        self._newly_examined: dict[str, float] = {}
         self.reported: dict[str, float] = {}
         """All results of `take_new`."""
 
     def watch(self) -> None:
         """Starts to note files. It can't be undone."""
         sys.addaudithook(self._audit)
+        # These raise no audit event. `os.path` and `pathlib` call them.
+        os.stat = self._watched(os.stat)
+        os.lstat = self._watched(os.lstat)
 
     def take_new(self) -> dict[str, float]:
         """Returns the paths that are new since the last call, each with the time of its first use."""
         new = dict(self._new.popleft() for _ in range(len(self._new)))
+        with suppress(KeyError):
+            while True:
+                path, used = self._newly_examined.popitem()
+                new[path] = min(used, new.get(path, used))
+        new = {path: used for path, used in new.items() if path not in self.reported}
         # Only tracebacks read the main program. Its code is a part of each call.
         new.pop(vars(pickling.main).get("__file__", ""), None)
         self.reported.update(new)
         return new
+
+    def _watched(self, function: Callable[..., os.stat_result]) -> Callable[..., os.stat_result]:
+        @functools.wraps(function, assigned=("__name__", "__qualname__", "__doc__"))
+        def watched(path: Any, **options: Any) -> os.stat_result:
+            used = time.time()
+            is_directory = False
+            try:
+                status = function(path, **options)
+                is_directory = stat.S_ISDIR(status.st_mode)
+                return status
+            finally:
+                if options.get("dir_fd") is None:
+                    self._note_examined(path, is_directory, used)
+
+        # Pickles and `shutil` must take it for the original.
+        watched.__module__ = "os"
+        for functions in (os.supports_fd, os.supports_dir_fd, os.supports_follow_symlinks):
+            if function in functions:
+                functions.add(watched)
+        return watched
+
+    def _note_examined(self, file: Any, is_directory: bool, used: float) -> None:
+        if path := self._path(file):
+            # `realpath` and `makedirs` examine directories whose entries don't matter.
+            path += frames.ONLY_EXISTENCE if is_directory else ""
+            if path not in self._seen and path not in self._examined:
+                self._examined.add(path)
+                self._newly_examined[path] = used
 
     def _audit(self, event: str, arguments: tuple[Any, ...]) -> None:
         if event == "open":
@@ -45,6 +86,9 @@ class Sources:
         elif event == "import":
             # Only the event for a compiled module has a file.
             self._note(arguments[1], is_read=True)
+        elif event in ("os.mkdir", "os.rename"):
+            created = arguments[0] if event == "os.mkdir" else arguments[1]
+            self._newly_examined.pop(self._path(created), None)
         elif event == "sqlite3.connect":
             self._note(arguments[0], is_read=True)
         elif event in ("os.listdir", "os.scandir"):
@@ -54,9 +98,19 @@ class Sources:
                 self._note(arguments[0] or ".", is_read=True)
 
     def _note(self, file: Any, is_read: bool) -> None:
-        with suppress(OSError, TypeError):
+        path = self._path(file)
+        if path and path not in self._seen:
+            self._seen.add(path)
+            if is_read:
+                self._new.append((path, time.time()))
+            else:
+                # Programs often check for their own output before they create it.
+                self._newly_examined.pop(path, None)
+
+    def _path(self, file: Any) -> str:
+        """Returns the absolute path. Empty: the file is ignored."""
+        try:
             path = os.path.abspath(os.fsdecode(file))
-            if path not in self._seen and not path.startswith(self._ignored) and not path.endswith(".pyc"):
-                self._seen.add(path)
-                if is_read:
-                    self._new.append((path, time.time()))
+        except (OSError, TypeError):
+            return ""
+        return "" if path.startswith(self._ignored) or path.endswith(".pyc") else path
