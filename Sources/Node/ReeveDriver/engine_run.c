@@ -200,7 +200,7 @@ static int await_command(int connection, int guests, int plan, const sigset_t *b
   struct entrypoint_end end;
   if (recv(connection, &end, sizeof end, 0) == sizeof end) {
     engine_usage_finish(&end.used);
-    return end.status;
+    return relay_take_status(end.status);
   }
   fail(REASON_DRIVER, "the container was killed from outside: check whether %s was restarted without live-restore, or ran "
        "`%s kill`", engine->name, engine->name);

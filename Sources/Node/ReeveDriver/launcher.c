@@ -177,7 +177,7 @@ noreturn void launcher_run(struct launch launch, char **command) {
   struct report end = await_end(channel[0], plan);
   int status = 0;
   waitpid(engine, &status, 0);
-  if (end.kind == REPORT_END) command_end_like(end.value);
+  if (end.kind == REPORT_END) command_end_like(relay_take_status(end.value));
   if (end.kind != REPORT_READY) command_fail(end, command[0]);
   lseek(messages, 0, SEEK_SET);
   char *message = last_line(read_to_end(messages, NULL));

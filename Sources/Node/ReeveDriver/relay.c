@@ -33,6 +33,11 @@ void relay_send(int channel, const struct signalfd_siginfo *received) {
   send(channel, &relayed, sizeof relayed, MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
+int relay_take_status(int status) {
+  if (status & STATUS_KILLED_FILTER) dprintf(STDERR_FILENO, FLUSH_KILLED_LINE);
+  return status & ~STATUS_KILLED_FILTER;
+}
+
 void relay_send_guest(int channel, int listener, int plan) {
   int connection = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
   if (connection < 0) return;
@@ -102,7 +107,11 @@ bool relay_serve(int channel, pid_t command, const uint64_t *input, bool (*confi
   struct flush flush = {.inputs = input, .input_count = 1};
   for (bool is_stopping = false, has_ended = false;;) {
     bool is_flushing = has_ended && !is_stopping;
-    if (is_flushing && !flush_descendants(&flush, 0)) return true;
+    if (is_flushing && !flush_descendants(&flush, 0)) {
+      *status = flush_status(flush.verdict, *status);
+      if (flush.verdict != FLUSH_NO_VERDICT) *status |= STATUS_KILLED_FILTER;
+      return true;
+    }
     struct pollfd files[] = {{channel, POLLIN, 0}, {signals, POLLIN, 0}};
     if (poll(files, 2, is_flushing ? flush_wait_ms(&flush) : -1) < 0) continue;
     if (files[0].revents != 0) {

@@ -18,6 +18,12 @@ void relay_send(int channel, const struct signalfd_siginfo *received);
 /// Accepts a connection of the verb `exec`, and passes it on with the task's plan. See exec.h.
 void relay_send_guest(int channel, int listener, int plan);
 
+// A flag beside the wait status of `relay_serve`, which may lack the task's error output.
+#define STATUS_KILLED_FILTER (1 << 16)
+
+/// Returns the plain wait status for that of `relay_serve`. Tells the user if a filter was killed.
+int relay_take_status(int status);
+
 // MARK: In the container
 
 /// Delivers signals and starts guests until the command and its filters have ended. After a stop, it waits for all descendants.

@@ -179,6 +179,8 @@ static void meet_deadlines(void) {
     kill_at_ms = now + flush_wait_ms(&flush);
     return;
   }
+  if (flush.verdict != FLUSH_NO_VERDICT) frame_add(&unsent, FRAME_ERROR, FLUSH_KILLED_LINE, strlen(FLUSH_KILLED_LINE));
+  child.status = flush_status(flush.verdict, child.status);
   child_kill_all();
   kill_at_ms = NEVER;
   has_killed = true;

@@ -133,6 +133,7 @@ static bool continue_flush(struct task *task) {
                        || (may_have_strays(task) && has_strays(task->pid));
   if (has_leftovers && processes_flush(task)) return true;
   task->is_flushing = false;
+  task->status = flush_status(task->flush.verdict, task->status);
   task->session_strays = has_leftovers && !task->has_lost_pid;
   if (task->session_strays) kill(-task->pid, SIGKILL);
   return false;
@@ -179,6 +180,14 @@ static struct text victim_of(const struct task *task) {
   return (struct text){(const unsigned char *)name, (uint32_t)strlen(name)};
 }
 
+/// Appends a line to the stored error output. The task's pipe could block.
+static void tell_of_killed_filter(const struct slot *slot) {
+  struct stat found;
+  if (fstat(slot->error, &found) != 0) return;
+  // On a full disk, only the status tells of the loss.
+  if (pwrite(slot->error, FLUSH_KILLED_LINE, strlen(FLUSH_KILLED_LINE), found.st_size) < 0) return;
+}
+
 static void finish(struct task *task, struct buffer *out) {
   list_remove(&living, task);
   table_remove_pid(task);
@@ -199,6 +208,7 @@ static void finish(struct task *task, struct buffer *out) {
     slot_release(slot, true);
     return;
   }
+  if (task->flush.verdict != FLUSH_NO_VERDICT) tell_of_killed_filter(slot);
   struct slot_use use = slot_look(slot);
   uint64_t most = task->output_most;
   if (most > 0 && (use.stdout_size > most || use.stderr_size > most)) slot_trim(slot, most);

@@ -3,11 +3,13 @@
 // A filter is an orphan whose standard input is a pipe, or a descendant of such a process. All other leftover processes
 // are killed first, because they may keep that pipe open. A filter then reads the end of its input, and exits.
 // The supervisor, the driver, the relay and the step server all follow this rule.
+// If a filter has to be killed, they say so in the error output. If that loses data, the command fails.
 #pragma once
 
 #include <sys/stat.h>
 #include <time.h>
 
+#include "flush_probe.h"
 #include "process_tree.h"
 
 // A daemon can read from a pipe, too. These limits end it: one for the time without work, and one for the whole time.
@@ -15,10 +17,16 @@
 #define FLUSH_MAX_MS 60000
 // The time for other processes while they are busy. One may be a filter that hasn't connected its input yet.
 #define FLUSH_BUSY_MS 2000
+// The time for the probe. If it takes longer, data counts as lost.
+#define FLUSH_PROBE_MS 5000
 // The longest planned pause between two looks.
 #define FLUSH_LOOK_MAX_MS 100
 // A longer pause counts as this, so that a stalled caller shortens no filter's time.
 #define FLUSH_PAUSE_MAX_MS 250
+
+#define FLUSH_KILLED_LINE \
+  "reeve: killed a background process that reads from a pipe, because it didn't finish in time after the command; " \
+  "its output may be incomplete; wait for a filter, as in 'program | filter', or start a daemon with '</dev/null'\n"
 
 struct flush {
   const uint64_t *inputs;  // the inodes of the commands' own standard inputs. Their heirs aren't filters
@@ -26,7 +34,15 @@ struct flush {
   uint64_t looked_ms;      // 0: there was no look yet
   uint64_t age_ms, idle_ms;
   uint64_t progress;       // the sum of the filters' read bytes and CPU ticks at the last look
+  struct flush_probe *probe;  // NULL: the filters still have time
+  uint64_t probe_due_ms;      // an age
+  enum flush_verdict verdict;  // set if filters were killed
 };
+
+/// The wait status of a command after its flush.
+static inline int flush_status(enum flush_verdict verdict, int status) {
+  return verdict == FLUSH_LOST_DATA && status == 0 ? W_EXITCODE(0, SIGKILL) : status;
+}
 
 static inline uint64_t flush_now_ms(void) {
   struct timespec now;
@@ -95,6 +111,21 @@ static inline bool flush_sees_work(struct flush *flush, const struct process_tre
   return is_busy || flush->progress != progress_before;
 }
 
+/// Examines filters whose time is over. False: `verdict` is set.
+static inline bool flush_continue_probe(struct flush *flush, const struct process_tree *tree) {
+  if (flush->probe == NULL) {
+    flush->probe = probe_start(tree);
+    flush->probe_due_ms = flush->age_ms + FLUSH_PROBE_MS;
+  }
+  flush->verdict = __atomic_load_n(&flush->probe->verdict, __ATOMIC_ACQUIRE);
+  if (flush->verdict == FLUSH_NO_VERDICT && flush->age_ms < flush->probe_due_ms) return true;
+  // A thread that hangs keeps its few bytes.
+  if (flush->verdict == FLUSH_NO_VERDICT) flush->verdict = FLUSH_LOST_DATA;
+  else free(flush->probe);
+  flush->probe = NULL;
+  return false;
+}
+
 /// Looks at the leftover processes, which must be selected. False: the flush is over, and they can all be killed.
 static inline bool flush_look(struct flush *flush, struct process_tree *tree) {
   uint64_t now = flush_now_ms();
@@ -108,7 +139,8 @@ static inline bool flush_look(struct flush *flush, struct process_tree *tree) {
   }
   if (!has_filters) return false;
   flush->idle_ms = flush_sees_work(flush, tree) ? 0 : flush->idle_ms + passed;
-  bool has_time = flush->idle_ms < FLUSH_IDLE_MS && flush->age_ms < FLUSH_MAX_MS;
+  bool is_over = flush->probe != NULL || flush->idle_ms >= FLUSH_IDLE_MS || flush->age_ms >= FLUSH_MAX_MS;
+  bool has_time = !is_over || flush_continue_probe(flush, tree);
   TREE_EACH(process, tree) {
     if (process->is_selected && !(process->is_filter && has_time)) kill(process->pid, SIGKILL);
   }

@@ -121,6 +121,10 @@ static void follow_filters(int signals) {
     else if (flush_descendants(&flush, runner.pmix_pid)) exchange(signals, now_ms() + flush_wait_ms(&flush));
     else break;
   }
+  if (flush.verdict == FLUSH_NO_VERDICT) return;
+  link_send(runner.client, FRAME_ERROR, runner.ranks[0].number, FLUSH_KILLED_LINE, strlen(FLUSH_KILLED_LINE));
+  const char *error = "a filter was killed before it had passed on its data";
+  if (flush.verdict == FLUSH_LOST_DATA) link_send(runner.client, FRAME_FAILED, 0, error, strlen(error));
 }
 
 static void follow_ranks(int signals) {

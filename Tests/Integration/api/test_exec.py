@@ -124,6 +124,22 @@ def test_a_filter_finishes_its_file():
     assert cluster.reeve("exec", "host", "--", "cat", "filtered") == "last\n"
 
 
+KILLED_FILTERS = {
+    "unread input": ("exec > >(sleep 1000; cat); seq 3", 137),
+    "open file": ("echo data > >(exec >unfinished; read; sleep 1000)", 137),
+    "own failure": ("exec > >(sleep 1000; cat); seq 3; exit 3", 3),
+    "daemon": ("echo | sleep 1000 >daemon.log 2>&1 &", 0),
+}
+
+
+@pytest.mark.parametrize("words", [["run", "--cpus", "0.1"], ["exec", "host"]], ids=["run", "exec"])
+@pytest.mark.parametrize("case", KILLED_FILTERS)
+def test_a_killed_filter_is_reported_and_fails_the_command_if_it_had_data(words, case):
+    script, code = KILLED_FILTERS[case]
+    ended = cluster.try_reeve(*words, "--", "bash", "-c", script)
+    assert (ended.returncode, ended.stderr.count("its output may be incomplete")) == (code, 1), ended.stderr
+
+
 def test_no_process_outlives_its_client_or_its_task():
     enter("host", LINGER).kill()
     await_no_guests()

@@ -251,6 +251,11 @@ class TestCommands(TaskTest):
         self.submit("mkfifo pipe; (sleep 0.3; sort) <pipe & exec >pipe; sleep 1000 & echo last")
         self.expect_output("last\n")
 
+    @shared_code
+    def test_a_killed_filter_with_unread_input_fails_the_task(self):
+        self.submit("mkfifo pipe; (sleep 1000; cat) <pipe & seq 3 >pipe")
+        self.expect(reason="signal", signal=signal.SIGKILL)
+
     def test_signal(self):
         self.submit("kill -SEGV $$; sleep 100")
         self.expect(reason="signal", signal=signal.SIGSEGV)

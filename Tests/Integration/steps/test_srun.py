@@ -37,6 +37,7 @@ SCRIPTS = {
     "wait": ("srun -n2 -W1 sh -c 'sleep ${SLURM_PROCID}000'; echo $?", "1"),
     "daemon": ("srun -n2 setsid -f sh -c 'exec sleep 999 >/dev/null 2>&1'", ""),
     "filter": ("srun -n2 bash -c 'exec > >(sort); sleep 999 & echo last'", "last last"),
+    "killed filter": ("srun -n2 bash -c 'exec > >(sleep 999; cat); seq 3' 2>said; echo $?; grep -c incomplete said", "1 1"),
     "heir of the input": ("srun -n2 bash -c '(sleep 1; echo alive) <&0 &' < <(echo)", ""),
     "signal": ("mkfifo f; srun -n2 sh -c 'echo; exec sleep 999' >f & exec <f; read; read; kill -USR1 $!; wait $!; echo $?", "138"),
     "killed": ("mkfifo f; srun -n2 sh -c 'setsid sleep 999 & echo; wait' >f & exec <f; read; read; kill -KILL $!", ""),
