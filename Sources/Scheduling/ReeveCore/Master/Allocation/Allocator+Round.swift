@@ -140,7 +140,7 @@ extension Allocator {
     dropUnneededPreemptions(&cluster, &queue, &frameworks)
     preempt(&cluster, &queue, &frameworks)
     reclaim(&cluster, &queue, &frameworks)
-    settleClaims(&cluster, queue, frameworks)
+    settleClaims(&cluster, &queue, frameworks)
     announcePromisedMemory(&cluster)
     announceClosedNodes(&cluster)
     if isLarge(&cluster) { pacer.charge(round) } else { pacer = RoundPacer(settings.budgets) }

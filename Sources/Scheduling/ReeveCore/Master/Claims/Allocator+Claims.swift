@@ -150,7 +150,7 @@ extension Allocator {
   /// Releases the claims that no blocked task needs.
   mutating func settleClaims(
     _ cluster: inout Cluster,
-    _ queue: SchedulingQueue,
+    _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
     guard !waits.isEmpty else { return }
@@ -162,8 +162,8 @@ extension Allocator {
     }
     for key in waits.keys {
       // A round that was cut short may not have reached the request.
-      let mayWait = round.isCutShort && key.lane.map { queue.ready.count(at: $0) > 0 } ?? true
-      let count = neededCounts[key] ?? (mayWait ? .max : 0)
+      var count = neededCounts[key] ?? (round.isCutShort ? .max : 0)
+      if let lane = key.lane, queue.firstReady(at: lane, in: cluster)?.shape != key.shape { count = 0 }
       claims.trim(key, to: count)
       if !claims.nodes(of: key).isEmpty {
         if let time = waits[key]?.reviewAt { scheduleReview(at: time) }
