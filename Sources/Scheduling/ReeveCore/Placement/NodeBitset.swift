@@ -43,13 +43,11 @@ struct NodeBitset: Sendable {
     return nodes
   }
 
-  /// The first whole words that have at least a number of nodes, or all.
-  func prefix(atLeast countMin: Int) -> NodeBitset {
-    var (nodes, missingCount) = (NodeBitset(), countMin)
-    for word in words where missingCount > 0 {
-      nodes.words.append(word)
-      missingCount -= word.nonzeroBitCount
-    }
+  /// The first nodes, up to a number.
+  func prefix(_ countMax: Int) -> NodeBitset {
+    guard count > countMax else { return self }
+    var nodes = NodeBitset()
+    for node in members().prefix(countMax) { nodes[node] = true }
     return nodes
   }
 

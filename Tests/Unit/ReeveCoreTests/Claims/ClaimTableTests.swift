@@ -59,6 +59,13 @@ import Testing
     #expect(node.admits(.task(.cpus(2), queue: 1)) == 0)
   }
 
+  @Test mutating func `a task keeps its place in line before its turn`() {
+    node.wait(large)
+    node.wait(.task(.cpus(8), queue: 1))
+    node.table.renewClaims(of: large, start: nil, firmCount: 0)
+    #expect(node.admits(large) == 1)
+  }
+
   @Test mutating func `room that was offered before the end of its attempt counts once`() {
     let ended = NodeOccupant(needs: .cpus(8), since: .second(0), latestEnd: .second(1))
     node.run(.cpus(8), until: 100)

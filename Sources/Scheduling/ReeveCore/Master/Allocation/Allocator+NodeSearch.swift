@@ -94,7 +94,7 @@ extension Allocator {
     )
     var scored = nodes
     if isBusy, search.rule == .pack, preference == nil, !cluster.shapes.isGang(request.shape) {
-      scored = nodes.subtracting(claims.awaitedNodes).prefix(atLeast: settings.budgets.scoredNodesMax)
+      scored = nodes.subtracting(claims.awaitedNodes).prefix(settings.budgets.scoredNodesMax)
       scored.formUnion(nodes.intersection(claims.awaitedNodes))
       search.unscored = nodes.subtracting(scored)
       if !search.unscored.isEmpty { round.hasUnscoredNodes = true }

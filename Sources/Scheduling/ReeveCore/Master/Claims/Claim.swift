@@ -71,8 +71,13 @@ package struct Claim: Equatable, Sendable {
     }
   }
 
-  /// Whether the owner of another claim on the node must respect this one.
-  func precedes(_ other: Claim) -> Bool { other.requestRank.map(rank.isBetter) ?? true }
+  /// Whether the owner of another claim on the node must respect this one, once its owner has had its turn.
+  func precedes(_ other: Claim) -> Bool {
+    guard let otherRank = other.requestRank else { return true }
+    guard var ownRank = requestRank else { return rank.isBetter(than: otherRank) }
+    ownRank.isPending = false
+    return !otherRank.outranks(ownRank)
+  }
 }
 
 /// A task that asks for room, with all that claims need to know about it.
