@@ -8,6 +8,9 @@ import support
 
 pytestmark = pytest.mark.quality
 
+# The other cells have a busy master, whose decisions depend on its samples.
+SMALL_CELLS = range(1, 44)
+
 
 def simulate(*arguments):
     output = support.output_of(
@@ -23,7 +26,7 @@ def simulate(*arguments):
 
 
 def test_exact_run_times_give_exact_starts():
-    cells = simulate("--shares", "all")
+    cells = simulate("--shares", ",".join(map(str, SMALL_CELLS)))
     assert (
         sum(cell["within_1s"] for cell in cells)
         >= 0.99 * sum(cell["starts"] for cell in cells)
