@@ -45,8 +45,18 @@ extension Allocator {
       demands[index].owner = request.key
       demands[index].priority = priority
     }
+    // The GPUs of such a node are taken. Room for others would block the first task in line for ever.
+    for node in claims.awaitedNodes.members() where isGPUTaskInLine(on: node) {
+      for index in demands.indices { demands[index].nodes[node] = false }
+    }
     demands.sort { ($0.priority, $0.count) > ($1.priority, $1.count) }
     round.gpuDemands = Array(demands.prefix(settings.budgets.gpuShapesMax))
+  }
+
+  /// Whether a task with GPUs waits for a node behind a task without them.
+  private func isGPUTaskInLine(on node: Int) -> Bool {
+    let waiting = claims[node].filter { $0.requestRank != nil }
+    return waiting.drop { $0.needs.gpuMillis > 0 }.contains { $0.needs.gpuMillis > 0 }
   }
 
   /// The requests of frameworks with GPUs, and the first such lanes of each queue.
