@@ -173,6 +173,20 @@ def current_modules():
     return sorted(modules)[:2]
 
 
+def interrupt_build(child):
+    """Returns when the compilers have ended, too. A file that they wrote later would count as damage."""
+    compilers = []
+    for pid in descendants(child.pid):
+        with contextlib.suppress(ProcessLookupError):
+            compilers.append(open(os.pidfd_open(pid)))
+    # SwiftPM stops its compilers only after this signal.
+    child.send_signal(signal.SIGINT)
+    child.wait()
+    for compiler in compilers:
+        with compiler:
+            select.select([compiler], [], [])
+
+
 class Build:
     """One of the two builds. As a context, it locks its directory."""
 
@@ -260,9 +274,7 @@ class Build:
                 while not select.select([end], [], [], interval)[0]:
                     print(f"{before}building  {minutes(time.monotonic() - self.start)} ", *current_modules(), end=after, flush=True)
         finally:
-            # SwiftPM stops its compilers only after this signal.
-            child.send_signal(signal.SIGINT)
-            child.wait()
+            interrupt_build(child)
             print(before, end="", flush=True)
         if child.returncode != 0:
             sys.exit(self.read_errors())

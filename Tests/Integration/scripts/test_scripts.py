@@ -31,7 +31,7 @@ SWIFT = "echo Swift version 6.3.1"
 )
 def test_an_unsuitable_machine_is_rejected_with_the_packages_to_install(script, programs, message, tmp_path):
     shutil.copytree(REPOSITORY / "Scripts", tmp_path / "Scripts")
-    for name in {"bash", "dirname", "id", "df", "tail", "sort"} - programs.keys():
+    for name in {"bash", "dirname", "realpath", "id", "df", "tail", "sort"} - programs.keys():
         (tmp_path / name).symlink_to(shutil.which(name))
     for name, line in programs.items():
         (tmp_path / name).write_text(f"#!/bin/sh\n{line}\n")
