@@ -15,9 +15,10 @@ struct EventRate: Sendable {
   }
 
   /// The number of events per window: the last full window or the current one, if that has more.
-  mutating func current(at time: Instant) -> Int {
-    advanceWindow(to: time)
-    return max(previousCount, currentCount)
+  func current(at time: Instant) -> Int {
+    var rate = self
+    rate.advanceWindow(to: time)
+    return max(rate.previousCount, rate.currentCount)
   }
 
   private mutating func advanceWindow(to time: Instant) {

@@ -166,11 +166,9 @@ package final class Forecaster {
     if let fraction = snapshot.reportedProgress[task], fraction > 0, age > .zero {
       return .microseconds(Int64(min(age.seconds / fraction, Limits.timeLimit.seconds) * 1e6))
     }
-    let (template, learned) = (state.template(of: task), snapshot.state.runTimes)
-    let kind = state.kindWithArguments(of: task, in: job, template) ?? state.kind(of: template)
-    guard let mean = (learned.recent[kind] ?? learned.older[kind])?.time else { return nil }
-    // A late attempt is expected to be twice as late in the end.
-    return age < mean ? mean : .microseconds(2 * age.microseconds - mean.microseconds)
+    var duration = state.duration(of: task, learnedBy: snapshot.state.runTimes)
+    duration.limit = longestRunTime(of: task, age: age)
+    return duration.expected(atAge: age)
   }
 }
 

@@ -12,6 +12,7 @@ struct ObstacleSearch {
   private let started: [TaskNumber: Forecast.Row]
   private let stop: Stop
   private let now: Now
+  private var suitability = SuitabilityCache()
   private var estimates: [TaskNumber: Forecast.Estimate] = [:]
   private var budget = WorkBudget()
 
@@ -118,7 +119,8 @@ struct ObstacleSearch {
     guard run.state == .queued, isComplete else { return nil }
     if let begin = template.beginTime, now.machineWall < begin { return .notBefore(begin) }
     if cluster.state.pools.table.canRun(shape) { return nil }
-    let suitable = cluster.suitableNodes(for: cluster.shapes.number(of: shape)).members()
+    let number = cluster.shapes.number(of: shape)
+    let suitable = suitability.suitableNodes(for: number, in: cluster).members()
     budget.spend(steps: 4 * cluster.nodes.rows.count)
     if suitable.count < shape.nodes, cluster.state.registry.windows.isEmpty { return .never }
     guard stop != .budget else { return .notBefore(now.wall) }

@@ -68,7 +68,8 @@ extension MasterCore {
       problems.append("task \(task) has not ended well, and what it has set is kept")
     }
     return problems + allocation.sharingViolations() + priorityViolations()
-      + allocation.reservationViolations() + cluster.nodes.searchViolations(cluster.shapes)
+      + allocation.reservationViolations()
+      + allocator.suitability.violations(among: cluster.nodes, cluster.shapes)
       + inverseOfferViolations() + memberViolations() + shapeViolations() + storedBytesViolations()
   }
 

@@ -21,6 +21,10 @@ package struct CapacityIndex: RandomAccessCollection, Sendable {
     var version: UInt64
     /// Whether a node has changed since the bounds were computed.
     var isStale = true
+
+    func mayFit(_ needs: TaskNeeds) -> Bool {
+      isStale || needs.resources.fits(in: mostFree) && needs.gpuMillis <= mostGPUMillis
+    }
   }
 
   package init() {}
@@ -52,7 +56,7 @@ package struct CapacityIndex: RandomAccessCollection, Sendable {
   }
 
   /// Updates the set of open nodes on which a task fits. It was right at an earlier `version`.
-  mutating func update(_ nodes: inout NodeBitset, fitting needs: TaskNeeds, since earlierVersion: UInt64) {
+  func update(_ nodes: inout NodeBitset, fitting needs: TaskNeeds, since earlierVersion: UInt64) {
     for block in blocks.indices where blocks[block].version > earlierVersion {
       var bits: UInt16 = 0
       forEachNode(in: block, fitting: needs) { node, _ in bits |= 1 << UInt16(node % Self.blockSize) }
@@ -61,22 +65,30 @@ package struct CapacityIndex: RandomAccessCollection, Sendable {
   }
 
   /// Visits the open nodes of a block on which a task fits.
-  @inline(__always) private mutating func forEachNode(
+  @inline(__always) private func forEachNode(
     in block: Int,
     fitting needs: TaskNeeds,
     _ body: (Int, borrowing NodeCapacity) -> Void
   ) {
-    let range = block * Self.blockSize..<Swift.min(rooms.count, (block + 1) * Self.blockSize)
-    if blocks[block].isStale { computeBounds(of: block, range) }
-    guard needs.resources.fits(in: blocks[block].mostFree), needs.gpuMillis <= blocks[block].mostGPUMillis
-    else { return }
+    guard blocks[block].mayFit(needs) else { return }
     let rooms = rooms.span
-    for node in range where rooms[node].isOpen && rooms[node].fits(needs) { body(node, rooms[node]) }
+    for node in nodes(in: block) where rooms[node].isOpen && rooms[node].fits(needs) {
+      body(node, rooms[node])
+    }
   }
 
-  private mutating func computeBounds(of block: Int, _ range: Range<Int>) {
+  private func nodes(in block: Int) -> Range<Int> {
+    block * Self.blockSize..<Swift.min(rooms.count, (block + 1) * Self.blockSize)
+  }
+
+  /// Lets later searches skip the blocks that have changed, if these have no room.
+  mutating func computeBounds() {
+    for block in blocks.indices where blocks[block].isStale { computeBounds(of: block) }
+  }
+
+  private mutating func computeBounds(of block: Int) {
     var bounds = RoomBlock(version: blocks[block].version, isStale: false)
-    for node in range where rooms[node].isOpen {
+    for node in nodes(in: block) where rooms[node].isOpen {
       bounds.mostFree = bounds.mostFree.maximum(rooms[node].free)
       bounds.mostGPUMillis = Swift.max(bounds.mostGPUMillis, rooms[node].largestGPURequest)
     }
@@ -89,6 +101,7 @@ package struct CapacityIndex: RandomAccessCollection, Sendable {
     by rule: PlacementRule,
     where isAllowed: (Int) -> Bool = { _ in true }
   ) -> Int? {
+    computeBounds()
     var best: ScoredNode?
     for block in blocks.indices {
       forEachNode(in: block, fitting: needs) { node, room in

@@ -43,7 +43,7 @@ import Testing
     node.wait(large)
     node.wait(.task(.cpus(8), queue: 1))
     #expect(node.table.nodes(of: large.key) == [0])
-    node.table.renewClaims(of: .task(.cpus(8), queue: 1, rank: -1), start: nil)
+    node.table.setRank(of: .task(.cpus(8), queue: 1, rank: -1), start: nil)
     #expect(node.table.nodes(of: large.key) == [])
     let urgent = Applicant.task(.cpus(8), queue: 2, rank: -2)
     node.wait(urgent)
@@ -53,16 +53,16 @@ import Testing
 
   @Test mutating func `further claims of a request bind nobody before its turn`() {
     node.wait(large)
-    node.table.renewClaims(of: large, start: nil, firmCount: 0)
+    node.table.setRank(of: large, start: nil, firmCount: 0)
     #expect(node.admits(.task(.cpus(2), queue: 1)) == 4)
-    node.table.renewClaims(of: large, start: nil)
+    node.table.setRank(of: large, start: nil)
     #expect(node.admits(.task(.cpus(2), queue: 1)) == 0)
   }
 
   @Test mutating func `a task keeps its place in line before its turn`() {
     node.wait(large)
     node.wait(.task(.cpus(8), queue: 1))
-    node.table.renewClaims(of: large, start: nil, firmCount: 0)
+    node.table.setRank(of: large, start: nil, firmCount: 0)
     #expect(node.admits(large) == 1)
   }
 

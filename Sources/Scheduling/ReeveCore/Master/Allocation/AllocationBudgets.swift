@@ -15,6 +15,7 @@ package struct AllocationBudgets: Sendable {
   /// The number of lanes that each round may pass over. Deeper rounds leave a pause in proportion to their
   /// depth, so that many blocked shapes take only a part of the master's time.
   package var shallowDepth = 128
+  package var pausePerLane = TimeSpan.microseconds(10)
   /// A busy master examines each lane at least once in this many complete rounds.
   package var skipPeriod = 16
   /// A busy master packs tasks onto the best of this many nodes, so that larger clusters cost no more.

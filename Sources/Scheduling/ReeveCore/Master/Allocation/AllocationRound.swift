@@ -105,7 +105,7 @@ struct AllocationRound: Sendable {
     blocked.append(request)
   }
 
-  mutating func timeline(of node: Int, in cluster: inout Cluster) -> NodeTimeline {
+  mutating func timeline(of node: Int, in cluster: Cluster) -> NodeTimeline {
     let revision = cluster.revision(of: node)
     if var cached = timelines[node], cached.revision == revision,
       now < cached.timeline.now + Self.timelineLifetime

@@ -17,19 +17,20 @@ extension Allocator {
     _ frameworks: FrameworkSessions,
     _ data: inout DataLocality
   ) -> Bool {
-    guard var choice = rackWithBacklog(for: run, &cluster, data),
+    guard var choice = rackWithBacklog(for: run, cluster, data),
       round.contenders.allSatisfy({ $0 == .batch }), contenders.allSatisfy({ $0 == .batch }),
-      claims.nodes(of: request.key).count < waitingCount(of: request, &cluster, queue, frameworks),
-      preemption(for: run, &cluster, queue) == nil
+      claims.nodes(of: request.key).count < waitingCount(of: request, cluster, queue, frameworks),
+      preemption(for: run, cluster, queue) == nil
     else { return false }
     guard cluster.isKnownAsShort(run.front.first, on: choice.rack) || !hasRival(request.account, queue) else {
       // Later requests leave these backlogs alone. They then run empty, and the master hands out the free resources.
-      round.racksWithBacklogRoom?.removeAll { cluster.hasRoomForTask(run.shape, on: $0) }
+      let suitable = suitability.suitableNodes(for: run.shape, in: cluster)
+      round.racksWithBacklogRoom?.removeAll { cluster.mayRun(run.shape, on: $0, among: suitable) }
       return false
     }
     if !round.unclaimed.isEmpty {
-      claimNodes(before: request, &cluster, queue, frameworks)
-      guard let open = rackWithBacklog(for: run, &cluster, data) else { return false }
+      claimNodes(before: request, cluster, queue, frameworks)
+      guard let open = rackWithBacklog(for: run, cluster, data) else { return false }
       choice = open
     }
     let sharingInputs =
@@ -49,7 +50,7 @@ extension Allocator {
     )
     cluster.nodes.charge(charge, cluster.shapes.needs(of: run.shape), to: choice.rack)
     decide(.assign(tasks, choice.rack, []))
-    noteGrant(of: tasks.count, to: request, &cluster, &queue)
+    noteGrant(of: tasks.count, to: request, cluster, &queue)
     queue.ready.shares.setHasShortTasks(
       cluster.isKnownAsShort(tasks[0], on: choice.rack),
       of: request.account
@@ -65,7 +66,7 @@ extension Allocator {
 
   private mutating func rackWithBacklog(
     for run: ReadyQueue.LaneRun,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ data: DataLocality
   ) -> (
     rack: RackNumber, room: Int
@@ -73,23 +74,24 @@ extension Allocator {
     let now = round.now
     let racks =
       round.racksWithBacklogRoom
-      ?? cluster.state.registry.rackList.filter { backlogRoom(on: $0, at: now, &cluster) > 0 }
+      ?? cluster.state.registry.rackList.filter { backlogRoom(on: $0, at: now, cluster) > 0 }
     round.racksWithBacklogRoom = racks
     guard !racks.isEmpty else { return nil }
     let needs = cluster.shapes.needs(of: run.shape)
     let nearRacks = run.hasAffinity ? data.racks(near: run, in: cluster, at: now) : nil
+    let open = suitability.suitableNodes(for: run.shape, in: cluster).subtracting(closedNodes)
     var best: (rack: RackNumber, room: Int)?
     for rack in racks where nearRacks?.contains(rack) ?? true {
-      let room = backlogRoom(on: rack, at: now, &cluster)
+      let room = backlogRoom(on: rack, at: now, cluster)
       guard room > best?.room ?? 0, cluster.racks[rack].mayWait(run.shape, needs, at: now),
-        cluster.hasRoomForTask(run.shape, on: rack, besides: closedNodes)
+        cluster.mayRun(run.shape, on: rack, among: open)
       else { continue }
       best = (rack, room)
     }
     return best
   }
 
-  private mutating func backlogRoom(on rack: RackNumber, at now: Instant, _ cluster: inout Cluster) -> Int {
+  private func backlogRoom(on rack: RackNumber, at now: Instant, _ cluster: Cluster) -> Int {
     cluster.racks[rack].backlogTarget(at: now) - cluster.state.registry[rack].waitingCount
   }
 
@@ -101,21 +103,22 @@ extension Allocator {
     where cluster.racks[rack].mayRecall(every: settings.recallInterval, at: now) {
       for waiting in cluster.racks[rack].backlog
       where cluster.shapes.has(waiting.shape) && queue.ready.readyCount(waiting.shape) == 0 {
-        let count = idleRoom(for: waiting.shape, besides: rack, &cluster)
+        let count = idleRoom(for: waiting.shape, besides: rack, cluster)
         if count > 0 { cluster.racks.recall(waiting.shape, min(count, waiting.count), on: rack, at: now) }
       }
     }
   }
 
   /// Number of tasks of a shape that fit on nodes which a rack's backlog can't use.
-  private mutating func idleRoom(for shape: ShapeNumber, besides rack: RackNumber, _ cluster: inout Cluster)
+  private mutating func idleRoom(for shape: ShapeNumber, besides rack: RackNumber, _ cluster: Cluster)
     -> Int
   {
+    let closed = closedNodes
     var count = 0
-    for node in cluster.nodes.fittingNodes(for: shape, in: cluster.shapes).members() {
+    for node in suitability.fittingNodes(for: shape, in: cluster).members() {
       let other = cluster.nodes.rows[node].rack
       // Tasks that wait although they fit are waiting for a node with their data.
-      if other == rack, !isClosedToRack(node) { return 0 }
+      if other == rack, !closed[node] { return 0 }
       count += min(
         cluster.nodes.rooms[node].count(of: cluster.shapes.needs(of: shape)),
         cluster.antiAffinityLimit(shape, on: other)
@@ -143,9 +146,9 @@ extension Allocator {
 }
 
 extension Cluster {
-  /// Whether earlier tasks of the same kind were short enough for a rack's backlog.
-  fileprivate mutating func isKnownAsShort(_ task: TaskNumber, on rack: RackNumber) -> Bool {
-    guard let runTime = state.runTimes[state.kind(of: state.template(of: task))] else { return false }
+  /// Whether a task is expected to be short enough for a rack's backlog.
+  fileprivate func isKnownAsShort(_ task: TaskNumber, on rack: RackNumber) -> Bool {
+    guard let runTime = state.duration(of: state.template(of: task)).expected() else { return false }
     return runTime < racks[rack].shortRunTime
   }
 }

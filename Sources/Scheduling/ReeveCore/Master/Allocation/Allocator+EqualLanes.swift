@@ -25,11 +25,11 @@ extension Allocator {
   mutating func skipEqualLanes(
     after request: AllocationRequest,
     passedFor reason: WaitReason,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue
   ) {
     guard round.passedLaneCount > settings.budgets.shallowDepth, isBusy, let run = request.run,
-      !queue.ready.shares.isBelowGuarantee(request.role), preemption(for: run, &cluster, queue) == nil
+      !queue.ready.shares.isBelowGuarantee(request.role), preemption(for: run, cluster, queue) == nil
     else { return }
     let holders = round.equalLanes.holders ?? holdingRequests()
     round.equalLanes.holders = holders

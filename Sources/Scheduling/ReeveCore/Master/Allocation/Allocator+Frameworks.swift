@@ -17,7 +17,7 @@ extension Allocator {
   ) throws(WaitReason) {
     let framework = request.key.framework
     var request = request
-    findPreferredNodes(of: &request, &cluster, &frameworks)
+    findPreferredNodes(of: &request, cluster, &frameworks)
     guard let demand = frameworks[framework].demand(named: request.key) else { throw .paused }
     var count = min(countMax, demand.open, Self.offeredSlicesMax - frameworks[framework].offeredCount)
     if demand.declared.isPinned { count = min(count, pinnedSlicesLeft(for: framework)) }
@@ -26,7 +26,7 @@ extension Allocator {
     guard locateInputs(of: demand, by: framework, at: round.now, &cluster, &frameworks, &data) else {
       throw .locatingInputs
     }
-    let waitEnd = demand.waitEnd(in: &cluster)
+    let waitEnd = demand.waitEnd(in: cluster)
     if request.scope.isRestricted { scheduleRound(at: waitEnd) }
     var preference = demand.preference
     let preferred = demand.declared.preferences.isEmpty ? [] : (preference.inputShares ?? [:]).keys.sorted()
@@ -43,22 +43,22 @@ extension Allocator {
       return try placeGang(of: request, by: preference, &cluster, &queue, &frameworks)
     }
     do throws(WaitReason) {
-      let nodes = try admit(request, &cluster, queue, frameworks)
-      var search = searchNodes(nodes, for: request, by: preference.isEmpty ? nil : preference, &cluster)
-      while count > 0, let (node, room) = bestNode(in: &search, &cluster) {
+      let nodes = try admit(request, cluster, queue, frameworks)
+      var search = searchNodes(nodes, for: request, by: preference.isEmpty ? nil : preference, cluster)
+      while count > 0, let (node, room) = bestNode(in: &search, cluster) {
         setAside(min(count, room), of: demand.declared, on: node, in: &search, &cluster, &queue, &frameworks)
         count -= min(count, room)
       }
     } catch {
-      block(request, &cluster, &queue, frameworks)
+      block(request, cluster, &queue, frameworks)
       throw error
     }
   }
 
   /// Finds the nodes that a demand prefers, unless no node has changed since the last time.
-  private func findPreferredNodes(
+  private mutating func findPreferredNodes(
     of request: inout AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ frameworks: inout FrameworkSessions
   ) {
     let (framework, version) = (request.key.framework, cluster.nodes.profileVersion)
@@ -66,12 +66,12 @@ extension Allocator {
       demand.profileVersion != version
     else { return }
     var budget = WorkBudget()
-    let nodes = cluster.preferredNodes(demand.declared.preferences, for: demand.shape, &budget)
+    let nodes = cluster.preferredNodes(demand.declared.preferences, for: demand.shape, &suitability, &budget)
     frameworks[framework].changeDemand(demand.declared.key, demand.shape) {
       $0.preference.inputShares = nodes.reduce(into: [:]) { $0[$1] = 1 }
       $0.profileVersion = version
     }
-    request.scope = scope(of: request.key, &cluster, frameworks)
+    request.scope = scope(of: request.key, cluster, frameworks)
   }
 
   private func pinnedSlicesLeft(for framework: FrameworkNumber) -> Int {
@@ -90,13 +90,13 @@ extension Allocator {
   ) {
     let (name, rack) = (search.request.key, cluster.nodes.rows[node].rack)
     let amounts = cluster.shapes.amounts(of: name.shape)
-    noteGrant(of: count, to: search.request, &cluster, &queue)
+    noteGrant(of: count, to: search.request, cluster, &queue)
     // A node that was freed for the framework is pinned, too. Otherwise the backlog could take it.
     let wasFreed = claims.awaits(name, on: node)
     if demand.isPinned || wasFreed && count <= pinnedSlicesLeft(for: name.framework) {
       var row = ReservationTable.Reservation(name: name, rack: rack, account: search.request.account)
       if charge(count, to: node, in: &search, &cluster).cause != nil || search.preference != nil
-        || isClosedToRack(node)
+        || closedNodes[node]
       {
         row.predictedNode = node
       }
@@ -116,8 +116,8 @@ extension Allocator {
   }
 
   /// The nodes that a request may use now.
-  func scope(of name: RequestKey, _ cluster: inout Cluster, _ frameworks: FrameworkSessions) -> NodeScope {
-    var scope = preferredScope(of: name, &cluster, frameworks)
+  func scope(of name: RequestKey, _ cluster: Cluster, _ frameworks: FrameworkSessions) -> NodeScope {
+    var scope = preferredScope(of: name, cluster, frameworks)
     for (node, end) in frameworks[name.framework].demand(named: name)?.refusedNodes ?? [:]
     where end > round.now {
       scope.refusedNodes.insert(node)
@@ -126,11 +126,11 @@ extension Allocator {
   }
 
   /// Limits a demand to its preferred racks and nodes while these are worth waiting for.
-  private func preferredScope(of name: RequestKey, _ cluster: inout Cluster, _ frameworks: FrameworkSessions)
+  private func preferredScope(of name: RequestKey, _ cluster: Cluster, _ frameworks: FrameworkSessions)
     -> NodeScope
   {
     guard let demand = frameworks[name.framework].demand(named: name),
-      demand.waitEnd(in: &cluster) > round.now, !cluster.shapes.isGang(demand.shape)
+      demand.waitEnd(in: cluster) > round.now, !cluster.shapes.isGang(demand.shape)
     else { return NodeScope() }
     let racks = demand.declared.racks.compactMap(cluster.state.registry.rack(named:))
     let nodes = (demand.preference.inputShares ?? [:]).keys.filter {

@@ -39,30 +39,30 @@ extension Allocator {
   /// The nodes on which a request may start. The blocked requests that it passes claim theirs first.
   mutating func admit(
     _ request: AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) throws(WaitReason) -> NodeBitset {
-    let fitting = cluster.nodes.fittingNodes(for: request.shape, in: cluster.shapes)
+    let fitting = suitability.fittingNodes(for: request.shape, in: cluster)
     guard !fitting.isEmpty else { throw .noRoom }
     let allowed = cluster.allowedNodes(among: fitting, for: request.shape, within: request.scope)
-    guard suffice(allowed, for: request, &cluster) else { throw .noRoom }
-    reviseGangPlans(&cluster, queue, frameworks)
+    guard suffice(allowed, for: request, cluster) else { throw .noRoom }
+    reviseGangPlans(cluster, queue, frameworks)
     // A request that the present claims already stop passes no other.
-    let nodes = try admittingNodes(among: allowed, for: request, &cluster)
+    let nodes = try admittingNodes(among: allowed, for: request, cluster)
     guard !round.unclaimed.isEmpty else { return nodes }
     // A task that uses its own claim passes only those that outrank it.
     let ownRanks = claims.ranks(openTo: request.key, on: nodes)
-    claimNodes(before: request, &cluster, queue, frameworks) { blocked in
+    claimNodes(before: request, cluster, queue, frameworks) { blocked in
       ownRanks?.allSatisfy { $0.isBetter(than: blocked.task.rank) } != true
     }
-    return try admittingNodes(among: allowed, for: request, &cluster)
+    return try admittingNodes(among: allowed, for: request, cluster)
   }
 
   private mutating func admittingNodes(
     among fitting: NodeBitset,
     for request: AllocationRequest,
-    _ cluster: inout Cluster
+    _ cluster: Cluster
   )
     throws(WaitReason) -> NodeBitset
   {
@@ -70,11 +70,11 @@ extension Allocator {
     var nodes = fitting
     var reason: WaitReason?
     for node in fitting.intersection(claims.nodes).members() {
-      guard case (0, let index?) = admission(of: request.task, on: node, &cluster) else { continue }
+      guard case (0, let index?) = admission(of: request.task, on: node, cluster) else { continue }
       nodes[node] = false
       if reason == nil { reason = WaitReason(claims[node][index]) }
     }
-    guard let reason, !suffice(nodes, for: request, &cluster) else { return nodes }
+    guard let reason, !suffice(nodes, for: request, cluster) else { return nodes }
     round.releaseCountAtRefusal = round.releaseCountAtRefusal ?? claims.releaseCount
     throw reason
   }
@@ -84,7 +84,7 @@ extension Allocator {
     _ nodes: NodeBitset,
     for request: AllocationRequest,
     by preference: NodePreference? = nil,
-    _ cluster: inout Cluster
+    _ cluster: Cluster
   ) -> NodeSearch {
     var search = NodeSearch(
       request: request,
@@ -99,7 +99,7 @@ extension Allocator {
       search.unscored = nodes.subtracting(scored)
       if !search.unscored.isEmpty { round.hasUnscoredNodes = true }
     }
-    setCandidates(scored, of: &search, &cluster)
+    setCandidates(scored, of: &search, cluster)
     return search
   }
 
@@ -107,12 +107,12 @@ extension Allocator {
   private mutating func setCandidates(
     _ nodes: NodeBitset,
     of search: inout NodeSearch,
-    _ cluster: inout Cluster
+    _ cluster: Cluster
   ) {
-    var candidates = cluster.nodes.scores(of: nodes, for: search.request.shape, search.needs, by: search.rule)
+    var candidates = suitability.scores(of: nodes, for: search.request.shape, by: search.rule, in: cluster)
     let awaited = claims.awaitedNodes
     for index in candidates.indices where search.preference != nil || awaited[candidates[index].index] {
-      candidates[index].score = biasedScore(of: candidates[index], in: &search, &cluster)
+      candidates[index].score = biasedScore(of: candidates[index], in: &search, cluster)
     }
     if let best = candidates.indices.min(by: { candidates[$0] < candidates[$1] }) {
       search.candidates.insert(candidates.remove(at: best))
@@ -123,7 +123,7 @@ extension Allocator {
   @inline(__always) private mutating func biasedScore(
     of scored: ScoredNode,
     in search: inout NodeSearch,
-    _ cluster: inout Cluster
+    _ cluster: Cluster
   ) -> Double {
     let node = scored.index
     guard claims.awaitedNodes[node] else {
@@ -133,31 +133,31 @@ extension Allocator {
   }
 
   /// The best node, with the number of tasks that go there before the choice is repeated. `nil`: all are full.
-  mutating func bestNode(in search: inout NodeSearch, _ cluster: inout Cluster) -> (
+  mutating func bestNode(in search: inout NodeSearch, _ cluster: Cluster) -> (
     node: Int, room: Int
   )? {
     while let node = search.candidates.min?.index {
-      let room = room(on: node, in: &search, &cluster)
+      let room = room(on: node, in: &search, cluster)
       if room > 0 {
         return (node, min(room, cluster.nodes.rooms[node].runLength(of: search.needs, by: search.rule)))
       }
       search.candidates.removeMin()
       search.completeHeap()
       guard search.candidates.isEmpty, !search.unscored.isEmpty else { continue }
-      let fitting = cluster.nodes.fittingNodes(for: search.request.shape, in: cluster.shapes)
+      let fitting = suitability.fittingNodes(for: search.request.shape, in: cluster)
       let rest = fitting.intersection(search.unscored)
       search.unscored = NodeBitset()
-      setCandidates(rest, of: &search, &cluster)
+      setCandidates(rest, of: &search, cluster)
     }
     return nil
   }
 
   /// Number of tasks that can start on a node of the search.
-  mutating func room(on node: Int, in search: inout NodeSearch, _ cluster: inout Cluster) -> Int {
+  mutating func room(on node: Int, in search: inout NodeSearch, _ cluster: Cluster) -> Int {
     let fittingCount = cluster.nodes.rooms[node].count(of: search.needs)
     let count = cluster.nodes.limit(fittingCount, on: node)
     guard count > 0, claims.nodes[node] else { return count }
-    let admission = search.admissions[node] ?? admission(of: search.request.task, on: node, &cluster)
+    let admission = search.admissions[node] ?? admission(of: search.request.task, on: node, cluster)
     search.admissions[node] = admission
     return min(count, admission.count)
   }
@@ -193,7 +193,7 @@ extension Allocator {
     cluster.nodes.charge(charge, search.needs, to: rack)
     if search.candidates.min?.index == node, cluster.nodes.rooms[node].fits(search.needs) {
       var scored = cluster.nodes.score(node, for: search.needs, by: search.rule)
-      scored.score = biasedScore(of: scored, in: &search, &cluster)
+      scored.score = biasedScore(of: scored, in: &search, cluster)
       if search.candidates.replaceMin(with: scored) < scored { search.completeHeap() }
     }
     return placement
@@ -202,18 +202,18 @@ extension Allocator {
   /// Notes that a request was next and can't start. Requests that suit no node are ignored.
   mutating func block(
     _ request: AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
-    guard !cluster.suitableNodes(for: request.shape).isEmpty else { return }
+    guard !suitability.suitableNodes(for: request.shape, in: cluster).isEmpty else { return }
     // Keeping claims passes the tasks that outrank them, so these choose first.
     if !claims.nodes(of: request.key).isEmpty {
-      claimNodes(before: request, &cluster, queue, frameworks) { $0.task.rank.outranks(request.task.rank) }
+      claimNodes(before: request, cluster, queue, frameworks) { $0.task.rank.outranks(request.task.rank) }
     }
-    reviseClaims(of: request, &cluster, queue, frameworks)
+    reviseClaims(of: request, cluster, queue, frameworks)
     queue.ready.shares.noteWait(of: request.member)
-    keepHeldLimits(for: request, &cluster)
+    keepHeldLimits(for: request, cluster)
     round.block(request)
   }
 }

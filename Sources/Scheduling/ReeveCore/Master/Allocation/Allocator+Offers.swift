@@ -6,7 +6,7 @@ extension Allocator {
   mutating func offer(
     _ slices: [AllocationRound.Slices: (count: Int, charges: UInt64)],
     at now: Instant,
-    _ cluster: inout Cluster
+    _ cluster: Cluster
   ) {
     var newOffers: [FrameworkNumber: [FrameworkOffer]] = [:]
     let inOrder = slices.sorted {
@@ -25,14 +25,14 @@ extension Allocator {
         charges: charges,
         createdAt: now
       )
-      newOffers[slice.framework, default: []].append(makeOffer(row, &cluster))
+      newOffers[slice.framework, default: []].append(makeOffer(row, cluster))
     }
     for (framework, list) in newOffers.sorted(by: { $0.key < $1.key }) {
       decide(.offer(list, framework))
     }
   }
 
-  mutating func makeOffer(_ row: OfferTable.OutstandingOffer, _ cluster: inout Cluster) -> FrameworkOffer {
+  mutating func makeOffer(_ row: OfferTable.OutstandingOffer, _ cluster: Cluster) -> FrameworkOffer {
     var offer = FrameworkOffer(
       id: offers.make(row, in: cluster.state.term),
       key: row.key,
@@ -95,7 +95,7 @@ extension Allocator {
         demand.preference.nodeDeclines[node, default: 0] += 1
       }
     }
-    pauseDemands(openIDs, at: now, &cluster, &frameworks)
+    pauseDemands(openIDs, at: now, cluster, &frameworks)
     for id in openIDs { takeBack(id, &cluster, &frameworks) }
     frameworks[framework].offerCounts.declined += openIDs.count
     return openIDs.count
@@ -107,7 +107,7 @@ extension Allocator {
   mutating func pauseDemands(
     _ ids: [OfferID],
     at now: Instant,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ frameworks: inout FrameworkSessions
   ) {
     var pausedDemands: Set<UInt64> = []
@@ -129,7 +129,7 @@ extension Allocator {
     on nodes: [Int],
     to request: AllocationRequest,
     for key: UInt32,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ frameworks: inout FrameworkSessions
   ) {
     let name = request.key
@@ -148,7 +148,7 @@ extension Allocator {
       members: nodes,
       createdAt: round.now
     )
-    var offer = makeOffer(row, &cluster)
+    var offer = makeOffer(row, cluster)
     offer.nodes = nodes.map { cluster.nodes.rows[$0].attributes.node }
     decide(.offer([offer], name.framework))
   }

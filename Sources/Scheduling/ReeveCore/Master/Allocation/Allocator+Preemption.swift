@@ -18,7 +18,7 @@ extension Allocator {
     var nodesLeft = settings.budgets.forecastsMax
     for request in round.blocked {
       guard let run = request.run else { continue }
-      if !cluster.shapes.isGang(run.shape), let preemption = preemption(for: run, &cluster, queue),
+      if !cluster.shapes.isGang(run.shape), let preemption = preemption(for: run, cluster, queue),
         let starvingSince = starvation[request.key],
         let retryAt = failedPreemptions.nextSearch(
           for: run.shape,
@@ -51,7 +51,7 @@ extension Allocator {
     _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) -> Int {
-    let tasks = preemptors(in: run, withPriority: preemption.below, &cluster, queue, frameworks)
+    let tasks = preemptors(in: run, withPriority: preemption.below, cluster, queue, frameworks)
     guard !tasks.isEmpty else { return 0 }
     let needs = cluster.shapes.needs(of: run.shape)
     // A stream of preemptors would starve the tasks that have claimed a node before them.
@@ -61,9 +61,9 @@ extension Allocator {
       var cheapest = sites.cheapest(for: needs)
       // The samples grow, and a search only fails after the last node.
       while cheapest == nil, !unexamined.isEmpty {
-        let nodes = sample(of: unexamined, toChoose: tasks.count + sites.count, &cluster)
+        let nodes = sample(of: unexamined, toChoose: tasks.count + sites.count, cluster)
         unexamined.subtract(nodes)
-        sites += preemptionSites(among: nodes, for: request, preemption, &cluster, queue)
+        sites += preemptionSites(among: nodes, for: request, preemption, cluster, queue)
         cheapest = sites.cheapest(for: needs)
       }
       guard let (site, victims) = cheapest else {
@@ -90,7 +90,7 @@ extension Allocator {
         allowing: preemption.allows,
         after: reservations.pending,
         at: round.now,
-        &cluster,
+        cluster,
         queue
       )
     }
@@ -102,28 +102,28 @@ extension Allocator {
     among candidates: NodeBitset,
     for request: AllocationRequest,
     _ preemption: ReservationRequest.Preemption,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue
   ) -> [PreemptionSite] {
     let nodes = candidates.members().filter { node in
       let rack = cluster.nodes.rows[node].rack
       return cluster.nodes.isDependable(node) && cluster.isAllowed(node, for: request)
-        && hasTimeToPreempt(on: node, for: request, &cluster)
+        && hasTimeToPreempt(on: node, for: request, cluster)
         && claims.amounts(keptFrom: request.task, on: node) == .zero
         && cluster.racks[rack].mayPreempt(preemption)
         && failedPreemptions.mayBeAsked(rack, for: request.shape)
     }
     let pending = reservations.pending
     return nodes.map {
-      preemptionSite($0, allowing: preemption.allows, after: pending, at: round.now, &cluster, queue)
+      preemptionSite($0, allowing: preemption.allows, after: pending, at: round.now, cluster, queue)
     }
   }
 
   /// Whether a task can still start on a node after the slowest victim has stopped.
-  private func hasTimeToPreempt(on node: Int, for request: AllocationRequest, _ cluster: inout Cluster)
+  private func hasTimeToPreempt(on node: Int, for request: AllocationRequest, _ cluster: Cluster)
     -> Bool
   {
-    let deadline = deadline(for: request.task, on: node, &cluster)
+    let deadline = deadline(for: request.task, on: node, cluster)
     guard deadline < .distantFuture else { return true }
     return cluster.occupants(of: node, at: round.now).allSatisfy { occupant in
       let template = cluster.state.templates[cluster.state.template(of: occupant.name.task).submitted.index]
@@ -135,7 +135,7 @@ extension Allocator {
   private func preemptors(
     in run: ReadyQueue.LaneRun,
     withPriority priorityMin: Int32,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) -> [TaskNumber] {
@@ -151,7 +151,7 @@ extension Allocator {
     )
     var seenTasks: Set<TaskNumber> = []
     let tasks = queue.ready.tasks(at: run.laneIndex).firstTasks(countMax).filter {
-      readiness.isReady($0.first, $0) && priority(of: $0, &cluster, queue) >= priorityMin
+      readiness.isReady($0.first, $0) && priority(of: $0, cluster, queue) >= priorityMin
         && seenTasks.insert($0.first).inserted
     }
     return tasks.prefix(countWithinLimit(of: run, cluster, queue, frameworks)).dropFirst(pending).prefix(
@@ -165,14 +165,14 @@ extension Allocator {
     allowing isPreemptible: (RoleNumber, _ priority: Int32) -> Bool,
     after pending: [ReservationTable.Reservation],
     at now: Instant,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue
   ) -> PreemptionSite {
     let earlierRequests = pending.filter { $0.predictedNode == node }
     var (room, candidates) = (cluster.nodes.rooms[node], [VictimSelection.Preemptible]())
     for occupant in cluster.occupants(of: node, at: now) {
       guard let active = cluster.state.active[occupant.name.task] else { continue }
-      if isStopping(occupant.name.task, &cluster)
+      if isStopping(occupant.name.task, cluster)
         || earlierRequests.contains(where: {
           $0.victims.contains(active.attempt) || $0.victims.contains(occupant.name.attempt)
         })
@@ -180,7 +180,7 @@ extension Allocator {
         room.remove(occupant.needs)
         continue
       }
-      let role = cluster.roleNumber(of: active.job)
+      let role = roleNumber(of: active.job, cluster)
       let priority = rackPriority(
         of: occupant.name.task,
         at: cluster.state.jobs[active.job].taskIndex(occupant.name.task),
@@ -207,13 +207,13 @@ extension Allocator {
   }
 
   /// The attempts that the first task of a run may preempt. `nil`: the policy forbids it, or no rack has any.
-  mutating func preemption(for run: ReadyQueue.LaneRun, _ cluster: inout Cluster, _ queue: SchedulingQueue)
+  mutating func preemption(for run: ReadyQueue.LaneRun, _ cluster: Cluster, _ queue: SchedulingQueue)
     -> ReservationRequest.Preemption?
   {
     guard cluster.state.policy.preempts else { return nil }
     let preemption = ReservationRequest.Preemption(
-      role: cluster.roleNumber(of: run.front.job),
-      below: priority(of: run.front, &cluster, queue)
+      role: roleNumber(of: run.front.job, cluster),
+      below: priority(of: run.front, cluster, queue)
     )
     if round.hasVictims[preemption] == nil {
       round.hasVictims[preemption] = cluster.racks.rows.contains { $0.mayPreempt(preemption) }
@@ -228,7 +228,7 @@ extension Allocator {
     _ frameworks: inout FrameworkSessions
   ) {
     for id in reservations.all(where: { $0.lane != nil }) {
-      if let row = reservations[id], !mayBePlaced(row, &cluster, &queue, frameworks) {
+      if let row = reservations[id], !mayBePlaced(row, cluster, &queue, frameworks) {
         drop(id, &cluster, &frameworks)
       }
     }
@@ -240,7 +240,7 @@ extension Allocator {
     _ victims: [AttemptID],
     of id: ReservationID,
     on rack: RackNumber,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ frameworks: inout FrameworkSessions
   ) -> TaskNumber? {
     guard let row = reservations[id], row.rack == rack else { return nil }
@@ -249,7 +249,7 @@ extension Allocator {
     }
     guard row.preemptingTask != TaskNumber(0) else { return nil }
     for (task, gang) in cluster.state.gangs
-    where victims.contains(where: { gang.rank(of: $0) != nil }) && !isStopping(task, &cluster) {
+    where victims.contains(where: { gang.rank(of: $0) != nil }) && !isStopping(task, cluster) {
       gangs.victims[task] = (gang.first, row.name)
     }
     let node = cluster.nodes.nodes(of: rack).first {
@@ -262,7 +262,7 @@ extension Allocator {
   /// Whether the next task of a reservation's lane has its shape and role, and the priority for which it preempts.
   mutating func mayBePlaced(
     _ row: ReservationTable.Reservation,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) -> Bool {
@@ -272,7 +272,7 @@ extension Allocator {
       countWithinLimit(of: run, cluster, queue, frameworks) > 0
     else { return false }
     return row.preemption.map {
-      cluster.state.policy.preempts && priority(of: run.front, &cluster, queue) >= $0.below
+      cluster.state.policy.preempts && priority(of: run.front, cluster, queue) >= $0.below
     }
       ?? true
   }

@@ -10,8 +10,13 @@ extension Allocator {
     )
   }
 
+  /// The role of a job's tasks, as a number known to racks. Attempts preempt each other only within it.
+  mutating func roleNumber(of job: JobNumber, _ cluster: Cluster) -> RoleNumber {
+    roleNumbers.number(of: cluster.state.role(ofJob: job))
+  }
+
   /// The priority of the first task of a range.
-  func priority(of tasks: ReadyTaskRange, _ cluster: inout Cluster, _ queue: SchedulingQueue) -> Int32 {
+  func priority(of tasks: ReadyTaskRange, _ cluster: Cluster, _ queue: SchedulingQueue) -> Int32 {
     urgency(at: cluster.state.jobs[tasks.job].taskIndex(tasks.first), of: tasks.job, cluster, queue)
   }
 

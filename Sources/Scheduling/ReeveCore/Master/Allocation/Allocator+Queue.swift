@@ -16,11 +16,11 @@ extension Allocator {
     }
     let wait = request.run?.hasAffinity == true ? cluster.localityWait : nil
     if wait != nil, let run = request.run {
-      data.extendWindow(of: run, in: &queue.ready, &cluster, &queue.pacer, at: round.now)
+      data.extendWindow(of: run, in: &queue.ready, &cluster, &suitability, &queue.pacer, at: round.now)
     }
     if cluster.shapes.isGang(request.shape) {
       return try placeGang(
-        of: wait == nil ? request : locateGang(request, &cluster, &queue, &frameworks, &data),
+        of: wait == nil ? request : locateGang(request, cluster, &queue, &frameworks, &data),
         &cluster,
         &queue,
         &frameworks
@@ -30,7 +30,7 @@ extension Allocator {
     let count = cluster.shapes[request.shape].placement.rackAntiAffinity == nil ? countMax : 1
     let nodes: NodeBitset
     do throws(WaitReason) {
-      nodes = try admit(request, &cluster, queue, frameworks)
+      nodes = try admit(request, cluster, queue, frameworks)
     } catch {
       if let run = request.run {
         if wait != nil { data.windows[run.laneIndex]?.noteFullCluster() }
@@ -38,22 +38,22 @@ extension Allocator {
           return
         }
       }
-      block(request, &cluster, &queue, frameworks)
+      block(request, cluster, &queue, frameworks)
       throw error
     }
-    var search = searchNodes(nodes, for: request, &cluster)
+    var search = searchNodes(nodes, for: request, cluster)
     if let wait, let run = request.run {
       return try placeNearInputs(count, of: run, in: &search, waitingUpTo: wait, &cluster, &queue, &data)
     }
     let (tasks, placements) = takeTasks(count, in: &search, &cluster, &queue, &frameworks)
-    assign(tasks, of: request, to: placements, &cluster, &queue)
+    assign(tasks, of: request, to: placements, cluster, &queue)
     if request.run == nil { for task in tasks { frameworks[request.key.framework].recordChangedTask(task) } }
   }
 
   /// Adds a gang's preferred nodes, or the racks with its inputs. Until these have answered, it is blocked.
   private mutating func locateGang(
     _ request: AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions,
     _ data: inout DataLocality
@@ -74,7 +74,7 @@ extension Allocator {
     }
     guard !racks.isEmpty else {
       data.wake(at: round.now + DataLocality.timeout)
-      blockGang(request, &cluster, &queue, &frameworks)
+      blockGang(request, cluster, &queue, &frameworks)
       throw .locatingInputs
     }
     located.scope.nearRacks = racks
@@ -94,7 +94,7 @@ extension Allocator {
   ) {
     let (request, readiness) = (search.request, queue.readiness(as: search.request.shape, in: cluster))
     var (tasks, placements) = ([TaskNumber](), [PredictedPlacement]())
-    while tasks.count < countMax, let (node, room) = bestNode(in: &search, &cluster) {
+    while tasks.count < countMax, let (node, room) = bestNode(in: &search, cluster) {
       // A task can be in the queue twice, and its state only changes with the commit.
       let (count, last) = (min(room, countMax - tasks.count), tasks.last)
       let isReady: (TaskNumber, ReadyTaskRange) -> Bool = { $0 != last && readiness.isReady($0, $1) }
@@ -118,7 +118,7 @@ extension Allocator {
     _ tasks: [TaskNumber],
     of request: AllocationRequest,
     to placements: [PredictedPlacement],
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue
   ) {
     var (remainingPlacements, unassignedTasks) = (placements[...], tasks[...])
@@ -134,6 +134,6 @@ extension Allocator {
       round.launches.append((attempt, placement))
       attempt = attempt.advanced(by: placement.count)
     }
-    noteGrant(of: tasks.count, to: request, &cluster, &queue)
+    noteGrant(of: tasks.count, to: request, cluster, &queue)
   }
 }

@@ -44,8 +44,8 @@ extension Allocator {
       }
       // The rack could free a node that the framework refuses.
       guard request.scope.refusedNodes.isEmpty else { continue }
-      let countBelowGuarantee = countWithinGuarantee(of: request, &cluster, queue)
-      let count = min(countBelowGuarantee, waitingCount(of: request, &cluster, queue, frameworks))
+      let countBelowGuarantee = countWithinGuarantee(of: request, cluster, queue)
+      let count = min(countBelowGuarantee, waitingCount(of: request, cluster, queue, frameworks))
       guard count > 0, let starvingSince = starvation[request.key] else { continue }
       let time = max(starvingSince + settings.reclaimAfter, reclaims.next)
       starving.insert(request.key)
@@ -61,7 +61,7 @@ extension Allocator {
           of: min(count, settings.budgets.announcedMax),
           for: request,
           due: time,
-          &cluster,
+          cluster,
           queue,
           &frameworks
         )
@@ -87,8 +87,8 @@ extension Allocator {
     scheduleRound(at: reclaims.next)
     let (request, count) = dueRequests[turn % dueRequests.count]
     let roles = Set(dueRequests.map { cluster.state.role(ofJob: $0.request.job) })
-    var surplus = surplus(for: request, besides: roles, &cluster, queue)
-    let racks = racks(with: surplus, for: request, &cluster)
+    var surplus = surplus(for: request, besides: roles, cluster, queue)
+    let racks = racks(with: surplus, for: request, cluster)
     guard !racks.isEmpty else { return }
     let announced = announcedReclaims[request.key]?.takeTasks(
       atMost: settings.budgets.reclaimedMax,
@@ -99,7 +99,7 @@ extension Allocator {
       rack: announced?.rack ?? racks[turn / dueRequests.count % racks.count],
       account: request.account
     )
-    row.reclaimLimits = surplus.reclaimLimits(from: row.rack, &cluster.roleNumbers)
+    row.reclaimLimits = surplus.reclaimLimits(from: row.rack, &roleNumbers)
     for _
       in 0..<min(
         count,
@@ -114,11 +114,12 @@ extension Allocator {
   private mutating func racks(
     with surplus: ReclaimableShares,
     for request: AllocationRequest,
-    _ cluster: inout Cluster
+    _ cluster: Cluster
   ) -> [RackNumber] {
-    surplus.racks.filter {
+    let suitable = suitability.suitableNodes(for: request.shape, in: cluster)
+    return surplus.racks.filter {
       (request.scope.racks.isEmpty || request.scope.racks.contains($0))
-        && cluster.hasRoomForTask(request.shape, on: $0)
+        && cluster.mayRun(request.shape, on: $0, among: suitable)
     }
   }
 
@@ -127,12 +128,12 @@ extension Allocator {
     of count: Int,
     for request: AllocationRequest,
     due: Instant,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) {
-    let surplus = surplus(for: request, besides: [cluster.state.role(ofJob: request.job)], &cluster, queue)
-    let rows = predictReclaim(of: count, for: request, from: surplus, &cluster, queue)
+    let surplus = surplus(for: request, besides: [cluster.state.role(ofJob: request.job)], cluster, queue)
+    let rows = predictReclaim(of: count, for: request, from: surplus, cluster, queue)
     let reclaim = AnnouncedReclaim(count: count, victims: rows.flatMap(\.victims), racks: rows.map(\.rack))
     announce(reclaim, for: request, due: due, &frameworks)
   }
@@ -141,13 +142,13 @@ extension Allocator {
   private mutating func surplus(
     for request: AllocationRequest,
     besides roles: Set<String>,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue
   ) -> ReclaimableShares {
     let fair = ReclaimableShares(in: cluster, besides: roles, keepsFairShares: true)
-    guard predictReclaim(of: 1, for: request, from: fair, &cluster, queue).isEmpty else { return fair }
+    guard predictReclaim(of: 1, for: request, from: fair, cluster, queue).isEmpty else { return fair }
     let all = ReclaimableShares(in: cluster, besides: roles, keepsFairShares: false)
-    return predictReclaim(of: 1, for: request, from: all, &cluster, queue).isEmpty ? fair : all
+    return predictReclaim(of: 1, for: request, from: all, cluster, queue).isEmpty ? fair : all
   }
 
   /// One reservation with its victims for each task that a surplus makes room for, up to `count`.
@@ -155,11 +156,11 @@ extension Allocator {
     of count: Int,
     for request: AllocationRequest,
     from surplus: ReclaimableShares,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue
   ) -> [ReservationTable.Reservation] {
     var surplus = surplus
-    let racks = racks(with: surplus, for: request, &cluster)
+    let racks = racks(with: surplus, for: request, cluster)
     // Several requests of a role share its guarantee, so they share their victims, too.
     var rows: [ReservationTable.Reservation] = []
     for rack in racks where rows.count < count {
@@ -167,13 +168,13 @@ extension Allocator {
       let (unspent, earlierCount) = (surplus, rows.count)
       defer { if rows.count == earlierCount { surplus = unspent } }
       var limits = Dictionary(
-        uniqueKeysWithValues: surplus.reclaimLimits(from: rack, &cluster.roleNumbers).map {
+        uniqueKeysWithValues: surplus.reclaimLimits(from: rack, &roleNumbers).map {
           ($0.role, $0.limit)
         }
       )
       let hasSurplus = { [limits] (role: RoleNumber, _: Int32) in limits[role] != nil }
       var sites = cluster.nodes.nodes(of: rack).filter { request.nodes[$0] && cluster.nodes.isDependable($0) }
-        .map { preemptionSite($0, allowing: hasSurplus, after: [], at: round.now, &cluster, queue) }
+        .map { preemptionSite($0, allowing: hasSurplus, after: [], at: round.now, cluster, queue) }
       while rows.count < count,
         let (site, victims) = sites.cheapest(for: cluster.shapes.needs(of: request.shape), within: limits)
       {
@@ -193,7 +194,7 @@ extension Allocator {
           allowing: hasSurplus,
           after: rows,
           at: round.now,
-          &cluster,
+          cluster,
           queue
         )
       }

@@ -16,7 +16,7 @@ extension Allocator {
       suggestedNode: row.predictedNode.map { cluster.nodes.rooms[$0].number },
       reclaimLimits: row.reclaimLimits,
       preemption: row.preemption,
-      stoppingMembers: row.isPending ? stoppingMembers(on: row.rack, &cluster) : []
+      stoppingMembers: row.isPending ? stoppingMembers(on: row.rack, cluster) : []
     )
     if row.key == nil {
       queue.ready.shares.addCommitted(
@@ -97,7 +97,7 @@ extension Allocator {
       let slice = PinnedSlices(framework: row.framework, key: key, shape: row.shape, node: room.node)
       slices[slice, default: []].append(room.id)
     }
-    return slices.map { ($0.key.framework, offer($0.key, $0.value, on: rack, at: now, &cluster)) }
+    return slices.map { ($0.key.framework, offer($0.key, $0.value, on: rack, at: now, cluster)) }
   }
 
   private struct PinnedSlices: Hashable {
@@ -112,7 +112,7 @@ extension Allocator {
     _ reservations: [ReservationID],
     on rack: RackNumber,
     at now: Instant,
-    _ cluster: inout Cluster
+    _ cluster: Cluster
   ) -> FrameworkOffer {
     let row = OfferTable.OutstandingOffer(
       framework: slice.framework,
@@ -125,7 +125,7 @@ extension Allocator {
       reservations: reservations,
       createdAt: now
     )
-    return makeOffer(row, &cluster)
+    return makeOffer(row, cluster)
   }
 
   /// Assigns a ready task to a reservation that was granted for it.
@@ -135,9 +135,9 @@ extension Allocator {
     _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) {
-    guard let row = reservations[id], mayBePlaced(row, &cluster, &queue, frameworks),
+    guard let row = reservations[id], mayBePlaced(row, cluster, &queue, frameworks),
       cluster.antiAffinityLimit(row.shape, on: row.rack) > 0,
-      let task = takeReady(of: row, &cluster, &queue, &frameworks).first
+      let task = takeReady(of: row, cluster, &queue, &frameworks).first
     else { return drop(id, &cluster, &frameworks) }
     decide(.claim(id, task, row.rack))
   }
@@ -145,7 +145,7 @@ extension Allocator {
   /// The next ready task for a reservation, if there still is one.
   private mutating func takeReady(
     of row: ReservationTable.Reservation,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) -> [TaskNumber] {

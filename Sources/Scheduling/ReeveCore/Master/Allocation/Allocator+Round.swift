@@ -17,7 +17,7 @@ enum AllocationDecision: Sendable {
 // The phases of a round.
 extension Allocator {
   /// Whether the allocator waits for the last members of gangs that are ending, or after expensive rounds.
-  mutating func isPaused(at now: Instant, _ cluster: inout Cluster) -> Bool {
+  mutating func isPaused(at now: Instant, _ cluster: Cluster) -> Bool {
     gangs.pause.review(in: cluster.state, at: now)
     return pacer.delaysRound(at: now) || gangs.pause.deadline != nil
   }
@@ -34,8 +34,9 @@ extension Allocator {
     round.formerLimitHolds = limitHolds
     round.timelines = timelines
     refreshNodes(at: now.boot, &cluster)
+    cluster.nodes.rooms.computeBounds()
     queue.ready.beginRound()
-    queue.ready.shares.roleTolerance = isLarge(&cluster) ? ShareTree.turnTolerance : 0
+    queue.ready.shares.roleTolerance = isLarge(cluster) ? ShareTree.turnTolerance : 0
     data.beginRound(queue.ready, cluster.racks, at: now.boot)
     round.grants = reservations.all { $0.key == nil && $0.node != nil }.reversed()
   }
@@ -53,10 +54,10 @@ extension Allocator {
         if let id = round.grants.popLast() {
           claimReservation(id, &cluster, &queue, &frameworks)
         } else {
-          beginSharing(&cluster, &queue, frameworks)
+          beginSharing(cluster, &queue, frameworks)
         }
       case .sharing:
-        if let (request, length) = nextRequest(&cluster, &queue, frameworks) {
+        if let (request, length) = nextRequest(cluster, &queue, frameworks) {
           serve(request, atMost: length, &cluster, &queue, &frameworks, &data)
         } else {
           endRound(&cluster, &queue, &frameworks)
@@ -68,18 +69,18 @@ extension Allocator {
   }
 
   private mutating func beginSharing(
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
     (nextRound, round.phase) = (nil, .sharing)
     queue.pacer.removePaidAccounts(at: round.now)
-    weighAccounts(&cluster, &queue, frameworks)
-    enterFrameworks(&cluster, &queue, frameworks)
+    weighAccounts(cluster, &queue, frameworks)
+    enterFrameworks(cluster, &queue, frameworks)
     round.accountCount = queue.ready.shares.accounts.count
-    forgetEndedVictims(&cluster)
-    makeStandingClaims(&cluster, &queue, frameworks)
-    renewClaims(&cluster, &queue, frameworks)
+    forgetEndedVictims(cluster)
+    makeStandingClaims(cluster, &queue, frameworks)
+    renewClaims(cluster, &queue, frameworks)
   }
 
   /// Gives a request its turn. The first rule that allows it no task passes it over.
@@ -93,25 +94,25 @@ extension Allocator {
   ) {
     var request = request
     do throws(WaitReason) {
-      try findNodes(of: &request, &cluster, queue, frameworks)
-      rankAgainstGPUs(&request, &cluster, queue, frameworks)
-      let count = min(turnLength, try allowance(for: request, &cluster, &queue, frameworks))
-      try checkPace(of: request, &cluster, queue)
+      try findNodes(of: &request, cluster, queue, frameworks)
+      rankAgainstGPUs(&request, cluster, queue, frameworks)
+      let count = min(turnLength, try allowance(for: request, cluster, &queue, frameworks))
+      try checkPace(of: request, cluster, queue)
       if request.key.demandKey != nil {
         try offerSlices(count, to: request, &cluster, &queue, &frameworks, &data)
       } else {
         try assignTasks(count, of: request, &cluster, &queue, &frameworks, &data)
       }
     } catch {
-      claims.renewClaims(of: request.task, start: plan(of: request.key)?.backfillEnd)
-      if round.postponed.contains(request.key) { reviseClaims(of: request, &cluster, queue, frameworks) }
-      passOver(request, because: error, &cluster, &queue)
+      claims.setRank(of: request.task, start: plan(of: request.key)?.backfillEnd)
+      if round.postponed.contains(request.key) { reviseClaims(of: request, cluster, queue, frameworks) }
+      passOver(request, because: error, cluster, &queue)
     }
   }
 
   private mutating func checkPace(
     of request: AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue
   )
     throws(WaitReason)
@@ -131,7 +132,7 @@ extension Allocator {
     _ frameworks: inout FrameworkSessions
   ) {
     round.phase = .ended
-    offer(round.slices, at: round.now, &cluster)
+    offer(round.slices, at: round.now, cluster)
     recordBlockedRequests(
       countsWaits: frameworks.hasOthers || queue.ready.shares.roles.count > 1
         || cluster.state.policy.preempts,
@@ -140,10 +141,10 @@ extension Allocator {
     dropUnneededPreemptions(&cluster, &queue, &frameworks)
     preempt(&cluster, &queue, &frameworks)
     reclaim(&cluster, &queue, &frameworks)
-    settleClaims(&cluster, &queue, frameworks)
+    settleClaims(cluster, &queue, frameworks)
     announcePromisedMemory(&cluster)
     announceClosedNodes(&cluster)
-    if isLarge(&cluster) { pacer.charge(round) } else { pacer = RoundPacer(settings.budgets) }
+    if isLarge(cluster) { pacer.charge(round) } else { pacer = RoundPacer(settings.budgets) }
   }
 
   /// Remembers the blocked requests of a round. `countsWaits`: whether anything depends on how long they wait.
@@ -169,7 +170,7 @@ extension Allocator {
       scheduleRound(at: nextDeepRound)
     } else if round.passedLaneCount > settings.budgets.shallowDepth {
       let lanes = Int64(round.passedLaneCount * (1 + queue.ready.queues.count / Self.queuesPerPause))
-      nextDeepRound = round.now + .microseconds(Self.pausePerLane.microseconds * lanes)
+      nextDeepRound = round.now + .microseconds(settings.budgets.pausePerLane.microseconds * lanes)
     }
   }
 

@@ -4,13 +4,13 @@ import ReeveModel
 extension Allocator {
   /// Computes the use of all accounts again.
   func weighAccounts(
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
     var owners: [(framework: FrameworkNumber, account: Int)] = []
     for number in cluster.state.frameworks.live where number != .batch {
-      owners.append((number, account(of: number, &cluster, &queue)))
+      owners.append((number, account(of: number, cluster, &queue)))
     }
     let users = cluster.state.jobs.users
     users.forEachJobUse { _ = queue.ready.shares.account(of: $0, in: $1.role) }
@@ -55,7 +55,7 @@ extension Allocator {
 
   private func account(
     of framework: FrameworkNumber,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue
   )
     -> Int
@@ -83,20 +83,20 @@ extension Allocator {
   mutating func noteGrant(
     of count: Int,
     to request: AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue
   ) {
     if count > 0 { round.granted = (round.granted.turns + 1, round.granted.tasks + count) }
-    let amounts = chargedAmounts(of: request, &cluster) * count
+    let amounts = chargedAmounts(of: request, cluster) * count
     queue.ready.shares.addCommitted(amounts, to: request.role)
     if request.run == nil { queue.ready.shares.charge(amounts, to: request.member) }
     if !waits.isEmpty { waits[request.key]?.since = round.now }
-    for owner in formerlyHeldLimits(of: request, &cluster) { round.formerLimitHolds[owner] = nil }
+    for owner in formerlyHeldLimits(of: request, cluster) { round.formerLimitHolds[owner] = nil }
   }
 
   /// Makes the frameworks with requests members of their accounts, for this round.
   mutating func enterFrameworks(
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
@@ -106,7 +106,7 @@ extension Allocator {
       round.frameworkRequests[number] = keys[...]
       let member = ShareTree.Member(
         source: .framework(number),
-        account: account(of: number, &cluster, &queue),
+        account: account(of: number, cluster, &queue),
         ownShare: (cluster.state.frameworks[number].used + frameworks[number].offered).dominantShare(
           of: cluster.total
         )
@@ -127,17 +127,17 @@ extension Allocator {
 
   /// The next request in fair order, with the most tasks of its turn. `nil`: all were passed over.
   mutating func nextRequest(
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) -> (request: AllocationRequest, turnLength: Int)? {
     while true {
       if !queue.ready.distinguishesUsers, !round.frameworkRequests.isEmpty {
-        lendAccountsToCommonQueues(&cluster, &queue)
+        lendAccountsToCommonQueues(cluster, &queue)
       }
       guard let turn = queue.ready.shares.nextTurn() else { return nil }
       let member = queue.ready.shares[turn.index]
-      if isLarge(&cluster), pacer.interrupts(round) {
+      if isLarge(cluster), pacer.interrupts(round) {
         if !round.isInterrupted { queue.ready.passOverAll() }
         (round.isCutShort, round.isInterrupted) = (true, true)
       }
@@ -150,7 +150,7 @@ extension Allocator {
       if case .framework(let number) = member.source, let key = round.frameworkRequests[number]?.first {
         let job = cluster.state.frameworks[number].job
         var request = AllocationRequest(key, in: job, of: turn.index, member.account, cluster.shapes)
-        request.scope = scope(of: key, &cluster, frameworks)
+        request.scope = scope(of: key, cluster, frameworks)
         return (request, turn.length)
       }
       guard let run = queue.ready.run(in: turn) else { return nil }
@@ -164,7 +164,7 @@ extension Allocator {
   }
 
   /// Lets a queue that users share compete against frameworks with the account of its next task.
-  private func lendAccountsToCommonQueues(_ cluster: inout Cluster, _ queue: inout SchedulingQueue) {
+  private func lendAccountsToCommonQueues(_ cluster: Cluster, _ queue: inout SchedulingQueue) {
     for index in queue.ready.queues.indices {
       guard let lane = queue.ready.queues[index].front?.lane,
         let job = queue.ready.queues[index].lanes[lane].ready.front?.job
@@ -181,7 +181,7 @@ extension Allocator {
   mutating func passOver(
     _ request: AllocationRequest,
     because reason: WaitReason,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue
   ) {
     guard let run = request.run else {
@@ -193,7 +193,7 @@ extension Allocator {
     queue.ready.passOver(run)
     round.reasons.append((request.key, reason))
     if case .awaitingRack = reason { round.rackWaits.append(request.key) }
-    skipEqualLanes(after: request, passedFor: reason, &cluster, &queue)
+    skipEqualLanes(after: request, passedFor: reason, cluster, &queue)
   }
 }
 

@@ -12,6 +12,8 @@ struct Allocator: Sendable {
   var failedPreemptions = FailedPreemptions()
   /// Frameworks with demand that fitted on no rack in the last allocation.
   var contenders: Set<FrameworkNumber> = []
+  var suitability = SuitabilityCache()
+  var roleNumbers = RoleNumbers()
   var claims = ClaimTable()
   var waits: [RequestKey: WaitingTask] = [:]
   /// The nodes that claims have lately barred a request from, and until when that closes them to their racks.
@@ -45,9 +47,7 @@ struct Allocator: Sendable {
   /// The time at which the last round has left something to do.
   var nextRound: Instant?
 
-  /// The pause after a round that has passed more than `shallowDepth` lanes.
-  static let pausePerLane = TimeSpan.microseconds(10)
-  /// Each lane also costs a comparison of all queues. This many of them count like another lane.
+  /// Each passed lane also costs a comparison of all queues. This many of them count like another lane.
   static let queuesPerPause = 200
 
   init(settings: MasterCore.Settings) {
@@ -97,7 +97,7 @@ extension Allocator {
   }
 
   /// The offers for gangs of which a node has left the service or its rack.
-  func incompleteOffers(_ cluster: inout Cluster) -> [OfferID] {
+  func incompleteOffers(_ cluster: Cluster) -> [OfferID] {
     guard offers.hasGangs else { return [] }
     return offers.all { offer in
       offer.members.contains {
@@ -109,8 +109,8 @@ extension Allocator {
 
 // Changes between rounds.
 extension Allocator {
-  func refreshNodes(at now: Instant, _ cluster: inout Cluster) {
-    cluster.refreshNodes(reserved: claims.awaitedNodes, at: now)
+  mutating func refreshNodes(at now: Instant, _ cluster: inout Cluster) {
+    cluster.refreshNodes(besides: claims.awaitedNodes, at: now, &suitability)
   }
 
   mutating func releaseClaims(where isVoid: (FrameworkNumber) -> Bool) {
@@ -134,7 +134,7 @@ extension Allocator {
     let mayGangContinue = gangs.victims.keys.contains {
       cluster.state.gangs[$0] != nil && cluster.state.active[$0]?.rack == rack
     }
-    forgetGangVictims(on: rack, at: now, &cluster)
+    forgetGangVictims(on: rack, at: now, cluster)
     dropReservations(&cluster, &frameworks) { $0.rack == rack || mayGangContinue && $0.isPending }
     for node in cluster.nodes.nodes(of: rack) {
       claims.displaceAll(on: node)
@@ -157,11 +157,14 @@ extension Allocator {
   func referencedShapes() -> [ShapeNumber] {
     var shapes = offers.rows.values.map { $0.shape }
     shapes += reservations.rows.values.map { $0.shape }
-    shapes += claims.shapes
+    shapes += claims.standingShapes
     shapes += waits.keys.map { $0.shape }
     shapes += announcedReclaims.keys.map { $0.shape }
     return shapes
   }
 
-  mutating func keepShapes(_ used: Set<ShapeNumber>) { failedPreemptions.keep(only: used) }
+  mutating func keepShapes(_ used: Set<ShapeNumber>) {
+    failedPreemptions.keep(only: used)
+    suitability = SuitabilityCache()
+  }
 }

@@ -20,7 +20,7 @@ extension MasterCore {
   mutating func allocate(at now: Now, into effects: inout [MasterEffect]) {
     expireOffers(at: now.boot, into: &effects)
     rescindIncompleteOffers(into: &effects)
-    guard !allocator.isPaused(at: now.boot, &cluster) else { return }
+    guard !allocator.isPaused(at: now.boot, cluster) else { return }
     runAllocationRound(at: now, into: &effects)
     // Rescinded offers have freed resources that others wait for.
     if rescindHoarded(at: now.boot, into: &effects) { runAllocationRound(at: now, into: &effects) }
@@ -89,7 +89,7 @@ extension MasterCore {
     guard !preempted.isEmpty else { return }
     for (id, victims) in Dictionary(grouping: preempted, by: \.reservation).sorted(by: { $0.key < $1.key }) {
       guard
-        let task = allocator.recordVictims(victims.map(\.attempt), of: id, on: rack, &cluster, &frameworks)
+        let task = allocator.recordVictims(victims.map(\.attempt), of: id, on: rack, cluster, &frameworks)
       else { continue }
       for victim in victims { usage.notePreemption(of: victim.attempt, for: task) }
     }

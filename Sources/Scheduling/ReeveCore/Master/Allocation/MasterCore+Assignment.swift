@@ -134,7 +134,7 @@ extension MasterCore {
       number: template,
       job: cluster.state.jobs[job].spec.id,
       fileID: cluster.state.jobs[job].spec.fileID,
-      role: cluster.roleNumber(of: job),
+      role: allocator.roleNumber(of: job, cluster),
       // The parts of an open job share their templates and their owner.
       user: cluster.state.jobs[cluster.state.jobs[job].head].spec.user,
       template: cluster.state.launched(template)

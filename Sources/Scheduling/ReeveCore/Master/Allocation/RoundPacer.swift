@@ -63,7 +63,7 @@ struct RoundPacer: Sendable {
 
 extension Allocator {
   /// Whether rounds are paced.
-  @inline(__always) func isLarge(_ cluster: inout Cluster) -> Bool {
+  @inline(__always) func isLarge(_ cluster: Cluster) -> Bool {
     cluster.nodes.rows.count > settings.budgets.unpacedNodesMax
   }
 }

@@ -4,34 +4,34 @@ import ReeveModel
 // Runs the rules, keeps their claims up to date, and tells racks about them.
 extension Allocator {
   /// The number of tasks that can start on a node now, as far as claims are concerned.
-  mutating func admission(of task: Applicant, on node: Int, _ cluster: inout Cluster) -> (
+  mutating func admission(of task: Applicant, on node: Int, _ cluster: Cluster) -> (
     count: Int, claim: Int?
   ) {
     guard claims.nodes[node] else { return (.max, nil) }
-    updateClaims(on: node, &cluster)
+    updateClaims(on: node, cluster)
     return claims.admission(of: task, on: node, at: round.now)
   }
 
-  @inline(__always) mutating func updateClaims(on node: Int, _ cluster: inout Cluster) {
+  @inline(__always) mutating func updateClaims(on node: Int, _ cluster: Cluster) {
     let revision = cluster.revision(of: node)
     guard claims.isOutdated(node, revision: revision) else { return }
-    let timeline = timeline(of: node, &cluster)
+    let timeline = timeline(of: node, cluster)
     claims.update(node, from: timeline, revision: revision)
   }
 
   mutating func makeStandingClaims(
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
-    if cluster.total.hasGPUs { findGPUDemands(&cluster, &queue, frameworks) }
+    if cluster.total.hasGPUs { findGPUDemands(cluster, &queue, frameworks) }
     var inputs = ClaimInputs(rooms: cluster.nodes.rooms, at: round.clock)
     inputs.racks = cluster.nodes.racks.map(\.nodes)
     inputs.windows = cluster.state.registry.windows
     inputs.offeredGangs = offers.gangs.map {
       OfferRule.Offer(to: $0.name, of: cluster.shapes.needs(of: $0.shape), on: $0.members)
     }
-    inputs.returnedMembers = returnedMembers(&cluster)
+    inputs.returnedMembers = returnedMembers(cluster)
     inputs.gpuDemands = round.gpuDemands
     claims.replaceStanding(by: standingRules.flatMap { $0.claims(in: inputs) }, inputs.rooms)
     if barred.until <= round.now { barred.nodes = NodeBitset() }
@@ -41,15 +41,15 @@ extension Allocator {
   /// - Throws: if claims leave too few, so that the request keeps neither nodes nor limits.
   mutating func findNodes(
     of request: inout AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) throws(WaitReason) {
-    request.nodes = cluster.suitableNodes(for: request.shape)
+    request.nodes = suitability.suitableNodes(for: request.shape, in: cluster)
     guard claims.hasBarriers else { return }
-    let need = timeNeed(of: request, &cluster, queue, frameworks)
+    let need = timeNeed(of: request, cluster, queue, frameworks)
     var barredNodes = claims.nodes(barring: request.task, at: round.now)
-    if need.isLimited || !suffice(request.nodes.subtracting(barredNodes), for: request, &cluster) {
+    if need.isLimited || !suffice(request.nodes.subtracting(barredNodes), for: request, cluster) {
       request.task.boundWithStop = need.span
       barredNodes = claims.nodes(barring: request.task, at: round.now)
     }
@@ -59,14 +59,14 @@ extension Allocator {
     // The tasks of an offer may reach their rack much later.
     barred.nodes.formUnion(barredNodes)
     barred.until = round.now + settings.offerExpiry
-    guard !suffice(request.nodes, for: request, &cluster) else { return }
+    guard !suffice(request.nodes, for: request, cluster) else { return }
     let claim = claims.deadline(for: request.task, on: node, ofSize: cluster.nodes.rooms[node].total)?.claim
     throw claim.map(WaitReason.init) ?? .noRoom
   }
 
   private func timeNeed(
     of request: AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) -> TimeNeed {
@@ -80,19 +80,19 @@ extension Allocator {
   }
 
   /// The time by which a task must start on a node.
-  func deadline(for task: Applicant, on node: Int, _ cluster: inout Cluster) -> Instant {
+  func deadline(for task: Applicant, on node: Int, _ cluster: Cluster) -> Instant {
     claims.deadline(for: task, on: node, ofSize: cluster.nodes.rooms[node].total)?.time ?? .distantFuture
   }
 
   /// Gives the claims of waiting tasks their present ranks, and releases those that are gone or in vain.
   mutating func renewClaims(
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
     var owners: Set<ShareTree.Member.Source> = []
     for key in claims.nodesByRequest.keys where !claims.nodes(of: key).isEmpty {
-      guard let request = renewedRequest(key, &cluster, &queue, frameworks) else {
+      guard let request = renewedRequest(key, cluster, &queue, frameworks) else {
         claims.trim(key, to: 0)
         continue
       }
@@ -106,14 +106,14 @@ extension Allocator {
       // Further ones would freeze an order that the shares have changed.
       let isFirm = cluster.shapes.isGang(key.shape) || owners.insert(key.owner).inserted
       let firmCount = isFirm ? cluster.shapes[key.shape].nodes : 0
-      claims.renewClaims(of: request.task, start: plan(of: key)?.backfillEnd, firmCount: firmCount)
+      claims.setRank(of: request.task, start: plan(of: key)?.backfillEnd, firmCount: firmCount)
     }
   }
 
   /// A request of an earlier round, as it is now. `nil`: it is gone, or has no nodes.
   private mutating func renewedRequest(
     _ key: RequestKey,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) -> AllocationRequest? {
@@ -124,32 +124,32 @@ extension Allocator {
       request = AllocationRequest(run, of: former.member, former.account, cluster.shapes)
     } else {
       request = AllocationRequest(key, in: former.job, of: former.member, former.account, cluster.shapes)
-      request.scope = scope(of: key, &cluster, frameworks)
+      request.scope = scope(of: key, cluster, frameworks)
     }
     request.scope.nearRacks = former.scope.nearRacks
-    do { try findNodes(of: &request, &cluster, queue, frameworks) } catch { return nil }
-    rankAgainstGPUs(&request, &cluster, queue, frameworks)
+    do { try findNodes(of: &request, cluster, queue, frameworks) } catch { return nil }
+    rankAgainstGPUs(&request, cluster, queue, frameworks)
     return request
   }
 
   /// Lets a request that still waits choose its nodes again.
   mutating func reviseClaims(
     of request: AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
     guard !claims.nodes(of: request.key).isEmpty else { return }
     if cluster.shapes.isGang(request.shape) {
-      planGang(request, &cluster, queue, frameworks)
+      planGang(request, cluster, queue, frameworks)
     } else {
-      reviewClaims(of: request, &cluster, queue, frameworks)
+      moveClaims(of: request, cluster, queue, frameworks)
     }
   }
 
   /// Releases the claims that no blocked task needs.
   mutating func settleClaims(
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
@@ -158,7 +158,7 @@ extension Allocator {
     for key in round.postponed { neededCounts[key] = .max }
     for request in round.blocked where waits[request.key] != nil {
       neededCounts[request.key] =
-        cluster.shapes.isGang(request.shape) ? .max : waitingCount(of: request, &cluster, queue, frameworks)
+        cluster.shapes.isGang(request.shape) ? .max : waitingCount(of: request, cluster, queue, frameworks)
     }
     for key in waits.keys {
       // A round that was cut short may not have reached the request.
@@ -184,10 +184,6 @@ extension Allocator {
     var nodes = barred.nodes.intersection(claims.nodes)
     nodes.formUnion(claims.ownedNodes)
     return nodes
-  }
-
-  func isClosedToRack(_ node: Int) -> Bool {
-    claims.ownedNodes[node] || barred.nodes[node] && claims.nodes[node]
   }
 
   /// Tells racks which of their nodes are closed, and suggests the nodes of this round's launches there.

@@ -4,30 +4,30 @@ import ReeveModel
 extension Allocator {
   /// Collects the waiting tasks with GPUs that have claimed no node. The most urgent come first.
   mutating func findGPUDemands(
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
     var demands: [IdleGPURule.Demand] = []
     var indices: [ShapeNumber: Int] = [:]
     var planned = round.formerLimitHolds.mapValues { $0.amounts }
-    for var request in gpuRequests(&cluster, &queue) where obstacle(to: request.key) == nil {
+    for var request in gpuRequests(cluster, &queue) where obstacle(to: request.key) == nil {
       round.gpuLaneCount += 1
-      do { try findNodes(of: &request, &cluster, queue, frameworks) } catch { continue }
+      do { try findNodes(of: &request, cluster, queue, frameworks) } catch { continue }
       let readyCount =
         request.key.lane.map(queue.ready.count)
         ?? frameworks[request.key.framework].waitingCount(of: request.key)
-      guard readyCount > 0, suffice(request.nodes, for: request, &cluster) else { continue }
-      let wantedCount = min(waitingCount(of: request, &cluster, queue, frameworks), NodeCapacity.countMax)
+      guard readyCount > 0, suffice(request.nodes, for: request, cluster) else { continue }
+      let wantedCount = min(waitingCount(of: request, cluster, queue, frameworks), NodeCapacity.countMax)
       let allowedCount = plan(
         wantedCount,
         of: request,
         withinLimitsBesides: &planned,
-        &cluster,
+        cluster,
         queue,
         frameworks
       )
-      let priority = priority(for: request, &cluster, queue)
+      let priority = priority(for: request, cluster, queue)
       let index = indices[request.shape] ?? demands.count
       if index == demands.count {
         let size = cluster.shapes[request.shape].nodes
@@ -36,7 +36,7 @@ extension Allocator {
         )
         indices[request.shape] = index
       }
-      demands[index].count += max(0, allowedCount - claimedTaskCount(of: request.key, &cluster))
+      demands[index].count += max(0, allowedCount - claimedTaskCount(of: request.key, cluster))
       demands[index].limitedCount += min(readyCount, NodeCapacity.countMax) - allowedCount
       demands[index].nodes.formUnion(
         cluster.allowedNodes(among: request.nodes, for: request.shape, within: NodeScope())
@@ -60,7 +60,7 @@ extension Allocator {
   }
 
   /// The requests of frameworks with GPUs, and the first such lanes of each queue.
-  private func gpuRequests(_ cluster: inout Cluster, _ queue: inout SchedulingQueue) -> [AllocationRequest] {
+  private func gpuRequests(_ cluster: Cluster, _ queue: inout SchedulingQueue) -> [AllocationRequest] {
     var requests = round.frameworkGPURequests
     let budgets = settings.budgets
     for index in queue.ready.queues.indices {
@@ -77,11 +77,11 @@ extension Allocator {
     return requests
   }
 
-  private func priority(for request: AllocationRequest, _ cluster: inout Cluster, _ queue: SchedulingQueue)
+  private func priority(for request: AllocationRequest, _ cluster: Cluster, _ queue: SchedulingQueue)
     -> Int32
   {
     guard let run = request.run, cluster.state.policy.looksAtPriorities else { return 0 }
-    return priority(of: run.front, &cluster, queue)
+    return priority(of: run.front, cluster, queue)
   }
 
   /// Obliges a request without GPUs to respect the claims for them.
@@ -90,21 +90,21 @@ extension Allocator {
   /// has less than one such task.
   func rankAgainstGPUs(
     _ request: inout AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
     guard !round.gpuDemands.isEmpty, request.task.needs.gpuMillis == 0 else { return }
     // A task that may reclaim running work may also take idle room.
-    if countWithinGuarantee(of: request, &cluster, queue) > 0,
+    if countWithinGuarantee(of: request, cluster, queue) > 0,
       starvation.hasWaited(request.key, for: settings.reclaimAfter, at: round.now)
     {
       return
     }
     var task = request.task
-    task.rank.priorityAgainstGPUs = priority(for: request, &cluster, queue)
+    task.rank.priorityAgainstGPUs = priority(for: request, cluster, queue)
     let nodes = request.nodes.subtracting(claims.nodes(barring: task, at: round.now))
-    if !suffice(nodes, for: request, &cluster)
+    if !suffice(nodes, for: request, cluster)
       || claims.nodes(of: request.key).contains(where: { !nodes[$0] })
     {
       let user = cluster.state.jobs.user(of: request.job)

@@ -7,7 +7,7 @@ extension Allocator {
     guard hasPromisedMemory || !claims.awaitedNodes.isEmpty else { return }
     var byRack: [RackNumber: [PromisedMemory]] = [:]
     for node in claims.awaitedNodes.members() {
-      guard let memory = promisedMemory(on: node, &cluster) else { continue }
+      guard let memory = promisedMemory(on: node, cluster) else { continue }
       byRack[cluster.nodes.rows[node].rack, default: []].append(memory)
     }
     for rack in cluster.state.registry.rackList { cluster.racks.promise(byRack[rack] ?? [], on: rack) }
@@ -15,13 +15,13 @@ extension Allocator {
   }
 
   /// `nil`: the start is unknown, or no attempt that can grow runs beyond it.
-  private mutating func promisedMemory(on node: Int, _ cluster: inout Cluster) -> PromisedMemory? {
-    guard round.timeline(of: node, in: &cluster).occupants.contains(where: \.canGrow),
+  private mutating func promisedMemory(on node: Int, _ cluster: Cluster) -> PromisedMemory? {
+    guard round.timeline(of: node, in: cluster).occupants.contains(where: \.canGrow),
       let index = claims[node].firstIndex(where: { $0.requestRank != nil })
     else { return nil }
-    updateClaims(on: node, &cluster)
+    updateClaims(on: node, cluster)
     guard let start = claims.start(ofClaim: index, on: node), start < .distantFuture else { return nil }
-    let occupants = timeline(of: node, &cluster).occupants
+    let occupants = timeline(of: node, cluster).occupants
     let ending = Set(
       occupants.filter { $0.latestEnd ?? .distantFuture <= max(start, round.now) }.map(\.name.attempt)
     )

@@ -14,7 +14,7 @@ extension Allocator {
   /// `passes` tells whether the other request passes a blocked one. By default, it passes all.
   mutating func claimNodes(
     before overtaker: AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions,
     passing passes: (AllocationRequest) -> Bool = { _ in true }
@@ -24,8 +24,8 @@ extension Allocator {
       let index = round.unclaimed[position]
       if round.blocked[index].nodes.intersects(overtaker.nodes), passes(round.blocked[index]) {
         let blocked = round.blocked[index]
-        if deservesClaim(blocked, before: overtaker, &cluster),
-          !claimNodes(for: blocked, before: overtaker, &cluster, queue, frameworks)
+        if deservesClaim(blocked, before: overtaker, cluster),
+          !claimNodes(for: blocked, before: overtaker, cluster, queue, frameworks)
         {
           continue
         }
@@ -40,7 +40,7 @@ extension Allocator {
   private func deservesClaim(
     _ blocked: AllocationRequest,
     before overtaker: AllocationRequest,
-    _ cluster: inout Cluster
+    _ cluster: Cluster
   ) -> Bool {
     if blocked.run != nil && overtaker.run != nil {
       if cluster.state.policy.backfills || cluster.shapes.isGang(blocked.shape) { return true }
@@ -54,41 +54,41 @@ extension Allocator {
   private mutating func claimNodes(
     for blocked: AllocationRequest,
     before overtaker: AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) -> Bool {
     let claimedCount = claims.nodes(of: blocked.key).count
     guard !cluster.shapes.isGang(blocked.shape) else {
-      if claimedCount == 0 { planGang(blocked, isPassed: true, &cluster, queue, frameworks) }
+      if claimedCount == 0 { planGang(blocked, isPassed: true, cluster, queue, frameworks) }
       return false
     }
     guard round.forecastsLeft > 0, maySearchNodes(for: blocked) else { return false }
     // Each later request can come here for each blocked one.
     if isOverloaded { round.forecastsLeft -= 1 }
-    let waitingCount = waitingCount(of: blocked, &cluster, queue, frameworks)
-    let wantedCount = min(waitingCount, count(of: blocked, before: overtaker, &cluster, queue))
-    var missingCount = min(wantedCount - claimedCount, claimsLeft(for: blocked.task, &cluster))
+    let waitingCount = waitingCount(of: blocked, cluster, queue, frameworks)
+    let wantedCount = min(waitingCount, count(of: blocked, before: overtaker, cluster, queue))
+    var missingCount = min(wantedCount - claimedCount, claimsLeft(for: blocked.task, cluster))
     guard missingCount > 0 else { return claimedCount >= wantedCount && wantedCount < waitingCount }
     beginSearch(for: blocked)
     round.forecastsLeft -= claims.awaitedNodes.count / Self.claimsPerForecast
-    let (unclaimed, awaited) = claimableNodes(for: blocked, &cluster)
+    let (unclaimed, awaited) = claimableNodes(for: blocked, cluster)
     var options = taskOptions(
       on: unclaimed,
       toChoose: missingCount,
       for: blocked,
-      &cluster,
+      cluster,
       queue,
       frameworks
     )
     if options.isEmpty, mayStandInLine(blocked, on: awaited) {
       missingCount = 1
-      options = taskOptions(on: awaited, toChoose: 1, for: blocked, &cluster, queue, frameworks)
+      options = taskOptions(on: awaited, toChoose: 1, for: blocked, cluster, queue, frameworks)
     }
     for claim in PassedTaskRule.claims(for: missingCount, of: blocked.task, among: options) {
       claims.add(claim)
     }
-    enforceClaimLimit(for: blocked.task, &cluster)
+    enforceClaimLimit(for: blocked.task, cluster)
     planReview(of: blocked.key, among: options)
     return options.count >= missingCount && wantedCount < waitingCount
   }
@@ -97,7 +97,7 @@ extension Allocator {
   private func count(
     of blocked: AllocationRequest,
     before overtaker: AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue
   ) -> Int {
     let amounts = cluster.shapes.amounts(of: blocked.shape)
@@ -119,9 +119,9 @@ extension Allocator {
   }
 
   /// Moves the claims of single tasks to better nodes, and away from endless attempts.
-  mutating func reviewClaims(
+  mutating func moveClaims(
     of request: AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
@@ -132,10 +132,10 @@ extension Allocator {
     var nodes = own
     // Half of the round's work is left for new claims.
     if round.forecastsLeft > settings.budgets.forecastsMax / 2 {
-      let unclaimed = claimableNodes(for: request, &cluster).unclaimed.subtracting(claims.awaitedNodes)
-      nodes.formUnion(sample(of: unclaimed, toChoose: own.count, &cluster))
+      let unclaimed = claimableNodes(for: request, cluster).unclaimed.subtracting(claims.awaitedNodes)
+      nodes.formUnion(sample(of: unclaimed, toChoose: own.count, cluster))
     }
-    let options = taskOptions(on: nodes, toChoose: nodes.count, for: request, &cluster, queue, frameworks)
+    let options = taskOptions(on: nodes, toChoose: nodes.count, for: request, cluster, queue, frameworks)
     replaceClaims(
       of: request.key,
       by: PassedTaskRule.claims(for: own.count, of: request.task, among: options)
@@ -159,19 +159,18 @@ extension Allocator {
     on nodes: NodeBitset,
     toChoose count: Int,
     for request: AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) -> [PassedTaskRule.Option] {
-    let seeksOthers = waitingCount(of: request, &cluster, queue, frameworks) > 1
+    let seeksOthers = waitingCount(of: request, cluster, queue, frameworks) > 1
     let own = Set(claims.nodes(of: request.key))
     var options: [PassedTaskRule.Option] = []
-    for node in sample(of: nodes, toChoose: count, &cluster).members() where cluster.nodes.isDependable(node)
-    {
+    for node in sample(of: nodes, toChoose: count, cluster).members() where cluster.nodes.isDependable(node) {
       round.forecastsLeft -= isOverloaded ? Self.sampledForecastPrice : 1
-      guard let (timeline, start) = outlook(of: request, on: node, &cluster) else { continue }
+      guard let (timeline, start) = outlook(of: request, on: node, cluster) else { continue }
       let wait = timeline.expectedWait(of: request.task.needs)
-      guard round.now + wait <= deadline(for: request.task, on: node, &cluster) else { continue }
+      guard round.now + wait <= deadline(for: request.task, on: node, cluster) else { continue }
       var option = PassedTaskRule.Option(
         node: node,
         expectedWait: wait,
@@ -179,7 +178,7 @@ extension Allocator {
       )
       option.endlessFrom = start.endlessFrom
       option.isClaimed = own.contains(node)
-      option.replacesOwnTask = seeksOthers && hasOwnSlot(in: timeline, for: request, &cluster)
+      option.replacesOwnTask = seeksOthers && hasOwnSlot(in: timeline, for: request, cluster)
       options.append(option)
     }
     return options

@@ -14,7 +14,7 @@ extension Allocator {
   }
 
   /// The nodes of a set among which `count` are chosen. Samples go round the racks, so that each has few of them.
-  mutating func sample(of nodes: NodeBitset, toChoose count: Int, _ cluster: inout Cluster) -> NodeBitset {
+  mutating func sample(of nodes: NodeBitset, toChoose count: Int, _ cluster: Cluster) -> NodeBitset {
     guard isOverloaded else { return nodes }
     if nodesByRack.count != cluster.nodes.rows.count {
       nodesByRack = cluster.nodes.racks.flatMap { $0.nodes }

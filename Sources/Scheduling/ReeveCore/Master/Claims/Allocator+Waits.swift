@@ -60,7 +60,7 @@ extension Allocator {
   }
 
   /// The further nodes that a request can claim at once, and those that other waiting tasks get before it.
-  func claimableNodes(for request: AllocationRequest, _ cluster: inout Cluster) -> (
+  func claimableNodes(for request: AllocationRequest, _ cluster: Cluster) -> (
     unclaimed: NodeBitset, awaited: NodeBitset
   ) {
     var nodes = cluster.allowedNodes(among: request.nodes, for: request.shape, within: request.scope)
@@ -78,12 +78,15 @@ extension Allocator {
   }
 
   /// The future of a node for a request, with the latest start of its task. `nil`: an endless attempt is in the way.
-  mutating func outlook(of request: AllocationRequest, on node: Int, _ cluster: inout Cluster) -> (
+  mutating func outlook(of request: AllocationRequest, on node: Int, _ cluster: Cluster) -> (
     timeline: NodeTimeline, start: StartBound
   )? {
-    var timeline = timeline(of: node, &cluster)
+    var timeline = timeline(of: node, cluster)
     if claims.nodes[node] {
-      updateClaims(on: node, &cluster)
+      let revision = cluster.revision(of: node)
+      if claims.isOutdated(node, revision: revision) {
+        claims.update(node, from: timeline, revision: revision)
+      }
       claims.addClaims(before: request.task, on: node, to: &timeline)
     }
     round.examinedAttemptCount += 1
@@ -96,8 +99,7 @@ extension Allocator {
   /// Whether a task would only replace one of the same user.
   ///
   /// The first task of a request gets such a node anyway. Further ones must claim others to raise the user's share.
-  func hasOwnSlot(in timeline: NodeTimeline, for request: AllocationRequest, _ cluster: inout Cluster) -> Bool
-  {
+  func hasOwnSlot(in timeline: NodeTimeline, for request: AllocationRequest, _ cluster: Cluster) -> Bool {
     let user = cluster.state.jobs.user(of: request.job)
     return !timeline.room.fits(request.task.needs)
       && timeline.hasSlot(for: request.task.needs) {
@@ -116,35 +118,35 @@ extension Allocator {
   private var claimingLanes: [RequestKey] { claims.nodesByRequest.keys.filter { $0.lane != nil } }
 
   /// The number of further tasks for which the policy allows claims, if a task displaces those that it outranks.
-  func claimsLeft(for task: Applicant, _ cluster: inout Cluster) -> Int {
+  func claimsLeft(for task: Applicant, _ cluster: Cluster) -> Int {
     guard let limit = cluster.state.policy.reservationsMax, task.key.lane != nil else { return .max }
     let others = claimingLanes.filter { claims.rank(of: $0).map(task.rank.outranks) != true }
-    return others.reduce(limit) { $0 - claimedTaskCount(of: $1, &cluster) }
+    return others.reduce(limit) { $0 - claimedTaskCount(of: $1, cluster) }
   }
 
-  mutating func enforceClaimLimit(for task: Applicant, _ cluster: inout Cluster) {
+  mutating func enforceClaimLimit(for task: Applicant, _ cluster: Cluster) {
     guard let limit = cluster.state.policy.reservationsMax, task.key.lane != nil else { return }
-    var count = claimingLanes.reduce(0) { $0 + claimedTaskCount(of: $1, &cluster) }
+    var count = claimingLanes.reduce(0) { $0 + claimedTaskCount(of: $1, cluster) }
     for key in claimingLanes.reversed()
     where count > limit && claims.rank(of: key).map(task.rank.outranks) == true {
-      count -= claimedTaskCount(of: key, &cluster)
+      count -= claimedTaskCount(of: key, cluster)
       claims.trim(key, to: 0)
     }
   }
 
-  func claimedTaskCount(of request: RequestKey, _ cluster: inout Cluster) -> Int {
+  func claimedTaskCount(of request: RequestKey, _ cluster: Cluster) -> Int {
     let count = claims.nodes(of: request).count
     return cluster.shapes.isGang(request.shape) ? min(count, 1) : count
   }
 
   /// The timeline of a node. The attempts that are being stopped end now.
-  mutating func timeline(of node: Int, _ cluster: inout Cluster) -> NodeTimeline {
-    var timeline = round.timeline(of: node, in: &cluster)
+  mutating func timeline(of node: Int, _ cluster: Cluster) -> NodeTimeline {
+    var timeline = round.timeline(of: node, in: cluster)
     var stopping: [Int] = []
     for index in timeline.occupants.indices
     where timeline.occupants[index].isKilled || timeline.occupants[index].nodes > 1 || !gangs.victims.isEmpty
     {
-      if isStopping(timeline.occupants[index].name.task, &cluster) { stopping.append(index) }
+      if isStopping(timeline.occupants[index].name.task, cluster) { stopping.append(index) }
     }
     timeline.endOccupants(at: stopping)
     return timeline

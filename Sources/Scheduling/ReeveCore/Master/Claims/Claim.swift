@@ -41,6 +41,8 @@ package struct Claim: Equatable, Sendable {
   /// Other tasks may use the room if they end by this time. `nil`: as soon as one task fits.
   package var start: Instant?
   package var end = End.after(nil)
+  /// Whether the other claims of its owner are useless without this one, as those of a gang.
+  package var isIndispensable = false
   /// Whether the tasks in the way are stopped before the start, so that they need time for that.
   package var stopsTasks = false
 
@@ -60,6 +62,11 @@ package struct Claim: Equatable, Sendable {
 
   /// `nil`: the claim belongs to no single waiting task.
   var requestRank: RequestRank? { if case .request(let rank) = rank { rank } else { nil } }
+
+  /// Whether a waiting task of a request has made the claim.
+  func isAwaited(by request: RequestKey) -> Bool {
+    if case .request = rank { owner == request } else { false }
+  }
 
   var amounts: Resources { needs.resources * count }
 

@@ -16,6 +16,8 @@ package struct ClaimTable: Sendable {
   /// By index in `OfferedNodes`.
   private var rows: [Row] = []
   private var standing: [Claim] = []
+  /// Whether tasks have used a standing claim since its rule made it.
+  private var hasUsedStanding = false
   private var barriers: [Barrier: NodeBitset] = [:]
   /// The nodes with any claim, and those with a claim of a waiting task.
   private(set) var nodes = NodeBitset()
@@ -37,7 +39,7 @@ package struct ClaimTable: Sendable {
 
   /// Whether a task of a request waits for a node.
   func awaits(_ request: RequestKey, on node: Int) -> Bool {
-    awaitedNodes[node] && rows[node].claims.contains { $0.owner == request && $0.requestRank != nil }
+    awaitedNodes[node] && rows[node].claims.contains { $0.isAwaited(by: request) }
   }
 
   // MARK: Admission
@@ -89,7 +91,7 @@ package struct ClaimTable: Sendable {
   /// Adds the claims that a task must wait for to the timeline of a node.
   package func addClaims(before task: Applicant, on node: Int, to timeline: inout NodeTimeline) {
     for (index, claim) in self[node].enumerated() {
-      if claim.requestRank != nil, claim.owner == task.key { return }
+      if claim.isAwaited(by: task.key) { return }
       guard claim.rank.isBetter(than: task.rank) else { continue }
       timeline.add(claim, startingAt: rows[node].windows[index].start)
     }
@@ -157,7 +159,8 @@ package struct ClaimTable: Sendable {
 
   /// Replaces all claims that belong to no single waiting task.
   package mutating func replaceStanding(by claims: [Claim], _ rooms: CapacityIndex) {
-    guard claims != standing else { return }
+    guard hasUsedStanding || claims != standing else { return }
+    hasUsedStanding = false
     let claimsByNode = Dictionary(grouping: claims, by: \.node)
     barriers = [:]
     for node in Set(standing.map(\.node)) where claimsByNode[node] == nil {
@@ -199,23 +202,22 @@ package struct ClaimTable: Sendable {
   }
 
   mutating func displace(_ request: RequestKey, from node: Int) {
-    for claim in self[node] where claim.requestRank != nil && claim.owner == request { displace(claim) }
+    for claim in self[node] where claim.isAwaited(by: request) { displace(claim) }
   }
 
-  /// Only gangs fix the start of their claims. These are useless without each other.
   private mutating func displace(_ claim: Claim) {
     guard let owner = claim.owner else { return }
-    if claim.start == nil { release(claim.node, of: owner) } else { trim(owner, to: 0) }
+    if claim.isIndispensable { trim(owner, to: 0) } else { release(claim.node, of: owner) }
   }
 
   /// Gives the claims of a request a new rank and start. Claims that are then out of order are displaced.
   ///
   /// The first `firmCount` claims also bind the requests that come earlier in the round.
-  package mutating func renewClaims(of task: Applicant, start: Instant?, firmCount: Int = .max) {
+  package mutating func setRank(of task: Applicant, start: Instant?, firmCount: Int = .max) {
     for (number, node) in nodes(of: task.key).enumerated() {
       var rank = task.rank
       rank.isPending = number >= firmCount
-      guard let index = self[node].lastIndex(where: { $0.owner == task.key && $0.requestRank != nil }) else {
+      guard let index = self[node].lastIndex(where: { $0.isAwaited(by: task.key) }) else {
         continue
       }
       var claim = rows[node].claims[index]
@@ -238,8 +240,7 @@ package struct ClaimTable: Sendable {
   package mutating func use(on node: Int, by request: RequestKey, count: Int) {
     if awaits(request, on: node) { remove(node, of: request) }
     guard let index = self[node].firstIndex(where: { $0.isOpen(to: request) }) else { return }
-    // The next round must replace this claim, even if its rule makes the same one again.
-    standing.append(rows[node].claims[index])
+    hasUsedStanding = true
     change(node) { claims in
       let usedCount = min(count, claims[index].count)
       claims[index].count -= usedCount
@@ -256,7 +257,7 @@ package struct ClaimTable: Sendable {
     guard let index = nodes(of: request).firstIndex(of: node) else { return }
     nodesByRequest[request]?.remove(at: index)
     if nodesByRequest[request]?.isEmpty == true { nodesByRequest[request] = nil }
-    change(node) { $0.removeAll { $0.requestRank != nil && $0.owner == request } }
+    change(node) { $0.removeAll { $0.isAwaited(by: request) } }
   }
 
   /// Releases the newest claims of a request, until at most `count` are left.
@@ -273,7 +274,7 @@ package struct ClaimTable: Sendable {
     ownedNodes[node] = rows[node].claims.contains { $0.owner != nil && $0.count > 0 }
   }
 
-  var shapes: [ShapeNumber] { nodesByRequest.keys.map(\.shape) + standing.compactMap { $0.owner?.shape } }
+  var standingShapes: [ShapeNumber] { standing.compactMap { $0.owner?.shape } }
 }
 
 /// The effect of a claim without an end. Most nodes have equal ones, so each is examined once for all of them.

@@ -29,6 +29,7 @@ package struct NodeTimeline: Sendable {
 
   private mutating func sortOccupants() {
     let ends = occupants.map { $0.latestEnd ?? .distantFuture }
+    guard zip(ends, ends.dropFirst()).contains(where: >) else { return }
     occupants = ends.indices.sorted { ends[$0] < ends[$1] }.map { occupants[$0] }
   }
 
@@ -55,8 +56,8 @@ package struct NodeTimeline: Sendable {
     if let start, let limit, start < .distantFuture { end = max(start, now) + limit }
     let occupant = NodeOccupant(needs: claim.needs, since: now, latestEnd: end)
     room.add(claim.needs, count: claim.count)
-    occupants += repeatElement(occupant, count: claim.count)
-    sortOccupants()
+    let index = occupants.partitioningIndex { $0.latestEnd ?? .distantFuture > end ?? .distantFuture }
+    occupants.insert(contentsOf: repeatElement(occupant, count: claim.count), at: index)
   }
 
   /// Lets the attempts with GPUs free less.

@@ -7,7 +7,6 @@ struct Cluster: Sendable {
   var nodes = OfferedNodes()
   var occupancy = NodeOccupancy()
   var shapes = ShapeTable()
-  var roleNumbers = RoleNumbers()
   var templateInterner = TemplateInterner()
   var pastUsage = PastUsage()
   var archive = ArchiveTracker()
@@ -31,9 +30,6 @@ struct Cluster: Sendable {
 extension Cluster {
   /// Whether the node has registered with its rack.
   func isUp(_ node: NodeNumber) -> Bool { racks[state.registry[node].rack].nodes[node]?.state == .up }
-
-  /// The role of a job's tasks, as a number known to racks.
-  mutating func roleNumber(of job: JobNumber) -> RoleNumber { roleNumbers.number(of: state.role(ofJob: job)) }
 
   /// The number of the template that is sent to racks. Equal templates of an open job share one.
   mutating func sharedTemplate(_ jobTemplate: TemplateNumber, of job: JobNumber) -> TemplateNumber {

@@ -7,7 +7,6 @@ extension MasterCore {
     guard cluster.shapes.bytes > max(cluster.shapes.sweepBytes, settings.idleShapeBytesMax) else { return }
     let used = referencedShapes().union(shapesInBacklogs())
     guard cluster.shapes.keep(only: used) else { return }
-    cluster.nodes.suitability.forgetShapes()
     allocator.keepShapes(used)
     // An empty queue still has the memory of its lanes.
     if used.isEmpty, queue.pending.isEmpty { queue.ready.removeLanes() }

@@ -112,9 +112,7 @@ struct RackSession: Sendable {
   }
 
   /// Whether a task would start soon in the backlog, because the attempts that end free its CPUs and claims.
-  ///
-  /// It is `mutating` only because a plain call would copy the session out of its table.
-  mutating func mayWait(_ shape: ShapeNumber, _ needs: TaskNeeds, at now: Instant) -> Bool {
+  func mayWait(_ shape: ShapeNumber, _ needs: TaskNeeds, at now: Instant) -> Bool {
     needs.resources.cpuMillis <= lastFreedNeeds.resources.cpuMillis
       && needs.gpuMillis <= lastFreedNeeds.gpuMillis
       && (!needs.hasOtherClaims || needs == lastFreedNeeds) && returnedShapes[shape].map { $0 <= now } ?? true
@@ -127,7 +125,7 @@ struct RackSession: Sendable {
   ///
   /// With this backlog, freed resources are reused without a round trip to the master. The target is the
   /// number of short tasks that end at the rack in 0.1 s plus two round trips.
-  mutating func backlogTarget(at now: Instant) -> Int {
+  func backlogTarget(at now: Instant) -> Int {
     let (trips, span) = (2 * roundTrip.seconds, Self.shortWindowSeconds)
     let shortAttemptEnds = Double(shortTermEndRate.current(at: now)) * (span + trips) / span
     let longAttemptEnds =

@@ -49,7 +49,7 @@ extension Allocator {
     let placed = matching.placed.sorted {
       cluster.nodes.rows[$0.placement.node].rack < cluster.nodes.rows[$1.placement.node].rack
     }
-    assign(placed.map(\.task), of: search.request, to: placed.map(\.placement), &cluster, &queue)
+    assign(placed.map(\.task), of: search.request, to: placed.map(\.placement), cluster, &queue)
     guard !matching.hasProgress else { return }
     if let delay { data.wake(at: delay.until) }
     round.postponed.insert(search.request.key)
@@ -57,7 +57,7 @@ extension Allocator {
     let isLocating = if case .locatingInputs? = delay?.reason { true } else { false }
     if run.nextRank.map({ $0 > run.front.rank || isLocating }) ?? false {
       var count = min(countMax, queue.ready.count(at: run.laneIndex))
-      while count > 0, let (node, room) = bestNode(in: &search, &cluster) {
+      while count > 0, let (node, room) = bestNode(in: &search, cluster) {
         claims.add(InputWaitRule.claim(for: min(count, room), of: search.needs, on: node))
         search.forgetAdmission(on: node)
         count -= min(count, room)
@@ -77,7 +77,7 @@ extension Allocator {
   ) -> (reason: WaitReason, until: Instant)? {
     let (run, readiness) = (matching.run, queue.readiness(as: matching.run.shape, in: cluster))
     var hasPassed = false
-    while matching.placed.count < matching.tasksMax, let best = bestNode(in: &search, &cluster),
+    while matching.placed.count < matching.tasksMax, let best = bestNode(in: &search, cluster),
       let frontRange = queue.ready.run(at: run.laneIndex)?.front,
       run.endPosition.map({ frontRange.position < $0 }) ?? true,
       let id = matching.window.groupOf[frontRange.first],
@@ -93,7 +93,7 @@ extension Allocator {
         || affinity.isPreference && cluster.awaitsRack(within: settings.rackLostAfter, at: round.now)
       // Spreading leaves each node room for the tasks whose inputs only it has.
       let rule = matching.window.groups.count > 1 ? .spread : search.rule
-      if let node = bestNode(among: nearNodes, by: rule, in: &search, &cluster) {
+      if let node = bestNode(among: nearNodes, by: rule, in: &search, cluster) {
         place(frontRange, on: node, isNear: true, &matching, readiness, in: &search, &cluster, &queue)
       } else if !canWait || affinity.names.first?.isImage == true {
         // No task waits for a node with its image, because a pull serves all later tasks, too.
@@ -115,7 +115,7 @@ extension Allocator {
           best: best.node,
           &matching,
           in: &search,
-          &cluster,
+          cluster,
           data
         )
         place(task, on: node, isNear: false, &matching, readiness, in: &search, &cluster, &queue)
@@ -137,7 +137,7 @@ extension Allocator {
     var nodes = search.nodes.intersection(matching.window.holderNodes).members()
     while !nodes.isEmpty {
       nodes = nodes.filter { node in
-        guard matching.placed.count < matching.tasksMax, room(on: node, in: &search, &cluster) > 0,
+        guard matching.placed.count < matching.tasksMax, room(on: node, in: &search, cluster) > 0,
           let task = task(near: node, passing: frontRange, in: &matching.window, at: round.now, data)
         else { return false }
         place(task, on: node, isNear: true, &matching, readiness, in: &search, &cluster, &queue)
@@ -172,7 +172,7 @@ extension Allocator {
     best: Int,
     _ matching: inout LaneMatching,
     in search: inout NodeSearch,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ data: DataLocality
   ) -> (ReadyTaskRange, Int) {
     var bytes: [RackNumber: Int64] = [:]
@@ -181,7 +181,7 @@ extension Allocator {
       bytes[rack] = holder.bytes.saturatingAdd(bytes[rack] ?? 0)
     }
     for (rack, _) in bytes.sorted(by: { ($1.value, $0.key) < ($0.value, $1.key) }) {
-      if let node = bestNode(among: cluster.nodes.nodes(of: rack), by: search.rule, in: &search, &cluster) {
+      if let node = bestNode(among: cluster.nodes.nodes(of: rack), by: search.rule, in: &search, cluster) {
         return (frontRange, node)
       }
     }
@@ -195,11 +195,11 @@ extension Allocator {
     among nodes: [Int],
     by rule: PlacementRule,
     in search: inout NodeSearch,
-    _ cluster: inout Cluster
+    _ cluster: Cluster
   ) -> Int? {
     var best: ScoredNode?
     for node in nodes where search.nodes[node] {
-      guard room(on: node, in: &search, &cluster) > 0 else { continue }
+      guard room(on: node, in: &search, cluster) > 0 else { continue }
       let scored = cluster.nodes.score(node, for: search.needs, by: rule)
       best = min(best ?? scored, scored)
     }

@@ -19,12 +19,14 @@ extension Cluster {
   }
 
   /// The preferred nodes on which a shape can run. The list is valid until `profileVersion` changes.
-  mutating func preferredNodes(
+  func preferredNodes(
     _ rules: [AttributeConstraint],
     for shape: ShapeNumber,
+    _ suitability: inout SuitabilityCache,
     _ budget: inout WorkBudget
   ) -> [Int] {
-    let (matching, needs) = (nodes.matchingNodes(for: shape, in: shapes), shapes.needs(of: shape))
+    let matching = suitability.matchingNodes(for: shape, among: nodes, shapes)
+    let needs = shapes.needs(of: shape)
     return nodes(meeting: rules, &budget).filter {
       matching?[$0] ?? true && nodes.rooms[$0].isLargeEnough(for: needs)
     }

@@ -32,7 +32,7 @@ struct DataLocality: Sendable {
     for holder in exchange.holders where !searches.add(holder) {
       let index = openQueries.partitioningIndex { $0.lastID >= holder.query }
       guard index < openQueries.count, let shape = windows[openQueries[index].lane]?.shape,
-        let node = cluster.nodes.index(of: holder.node, in: rack), cluster.suitableNodes(for: shape)[node]
+        let node = cluster.nodes.index(of: holder.node, in: rack), cluster.suits(node, shape)
       else { continue }
       windows[openQueries[index].lane]?.addHolder(node, bytes: holder.bytes, of: holder.query)
     }
@@ -93,6 +93,7 @@ struct DataLocality: Sendable {
     of run: ReadyQueue.LaneRun,
     in ready: inout ReadyQueue,
     _ cluster: inout Cluster,
+    _ suitability: inout SuitabilityCache,
     _ pacer: inout LaunchPacer,
     at now: Instant
   ) {
@@ -125,7 +126,7 @@ struct DataLocality: Sendable {
         if !affinity.names.isEmpty { queries.append(InputQuery(id: lastQuery, names: affinity.names)) }
         if affinity.isPreference {
           var budget = WorkBudget()
-          let nodes = cluster.preferredNodes(affinity.preferences, for: run.shape, &budget)
+          let nodes = cluster.preferredNodes(affinity.preferences, for: run.shape, &suitability, &budget)
           window.addPreferredNodes(nodes, of: lastQuery, version: cluster.nodes.profileVersion)
           pacer.charge(budget.spent, to: cluster.state.jobs.user(of: task.job), at: now)
         }

@@ -57,7 +57,7 @@ struct FrameworkSession: Sendable {
     var open: Int { max(0, declared.count - offered) }
 
     /// Until when the demand gets only the racks and nodes that it prefers.
-    func waitEnd(in cluster: inout Cluster) -> Instant {
+    func waitEnd(in cluster: Cluster) -> Instant {
       let usesDefault = declared.wait == .zero && !declared.preferences.isEmpty
       return declaredAt + (usesDefault ? cluster.localityWait ?? .zero : declared.wait)
     }
@@ -278,7 +278,7 @@ struct FrameworkSessions: Sendable {
   }
 
   /// The constraint that keeps the tasks of pinned demands on the accepted nodes, in all their attempts.
-  func nodeBinding(of rows: [OfferTable.OutstandingOffer], _ cluster: inout Cluster) throws(Refusal)
+  func nodeBinding(of rows: [OfferTable.OutstandingOffer], _ cluster: Cluster) throws(Refusal)
     -> [AttributeConstraint]
   {
     let isBound = rows.map { self[$0.framework].demand(named: $0.name)?.declared.bindsTasks == true }

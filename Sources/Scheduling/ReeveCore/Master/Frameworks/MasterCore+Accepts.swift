@@ -32,7 +32,7 @@ extension MasterCore {
     let rows = try rows(ids, of: framework)
     try applyNodes(of: rows, to: &spec)
     let rack = try rack(of: rows)
-    let constraints = try constraints(of: rows) + frameworks.nodeBinding(of: rows, &cluster)
+    let constraints = try constraints(of: rows) + frameworks.nodeBinding(of: rows, cluster)
     try apply(defaults, of: rows, to: &spec)
     try Self.checkReady(spec)
     // The answer to an accept has no warnings.
@@ -68,7 +68,8 @@ extension MasterCore {
     }
     assign((0..<spec.count).map { cluster.state.jobs[job].task($0) }, to: rack, at: now, into: &effects)
     if isPinned { pin(job, from: first, to: rows, packing) }
-    cluster.suggest(placements.filter { allocator.isClosedToRack($0.node) }, from: first)
+    let closed = allocator.closedNodes
+    cluster.suggest(placements.filter { closed[$0.node] }, from: first)
     return packing.used
   }
 

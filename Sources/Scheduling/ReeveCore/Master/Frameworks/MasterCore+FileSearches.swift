@@ -117,12 +117,11 @@ extension MasterCore {
     )
   }
 
-  private mutating func inputShares(of holders: [InputHolder], suiting shape: ShapeNumber) -> [Int: Double] {
-    let suitable = cluster.suitableNodes(for: shape)
+  private func inputShares(of holders: [InputHolder], suiting shape: ShapeNumber) -> [Int: Double] {
     var bytesByNode: [Int: Int64] = [:]
     for holder in holders where cluster.state.registry.has(holder.node) {
       let rack = cluster.state.registry[holder.node].rack
-      if let node = cluster.nodes.index(of: holder.node, in: rack), suitable[node] {
+      if let node = cluster.nodes.index(of: holder.node, in: rack), cluster.suits(node, shape) {
         bytesByNode[node] = holder.bytes
       }
     }

@@ -116,7 +116,7 @@ extension MasterCore {
   mutating func expireOffers(at now: Instant, into effects: inout [MasterEffect]) {
     let ids = allocator.expiredOffers(at: now)
     guard !ids.isEmpty else { return }
-    allocator.pauseDemands(ids, at: now, &cluster, &frameworks)
+    allocator.pauseDemands(ids, at: now, cluster, &frameworks)
     rescind(ids, for: .expired, into: &effects)
   }
 
@@ -133,7 +133,7 @@ extension MasterCore {
       ids += allocator.offerIDs { $0.framework == row.framework }
       allocator.dropReservations(&cluster, &frameworks) { $0.framework == row.framework && $0.key != nil }
     }
-    allocator.pauseDemands(ids, at: now, &cluster, &frameworks)
+    allocator.pauseDemands(ids, at: now, cluster, &frameworks)
     rescind(ids, for: .wantedByOthers, into: &effects)
     return !ids.isEmpty
   }

@@ -12,15 +12,15 @@ extension Allocator {
   ) throws(WaitReason) {
     var (search, nodes): (NodeSearch, [Int])
     do throws(WaitReason) {
-      (search, nodes) = try searchGangNodes(for: request, by: preference, &cluster, queue, frameworks)
+      (search, nodes) = try searchGangNodes(for: request, by: preference, cluster, queue, frameworks)
     } catch {
-      blockGang(request, &cluster, &queue, &frameworks)
+      blockGang(request, cluster, &queue, &frameworks)
       throw error
     }
     if let key = request.key.demandKey {
-      offerGang(on: nodes, to: request, for: key, &cluster, &frameworks)
+      offerGang(on: nodes, to: request, for: key, cluster, &frameworks)
     } else {
-      guard let task = takeGang(of: request, &cluster, &queue, &frameworks) else { return }
+      guard let task = takeGang(of: request, cluster, &queue, &frameworks) else { return }
       if plan(of: request.key) != nil {
         gangs.launched.append(TaskAttempt(attempt: cluster.state.firstFreeAttempt, task: task))
       }
@@ -30,7 +30,7 @@ extension Allocator {
       }
       decide(.assignGang(task, nodes.map { cluster.nodes.rooms[$0].number }))
     }
-    noteGrant(of: 1, to: request, &cluster, &queue)
+    noteGrant(of: 1, to: request, cluster, &queue)
     round.gangCount += 1
     claims.trim(request.key, to: 0)
     waits[request.key] = nil
@@ -40,7 +40,7 @@ extension Allocator {
   mutating func pauseAllocation(
     forEndsOf tasks: [TaskNumber],
     at now: Instant,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
@@ -53,7 +53,7 @@ extension Allocator {
   }
 
   /// The members that have ended, of the planned gangs that a rack has returned.
-  mutating func returnedMembers(_ cluster: inout Cluster) -> [ReturnedGangRule.Member] {
+  mutating func returnedMembers(_ cluster: Cluster) -> [ReturnedGangRule.Member] {
     gangs.launched.removeAll { cluster.state.current($0.task, $0.attempt)?.hasStarted != false }
     var members: [ReturnedGangRule.Member] = []
     for task in gangs.launched.map(\.task) {
@@ -72,7 +72,7 @@ extension Allocator {
 
   private mutating func takeGang(
     of request: AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) -> TaskNumber? {
@@ -89,14 +89,14 @@ extension Allocator {
   private mutating func searchGangNodes(
     for request: AllocationRequest,
     by preference: NodePreference?,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) throws(WaitReason) -> (NodeSearch, [Int]) {
     let shape = cluster.shapes[request.shape]
     guard !isBehindRackWait(request) else { throw .awaitingRack }
-    let admitted = try admit(request, &cluster, queue, frameworks)
-    let search = searchNodes(admitted, for: request, by: preference, &cluster)
+    let admitted = try admit(request, cluster, queue, frameworks)
+    let search = searchNodes(admitted, for: request, by: preference, cluster)
     let usable = search.rankedNodes.filter { cluster.nodes.takesMembers($0, in: cluster.state.registry) }
     var dependable = usable.filter { cluster.nodes.isDependable($0) }
     if let (preferred, deadline) = request.scope.preferred {
@@ -111,7 +111,7 @@ extension Allocator {
     let near = dependable.filter { request.scope.nearRacks.contains(cluster.nodes.rows[$0].rack) }
     for candidates in [near, dependable, usable] {
       guard let nodes = cluster.nodes.inFewestRacks(among: candidates, for: shape) else { continue }
-      guard !awaitsPlan(request, ratherThan: nodes, &cluster, queue) else {
+      guard !awaitsPlan(request, ratherThan: nodes, cluster, queue) else {
         throw .awaitingRack
       }
       return (search, nodes)
@@ -133,12 +133,12 @@ extension Allocator {
   private mutating func awaitsPlan(
     _ request: AllocationRequest,
     ratherThan nodes: [Int],
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue
   ) -> Bool {
     guard let plan = plan(of: request.key), plan.isCompact, let wait = waits[request.key],
       cluster.nodes.rackCount(of: plan.nodes) < cluster.nodes.rackCount(of: nodes),
-      !cluster.state.policy.preempts || request.run.flatMap({ preemption(for: $0, &cluster, queue) }) == nil
+      !cluster.state.policy.preempts || request.run.flatMap({ preemption(for: $0, cluster, queue) }) == nil
     else { return false }
     let deadline =
       wait.rackDeadline

@@ -13,32 +13,34 @@ extension Allocator {
   /// Behind a blocked request for the same nodes, it only gets a plan when it is passed. Backlogs need all nodes.
   mutating func blockGang(
     _ request: AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) {
-    guard suffice(cluster.suitableNodes(for: request.shape), for: request, &cluster) else { return }
+    guard suffice(suitability.suitableNodes(for: request.shape, in: cluster), for: request, cluster) else {
+      return
+    }
     let victimRules = [
-      reclaimRule(for: request, &cluster, queue, frameworks),
-      priorityRule(for: request, at: round.now, &cluster, queue),
+      reclaimRule(for: request, cluster, queue, frameworks),
+      priorityRule(for: request, at: round.now, cluster, queue),
     ].compactMap(\.self)
     let isDue =
       request.key.demandKey == nil
       || starvation.hasWaited(request.key, for: settings.reserveAfter, at: round.now)
     let isFirst = isDue && !round.blocked.contains { $0.nodes.intersects(request.nodes) }
     // A plan with victims passes all blocked requests, so these choose first.
-    if !victimRules.isEmpty { claimNodes(before: request, &cluster, queue, frameworks) }
-    for rule in victimRules where mayPlan(request, &cluster) {
-      preempt(forGang: request, by: rule, &cluster, queue, &frameworks)
+    if !victimRules.isEmpty { claimNodes(before: request, cluster, queue, frameworks) }
+    for rule in victimRules where mayPlan(request, cluster) {
+      preempt(forGang: request, by: rule, cluster, queue, &frameworks)
     }
     let hasPlan = plan(of: request.key) != nil
-    block(request, &cluster, &queue, frameworks)
-    if !hasPlan, isFirst || !victimRules.isEmpty { planGang(request, &cluster, queue, frameworks) }
+    block(request, cluster, &queue, frameworks)
+    if !hasPlan, isFirst || !victimRules.isEmpty { planGang(request, cluster, queue, frameworks) }
   }
 
-  private func mayPlan(_ request: AllocationRequest, _ cluster: inout Cluster) -> Bool {
+  private func mayPlan(_ request: AllocationRequest, _ cluster: Cluster) -> Bool {
     plan(of: request.key) != nil
-      || round.plansLeft > 0 && claimsLeft(for: request.task, &cluster) > 0 && maySearchNodes(for: request)
+      || round.plansLeft > 0 && claimsLeft(for: request.task, cluster) > 0 && maySearchNodes(for: request)
   }
 
   /// Chooses the nodes of a blocked gang, unless other waiting tasks get too many of them first.
@@ -47,29 +49,29 @@ extension Allocator {
   mutating func planGang(
     _ request: AllocationRequest,
     isPassed: Bool = false,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
-    guard mayPlan(request, &cluster) else { return }
+    guard mayPlan(request, cluster) else { return }
     let isNew = plan(of: request.key) == nil
     let keepsNodes = !isNew && hasSearchedLately(for: request.key) && !isPreempting(request.key)
     beginSearch(for: request)
-    let rule = gangRule(for: request, &cluster)
+    let rule = gangRule(for: request, cluster)
     let plan = choosePlan(
       by: rule,
       for: request,
       keepsNodes: keepsNodes,
       isPassed: isPassed,
-      &cluster,
+      cluster,
       queue,
       frameworks
     )
     if isNew, plan != nil || isOverloaded && obstacle(to: request.key) != nil { round.plansLeft -= 1 }
     guard let plan else { return claims.trim(request.key, to: 0) }
     replaceClaims(of: request.key, by: rule.claims(for: plan))
-    claims.renewClaims(of: request.task, start: plan.backfillEnd)
-    enforceClaimLimit(for: request.task, &cluster)
+    claims.setRank(of: request.task, start: plan.backfillEnd)
+    enforceClaimLimit(for: request.task, cluster)
     waits[request.key]?.plan = plan
     waits[request.key]?.placementCount = round.placementCount
     waits[request.key]?.reviewAt = plan.endlessFrom ?? .distantFuture
@@ -85,28 +87,28 @@ extension Allocator {
     for request: AllocationRequest,
     keepsNodes: Bool,
     isPassed: Bool,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) -> GangPlan? {
     var nodes = NodeBitset()
     for node in claims.nodes(of: request.key) { nodes[node] = request.nodes[node] }
     if keepsNodes,
-      let plan = rule.plan(among: memberOptions(on: nodes, for: request, &cluster, queue, frameworks))
+      let plan = rule.plan(among: memberOptions(on: nodes, for: request, cluster, queue, frameworks))
     {
       return plan
     }
-    let (unclaimed, awaited) = claimableNodes(for: request, &cluster)
+    let (unclaimed, awaited) = claimableNodes(for: request, cluster)
     // The nodes of a gang's victims may be anywhere.
     var additions =
       isPreempting(request.key)
-      ? [unclaimed] : [sample(of: unclaimed, toChoose: rule.size, &cluster), unclaimed]
+      ? [unclaimed] : [sample(of: unclaimed, toChoose: rule.size, cluster), unclaimed]
     if isPassed, mayStandInLine(request, on: awaited) {
-      additions += [sample(of: awaited, toChoose: rule.size, &cluster), awaited]
+      additions += [sample(of: awaited, toChoose: rule.size, cluster), awaited]
     }
     for (index, addition) in additions.enumerated() where index == 0 || !addition.subtracting(nodes).isEmpty {
       nodes.formUnion(addition)
-      if let plan = rule.plan(among: memberOptions(on: nodes, for: request, &cluster, queue, frameworks)) {
+      if let plan = rule.plan(among: memberOptions(on: nodes, for: request, cluster, queue, frameworks)) {
         return plan
       }
     }
@@ -115,14 +117,14 @@ extension Allocator {
 
   /// Makes the plans again that could avoid the tasks which have started since.
   mutating func reviseGangPlans(
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
     for key in round.flexibleGangs where round.revisionsLeft > 0 && plan(of: key)?.hasAlternatives == true {
       guard let wait = waits[key], wait.placementCount < round.placementCount else { continue }
       round.revisionsLeft -= 1
-      planGang(wait.request, &cluster, queue, frameworks)
+      planGang(wait.request, cluster, queue, frameworks)
     }
   }
 
@@ -130,7 +132,7 @@ extension Allocator {
     gangs.victims.values.contains { $0.preemptor == request }
   }
 
-  private func gangRule(for request: AllocationRequest, _ cluster: inout Cluster) -> GangRule {
+  private func gangRule(for request: AllocationRequest, _ cluster: Cluster) -> GangRule {
     let shape = cluster.shapes[request.shape]
     var rule = GangRule(for: request.task, size: shape.nodes, needsOneRack: shape.sameRack)
     rule.promisedStart = plan(of: request.key)?.start
@@ -150,37 +152,37 @@ extension Allocator {
   private mutating func memberOptions(
     on nodes: NodeBitset,
     for request: AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) -> [GangRule.Option] {
-    guard suffice(nodes, for: request, &cluster) else { return [] }
+    guard suffice(nodes, for: request, cluster) else { return [] }
     let seeksOthers =
       cluster.state.policy.reservationsMax == nil
-      && waitingCount(of: request, &cluster, queue, frameworks) > 1
+      && waitingCount(of: request, cluster, queue, frameworks) > 1
     let planned = claims.nodes(of: request.key)
     let own = Set(planned)
     var options: [GangRule.Option] = []
     for node in cluster.nodes.awaitable(among: nodes.members(), planned: planned, in: cluster.state.registry)
     {
-      guard let (timeline, start) = outlook(of: request, on: node, &cluster) else { continue }
+      guard let (timeline, start) = outlook(of: request, on: node, cluster) else { continue }
       // The room of a rack's victims belongs to their preemptor.
       let isPreempting = cluster.nodes.rows[node].offer.availability == .preempting
       let bound = isPreempting ? StartBound(shortage: 1) : start
       var option = GangRule.Option(node: node, rack: cluster.nodes.rows[node].rack, start: bound)
-      option.deadline = deadline(for: request.task, on: node, &cluster)
+      option.deadline = deadline(for: request.task, on: node, cluster)
       guard start.time ?? round.now <= option.deadline else { continue }
       let isExclusive = cluster.nodes.rooms[node].claimed.exclusiveCount > 0
       option.shortage = isExclusive ? 1 : cluster.nodes.rooms[node].shortage(of: request.task.needs)
       option.isClaimed = own.contains(node)
-      option.replacesOwnTask = seeksOthers && hasOwnSlot(in: timeline, for: request, &cluster)
+      option.replacesOwnTask = seeksOthers && hasOwnSlot(in: timeline, for: request, cluster)
       options.append(option)
     }
     return options
   }
 
   /// Whether some nodes are enough for one task of a request.
-  func suffice(_ nodes: NodeBitset, for request: AllocationRequest, _ cluster: inout Cluster) -> Bool {
+  func suffice(_ nodes: NodeBitset, for request: AllocationRequest, _ cluster: Cluster) -> Bool {
     guard cluster.shapes.isGang(request.shape) else { return !nodes.isEmpty }
     guard cluster.shapes[request.shape].sameRack else {
       return nodes.count >= cluster.shapes[request.shape].nodes

@@ -12,7 +12,7 @@ extension Allocator {
   /// `nil`: the gang may reclaim nothing from other roles.
   func reclaimRule(
     for request: AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   )
@@ -20,7 +20,7 @@ extension Allocator {
   {
     let (since, framework) = (starvation[request.key] ?? round.now, request.key.framework)
     guard since + settings.reserveAfter <= round.now, frameworks[framework].timer.silenceCount == 0,
-      countWithinGuarantee(of: request, &cluster, queue) > 0,
+      countWithinGuarantee(of: request, cluster, queue) > 0,
       gangs.victims.values.allSatisfy({ $0.preemptor == request.key }),
       reservations.pending.allSatisfy(\.reclaimLimits.isEmpty)
     else { return nil }
@@ -31,11 +31,11 @@ extension Allocator {
   mutating func priorityRule(
     for request: AllocationRequest,
     at now: Instant,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue
   ) -> GangVictimRule? {
     let since = starvation[request.key] ?? now
-    guard let run = request.run, let preemption = preemption(for: run, &cluster, queue) else { return nil }
+    guard let run = request.run, let preemption = preemption(for: run, cluster, queue) else { return nil }
     guard now < since + settings.preemptAfter else { return .lowerPriority(preemption) }
     scheduleRound(at: since + settings.preemptAfter)
     return nil
@@ -45,14 +45,14 @@ extension Allocator {
   mutating func preempt(
     forGang request: AllocationRequest,
     by rule: GangVictimRule,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) {
     if case .surplus(let due) = rule, round.now < due {
       scheduleRound(at: due)
       guard announcedReclaims[request.key] == nil else { return }
-      let victims = chooseVictims(for: request, by: rule, &cluster, queue).map(\.attempt)
+      let victims = chooseVictims(for: request, by: rule, cluster, queue).map(\.attempt)
       return announce(
         AnnouncedReclaim(count: 1, victims: victims, racks: []),
         for: request,
@@ -71,7 +71,7 @@ extension Allocator {
       )
     else { return }
     guard searchAt <= round.now else { return scheduleRound(at: searchAt) }
-    let victims = chooseVictims(for: request, by: rule, &cluster, queue)
+    let victims = chooseVictims(for: request, by: rule, cluster, queue)
     guard !victims.isEmpty else {
       return failedPreemptions.noteFailedSearch(
         for: shape,
@@ -95,7 +95,7 @@ extension Allocator {
   private mutating func chooseVictims(
     for request: AllocationRequest,
     by rule: GangVictimRule,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     keepsFairShares: Bool = true
   ) -> [TaskAttempt] {
@@ -106,7 +106,7 @@ extension Allocator {
     case .surplus:
       let role = cluster.state.role(ofJob: request.job)
       limits = ReclaimableShares(in: cluster, besides: [role], keepsFairShares: keepsFairShares)
-        .limitsOfAllRacks(&cluster.roleNumbers)
+        .limitsOfAllRacks(&roleNumbers)
       isPreemptible = { [limits] role, _ in limits[role] != nil }
     }
     let (pending, needs) = (reservations.pending, cluster.shapes.needs(of: request.shape))
@@ -119,7 +119,7 @@ extension Allocator {
           && failedPreemptions.mayBeAsked(cluster.nodes.rows[node].rack, for: request.shape)
       }
       let sites = nodes.map {
-        var site = preemptionSite($0, allowing: isPreemptible, after: pending, at: round.now, &cluster, queue)
+        var site = preemptionSite($0, allowing: isPreemptible, after: pending, at: round.now, cluster, queue)
         site.room.free -= claims.amounts(keptFrom: request.task, on: $0)
         return site
       }
@@ -133,7 +133,7 @@ extension Allocator {
       }
     }
     if cheapest.isEmpty, keepsFairShares, case .surplus = rule {
-      return chooseVictims(for: request, by: rule, &cluster, queue, keepsFairShares: false)
+      return chooseVictims(for: request, by: rule, cluster, queue, keepsFairShares: false)
     }
     guard var best = cheapest.min(by: { $0.cost < $1.cost }), !best.victims.isEmpty else { return [] }
     if let other = compact.min(by: { $0.cost < $1.cost }), other.cost.priority <= best.cost.priority,
@@ -147,27 +147,27 @@ extension Allocator {
   }
 
   /// Whether the attempt of a task has been told to stop, or is a gang whose members are ending.
-  func isStopping(_ task: TaskNumber, _ cluster: inout Cluster) -> Bool {
+  func isStopping(_ task: TaskNumber, _ cluster: Cluster) -> Bool {
     guard let active = cluster.state.active[task] else { return false }
     return active.killReason != .none || gangs.victims[task]?.attempt == active.attempt
       || cluster.state.gangs[task]?.ends.isEmpty == false
   }
 
   /// The members on a rack that will end without a further preemption.
-  func stoppingMembers(on rack: RackNumber, _ cluster: inout Cluster) -> [AttemptID] {
+  func stoppingMembers(on rack: RackNumber, _ cluster: Cluster) -> [AttemptID] {
     var members: [GangRecord.Member] = []
-    for (task, gang) in cluster.state.gangs where isStopping(task, &cluster) { members += gang.members }
+    for (task, gang) in cluster.state.gangs where isStopping(task, cluster) { members += gang.members }
     return members.filter { !$0.hasEnded && cluster.state.registry[$0.node].rack == rack }.map(\.attempt)
       .sorted()
   }
 
-  mutating func forgetEndedVictims(_ cluster: inout Cluster) {
+  mutating func forgetEndedVictims(_ cluster: Cluster) {
     guard !gangs.victims.isEmpty else { return }
     gangs.victims = gangs.victims.filter { cluster.state.current($0.key, $0.value.attempt) != nil }
   }
 
   /// Forgets the victims of a rack whose session is over, because it may not have got the commands.
-  mutating func forgetGangVictims(on rack: RackNumber, at now: Instant, _ cluster: inout Cluster) {
+  mutating func forgetGangVictims(on rack: RackNumber, at now: Instant, _ cluster: Cluster) {
     for (task, victim) in gangs.victims where cluster.state.active[task]?.rack == rack {
       gangs.victims[task] = nil
       failedPreemptions.noteInterruption(of: victim.preemptor.shape, at: now)

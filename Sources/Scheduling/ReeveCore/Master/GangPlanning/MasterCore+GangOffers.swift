@@ -4,7 +4,7 @@ import ReeveModel
 extension MasterCore {
   /// Rescinds the offers for gangs of which a node has left the service or its rack.
   mutating func rescindIncompleteOffers(into effects: inout [MasterEffect]) {
-    rescindFromNodes(allocator.incompleteOffers(&cluster), into: &effects)
+    rescindFromNodes(allocator.incompleteOffers(cluster), into: &effects)
   }
 
   /// Gives the task of an accept the nodes of its slice, and refuses tasks that want another number.

@@ -44,7 +44,7 @@ extension MasterCore {
     }
     let tasks = Set(ends.map { $0.task }).sorted()
     let sent = tasks.map { stopReasons(of: $0) }
-    allocator.pauseAllocation(forEndsOf: tasks, at: now.boot, &cluster, queue, frameworks)
+    allocator.pauseAllocation(forEndsOf: tasks, at: now.boot, cluster, queue, frameworks)
     commit(.membersEnded(ends), into: &effects)
     for (task, sent) in zip(tasks, sent) {
       stopMembers(of: task, sent: sent)

@@ -19,47 +19,47 @@ extension Allocator {
   /// The number of tasks that the limits of a request allow in one turn.
   mutating func allowance(
     for request: AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) throws(WaitReason) -> Int {
     var count = Int.max
     if let user = cluster.state.limitedUser(of: request.job) {
-      count = try allowance(for: request, under: .user(user), &cluster, &queue, frameworks)
+      count = try allowance(for: request, under: .user(user), cluster, &queue, frameworks)
     }
     if queue.ready.shares.roles[request.role].role.limit != .unlimited {
       count = min(
         count,
-        try allowance(for: request, under: .role(request.role), &cluster, &queue, frameworks)
+        try allowance(for: request, under: .role(request.role), cluster, &queue, frameworks)
       )
     }
     // The role loses its precedence when it reaches its guarantee.
     guard queue.ready.shares.hasPrecedence(request.role) else { return count }
-    return min(count, max(1, countWithinGuarantee(of: request, &cluster, queue)))
+    return min(count, max(1, countWithinGuarantee(of: request, cluster, queue)))
   }
 
-  func countWithinGuarantee(of request: AllocationRequest, _ cluster: inout Cluster, _ queue: SchedulingQueue)
+  func countWithinGuarantee(of request: AllocationRequest, _ cluster: Cluster, _ queue: SchedulingQueue)
     -> Int
   {
-    queue.ready.shares.countWithinGuarantee(of: chargedAmounts(of: request, &cluster), in: request.role)
+    queue.ready.shares.countWithinGuarantee(of: chargedAmounts(of: request, cluster), in: request.role)
   }
 
   private mutating func allowance(
     for request: AllocationRequest,
     under owner: LimitOwner,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) throws(WaitReason) -> Int {
     guard let (quota, used) = limit(of: owner, cluster, queue, frameworks) else { throw .limit(owner) }
-    let amounts = chargedAmounts(of: request, &cluster)
+    let amounts = chargedAmounts(of: request, cluster)
     let count = quota.count(of: amounts, usage: used)
     guard count > 0 else {
       guard quota.count(of: amounts, usage: .zero) > 0, !request.nodes.isEmpty
       else { throw .limit(owner) }
       if case .role = owner { queue.ready.shares.noteWaitWithinRole(of: request.account) }
       if round.heldLimits[owner] == nil {
-        holdLimit(quota, of: owner, amounts, for: request, &cluster, queue)
+        holdLimit(quota, of: owner, amounts, for: request, cluster, queue)
       }
       throw .limit(owner)
     }
@@ -77,7 +77,7 @@ extension Allocator {
     of owner: LimitOwner,
     _ amounts: ResourceSet,
     for request: AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue
   ) {
     guard request.key.lane.map({ reservations.pendingCount(for: $0) }) ?? 0 == 0 else { return }
@@ -86,7 +86,7 @@ extension Allocator {
     }
     guard cluster.state.policy.backfills else { return }
     if endlessUse.validUntil <= round.now {
-      endlessUse = (sumEndlessAttempts(&cluster, queue), round.now + endlessUseInterval)
+      endlessUse = (sumEndlessAttempts(cluster, queue), round.now + endlessUseInterval)
     }
     guard quota.count(of: amounts, usage: endlessUse.amounts[owner] ?? .zero) > 0 else { return }
     round.heldLimits[owner] = LimitHold(owner: request.key, amounts: amounts, rank: -.infinity)
@@ -98,8 +98,8 @@ extension Allocator {
   /// Lets a request that has waited for a limit keep its part while it waits for nodes.
   ///
   /// Otherwise later tasks would take the limit back each time, before the request gets a claim.
-  mutating func keepHeldLimits(for request: AllocationRequest, _ cluster: inout Cluster) {
-    for owner in formerlyHeldLimits(of: request, &cluster) where round.heldLimits[owner] == nil {
+  mutating func keepHeldLimits(for request: AllocationRequest, _ cluster: Cluster) {
+    for owner in formerlyHeldLimits(of: request, cluster) where round.heldLimits[owner] == nil {
       guard let hold = round.formerLimitHolds[owner], hold.rank == -.infinity else { continue }
       guard obstacle(to: request.key) == nil,
         request.key.lane.map({ reservations.pendingCount(for: $0) }) ?? 0 == 0
@@ -109,7 +109,7 @@ extension Allocator {
   }
 
   /// The limits of which the last round has kept a part for a request.
-  @inline(__always) func formerlyHeldLimits(of request: AllocationRequest, _ cluster: inout Cluster)
+  @inline(__always) func formerlyHeldLimits(of request: AllocationRequest, _ cluster: Cluster)
     -> [LimitOwner]
   {
     guard !round.formerLimitHolds.isEmpty else { return [] }
@@ -117,7 +117,7 @@ extension Allocator {
     return owners.filter { [former = round.formerLimitHolds] in former[$0]?.owner == request.key }
   }
 
-  private func sumEndlessAttempts(_ cluster: inout Cluster, _ queue: SchedulingQueue) -> [LimitOwner:
+  private func sumEndlessAttempts(_ cluster: Cluster, _ queue: SchedulingQueue) -> [LimitOwner:
     ResourceSet]
   {
     var (sums, gangs) = ([LimitOwner: ResourceSet](), Set<TaskNumber>())
@@ -161,7 +161,7 @@ extension Allocator {
   }
 
   /// The resources that each task of a request adds to its limits and its guarantee.
-  func chargedAmounts(of request: AllocationRequest, _ cluster: inout Cluster) -> ResourceSet {
+  func chargedAmounts(of request: AllocationRequest, _ cluster: Cluster) -> ResourceSet {
     guard cluster.shapes.needs(of: request.shape).isExclusive, let run = request.run else {
       return cluster.shapes.amounts(of: request.shape)
     }
@@ -218,14 +218,14 @@ extension Allocator {
     _ countMax: Int,
     of request: AllocationRequest,
     withinLimitsBesides planned: inout [LimitOwner: ResourceSet],
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) -> Int {
     var owners: [LimitOwner] = cluster.state.limitedUser(of: request.job).map { [.user($0)] } ?? []
     if queue.ready.shares.roles[request.role].role.limit != .unlimited { owners.append(.role(request.role)) }
     guard !owners.isEmpty else { return countMax }
-    let amounts = chargedAmounts(of: request, &cluster)
+    let amounts = chargedAmounts(of: request, cluster)
     var count = countMax
     for owner in owners {
       guard let (quota, used) = limit(of: owner, cluster, queue, frameworks) else { return 0 }
@@ -247,11 +247,11 @@ extension Allocator {
   /// Number of tasks of a request that need a node, within its limits. Preemptors have one.
   func waitingCount(
     of request: AllocationRequest,
-    _ cluster: inout Cluster,
+    _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) -> Int {
-    let roleCount = countWithinLimit(of: chargedAmounts(of: request, &cluster), inRole: request.role, queue)
+    let roleCount = countWithinLimit(of: chargedAmounts(of: request, cluster), inRole: request.role, queue)
     guard let run = request.run else {
       let userCount = countWithinLimit(
         of: cluster.shapes.amounts(of: request.shape),

@@ -20,28 +20,29 @@ extension Cluster {
   }
 
   /// Brings the room of all nodes up to date with the sessions, offers and charges.
-  mutating func refreshNodes(reserved: NodeBitset, at now: Instant) {
+  mutating func refreshNodes(
+    besides awaited: NodeBitset,
+    at now: Instant,
+    _ suitability: inout SuitabilityCache
+  ) {
+    let rule = state.policy.placement ?? .pack
     for index in nodes.racks.indices {
       let rack = RackNumber(UInt32(index) + 1)
       nodes.setTakesTasks(racks[rack].takesTasks(at: now), of: rack)
       guard !nodes.racks[index].staleNodes.isEmpty else { continue }
-      nodes.applyCharges(of: rack, shapes, reserved: reserved, rule: state.policy.placement ?? .pack)
+      nodes.applyCharges(of: rack, shapes, besides: awaited, rule: rule, &suitability)
     }
   }
 
-  mutating func suitableNodes(for shape: ShapeNumber) -> NodeBitset {
-    nodes.suitableNodes(for: shape, in: shapes)
+  /// Whether a task of a shape would fit on a node in service, if that were empty. For many nodes, ask a `SuitabilityCache`.
+  func suits(_ node: Int, _ shape: ShapeNumber) -> Bool {
+    nodes.rows[node].isInService && nodes.rooms[node].isLargeEnough(for: shapes.needs(of: shape))
+      && shapes[shape].constraints.areMet(by: nodes.rows[node].attributes)
   }
 
-  /// Whether one more task of a shape fits on an empty node of a rack.
-  mutating func hasRoomForTask(
-    _ shape: ShapeNumber,
-    on rack: RackNumber,
-    besides reserved: NodeBitset = NodeBitset()
-  ) -> Bool {
-    let suitable = suitableNodes(for: shape)
-    return nodes.nodes(of: rack).contains { suitable[$0] && !reserved[$0] }
-      && antiAffinityLimit(shape, on: rack) > 0
+  /// Whether a rack has one of some nodes, and may get one more task of a shape.
+  func mayRun(_ shape: ShapeNumber, on rack: RackNumber, among candidates: NodeBitset) -> Bool {
+    nodes.nodes(of: rack).contains { candidates[$0] } && antiAffinityLimit(shape, on: rack) > 0
   }
 
   /// The number of further tasks that a rack may get under the shape's anti-affinity between racks.
@@ -62,8 +63,8 @@ extension Cluster {
     isAllowed(node, for: request.shape, within: request.scope)
   }
 
-  /// The nodes of a set that a request may use. It is `mutating` only because a plain call would copy the cluster.
-  mutating func allowedNodes(among candidates: NodeBitset, for shape: ShapeNumber, within scope: NodeScope)
+  /// The nodes of a set that a request may use.
+  func allowedNodes(among candidates: NodeBitset, for shape: ShapeNumber, within scope: NodeScope)
     -> NodeBitset
   {
     var allowed = candidates
@@ -90,7 +91,7 @@ extension Cluster {
     nodes.rows[node].revision + occupancy.revision(of: nodes.rooms[node].number)
   }
 
-  mutating func occupants(of node: Int, at now: Instant) -> [NodeOccupant] {
+  func occupants(of node: Int, at now: Instant) -> [NodeOccupant] {
     var nodeOccupants = occupancy.occupants(of: nodes.rooms[node].number, state, at: now)
     // A task that has lost several nodes runs alone, although its template doesn't say so.
     if nodeOccupants.count == 1, nodes.rooms[node].occupants == 1,

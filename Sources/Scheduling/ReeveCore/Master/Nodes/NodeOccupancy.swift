@@ -3,7 +3,7 @@ package import ReeveModel
 /// An index of the attempts on each node. Reservations and preemptions are planned from it.
 ///
 /// Starts are journaled with their nodes, so offers needn't repeat priorities and time limits. Ended attempts
-/// are only removed when a node is read or its list has doubled, because most nodes are never read.
+/// are only removed when the list of their node has doubled, because most nodes are never read.
 struct NodeOccupancy: Sendable {
   /// By node number.
   private var nodes: [OccupiedNode] = []
@@ -13,9 +13,12 @@ struct NodeOccupancy: Sendable {
   /// An attempt without a time limit never counts as endless before this age.
   static let endlessThresholdMin = TimeSpan.seconds(60)
 
+  /// The number of ended attempts that even an empty node may list. Each costs a look-up when the node is read.
+  private static let pruneSlack = 4
+
   private struct OccupiedNode: Sendable {
     var entries: [Entry] = []
-    var pruneAt = 32
+    var pruneAt = pruneSlack
     /// Whether a registration may have added an attempt again.
     var mayRepeat = false
     var revision: UInt64 = 0
@@ -58,13 +61,8 @@ struct NodeOccupancy: Sendable {
 
   /// Adds an attempt whose start was journaled earlier. Its age is estimated from the wall clock.
   mutating func add(registered start: TaskStart, _ state: borrowing ClusterState, at now: Now) {
-    add(
-      TaskAttempt(attempt: start.attempt, task: start.task),
-      on: start.node,
-      since: start.estimatedInstant(at: now),
-      isPredicted: false,
-      state
-    )
+    let name = TaskAttempt(attempt: start.attempt, task: start.task)
+    add(name, on: start.node, since: start.estimatedInstant(at: now), isPredicted: false, state)
     if start.node.index < nodes.count { nodes[start.node.index].mayRepeat = true }
   }
 
@@ -98,56 +96,63 @@ struct NodeOccupancy: Sendable {
   func revision(of node: NodeNumber) -> UInt64 { node.index < nodes.count ? nodes[node.index].revision : 0 }
 
   private mutating func prune(_ node: NodeNumber, _ state: borrowing ClusterState) {
-    let (mayRepeat, active, gangs) = (nodes[node.index].mayRepeat, state.active, state.gangs)
-    var seenAttempts: Set<AttemptID> = []
-    nodes[node.index].entries.removeAll { entry in
-      if !gangs.isEmpty, let gang = gangs[entry.name.task], let rank = gang.rank(of: entry.name.attempt) {
-        return gang.members[rank].hasEnded || !seenAttempts.insert(entry.name.attempt).inserted
-      }
-      guard let activeTask = active[entry.name.task], activeTask.attempt == entry.name.attempt else {
-        return true
-      }
-      return (entry.isPredicted ? activeTask.hasStarted : activeTask.node != node)
-        || mayRepeat && !seenAttempts.insert(activeTask.attempt).inserted
-    }
+    nodes[node.index].entries = currentEntries(of: node, state)
     nodes[node.index].mayRepeat = false
-    nodes[node.index].pruneAt = 2 * nodes[node.index].entries.count + 32
+    nodes[node.index].pruneAt = 2 * nodes[node.index].entries.count + Self.pruneSlack
+  }
+
+  private func currentEntries(of node: NodeNumber, _ state: borrowing ClusterState) -> [Entry] {
+    let mayRepeat = nodes[node.index].mayRepeat
+    let active = state.active
+    let gangs = state.gangs
+    var seenAttempts: Set<AttemptID> = []
+    return nodes[node.index].entries.filter { entry in
+      if !gangs.isEmpty, let gang = gangs[entry.name.task], let rank = gang.rank(of: entry.name.attempt) {
+        return !gang.members[rank].hasEnded && seenAttempts.insert(entry.name.attempt).inserted
+      }
+      guard let task = active[entry.name.task], task.attempt == entry.name.attempt else { return false }
+      guard entry.isPredicted ? !task.hasStarted : task.node == node else { return false }
+      return !mayRepeat || seenAttempts.insert(task.attempt).inserted
+    }
   }
 
   /// The current attempts on a node.
-  mutating func occupants(of node: NodeNumber, _ state: borrowing ClusterState, at now: Instant)
-    -> [NodeOccupant]
-  {
+  func occupants(of node: NodeNumber, _ state: borrowing ClusterState, at now: Instant) -> [NodeOccupant] {
     guard node.index < nodes.count else { return [] }
-    prune(node, state)
     let waitLimit = endlessThreshold(on: node, at: now)
     var nodeOccupants: [NodeOccupant] = []
-    nodeOccupants.reserveCapacity(nodes[node.index].entries.count)
-    var (template, needs, expectedRunTime) = (TemplateNumber(0), TaskNeeds(.zero), TimeSpan.zero)
-    for entry in nodes[node.index].entries {
+    let entries = currentEntries(of: node, state)
+    nodeOccupants.reserveCapacity(entries.count)
+    var template = TemplateNumber(0)
+    var needs = TaskNeeds(.zero)
+    var duration = TaskDuration(limit: nil, observed: nil)
+    for entry in entries {
       guard let active = state.active[entry.name.task] else { continue }
+      // A user can change the time limit of a running attempt.
+      let isResized = !state.jobs[active.job].resized.isEmpty
       // Neighbours mostly have the same template.
-      if nodeOccupants.isEmpty || template != active.template {
+      if nodeOccupants.isEmpty || template != active.template || isResized {
         template = active.template
         needs = TaskNeeds(
           state.templates[template.index].resources,
           state.templates[template.index].placement
         )
-        expectedRunTime = state.runTimes[state.kind(of: template)].map { min($0, Limits.timeLimit) } ?? .zero
+        duration = state.duration(of: template)
+        if isResized { duration.limit = state.duration(of: state.template(of: entry.name.task)).limit }
       }
-      // A user can change the time limit of a running attempt.
-      let current = state.jobs[active.job].resized.isEmpty ? template : state.template(of: entry.name.task)
-      let latestEnd = state.templates[current.index].timeLimit.map { entry.since + $0 }
-      // An attempt about which nothing is known is expected to run as long again as it has.
-      let guess =
-        entry.since + expectedRunTime > now
-        ? entry.since + expectedRunTime : latestEnd ?? now + (now - entry.since)
-      var occupant = NodeOccupant(needs: needs, since: entry.since, latestEnd: latestEnd)
+      let age = now - entry.since
+      var occupant = NodeOccupant(
+        needs: needs,
+        since: entry.since,
+        latestEnd: duration.limit.map { entry.since + $0 }
+      )
       occupant.name = entry.name
       occupant.job = active.job
-      occupant.expectedEnd = min(guess, latestEnd ?? guess)
-      if latestEnd == nil {
-        occupant.endlessFrom = entry.since + max(waitLimit, expectedRunTime + expectedRunTime)
+      // An attempt about which nothing is known is expected to run as long again as it has.
+      occupant.expectedEnd = entry.since + (duration.expected(atAge: age) ?? age + age)
+      if duration.limit == nil {
+        let expected = duration.expected() ?? .zero
+        occupant.endlessFrom = entry.since + max(waitLimit, expected + expected)
       }
       occupant.nodes = state.templates[template.index].nodes
       occupant.canGrow = state.templates[template.index].memoryMax != nil

@@ -57,8 +57,9 @@ extension OfferedNodes {
   mutating func applyCharges(
     of rack: RackNumber,
     _ shapes: ShapeTable,
-    reserved: NodeBitset,
-    rule: PlacementRule
+    besides awaited: NodeBitset,
+    rule: PlacementRule,
+    _ suitability: inout SuitabilityCache
   ) {
     guard rack.index <= racks.count, !racks[rack.index - 1].staleNodes.isEmpty else { return }
     let charges = racks[rack.index - 1].charges
@@ -73,11 +74,12 @@ extension OfferedNodes {
     }
     var fullShape: ShapeNumber?
     for var charge in displaced {
-      let (needs, rule) = (shapes.needs(of: charge.shape), shapes[charge.shape].placement.rule ?? rule)
-      let matching = matchingNodes(for: charge.shape, in: shapes)
+      let needs = shapes.needs(of: charge.shape)
+      let rule = shapes[charge.shape].placement.rule ?? rule
+      let matching = suitability.matchingNodes(for: charge.shape, among: self, shapes)
       while charge.count > 0, charge.shape != fullShape {
         let best = bestNode(among: nodes(of: rack), for: needs, by: rule) {
-          !reserved[$0] && matching?[$0] ?? true
+          !awaited[$0] && matching?[$0] ?? true
         }
         if let best { chargePart(of: &charge, needs, to: best) } else { fullShape = charge.shape }
       }

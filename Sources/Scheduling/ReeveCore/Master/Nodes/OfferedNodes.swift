@@ -16,7 +16,7 @@ struct OfferedNodes: Sendable {
   var version: UInt64 = 0
   /// Grows when a node is added, or changes its size or its lasting attributes.
   private(set) var profileVersion: UInt64 = 0
-  var suitability = SuitabilityCache()
+  private(set) var changes = SuitabilityCache.Changes()
 
   struct OfferedNode: Sendable {
     let rack: RackNumber
@@ -89,7 +89,7 @@ struct OfferedNodes: Sendable {
     (rows[node].attributes, rows[node].total) = (attributes, amounts)
     rooms[node].resize(to: profile.total, units: profile.units)
     rows[node].revision += 1
-    suitability.invalidate(node)
+    changes.add(node)
   }
 
   /// Opens or closes all nodes of a rack.
@@ -107,7 +107,7 @@ struct OfferedNodes: Sendable {
     guard isInService != rows[node].isInService else { return }
     rows[node].isInService = isInService
     if isInService { total += rows[node].total } else { total -= rows[node].total }
-    suitability.invalidate(node)
+    changes.add(node)
   }
 
   /// Whether tasks can wait for the node, or preempt others there.

@@ -94,19 +94,20 @@ extension Cluster {
 extension ClusterState {
   /// The expected run time of a template's tasks.
   func expectedRunTime(of template: TemplateNumber) -> TimeSpan {
-    let time = runTimes[kind(of: template)] ?? NodeObserver.unknownRunTime
-    return min(time, templates[template.index].timeLimit ?? time)
+    let duration = duration(of: template)
+    // A time limit is often far too long, and would start needless machines.
+    let observed = duration.observed ?? NodeObserver.unknownRunTime
+    return min(observed, duration.limit ?? observed)
   }
 
-  /// An attempt that takes longer than expected is assumed to need as long again.
   fileprivate func remainingWork(of attempt: ActiveTask, at now: WallTime) -> RemainingWork {
-    let elapsed = attempt.started == .none ? .zero : TimeSpan.zero.adding(from: attempt.started, to: now)
-    let expected = expectedRunTime(of: attempt.template)
-    let isKnown = runTimes[kind(of: attempt.template)] != nil
+    let age = attempt.started == .none ? .zero : TimeSpan.zero.adding(from: attempt.started, to: now)
+    let duration = duration(of: attempt.template)
+    let total = duration.observed == nil ? nil : duration.expected(atAge: age)
+    // An attempt about which nothing is known is expected to run as long again as it has.
     let time =
-      isKnown && elapsed < expected
-      ? TimeSpan(microseconds: expected.microseconds - elapsed.microseconds)
-      : max(elapsed, isKnown ? .zero : expected)
+      total.map { TimeSpan.microseconds(max(0, $0.microseconds - age.microseconds)) }
+      ?? max(age, expectedRunTime(of: attempt.template))
     return RemainingWork(templates[attempt.template.index].shape.ofMember, time: time)
   }
 }

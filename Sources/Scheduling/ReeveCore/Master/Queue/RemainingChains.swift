@@ -37,8 +37,7 @@ struct RemainingChains: Sendable {
   /// The time limit or the learnt run time of each template. Unknown ones count as the mean of the others.
   private static func expectedSeconds(of job: Job, in state: ClusterState) -> [Float] {
     let times = job.spec.templates.indices.map { index in
-      job.spec.templates[index].timeLimit
-        ?? state.runTimes[state.kind(of: TemplateNumber(job.firstTemplate.rawValue + UInt32(index)))]
+      state.duration(of: TemplateNumber(job.firstTemplate.rawValue + UInt32(index))).estimate
     }
     let knownSeconds = times.compactMap { $0?.seconds }
     let mean = knownSeconds.isEmpty ? 1 : knownSeconds.reduce(0, +) / Double(knownSeconds.count)

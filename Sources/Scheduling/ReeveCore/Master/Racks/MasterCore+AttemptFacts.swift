@@ -26,7 +26,7 @@ extension MasterCore {
   mutating func facts(of task: TaskNumber, _ active: ActiveTask, attempt: AttemptID) -> AttemptFacts {
     AttemptFacts(
       attempt: attempt,
-      role: cluster.roleNumber(of: active.job),
+      role: allocator.roleNumber(of: active.job, cluster),
       priority: allocator.rackPriority(
         of: task,
         at: cluster.state.jobs[active.job].taskIndex(task),

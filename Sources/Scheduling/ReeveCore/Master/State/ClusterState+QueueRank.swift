@@ -32,7 +32,7 @@ extension ClusterState {
       priority: priority,
       submitted: submitted,
       resources: sharedTemplate.resources,
-      estimate: sharedTemplate.timeLimit ?? observedRunTime,
+      estimate: TaskDuration(limit: sharedTemplate.timeLimit, observed: observedRunTime).estimate,
       deadline: sharedTemplate.deadline.map {
         WallTime(microseconds: submitted.microseconds + $0.microseconds)
       },

@@ -72,6 +72,7 @@ package struct GangRule: ClaimRule {
     plan.nodes.map { node in
       var claim = Claim(by: Self.self, on: node, for: task)
       claim.start = plan.backfillEnd
+      claim.isIndispensable = true
       return claim
     }
   }
