@@ -140,7 +140,7 @@ extension ClusterTests.ParallelTests {
         (report.ends.reasons, report.ends.statuses) = ([0], [.min])
         (report.ends.startedMicros, report.ends.endedMicros) = ([1 << 57], [0])
         var node = NodeOffer(node: NodeNumber(.max), free: .zero, occupants: .max)
-        (node.free.memory, node.claimed.wholeGPUs) = (-1 << 58, .max)
+        (node.free.memory, node.extras.wholeGPUs) = (-1 << 58, .max)
         node.profile = NodeProfile(name: "", total: .zero)
         let backlog = RackOffer.ShapeBacklog(shape: ShapeNumber(.max), count: .max)
         report.offer = Reeve_V1_RackOffer(RackOffer(nodes: [node, node], backlog: [backlog, backlog]))

@@ -10,7 +10,7 @@ package enum CoverageMark: Int, Sendable, CaseIterable {
   case timedOut
   case dependencyFailed
   case skipped
-  // Retried failures, tasks of stopped jobs, and new rounds.
+  // Retried failures, tasks of stopped jobs, and new series.
   case retried
   case jobStopped
   case reopened
@@ -57,7 +57,7 @@ package enum CoverageMark: Int, Sendable, CaseIterable {
   case lanesSkipped
   case nodesSampled
   case nodesUnscored
-  case forecastsUsedUp
+  case outlooksUsedUp
   case gpuShapesUsedUp
   /// Attempts that got more memory while they ran, and those that had too little.
   case resized
@@ -119,9 +119,9 @@ package enum CoverageMark: Int, Sendable, CaseIterable {
   /// The epilog of an attempt that was lost under an earlier agent.
   case epilogRecovered
   // Searches for shared files that found them on other nodes, in other versions, or only in part.
-  case readRemoteShare
+  case readRemoteDataSet
   case sharedVersionsDiffer
-  case shareIncomplete
+  case dataSetIncomplete
   // Fencing tokens.
   case terms
   case generations

@@ -99,7 +99,7 @@ extension RackReport {
     if !grantedReservations.isEmpty {
       parts.append("grants \(grantedReservations.map { "\($0.id) on \($0.node)" })")
     }
-    if !unheld.isEmpty { parts.append("refuses \(unheld)") }
+    if !lostReservations.isEmpty { parts.append("refuses \(lostReservations)") }
     if let offer {
       parts.append("offer of \(offer.nodes.map { "\($0.node) \($0.availability) \($0.free.cpuMillis)m" })")
     }
@@ -122,7 +122,7 @@ extension RackCommands {
     }
     if !releases.isEmpty { parts.append("releases \(releases)") }
     if !recalls.isEmpty { parts.append("recalls \(recalls.map { "\($0.count) of \($0.shape)" })") }
-    if let reservedNodes { parts.append("reserved \(reservedNodes)") }
+    if let closedNodes { parts.append("reserved \(closedNodes)") }
     if !shapes.isEmpty { parts.append("shapes \(shapes.map(\.number))") }
     if !messages.isEmpty { parts.append("messages to \(messages.all.map(\.attempt))") }
     return parts.joined(separator: ", ")

@@ -71,7 +71,7 @@ package struct SimulationOptions: Sendable {
   /// Whether the nodes have a prolog and an epilog.
   var hasHooks: Bool { bug == nil ? seed % 13 < 3 : bug == .hidesHookFailure }
   /// Whether some jobs read a shared directory.
-  var hasShare: Bool { bug == nil ? seed % 17 < 3 : bug == .ignoresShareGaps }
+  var hasDataSet: Bool { bug == nil ? seed % 17 < 3 : bug == .ignoresDataSetGaps }
   /// Whether supervisors delay results, in case a shutdown has ended the tasks.
   var delaysResults: Bool { bug == nil && seed % 19 < 6 }
   /// Whether two users compete for a node with equal tasks.

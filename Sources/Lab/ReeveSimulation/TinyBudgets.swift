@@ -21,7 +21,7 @@ extension AllocationBudgets {
     shrink(&scoredNodesMax, to: 1...2)
     shrink(&thoroughAttemptsMax, to: 0...4)
     shrink(&sampleSizeMin, to: 0...1)
-    shrink(&forecastsMax, to: 4...16)
+    shrink(&outlooksMax, to: 4...16)
     shrink(&plansMax, to: 1...2)
     shrink(&revisionsMax, to: 1...2)
     shrink(&gpuShapesMax, to: 1...2)
@@ -44,7 +44,7 @@ extension CoverageTally {
       case .skippedLanes: self[.lanesSkipped] += 1
       case .sampledNodes: self[.nodesSampled] += 1
       case .unscoredNodes: self[.nodesUnscored] += 1
-      case .lastForecast: self[.forecastsUsedUp] += 1
+      case .lastOutlook: self[.outlooksUsedUp] += 1
       case .lastGPUShape: self[.gpuShapesUsedUp] += 1
       case .lastPlan: self[.plansUsedUp] += 1
       case .lastRevision: self[.revisionsUsedUp] += 1

@@ -21,7 +21,7 @@ enum WorkloadFeature: CaseIterable {
   case holdsTask
   case holdsJob
   case prioritises
-  /// Starts a new round of failed tasks, and sometimes of cancelled or completed ones.
+  /// Starts a new series of failed tasks, and sometimes of cancelled or completed ones.
   case retries
   /// Gives pending tasks other resources.
   case resizes
@@ -105,7 +105,7 @@ extension Workload {
         to: job,
         within: .seconds(6)
       )
-    // Endless tasks aren't retried, because their new round would never end.
+    // Endless tasks aren't retried, because their new series would never end.
     case .retries: if !mustEnd { retry(job, task: taskSelector) }
     case .resizes:
       let request = smallRequest()

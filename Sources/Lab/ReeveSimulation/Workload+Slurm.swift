@@ -67,7 +67,7 @@ extension Workload {
   private mutating func requeue(_ job: FirstSubmission) {
     let task = job.spec.taskName(at: random.below(job.spec.count), TaskLayout(of: job.spec))
     let selector = TaskSelector(job: job.spec.id, task: random.chance(0.5) ? task : nil)
-    // Only a cancel ends some jobs, so their new round would last forever.
+    // Only a cancel ends some jobs, so their new series would last forever.
     let mayNeverFit =
       job.spec.mayWaitForNodes || job.spec.templates.contains { $0.resources == Self.tooLarge }
     let endsByItself = job.spec.user == "slurm" || !isEndless(job.spec) && !mayNeverFit

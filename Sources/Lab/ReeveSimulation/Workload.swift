@@ -79,7 +79,7 @@ struct Workload: Sendable {
     submit.mayBeRefused =
       !spec.externalDependencies.isEmpty
       || spec.templates.contains { template in
-        !template.constraints.isEmpty || template.placement.claims || template.isGang
+        !template.constraints.isEmpty || template.placement.hasExtras || template.isGang
           || nodes.contains { node in
             !template.resources.fits(in: node.total) || template.memoryMax ?? 0 > node.total.memory
           }

@@ -20,7 +20,7 @@ extension World {
       searchesStorage: options.hasStorage,
       cacheBytes: Self.cacheBytes
     )
-    settings.searchesShares = options.hasShare
+    settings.searchesDataSets = options.hasDataSet
     agents[agentIndex].core = AgentCore(
       name: agents[agentIndex].name,
       address: agents[agentIndex].name,
@@ -323,7 +323,7 @@ extension World {
     agents[agentIndex].lifecycle.isTickDue = false
     checkHealth(of: agentIndex, time, &effects)
     if options.hasWindows { checkWindows(of: agentIndex) }
-    scanShare(on: agentIndex)
+    scanDataSet(on: agentIndex)
     if options.hasHooks { resumeAfterHookFailure(agentIndex) }
     for process in agents[agentIndex].machine.running where process.mayGrowMemory {
       let nearlyAll = process.resources.memory / 100 * 95

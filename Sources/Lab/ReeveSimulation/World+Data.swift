@@ -68,7 +68,9 @@ extension World {
   mutating func checkInputs(of spawn: AgentEffect.Spawn, on agentIndex: Int) {
     guard !spawn.template.inputs.isEmpty, let names = try? spawn.inputNames() else { return }
     invariants.tally[.readData] += 1
-    if spawn.template.inputs == [SimulatedShare.input] { return checkSharedInputs(of: spawn, on: agentIndex) }
+    if spawn.template.inputs == [SimulatedDataSet.input] {
+      return checkSharedInputs(of: spawn, on: agentIndex)
+    }
     for name in names where agents[agentIndex].machine.data[name] == nil {
       reportViolation(
         "a task starts with its inputs there",

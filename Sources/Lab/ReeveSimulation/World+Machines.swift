@@ -29,7 +29,7 @@ extension World {
       )
     }
     if !spawn.template.constraints.isEmpty { invariants.tally[.constrained] += 1 }
-    if spawn.template.placement.claims { invariants.tally[.claimed] += 1 }
+    if spawn.template.placement.hasExtras { invariants.tally[.claimed] += 1 }
     observe(
       .spawned(
         agent: agentIndex,

@@ -178,7 +178,7 @@ extension World {
       guard let sentRequest = master.frameworkRequests.removeValue(forKey: request) else { return }
       notify(sentRequest.session, .reply(sentRequest.serial, result))
     case .answered(let request, let answer) where share.calls[request] != nil:
-      endShareCall(request, with: answer)
+      endDataSetCall(request, with: answer)
     case .located(let request, let nodeLocation):
       guard let pendingRequest = master.requests.removeValue(forKey: request) else { return }
       send(.located(nodeLocation), on: pendingRequest.connection, from: .master)

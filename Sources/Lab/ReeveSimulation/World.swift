@@ -22,7 +22,7 @@ struct World {
   var clients: [Client]
   var frameworks: [FrameworkProcess]
   var cloud = SimulatedCloud()
-  var share = SimulatedShare()
+  var share = SimulatedDataSet()
   /// By the attempt of the first member.
   var gangs: [AttemptID: SimulatedGang] = [:]
   var invariants: InvariantChecks
@@ -81,7 +81,7 @@ struct World {
     var workload = Workload(options, &chance)
     if options.seed % 4 == 3 { workload.addTeams() }
     if options.hasSlurmUser { workload.addSlurmUser() }
-    if options.hasShare { workload.addShareReaders() }
+    if options.hasDataSet { workload.addDataSetReaders() }
     // Each rack may have a second process for a while. Standby processes have no rack of their own.
     let spares = [String](repeating: "", count: chance.below(3))
     rackNames = workload.racks.count
@@ -102,7 +102,7 @@ struct World {
     self.random = chance.branch()
     if options.hasReplicas { replicas = Replicas(random: chance.branch()) }
     if options.hasSchedules { addSchedules() }
-    if options.hasShare { addShare() }
+    if options.hasDataSet { addDataSet() }
   }
 
   /// Runs until everything has ended, or an invariant is violated.

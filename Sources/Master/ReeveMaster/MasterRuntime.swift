@@ -36,7 +36,7 @@ final class MasterRuntime: Sendable {
   private let frameworkRequests = LockedDictionary<RequestNumber, PendingRequest>()
   let nodes = NodeTunnels()
   let deliveries = Outbox<(OutboundMessage, MessageChannel?)>()
-  let shareCalls = ShareCalls()
+  let dataSetCalls = DataSetCalls()
   /// `nil`: the cluster has no object storage.
   let storage: ClusterStorage?
   let history: FileHistory

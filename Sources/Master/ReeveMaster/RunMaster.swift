@@ -181,7 +181,7 @@ private func resign(_ lease: any Lease, _ keeper: LeaseKeeper, _ writer: Journal
 extension MasterOptions {
   fileprivate var core: MasterCore.Settings {
     var settings = MasterCore.Settings()
-    settings.knowsShares = true
+    settings.knowsDataSets = true
     settings.rackSize = rackSize
     settings.nodeTimeout = nodeTimeout
     settings.answerTimeMax = answerTimeMax

@@ -88,7 +88,7 @@ package struct AgentOptions: Sendable {
   package var interruptions = InterruptionOptions()
 
   /// Directories of the machine whose files are available as data.
-  package var shares: [DataShare]
+  package var shares: [SharedDirectoryOption]
   /// The maximum size of data fetched from other nodes, in bytes.
   package var cacheBytes: Int64
   /// The directory or the S3 URL for checkpoints that all agents share. `nil`: they are in `storage`, or agents
@@ -102,7 +102,7 @@ package struct AgentOptions: Sendable {
   package var onReady: @Sendable () -> Void = {}
   let s3 = S3Client(session: AWSSession(checkCommand: FileTrust.check(credentialProcess:)))
 
-  package struct DataShare: Sendable {
+  package struct SharedDirectoryOption: Sendable {
     package var set: String
     package var directory: String
 
@@ -117,7 +117,7 @@ package struct AgentOptions: Sendable {
     reach: AgentReach,
     data: String,
     supervisor: String,
-    shares: [DataShare] = [],
+    shares: [SharedDirectoryOption] = [],
     cacheBytes: Int64,
     checkpoints: String?,
     health: HealthOptions,

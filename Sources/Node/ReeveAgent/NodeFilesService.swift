@@ -11,7 +11,7 @@ import Synchronization
 struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
   let sandboxes: Sandboxes
   let fetcher: DataFetcher
-  let shares: [String: NodeShare]
+  let shares: [String: NodeDataSet]
   let live: RunningTasks
   let cleaner: FileCleaner
   let post: @Sendable (AgentEvent) -> Void

@@ -11,7 +11,7 @@ extension ProcessExecutor {
   /// Fetches secrets, checks that inputs in shared directories are unchanged, and then starts the attempt.
   /// - Returns: `false` if it has neither, and only a few inputs. Nothing was done then.
   func prepareInBackground(_ spawn: AgentEffect.Spawn, on node: NodeNumber) -> Bool {
-    let stamps = spawn.shareSearch.found?.local ?? [:]
+    let stamps = spawn.dataSetSearch.found?.local ?? [:]
     guard !stamps.isEmpty || spawn.needsSecrets || spawn.hasManyInputs else { return false }
     restoring.withLock { $0[spawn.attempt] = FailureReason.none }
     preparations.withLock { tasks in
@@ -23,7 +23,7 @@ extension ProcessExecutor {
           if let member = spawn.member { contact = try await GangContact(of: member, key: secrets.gangKey) }
           if let name = try await data.shared.firstChanged(among: stamps, within: PathThreads.usualDeadline) {
             var spawn = spawn
-            guard spawn.shareSearch.restart() else { throw DataError(.damaged, "\(name) keeps changing") }
+            guard spawn.dataSetSearch.restart() else { throw DataError(.damaged, "\(name) keeps changing") }
             restoring.withLock { $0[spawn.attempt] = nil }
             return post([.inputsLost(spawn)])
           }

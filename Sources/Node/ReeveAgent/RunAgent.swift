@@ -212,7 +212,7 @@ extension AgentOptions {
     return makeListener(
       at: reach.address,
       as: membership.certificate,
-      services: [files, node.exec, NodeSharesService(shares: node.data.shared.shares)]
+      services: [files, node.exec, NodeDataSetsService(shares: node.data.shared.shares)]
         + (node.live.copies.map { [CheckpointService(copies: $0)] } ?? []),
       check: PeerCheck(agentVariables: log),
       acceptor: node.acceptor
@@ -233,7 +233,7 @@ extension AgentOptions {
       drivers: node.drivers.settings,
       objectInputs: objectInputs
     )
-    settings.searchesShares = true
+    settings.searchesDataSets = true
     settings.workEnd = interruptions.plannedEnd.map {
       now.boot + .microseconds($0.drain.microseconds - now.machineWall.microseconds)
     }

@@ -38,8 +38,8 @@ package enum JournalEntry: Hashable, Sendable {
   /// Later attempts of the tasks request other resources.
   indirect case resized([TaskRange], ResourceChange)
   /// Ended tasks run again, because a user retries them or because of lost or changed files.
-  case roundBegan([TaskRange])
-  /// The reasons for the round that has just begun.
+  case seriesBegan([TaskRange])
+  /// The reasons for the series that has just begun.
   case repeatsCounted([NumberedTask<RepeatRecord>])
   case policySet(PolicySetting)
   /// A new framework, or new settings of a known one.
@@ -60,9 +60,9 @@ package enum JournalEntry: Hashable, Sendable {
   /// Adds or replaces records of a task's files, apart from its result. `nil`: its lineage stays.
   indirect case filesRecorded(TaskNumber, [WrittenFile], Lineage?)
   /// A job reads shared files for the first time.
-  indirect case sharesPinned(SharePins)
+  indirect case dataSetsPinned(DataSetPins)
   /// Replaces the inventory of a node's share.
-  indirect case shareRecorded(ShareRecord)
+  indirect case dataSetRecorded(DataSetRecord)
   /// Finished jobs leave the state. The leader's archive already has them.
   case jobsArchived([JobNumber])
   /// An archived job returns, because a request changes it or depends on it.

@@ -26,8 +26,8 @@ package enum SnapshotPart: Hashable, Sendable {
   /// The receipts of one user, oldest first.
   case receipts([CommandReceipt])
   /// In the order in which each job has read its files.
-  case sharePins(SharePins)
-  case shareRecord(ShareRecord)
+  case dataSetPins(DataSetPins)
+  case dataSetRecord(DataSetRecord)
   /// Changes that create the schedules.
   case schedules([ScheduleChange])
   /// Pools with their machines. A cluster that never had a pool or a limit lacks this part.

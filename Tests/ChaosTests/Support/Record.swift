@@ -100,13 +100,13 @@ struct Accounts {
     case .calledOff(let runs, let reason, let wall): for run in runs { endUnstarted(run, reason, wall) }
     case .endOrdered(let numbers, _): for n in numbers { tasks[n.index - 1].isCancelOrdered = true }
     case .nodePlaced(let node, _): nodeNames[node.number] = node.name
-    case .started, .held, .released, .prioritySet, .roundBegan, .resized, .repeatsCounted,
+    case .started, .held, .released, .prioritySet, .seriesBegan, .resized, .repeatsCounted,
       .policySet,
       .jobClosed, .gangAssigned, .membersStarted, .membersEnded,
       .rackGranted,
       .nodeMarked,
       .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .windowsSet, .filesDeleted, .filesRecorded,
-      .sharesPinned, .shareRecorded,
+      .dataSetsPinned, .dataSetRecorded,
       .jobsArchived,
       .jobUnarchived,
       .jobsForgotten, .nodeKept, .nodeReset, .versionSet, .nodeForgotten,

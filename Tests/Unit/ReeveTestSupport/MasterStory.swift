@@ -24,7 +24,7 @@ package struct MasterStory {
   /// The shapes that the master has defined in each session.
   package private(set) var definedShapes: [SessionNumber: [NumberedShape]] = [:]
   /// The nodes that each session was last told to reserve.
-  package private(set) var reservedNodes: [SessionNumber: [NodeNumber]] = [:]
+  package private(set) var closedNodes: [SessionNumber: [NodeNumber]] = [:]
   private var batches: [SessionNumber: UInt64] = [:]
   private var requests: UInt64 = 0
 
@@ -88,7 +88,7 @@ package struct MasterStory {
     }
     if commands.batch > 0 { batches[session] = commands.batch }
     definedShapes[session, default: []] += commands.shapes
-    if let nodes = commands.reservedNodes { reservedNodes[session] = nodes }
+    if let nodes = commands.closedNodes { closedNodes[session] = nodes }
     kills += commands.kills
     acknowledged += commands.acknowledged
     recalls += commands.recalls

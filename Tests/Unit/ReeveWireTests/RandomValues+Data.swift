@@ -92,33 +92,33 @@ extension RandomValues {
     data.stored = list { $0.dataItem() }
     data.dropped = list { $0.dataName() }
     data.missingInputs = list { $0.dataName() }
-    data.sharePages = list { random in
+    data.dataSetPages = list { random in
       let entries = random.list {
-        SharePage.Entry(
+        DataSetPage.Entry(
           key: $0.bits(64),
           bytes: Int64($0.u32()),
           content: $0.u32(),
           kind: $0.one(of: [.file, .link, .directory])
         )
       }
-      return SharePage(set: random.name(), number: UInt8(random.bits(8)), entries: entries)
+      return DataSetPage(set: random.name(), number: UInt8(random.bits(8)), entries: entries)
     }
     data.figures = some { $0.dataFigures() }
     data.images = some { $0.list { $0.nodeImage() } }
     return data
   }
 
-  mutating func sharePins() -> SharePins {
-    var pins = SharePins(job: JobNumber(u32()))
+  mutating func dataSetPins() -> DataSetPins {
+    var pins = DataSetPins(job: JobNumber(u32()))
     pins.keys = list { $0.bits(64) }
     pins.versions = pins.keys.map { _ in bits(64) }
     pins.warnings = list { $0.name() }
     return pins
   }
 
-  mutating func shareRecord() -> ShareRecord {
+  mutating func dataSetRecord() -> DataSetRecord {
     let entries = list { random in
-      var entry = ShareInventory.Entry(
+      var entry = DataSetInventory.Entry(
         path: random.name(),
         kind: random.one(of: [.file, .directory, .summary])
       )
@@ -126,7 +126,7 @@ extension RandomValues {
       (entry.isMountPoint, entry.isLost) = (random.bool(), random.bool())
       return entry
     }
-    return ShareRecord(ShareInventory(entries), of: word(), on: node())
+    return DataSetRecord(DataSetInventory(entries), of: word(), on: node())
   }
 
   mutating func nodeImage() -> NodeImage {

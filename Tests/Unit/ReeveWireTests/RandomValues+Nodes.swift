@@ -41,9 +41,9 @@ extension RandomValues {
         var held = NodeRegistration.HeldAttempt(
           start: $0.start(),
           resources: $0.nodeResources(),
-          claim: $0.placement()
+          placement: $0.placement()
         )
-        if held.claim.claims { held.sharedGPU = $0.some { $0.count(($0.isFull ? 1 : 0)...3) } }
+        if held.placement.hasExtras { held.sharedGPU = $0.some { $0.count(($0.isFull ? 1 : 0)...3) } }
         return held
       },
       ends: list { $0.end() },
@@ -108,7 +108,7 @@ extension RandomValues {
   }
 
   mutating func nodeOffer() -> NodeOffer {
-    var claimed = ClaimedResources()
+    var claimed = UsedExtras()
     if bool() {
       claimed.wholeGPUs = Int64(u32())
       claimed.sharedGPUs = list { .init(device: Int($0.i32()), usedMillis: Int64($0.u32())) }
@@ -121,7 +121,7 @@ extension RandomValues {
       availability: one(of: NodeOffer.Availability.allCases),
       free: free(),
       occupants: Int(u32()),
-      claimed: claimed,
+      extras: claimed,
       profile: some {
         NodeProfile(
           name: $0.word(),

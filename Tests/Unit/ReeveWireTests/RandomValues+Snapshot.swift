@@ -4,7 +4,7 @@ extension RandomValues {
   static let snapshotPartKinds = [
     "head", "jobs", "active", "setbacks", "awaited", "unacknowledged", "outputs", "cancellations", "pools",
     "receipts", "unitGrants", "schedules",
-    "writes", "gang", "sharePins", "shareRecord", "messages",
+    "writes", "gang", "dataSetPins", "dataSetRecord", "messages",
   ]
 
   mutating func messageChange() -> MessageChange {
@@ -33,8 +33,8 @@ extension RandomValues {
     case "outputs": .outputs(list { NumberedTask(task: $0.task(), value: $0.outputs()) })
     case "receipts": .receipts(list { $0.receipt() })
     case "cancellations": .cancellations(list { $0.commandRecord() })
-    case "sharePins": .sharePins(sharePins())
-    case "shareRecord": .shareRecord(shareRecord())
+    case "dataSetPins": .dataSetPins(dataSetPins())
+    case "dataSetRecord": .dataSetRecord(dataSetRecord())
     case "schedules": .schedules(list { $0.scheduleChange() })
     case "gang": .gang(task(), gangRecord())
     case "pools": .pools(poolSnapshot())
@@ -73,7 +73,7 @@ extension RandomValues {
     (job.framework, job.resizedTemplates, job.repeats) = (
       head.frameworks.first, head.resizedTemplates, head.repeats
     )
-    job.sharePins = list { $0.sharePins() }
+    job.dataSetPins = list { $0.dataSetPins() }
     job.relatives = list { JobNumber($0.u32()) }
     job.cancellations = list { $0.commandRecord() }
     if case .outputs(let rows) = snapshotPart("outputs") { job.outputs = rows }

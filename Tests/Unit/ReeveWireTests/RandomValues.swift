@@ -66,7 +66,7 @@ extension RandomValues {
   mutating func task() -> TaskNumber { TaskNumber(bits(62)) }
   mutating func node() -> NodeNumber { NodeNumber(u32()) }
   mutating func rack() -> RackNumber { RackNumber(u32()) }
-  mutating func hold() -> ReservationID { ReservationID(bits(62)) }
+  mutating func reservation() -> ReservationID { ReservationID(bits(62)) }
   mutating func shape() -> ShapeNumber { ShapeNumber(u32()) }
   mutating func job() -> JobID { JobID(name()) }
   mutating func term() -> Term { Term(UInt32(bits(24))) }
@@ -333,9 +333,9 @@ extension RandomValues {
     report.lost = list { LostAttempt($0.taskAttempt(), on: $0.node()) }
     report.offer = some { $0.rackOffer() }
     report.nodes = list { $0.nodeStatus() }
-    report.grantedReservations = list { GrantedReservation(id: $0.hold(), node: $0.node()) }
-    report.unheld = list { $0.hold() }
-    report.preempted = list { PreemptedAttempt(attempt: $0.attempt(), for: $0.hold()) }
+    report.grantedReservations = list { GrantedReservation(id: $0.reservation(), node: $0.node()) }
+    report.lostReservations = list { $0.reservation() }
+    report.preempted = list { PreemptedAttempt(attempt: $0.attempt(), for: $0.reservation()) }
     report.data = dataExchange()
     return report
   }
@@ -355,7 +355,7 @@ extension RandomValues {
     orders.data = dataExchange()
     orders.reservations = list { random in
       ReservationRequest(
-        id: random.hold(),
+        id: random.reservation(),
         shape: random.shape(),
         suggestedNode: random.some { NodeNumber(max(1, $0.u32())) },
         reclaimLimits: random.list {
@@ -367,8 +367,8 @@ extension RandomValues {
         stoppingMembers: random.list { $0.attempt() }
       )
     }
-    orders.reservationClaims = list { ReservationClaim(attempt: $0.attempt(), reservation: $0.hold()) }
-    orders.releases = list { $0.hold() }
+    orders.reservationUses = list { ReservationUse(attempt: $0.attempt(), reservation: $0.reservation()) }
+    orders.releases = list { $0.reservation() }
     orders.placement = some { $0.rule() }
     orders.services = list { $0.serviceChange() }
     orders.attemptFacts = list { random in
@@ -381,7 +381,7 @@ extension RandomValues {
     }
     (orders.dropsTemplates, orders.droppedShapes) = (bool(), [3, 8].map { ShapeNumber($0) })
     orders.promisedMemory = some { $0.list { $0.promise() } }
-    orders.reservedNodes = some { $0.list { $0.node() } }
+    orders.closedNodes = some { $0.list { $0.node() } }
     orders.suggestions = list {
       NodeSuggestion(
         attempt: $0.attempt(),

@@ -107,9 +107,9 @@ struct RoundTripTests {
 
   @Test func `an empty list of reserved nodes differs from an unchanged one`() throws {
     var orders = RackCommands()
-    #expect(try RackCommands(wire: Reeve_V1_RackOrders(orders)).reservedNodes == nil)
-    orders.reservedNodes = []
+    #expect(try RackCommands(wire: Reeve_V1_RackOrders(orders)).closedNodes == nil)
+    orders.closedNodes = []
     let bytes: [UInt8] = try Reeve_V1_RackOrders(orders).serializedBytes()
-    #expect(try RackCommands(wire: Reeve_V1_RackOrders(serializedBytes: bytes)).reservedNodes == [])
+    #expect(try RackCommands(wire: Reeve_V1_RackOrders(serializedBytes: bytes)).closedNodes == [])
   }
 }

@@ -34,7 +34,7 @@ struct ListDataSets: Command {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    if let accept { try await acceptShare(on: accept) }
+    if let accept { try await acceptDataSet(on: accept) }
     guard let input else {
       list.write(try await connection.with { try await $0.dataSets() }.map { DataSetRow($0) })
       return ExitStatus.done
@@ -50,7 +50,7 @@ struct ListDataSets: Command {
     return ExitStatus.done
   }
 
-  private func acceptShare(on node: String) async throws {
+  private func acceptDataSet(on node: String) async throws {
     guard let input, !input.contains(":") else {
       throw Refusal(
         .invalid,

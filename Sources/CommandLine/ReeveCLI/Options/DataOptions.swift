@@ -20,7 +20,7 @@ struct DataOptions: ParsableArguments {
 
   func validate() throws { _ = try shares() }
 
-  func shares() throws -> [AgentOptions.DataShare] {
+  func shares() throws -> [AgentOptions.SharedDirectoryOption] {
     try share.map { text in
       guard let equals = text.firstIndex(of: "="), equals != text.startIndex else {
         throw UsageError(
@@ -36,7 +36,10 @@ struct DataOptions: ParsableArguments {
       } catch {
         throw UsageError(error.message, hint: error.hint, field: "--share")
       }
-      return AgentOptions.DataShare(set: set, directory: String(text[text.index(after: equals)...]))
+      return AgentOptions.SharedDirectoryOption(
+        set: set,
+        directory: String(text[text.index(after: equals)...])
+      )
     }
   }
 

@@ -39,11 +39,11 @@ struct Attempts: Checker {
     case .jobClosed: return []
     case .nodeAwaited(let attempts):
       return attempts.flatMap { mustBeCurrent($0.name.attempt, of: $0.name.task, "awaited", ledger) }
-    case .endOrdered, .held, .released, .prioritySet, .roundBegan, .resized, .repeatsCounted,
+    case .endOrdered, .held, .released, .prioritySet, .seriesBegan, .resized, .repeatsCounted,
       .policySet,
       .rackGranted, .nodePlaced,
       .nodeMarked, .nodeReturned, .nodeDrained, .nodeResumed, .windowsSet, .filesDeleted, .filesRecorded,
-      .sharesPinned, .shareRecorded,
+      .dataSetsPinned, .dataSetRecorded,
       .jobsArchived,
       .jobUnarchived,
       .jobsForgotten, .nodeKept, .nodeReset, .versionSet, .nodeForgotten,

@@ -33,8 +33,8 @@ struct Cancellation: Checker {
     }
     .filter { number in
       let task = ledger.tasks[number - 1]
-      // A new round may have begun since.
-      return !task.state.isTerminal && !task.isCancelOrdered && task.round == 0
+      // A new series may have begun since.
+      return !task.state.isTerminal && !task.isCancelOrdered && task.series == 0
     }
     .map { "the cancel of task \($0) is answered, and not on record" }
   }

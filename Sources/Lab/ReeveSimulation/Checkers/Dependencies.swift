@@ -19,7 +19,7 @@ struct Dependencies: Checker {
   }
 
   private func unmet(_ task: TaskNumber, _ ledger: ReferenceLedger) -> String? {
-    // A task that was ready once stays ready, even if a new round of its dependencies begins.
+    // A task that was ready once stays ready, even if a new series of its dependencies begins.
     guard let ledgerTask = ledger.task(task), !ledgerTask.wasReady, !ledger.isReady(ledgerTask) else {
       return nil
     }

@@ -6,7 +6,7 @@ struct LostFiles: Checker {
   static let invariant = "no task runs on files that a power cut has destroyed"
   /// The agent that has lost the files of each attempt.
   private var agentsByLostAttempt: [AttemptID: Int] = [:]
-  /// The results of tasks in their current rounds, by their numbers.
+  /// The results of tasks in their current series, by their numbers.
   private var resultsByTask: [Int: TaskEnd] = [:]
 
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
@@ -17,7 +17,7 @@ struct LostFiles: Checker {
       agentsByLostAttempt = agentsByLostAttempt.filter { $0.value != agent }
     case .durable(.nodeForgotten(let node)): resultsByTask = resultsByTask.filter { $0.value.node != node }
     case .durable(.ended(let ends)): for end in ends { resultsByTask[end.task.index] = end }
-    case .durable(.roundBegan(let runs)):
+    case .durable(.seriesBegan(let runs)):
       for task in ledger.tasks(in: runs) { resultsByTask[task.index] = nil }
     case .spawned(let agent, let spawn, _, _, _): return check(spawn, on: agent, ledger)
     default: break

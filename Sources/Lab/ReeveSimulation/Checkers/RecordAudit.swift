@@ -3,7 +3,7 @@ package import ReeveModel
 /// Checks a journal in one pass, even if it has millions of tasks. `ReferenceLedger` would be too large for
 /// that.
 ///
-/// A task has one attempt at a time, and one end per round, which is that of the last attempt. An attempt is
+/// A task has one attempt at a time, and one end per series, which is that of the last attempt. An attempt is
 /// assigned once and starts once. Before that, the task's dependencies within its job have ended.
 package struct RecordAudit: Sendable {
   /// Tasks that were submitted together.
@@ -20,7 +20,7 @@ package struct RecordAudit: Sendable {
     var attempt = AttemptID.none
     /// The state of the task. Blocked tasks are `queued`, too.
     var state = TaskState.queued
-    /// Whether the task has ended in any round. Dependents that were ready stay so in a new round.
+    /// Whether the task has ended in any series. Dependents that were ready stay so in a new series.
     var hasEnded = false
 
     mutating func end(as state: TaskState) { (self.state, hasEnded) = (state, true) }
@@ -63,7 +63,7 @@ package struct RecordAudit: Sendable {
     case .retried(let ends): for end in ends { move(end.attempt, of: end.task, to: .queued) }
     case .ended(let ends): for end in ends { move(end.attempt, of: end.task, to: end.reason.outcome) }
     case .calledOff(let runs, let reason, _): for run in runs { endUnstarted(run, as: reason.outcome) }
-    case .roundBegan(let runs): for run in runs { beginRound(run) }
+    case .seriesBegan(let runs): for run in runs { beginSeries(run) }
     default: break
     }
   }
@@ -186,7 +186,7 @@ package struct RecordAudit: Sendable {
     }
   }
 
-  private mutating func beginRound(_ run: TaskRange) {
+  private mutating func beginSeries(_ run: TaskRange) {
     for number in run.first.rawValue..<run.end.rawValue {
       guard let i = index(of: TaskNumber(number)) else { return }
       if tasks[i].state.isTerminal { parts[part(of: i)].ended[tasks[i].state] -= 1 }

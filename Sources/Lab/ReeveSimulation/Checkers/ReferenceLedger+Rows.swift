@@ -6,8 +6,8 @@ extension ReferenceLedger {
     var parts: [LedgerPart]
     var isOpen: Bool
     var isStopped = false
-    /// The number of new rounds.
-    var rounds = 0
+    /// The number of new series.
+    var seriesCount = 0
     /// The tasks that depend on the whole job.
     var dependents: [Int] = []
 
@@ -65,11 +65,11 @@ extension ReferenceLedger {
     var dependents: [Int] = []
     var priority: Int32
     var isHeld = false
-    /// Whether all dependencies were met at some time in this round.
+    /// Whether all dependencies were met at some time in this series.
     var wasReady = false
     /// Whether the task may wait in the queue, because it was tried before or its array is limited.
     var mayWait = false
-    var round = 0
+    var series = 0
     var state: TaskState
     var attempt = AttemptID.none
     /// The number of nodes that were lost while the task ran.

@@ -131,7 +131,7 @@ struct ReferenceLedger: Sendable {
       for task in tasks(in: runs) { tasks[task.index - 1].priority = priority }
       updateUrgencies()
     case .resized(let runs, let change): for task in tasks(in: runs) { resize(task.index - 1, by: change) }
-    case .roundBegan(let runs): beginRound(tasks(in: runs))
+    case .seriesBegan(let runs): beginSeries(tasks(in: runs))
     case .limitChanged(let change):
       if case .user(let record) = change { users[record.name] = record }
       updateUrgencies()
@@ -156,7 +156,8 @@ struct ReferenceLedger: Sendable {
     case .windowsSet(let node, []), .nodeForgotten(let node): nodesWithWindows.remove(node)
     case .windowsSet(let node, _): nodesWithWindows.insert(node)
     case .nodeMarked, .nodeReset, .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted,
-      .filesRecorded, .sharesPinned, .shareRecorded, .jobsArchived, .jobUnarchived, .jobsForgotten, .nodeKept,
+      .filesRecorded, .dataSetsPinned, .dataSetRecorded, .jobsArchived, .jobUnarchived, .jobsForgotten,
+      .nodeKept,
       .versionSet,
       .frameworkRemoved, .endsAcknowledged, .roleSet, .roleForgotten, .accessChanged,
       .commanded, .receiptIssued, .poolChanged, .messagesChanged, .scheduleChanged, .writesSettled,
@@ -298,7 +299,7 @@ struct ReferenceLedger: Sendable {
     for dependent in dependents(of: number) { queueIfReady(dependent) }
   }
 
-  private mutating func beginRound(_ numbers: [TaskNumber]) {
+  private mutating func beginSeries(_ numbers: [TaskNumber]) {
     var reopened: Set<JobID> = []
     let completed = numbers.filter { tasks[$0.index - 1].state == .succeeded }
     for number in numbers {
@@ -308,21 +309,21 @@ struct ReferenceLedger: Sendable {
       tasks[i].isCancelOrdered = false
       tasks[i].wasReady = false
       tasks[i].mayWait = true
-      tasks[i].round += 1
+      tasks[i].series += 1
       unfinishedCount += 1
     }
     for number in completed.flatMap({ dependents(of: $0.index) })
     where tasks[number - 1].state == .queued && !isReady(tasks[number - 1]) {
       tasks[number - 1].state = .blocked
     }
-    for job in reopened { jobs[job]?.rounds += 1 }
+    for job in reopened { jobs[job]?.seriesCount += 1 }
     for number in numbers { queueIfReady(number.index) }
     updateUrgencies()
   }
 
   /// Whether another task of the same job couldn't start over if this task's repeat gave other results.
   func mayRejectRepeat(of task: LedgerTask) -> Bool {
-    task.round > 0
+    task.series > 0
       && tasks.contains {
         $0.job == task.job && $0.attempt != task.attempt
           && $0.template.onNodeLoss == .fail

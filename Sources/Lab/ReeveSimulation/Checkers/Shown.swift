@@ -37,8 +37,8 @@ struct Shown: Checker {
 
   private mutating func observe(_ progress: JobProgress, _ ledger: ReferenceLedger) -> [String] {
     guard let job = ledger.jobs[progress.id] else { return ["job \(progress.id) is shown"] }
-    // Answers from before a new round may leave after it.
-    guard job.rounds == 0 else { return [] }
+    // Answers from before a new series may leave after it.
+    guard job.seriesCount == 0 else { return [] }
     var violations: [String] = []
     for state in TaskState.allCases where state.isTerminal {
       let durable = ledger.count(state, of: progress.id)
@@ -66,7 +66,7 @@ struct Shown: Checker {
 
   private mutating func observe(_ view: TaskView, _ ledger: ReferenceLedger) -> [String] {
     guard let task = ledger.task(view.number) else { return ["task \(view.number) is shown"] }
-    guard task.round == 0 else { return [] }
+    guard task.series == 0 else { return [] }
     if let previousState = shownTasks[view.number], previousState != view.state {
       return ["task \(view.number) was shown as \(previousState), and is as \(view.state)"]
     }

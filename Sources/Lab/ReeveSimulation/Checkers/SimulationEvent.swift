@@ -9,7 +9,7 @@ indirect enum SimulationEvent: Sendable {
   case recorded(JournalEntry)
   /// The next entry of the journal is durable. Checkers see it before the ledger applies it.
   case durable(JournalEntry)
-  /// The master has recorded an assignment in a turn without reserved nodes.
+  /// The master has recorded an assignment in a turn without closed nodes.
   case assignedWithoutReservations(first: AttemptID)
   /// A new master has replayed the journal.
   case replayed(ClusterState)
@@ -168,7 +168,7 @@ extension InvariantChecks {
       tally[.requeued] += ends.count { $0.reason == .requeued }
       tally[.preempted] += ends.count { $0.reason == .preempted }
     case .held(let runs): tally[.held] += runs.taskCount
-    case .roundBegan(let runs): tally[.reopened] += runs.taskCount
+    case .seriesBegan(let runs): tally[.reopened] += runs.taskCount
     case .resized(let runs, _): tally[.requestChanged] += runs.taskCount
     case .repeatsCounted(let rows): tally[.outputRemade] += rows.count { $0.value.losses > 0 }
     case .prioritySet(let runs, _): tally[.prioritised] += runs.taskCount
@@ -192,7 +192,7 @@ extension InvariantChecks {
       tally[.inherited] += tasks.count { urgencies[$0.index - 1] > ledger.tasks[$0.index - 1].priority }
     case .termBegan, .started, .nodePlaced, .nodeMarked, .nodeResumed, .windowsSet, .filesDeleted,
       .filesRecorded,
-      .sharesPinned, .shareRecorded,
+      .dataSetsPinned, .dataSetRecorded,
       .nodeKept, .nodeReset, .versionSet,
       .nodeForgotten,
       .frameworkSubscribed,

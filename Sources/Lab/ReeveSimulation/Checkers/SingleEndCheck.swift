@@ -1,6 +1,6 @@
 import ReeveModel
 
-/// Checks that a task has one result per round.
+/// Checks that a task has one result per series.
 struct SingleEndCheck: Checker {
   static let invariant = "a task ends once"
 

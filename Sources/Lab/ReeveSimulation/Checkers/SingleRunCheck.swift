@@ -44,8 +44,8 @@ struct SingleRunCheck: Checker {
     let template = templates[task] ?? spawn.template
     guard template.onNodeLoss == .fail else { return [] }
     starts[spawn.task, default: []].append(spawn.attempt)
-    let rounds = 1 + retryRequests.values.count { $0.contains(job) || $0.contains(task) }
-    let allowed = rounds * (1 + Int(template.retry.limit))
+    let seriesCount = 1 + retryRequests.values.count { $0.contains(job) || $0.contains(task) }
+    let allowed = seriesCount * (1 + Int(template.retry.limit))
     guard let attempts = starts[spawn.task], attempts.count > allowed else { return [] }
     return ["task \(spawn.task) has started as \(attempts), and its user has allowed \(allowed) of them"]
   }

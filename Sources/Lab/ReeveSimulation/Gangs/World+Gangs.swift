@@ -73,7 +73,7 @@ extension World {
 
   /// Checks that gangs have left nothing behind.
   mutating func checkGangsAreGone() {
-    let reserved = master.sessions.flatMap { scheduling.reservedNodes[$0.session] ?? [] }
+    let reserved = master.sessions.flatMap { scheduling.closedNodes[$0.session] ?? [] }
     // A framework that has left keeps its demand for a while.
     let hasPlan = frameworks.isEmpty && (!master.core.plannedGangs.isEmpty || !reserved.isEmpty)
     guard hasPlan || !master.core.state.gangs.isEmpty else { return }

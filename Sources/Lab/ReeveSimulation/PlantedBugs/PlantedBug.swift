@@ -38,7 +38,7 @@ package enum PlantedBug: String, Sendable, CaseIterable {
   /// Agents don't learn that a prolog or an epilog has failed.
   case hidesHookFailure
   /// A job begins to read a shared directory although a node with some of its files is missing.
-  case ignoresShareGaps
+  case ignoresDataSetGaps
   /// A rack scheduler that was suspended checks its timeouts before its messages.
   case timersBeforeMailbox
   /// A rack registers without waiting for the nodes in the node registry.
@@ -124,7 +124,7 @@ package enum PlantedBug: String, Sendable, CaseIterable {
     case .takesShutdownForSuccess: CompletionCheck.invariant
     case .repeatsAllTasks: SingleRunCheck.invariant
     case .hidesHookFailure: SimulatedHooks.invariant
-    case .ignoresShareGaps: SimulatedShare.invariant
+    case .ignoresDataSetGaps: SimulatedDataSet.invariant
     case .hidesFreeCPUs: IdleNodeCheck.invariant
     case .hidesArchiveDamage, .trustsOutdatedArchive: Replicas.invariant
     case .dropsWindows: WindowCheck.invariant

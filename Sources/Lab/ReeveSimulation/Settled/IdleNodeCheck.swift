@@ -31,8 +31,8 @@ struct IdleNodeCheck: Sendable {
       let free = cluster.suitableNodes(for: shape).filter {
         !$0.hasLaunches && $0.fits(shape, beside: $0.processes)
       }
-      let isUnhindered = free.filter { !$0.isReserved }.suffice(for: shape)
-      guard free.suffice(for: shape), let node = free.first(where: { $0.isReserved != isUnhindered }) else {
+      let isUnhindered = free.filter { !$0.isClosed }.suffice(for: shape)
+      guard free.suffice(for: shape), let node = free.first(where: { $0.isClosed != isUnhindered }) else {
         tally[.fittedNowhere] += 1
         continue
       }
@@ -46,7 +46,7 @@ struct IdleNodeCheck: Sendable {
       fits[fit] = (since, explainedAt)
       guard since < cluster.now, let explanation = explain(task) else { continue }
       let isAwaited =
-        node.isReserved
+        node.isClosed
         && (cluster.frameworkShapes + shapes).contains {
           node.fits($0, beside: [])
             && ($0.isGang ? cluster.mayBlockGangs : !node.fits($0, beside: node.processes))

@@ -4,7 +4,7 @@ import ReeveModel
 /// Checks that later tasks pass the first blocked task only for a few turnovers of the cluster.
 ///
 /// A turnover is complete when all processes that ran at its beginning have ended, except endless ones. A
-/// reserved node is free after one turnover. Only the first task is watched.
+/// claimed node is free after one turnover. Only the first task is watched.
 struct PassingCheck: Sendable {
   static let invariant = "with backfilling, no task is passed for ever"
   /// Backlogs have to empty first, and a reservation may move several times.

@@ -94,7 +94,7 @@ struct PreemptionCheck: Sendable {
   /// The suitable nodes whose attempts are all reported, and that no other task waits for.
   private func eligibleNodes(for preemption: WatchedPreemption, in cluster: SettledCluster) -> [SettledNode] {
     cluster.suitableNodes(for: preemption.shape).filter { node in
-      !node.hasLaunches && !node.isReserved && node.changedAt + Self.reportTime < cluster.now
+      !node.hasLaunches && !node.isClosed && node.changedAt + Self.reportTime < cluster.now
         && node.processes.allSatisfy { $0.kill == .none && $0.spawn.template.memoryMax == nil }
         && !openPreemptions.contains {
           $0.request.id != preemption.request.id && $0.request.suggestedNode == node.number

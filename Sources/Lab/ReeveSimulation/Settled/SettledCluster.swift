@@ -74,8 +74,8 @@ struct SettledNode {
   let changedAt: Instant
   /// Whether launches wait at the agent, for resources or for inputs.
   let hasLaunches: Bool
-  /// Whether the master has reserved the node for a blocked task.
-  let isReserved: Bool
+  /// Whether the master has closed the node for a blocked task.
+  let isClosed: Bool
 
   var name: String { attributes.node }
 
@@ -85,9 +85,9 @@ struct SettledNode {
     else {
       return false
     }
-    let (request, claims) = (shape.placement, otherProcesses.map { $0.spawn.template.placement })
-    return !claims.contains { $0.isExclusive || request.isExclusive }
-      && (request.antiAffinity.isEmpty || !claims.contains { $0.antiAffinity == request.antiAffinity })
+    let (request, others) = (shape.placement, otherProcesses.map { $0.spawn.template.placement })
+    return !others.contains { $0.isExclusive || request.isExclusive }
+      && (request.antiAffinity.isEmpty || !others.contains { $0.antiAffinity == request.antiAffinity })
       && request.units.allSatisfy { unit in
         fits(unit, beside: otherProcesses.compactMap { $0.spawn.units[unit.name] })
       }

@@ -8,7 +8,7 @@ struct SchedulingChecks: Sendable {
   var passing = PassingCheck()
   var gangs = GangProgressCheck()
   var shapes: [ShapeNumber: Shape] = [:]
-  var reservedNodes: [SessionNumber: [NodeNumber]] = [:]
+  var closedNodes: [SessionNumber: [NodeNumber]] = [:]
 }
 
 // Compares the decisions of a settled cluster with the true state of its machines.
@@ -94,17 +94,17 @@ extension World {
       startCount: agents[agentIndex].machine.nextSerial,
       changedAt: agents[agentIndex].machine.changedAt,
       hasLaunches: agents[agentIndex].launchedOn.keys.contains { invariants.ledger.isUnstarted($0) },
-      isReserved: scheduling.reservedNodes[session]?.contains(location.node) ?? false
+      isClosed: scheduling.closedNodes[session]?.contains(location.node) ?? false
     )
   }
 
   /// Notes the reservations, preemptions and commands of one turn of the master.
   mutating func noteDecisions(_ effects: [MasterEffect]) {
-    var hasReservations = master.sessions.contains { scheduling.reservedNodes[$0.session]?.isEmpty == false }
+    var hasReservations = master.sessions.contains { scheduling.closedNodes[$0.session]?.isEmpty == false }
     for case .order(let session, let commands) in effects {
       for defined in commands.shapes { scheduling.shapes[defined.number] = defined.shape }
-      if let nodes = commands.reservedNodes { scheduling.reservedNodes[session] = nodes }
-      if commands.reservedNodes != nil || !commands.reservationClaims.isEmpty { hasReservations = true }
+      if let nodes = commands.closedNodes { scheduling.closedNodes[session] = nodes }
+      if commands.closedNodes != nil || !commands.reservationUses.isEmpty { hasReservations = true }
       for request in commands.reservations where faults.settlesAt <= now {
         guard let shape = scheduling.shapes[request.shape] else { continue }
         scheduling.preemptions.noteRequest(request, for: shape, at: now)
@@ -114,7 +114,7 @@ extension World {
       switch entry {
       case .assigned(_, let first, _) where !hasReservations:
         observe(.assignedWithoutReservations(first: first))
-      case .calledOff, .endOrdered, .held, .prioritySet, .resized, .roundBegan, .policySet, .roleSet,
+      case .calledOff, .endOrdered, .held, .prioritySet, .resized, .seriesBegan, .policySet, .roleSet,
         .limitChanged,
         .nodeDrained, .nodeResumed, .windowsSet, .filesDeleted,
         .nodePlaced, .rackGranted:
@@ -134,7 +134,7 @@ extension World {
   }
 
   mutating func noteVictims(in report: RackReport) {
-    if !report.unheld.isEmpty { scheduling.preemptions.noteRefusal(at: now) }
+    if !report.lostReservations.isEmpty { scheduling.preemptions.noteRefusal(at: now) }
     guard !report.preempted.isEmpty, let cluster = settledCluster else { return }
     scheduling.preemptions.noteVictims(report.preempted, in: cluster, &invariants.tally)
   }

@@ -52,7 +52,7 @@ extension ShareCell {
       [.limits, .racks],
       on: NodeBlueprint(cpus: 8) * 24,
       seconds: 700,
-      rounds: 12
+      turnovers: 12
     ),
     ShareCell(
       4,
@@ -67,7 +67,7 @@ extension ShareCell {
       [.short, .limits],
       on: NodeBlueprint(cpus: 4) * 4,
       seconds: 6,
-      rounds: 50
+      turnovers: 50
     ),
     ShareCell(
       2,
@@ -75,7 +75,7 @@ extension ShareCell {
       [.short],
       on: NodeBlueprint(cpus: 4) * 4,
       seconds: 6,
-      rounds: 50
+      turnovers: 50
     ),
     ShareCell(2, [.cpu, .cpu], [.short], on: NodeBlueprint(cpus: 4) * 4, seconds: 10),
     ShareCell(
@@ -91,7 +91,7 @@ extension ShareCell {
     ShareCell(2, [.gpu, .node], [.limits]),
   ]
 
-  /// Cells in which the master paces its rounds, samples nodes and skips lanes.
+  /// Cells in which the master paces its turnovers, samples nodes and skips lanes.
   private static let large = [
     ShareCell(logWith: .node), ShareCell(logWith: .gpus), ShareCell(logWith: .gang),
   ]

@@ -77,7 +77,7 @@ package struct ShareCell: Sendable {
   /// The measured time. It follows a warm-up, because the first user to arrive takes everything.
   let period: Range<TimeSpan>
 
-  /// `seconds` is the mean run time, and the period is `rounds` times as long.
+  /// `seconds` is the mean run time, and the period is `turnovers` times as long.
   ///
   /// Without `nodes`, the cluster has 16 for gangs, or else 8.
   init(
@@ -86,7 +86,7 @@ package struct ShareCell: Sendable {
     _ traits: [Trait],
     on nodes: [NodeBlueprint]? = nil,
     seconds: Int64 = 100,
-    rounds: Int64? = nil
+    turnovers: Int64? = nil
   ) {
     (self.requests, self.traits) = (requests, traits)
     users = (0..<userCount).map { i in
@@ -107,8 +107,8 @@ package struct ShareCell: Sendable {
       : [NodeBlueprint(cpus: 4, gpus: gpus)]
     let nodeCount = requests.contains { $0.nodes > 1 } ? 16 : 8
     self.nodes = nodes ?? (0..<nodeCount).map { kinds[$0 % kinds.count] }
-    let rounds = rounds ?? (traits.contains(.short) ? 10 : 16)
-    period = TimeSpan.seconds(3 * seconds)..<TimeSpan.seconds((3 + rounds) * seconds)
+    let turnovers = turnovers ?? (traits.contains(.short) ? 10 : 16)
+    period = TimeSpan.seconds(3 * seconds)..<TimeSpan.seconds((3 + turnovers) * seconds)
   }
 
   /// The indices of the users who differ only in their names. In a log, their time limits may differ, too.
@@ -157,8 +157,8 @@ package struct ShareCell: Sendable {
   private func submitTasks(of user: User, to cluster: VirtualCluster) {
     var template = user.request.template(sleeping: user.meanRunTime)
     if traits.contains(.limits) { template.timeLimit = user.meanRunTime + user.meanRunTime }
-    let rounds = Int(period.upperBound.seconds / user.meanRunTime.seconds)
-    let count = 2 * rounds * template.resources.count(in: nodes.total.standard) / template.nodes
+    let turnovers = Int(period.upperBound.seconds / user.meanRunTime.seconds)
+    let count = 2 * turnovers * template.resources.count(in: nodes.total.standard) / template.nodes
     var framework = FrameworkInfo(id: user.frameworkID, user: user.name)
     if traits.contains(.roles) {
       framework.role = user.name

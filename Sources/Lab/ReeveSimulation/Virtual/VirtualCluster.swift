@@ -38,8 +38,8 @@ package final class VirtualCluster {
   private static let origin = Instant(microseconds: 60_000_000)
   /// An idle cluster that starts no waiting task for this time is stuck. All timers of the cores are shorter.
   private static let stuckAfter = TimeSpan.seconds(3_600)
-  /// More rounds than this at one instant, without a start, show that cores answer each other endlessly.
-  private static let idleRoundsMax = 100_000
+  /// More passes than this at one instant, without a start, show that cores answer each other endlessly.
+  private static let idlePassesMax = 100_000
 
   /// Starts a cluster and waits until it is ready.
   ///
@@ -141,12 +141,12 @@ package final class VirtualCluster {
 
   private func runInstant(_ next: TimeSpan) {
     loop.advance(to: Self.origin + next)
-    var (starts, idleRounds) = (attempts.count, 0)
+    var (starts, idlePasses) = (attempts.count, 0)
     repeat {
-      idleRounds = starts == attempts.count ? idleRounds + 1 : 0
+      idlePasses = starts == attempts.count ? idlePasses + 1 : 0
       starts = attempts.count
-      precondition(idleRounds < Self.idleRoundsMax, "the cores exchange messages endlessly at \(now)")
-    } while loop.runRound(for: self)
+      precondition(idlePasses < Self.idlePassesMax, "the cores exchange messages endlessly at \(now)")
+    } while loop.runTurns(for: self)
   }
 
   /// Requests are numbered from 1. The first ones locate the nodes, in their order.

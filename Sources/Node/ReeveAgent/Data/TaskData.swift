@@ -72,7 +72,7 @@ final class TaskData: Sendable {
   /// - Throws: An error if a file can't be written.
   func prepare(_ spawn: AgentEffect.Spawn, in sandbox: String) throws -> Bool {
     guard Self.concerns(spawn.template) else { return true }
-    let found = spawn.shareSearch.found ?? SharedInputs()
+    let found = spawn.dataSetSearch.found ?? SharedInputs()
     var paths: [DataName: String] = [:]
     for name in found.local.keys {
       paths[name] = shared.shares[name.set].map { "\($0.directory.path)/\(name.path)" }

@@ -13,7 +13,7 @@ struct ContainerLaunch {
   let sandbox: String
   /// The absolute path of the attempt's temporary directory.
   let temporary: String
-  let shares: [AgentOptions.DataShare]
+  let shares: [AgentOptions.SharedDirectoryOption]
   /// The programs and the directory of the step server.
   let stepMounts: [ContainerMount]
   let drivers: NodeDrivers
@@ -155,7 +155,7 @@ struct ContainerLaunch {
   private func mounts(in directory: String, for account: Account?) -> [ContainerMount] {
     // Inputs from shared directories are symbolic links.
     var added = shares.filter { share in
-      spawn.shareSearch.found?.local.keys.contains { $0.set == share.set } == true
+      spawn.dataSetSearch.found?.local.keys.contains { $0.set == share.set } == true
     }
     .filter { !$0.directory.pathParts.starts(with: directory.pathParts) || directory.pathParts.isEmpty }
     .map { ContainerMount(source: $0.directory, isReadOnly: true) }

@@ -104,8 +104,8 @@ package struct AgentCore: Core {
     case .fetchFailed(let item, let address, let problem, let isBusy):
       files.staging.failed(item.name, at: address, problem, isBusy: isBusy, at: now.boot)
     case .objectsFound(let attempt, let result): finishObjectSearch(result, for: attempt, at: now)
-    case .sharedFound(let attempt, let result): finishShareSearch(result, for: attempt, at: now)
-    case .shareScanned(let set, let index): files.shares.record(index, of: set)
+    case .sharedFound(let attempt, let result): finishDataSetSearch(result, for: attempt, at: now)
+    case .dataSetScanned(let set, let index): files.shares.record(index, of: set)
     case .foundInStorage(let items): for item in items { files.staging.foundInStorage(item) }
     case .storageFailed(let names, let problem): files.staging.storageFailed(names, problem)
     case .dataLost(let names): lost(names, at: now.boot)

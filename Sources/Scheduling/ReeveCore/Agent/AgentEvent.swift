@@ -25,9 +25,9 @@ package enum AgentEvent: Sendable {
   case fetchFailed(DataItem, from: String, String, isBusy: Bool = false)
   /// S3 has answered `findObjects`, or has failed to.
   indirect case objectsFound(AttemptID, ObjectSearchResult)
-  indirect case sharedFound(AttemptID, ShareSearchResult)
+  indirect case sharedFound(AttemptID, DataSetSearchResult)
   /// The files in the share with this name have changed.
-  case shareScanned(String, ShareIndex)
+  case dataSetScanned(String, DataSetIndex)
   /// The object storage has these files.
   case foundInStorage([DataItem])
   /// The object storage couldn't be searched for these files.
@@ -129,10 +129,10 @@ package enum AgentEffect: Equatable, Sendable {
     /// The sizes of the inputs in S3, by their names with versions. `nil`: S3 hasn't been asked.
     package var objects: [DataName: Int64]?
     /// At most one element. The array keeps launches without shared inputs small.
-    private var shareSearches: [ShareSearch] = []
-    package var shareSearch: ShareSearch {
-      get { shareSearches.first ?? ShareSearch() }
-      set { shareSearches = [newValue] }
+    private var dataSetSearches: [DataSetSearch] = []
+    package var dataSetSearch: DataSetSearch {
+      get { dataSetSearches.first ?? DataSetSearch() }
+      set { dataSetSearches = [newValue] }
     }
     /// The value of `DataCache.useClock` when the launch first looked for its inputs.
     var inputsSoughtAt: UInt64?

@@ -19,7 +19,7 @@ package struct AgentSettings: Hashable, Sendable {
   /// Whether inputs that no node has are searched in the object storage.
   package var searchesStorage: Bool
   /// Whether the master is asked for inputs that may be in shared directories.
-  package var searchesShares = false
+  package var searchesDataSets = false
   /// The maximum size of fetched files in the store, in bytes.
   package var cacheBytes: Int64
   /// The maximum number of files that are fetched at the same time.

@@ -108,7 +108,7 @@ package struct AttemptTable: Sendable {
   /// template for each launch would be slow.
   package func hasRoom(for sharedTemplate: SharedTemplate) -> Bool {
     guard exclusiveCount == 0, sharedTemplate.template.resources.fits(in: free) else { return false }
-    guard sharedTemplate.template.placement.claims else { return true }
+    guard sharedTemplate.template.placement.hasExtras else { return true }
     let request = sharedTemplate.template.placement
     if !retiredFractions.isEmpty, request.units.contains(where: \.isFraction) { return false }
     return units.hasFree(request.units) && (!request.isExclusive || rows.isEmpty)
@@ -253,7 +253,7 @@ package struct AttemptTable: Sendable {
       var reportedAttempt = NodeRegistration.HeldAttempt(
         start: TaskStart(attempt: attempt, task: row.task, node: node, started: row.started),
         resources: row.resources,
-        claim: PlacementRequest(
+        placement: PlacementRequest(
           units: units[attempt].map(\.withoutIDs),
           isExclusive: row.isExclusive,
           antiAffinity: row.antiAffinity

@@ -66,11 +66,11 @@ package final class Forecaster {
     return loop.runMasterTurn(for: self)
   }
 
-  /// Runs one round of turns.
+  /// Gives each core a turn.
   /// - Returns: `false` if the forecast is finished.
   package func step() -> Bool {
     guard stop == .budget, started.count < snapshot.state.active.count + Self.startsMax else { return false }
-    if loop.runRound(for: self) { return true }
+    if loop.runTurns(for: self) { return true }
     if let next = loop.nextTime, state.jobs.counts.unfinished > 0,
       next <= lastChange + Self.settleTime || expectsChange
     {

@@ -56,7 +56,7 @@ package struct MasterCore: Core {
     package var declinePause = TimeSpan.milliseconds(100)
     package var declinePauseMax = TimeSpan.seconds(5)
     /// A request that has waited for this time gets reservations against other frameworks.
-    package var reserveAfter = TimeSpan.seconds(1)
+    package var claimAfter = TimeSpan.seconds(1)
     /// The head of the queue preempts other tasks after this wait, if the policy allows preemption. Resources
     /// that become free sooner cost no work.
     package var preemptAfter = TimeSpan.milliseconds(20)
@@ -77,7 +77,7 @@ package struct MasterCore: Core {
     /// Unused shapes stay up to this size, because later jobs often need them again.
     package var idleShapeBytesMax = 1 << 20
     /// Whether agents register their shares, so that unknown ones can be rejected.
-    package var knowsShares = false
+    package var knowsDataSets = false
     package var budgets = AllocationBudgets()
     package init() {}
   }
@@ -147,8 +147,9 @@ package struct MasterCore: Core {
     case .accessRequested(let request, let access, let user):
       handle(access, by: user, for: request, at: now, into: &effects)
     case .asked(let request, let query): reply(to: query, for: request, at: now, into: &effects)
-    case .shareRequested(let number, let request): resolve(request, for: number, at: now.boot, into: &effects)
-    case .shareScanned(let request, let scan, let set, let node):
+    case .dataSetRequested(let number, let request):
+      resolve(request, for: number, at: now.boot, into: &effects)
+    case .dataSetScanned(let request, let scan, let set, let node):
       record(scan, of: set, on: node, for: request, into: &effects)
     case .copiesWanted(let request, let selection): effects.append(.copied(request, copies(selection)))
     case .viewsWanted(let request, let tasks):

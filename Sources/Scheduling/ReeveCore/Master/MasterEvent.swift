@@ -33,9 +33,9 @@ package enum MasterEvent: Sendable {
   /// A request to remove a lost node.
   case forgetRequested(RequestNumber, node: String, by: String = "")
   case accessRequested(RequestNumber, AccessRequest, by: String = "")
-  indirect case shareRequested(RequestNumber, ShareRequest)
+  indirect case dataSetRequested(RequestNumber, DataSetRequest)
   /// A node has scanned a shared directory.
-  indirect case shareScanned(RequestNumber, ShareInventory, set: String, node: String)
+  indirect case dataSetScanned(RequestNumber, DataSetInventory, set: String, node: String)
   case asked(RequestNumber, Query)
   /// A request for copies of jobs, so that another thread can search them.
   case copiesWanted(RequestNumber, JobCopy.Selection)

@@ -48,7 +48,7 @@ extension NodeCapacity {
   private func customWaste(of needs: TaskNeeds) -> Double {
     var waste = strandedGPUs(after: 1, needs) - strandedGPUs(after: 0, needs)
     if needs.sharesGPU {
-      let usedMillis = bestSharedGPU(for: needs.gpuMillis).map { claimed.sharedGPUs[$0].usedMillis } ?? 0
+      let usedMillis = bestSharedGPU(for: needs.gpuMillis).map { extras.sharedGPUs[$0].usedMillis } ?? 0
       waste += Self.fragmentWeight * Double(1_000 - usedMillis - needs.gpuMillis) * 0.001
     }
     waste += Self.idleWeight * Double(freeGPUMillis - needs.gpuMillis) * 0.001
@@ -57,7 +57,7 @@ extension NodeCapacity {
   }
 
   private var freeGPUMillis: Int64 {
-    claimed.sharedGPUs.reduce(idleGPUs * 1_000) { $0 + 1_000 - $1.usedMillis }
+    extras.sharedGPUs.reduce(idleGPUs * 1_000) { $0 + 1_000 - $1.usedMillis }
   }
 
   /// The free GPUs that lack CPU or memory after some more tasks have started.

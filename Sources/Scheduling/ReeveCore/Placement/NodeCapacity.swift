@@ -11,7 +11,7 @@ package struct NodeCapacity: Sendable {
   package private(set) var gpuCount: Int64 = 0
   /// The totals of custom resources besides GPUs.
   private(set) var units: [CustomResourceAmount] = []
-  package var claimed = ClaimedResources()
+  package var extras = UsedExtras()
   /// Number of attempts and granted reservations.
   package var occupants = 0
   /// Whether a search considers the node.
@@ -37,30 +37,30 @@ package struct NodeCapacity: Sendable {
   // MARK: Fitting
 
   /// Number of GPUs that no task uses.
-  var idleGPUs: Int64 { max(0, gpuCount - claimed.wholeGPUs - Int64(claimed.sharedGPUs.count)) }
+  var idleGPUs: Int64 { max(0, gpuCount - extras.wholeGPUs - Int64(extras.sharedGPUs.count)) }
 
   /// The largest request for GPUs that fits, in thousandths.
   var largestGPURequest: Int64 {
-    idleGPUs > 0 ? idleGPUs * 1_000 : claimed.sharedGPUs.reduce(0) { max($0, 1_000 - $1.usedMillis) }
+    idleGPUs > 0 ? idleGPUs * 1_000 : extras.sharedGPUs.reduce(0) { max($0, 1_000 - $1.usedMillis) }
   }
 
   /// Number of units of a custom resource that no task uses.
   func idleUnits(of name: String) -> Int64 {
     guard name != CustomResourceAmount.gpuName else { return idleGPUs }
-    return max(0, (units[name]?.count ?? 0) - (claimed.units[name]?.count ?? 0))
+    return max(0, (units[name]?.count ?? 0) - (extras.units[name]?.count ?? 0))
   }
 
   /// Whether a task fits into the free resources.
   @inline(__always) package func fits(_ needs: TaskNeeds) -> Bool {
-    needs.resources.fits(in: free) && claimed.exclusiveCount == 0
+    needs.resources.fits(in: free) && extras.exclusiveCount == 0
       && (needs.gpuMillis == 0 || needs.gpuMillis <= largestGPURequest)
-      && (!needs.hasOtherClaims || countByOtherClaims(needs) > 0)
+      && (!needs.hasOtherExtras || countByOtherExtras(needs) > 0)
   }
 
   /// Whether a task would fit if the node were empty.
   package func isLargeEnough(for needs: TaskNeeds) -> Bool {
     needs.resources.fits(in: total) && needs.gpuMillis <= gpuCount * 1_000
-      && (!needs.hasOtherClaims || needs.units.fits(in: units))
+      && (!needs.hasOtherExtras || needs.units.fits(in: units))
   }
 
   /// Number of equal tasks that fit into the free resources.
@@ -68,16 +68,16 @@ package struct NodeCapacity: Sendable {
     guard fits(needs) else { return 0 }
     var count = min(needs.resources.count(in: free), Self.countMax)
     if needs.sharesGPU {
-      let onShared = claimed.sharedGPUs.reduce(0) { $0 + max(0, 1_000 - $1.usedMillis) / needs.gpuMillis }
+      let onShared = extras.sharedGPUs.reduce(0) { $0 + max(0, 1_000 - $1.usedMillis) / needs.gpuMillis }
       count = min(count, Int(onShared + idleGPUs * (1_000 / needs.gpuMillis)))
     } else if needs.gpuMillis > 0 {
       count = min(count, Int(idleGPUs * 1_000 / needs.gpuMillis))
     }
-    return needs.hasOtherClaims ? min(count, countByOtherClaims(needs)) : count
+    return needs.hasOtherExtras ? min(count, countByOtherExtras(needs)) : count
   }
 
-  private func countByOtherClaims(_ needs: TaskNeeds) -> Int {
-    if needs.isExclusive && occupants > 0 || claimed.groups.contains(needs.group) { return 0 }
+  private func countByOtherExtras(_ needs: TaskNeeds) -> Int {
+    if needs.isExclusive && occupants > 0 || extras.groups.contains(needs.group) { return 0 }
     return needs.units.reduce(needs.isExclusive || !needs.group.isEmpty ? 1 : .max) {
       min($0, Int(idleUnits(of: $1.name) / $1.count))
     }
@@ -100,80 +100,80 @@ package struct NodeCapacity: Sendable {
   package mutating func add(_ needs: TaskNeeds, count: Int = 1) {
     free -= needs.resources * count
     occupants += count
-    if needs.hasClaims { for _ in 0..<count { claim(needs) } }
+    if needs.hasExtras { for _ in 0..<count { addExtras(needs) } }
   }
 
   /// Removes a task. `device` is the GPU of its fraction. `nil`: unknown, or it has no fraction.
   package mutating func remove(_ needs: TaskNeeds, device: Int? = nil) {
     free += needs.resources
     occupants -= 1
-    if needs.hasClaims { unclaim(needs, device: device) }
+    if needs.hasExtras { removeExtras(needs, device: device) }
   }
 
   /// The index in `sharedGPUs` of the fullest GPU that fits a fraction. Agents choose by the same rule.
   func bestSharedGPU(for millis: Int64) -> Int? {
     var best: (index: Int, usedMillis: Int64)?
-    for (index, gpu) in claimed.sharedGPUs.enumerated()
+    for (index, gpu) in extras.sharedGPUs.enumerated()
     where gpu.usedMillis + millis <= 1_000 && gpu.usedMillis > best?.usedMillis ?? 0 {
       best = (index, gpu.usedMillis)
     }
     return best?.index
   }
 
-  /// Adds the claims of a task, without its CPU, memory and disk.
+  /// Adds the extras of a task, without its CPU, memory and disk.
   /// - Parameters:
   ///   - needs: the task.
   ///   - device: the GPU that the agent has chosen for a fraction. `nil`: the choice is predicted.
   /// - Returns: the GPU of the task's fraction. `nil`: it has no fraction.
-  @discardableResult mutating func claim(_ needs: TaskNeeds, device: Int? = nil) -> Int? {
-    if needs.hasOtherClaims {
+  @discardableResult mutating func addExtras(_ needs: TaskNeeds, device: Int? = nil) -> Int? {
+    if needs.hasOtherExtras {
       for unit in needs.units { addUse(unit.count, of: unit.name) }
-      if !needs.group.isEmpty { claimed.groups.append(needs.group) }
-      if needs.isExclusive { claimed.exclusiveCount += 1 }
+      if !needs.group.isEmpty { extras.groups.append(needs.group) }
+      if needs.isExclusive { extras.exclusiveCount += 1 }
     }
     guard needs.sharesGPU else {
-      claimed.wholeGPUs += needs.gpuMillis / 1_000
+      extras.wholeGPUs += needs.gpuMillis / 1_000
       return nil
     }
     let chosenDevice =
-      device ?? bestSharedGPU(for: needs.gpuMillis).map { claimed.sharedGPUs[$0].device }
-      ?? claimed.sharedGPUs.reduce(0) { min($0, $1.device) } - 1
-    if let index = claimed.sharedGPUs.firstIndex(where: { $0.device == chosenDevice }) {
-      claimed.sharedGPUs[index].usedMillis += needs.gpuMillis
+      device ?? bestSharedGPU(for: needs.gpuMillis).map { extras.sharedGPUs[$0].device }
+      ?? extras.sharedGPUs.reduce(0) { min($0, $1.device) } - 1
+    if let index = extras.sharedGPUs.firstIndex(where: { $0.device == chosenDevice }) {
+      extras.sharedGPUs[index].usedMillis += needs.gpuMillis
     } else {
-      claimed.sharedGPUs.append(ClaimedResources.SharedGPU(device: chosenDevice, usedMillis: needs.gpuMillis))
+      extras.sharedGPUs.append(UsedExtras.SharedGPU(device: chosenDevice, usedMillis: needs.gpuMillis))
     }
     return chosenDevice
   }
 
-  /// Reverses `claim`. Without a `device`, a fraction is taken from the least used GPUs.
-  mutating func unclaim(_ needs: TaskNeeds, device: Int?) {
-    if needs.hasOtherClaims {
+  /// Reverses `addExtras`. Without a `device`, a fraction is taken from the least used GPUs.
+  mutating func removeExtras(_ needs: TaskNeeds, device: Int?) {
+    if needs.hasOtherExtras {
       for unit in needs.units { addUse(-unit.count, of: unit.name) }
-      if let index = claimed.groups.firstIndex(of: needs.group) { claimed.groups.remove(at: index) }
-      if needs.isExclusive { claimed.exclusiveCount = max(0, claimed.exclusiveCount - 1) }
+      if let index = extras.groups.firstIndex(of: needs.group) { extras.groups.remove(at: index) }
+      if needs.isExclusive { extras.exclusiveCount = max(0, extras.exclusiveCount - 1) }
     }
-    claimed.wholeGPUs = max(0, claimed.wholeGPUs - needs.gpuMillis / 1_000)
+    extras.wholeGPUs = max(0, extras.wholeGPUs - needs.gpuMillis / 1_000)
     var remainingMillis = needs.sharesGPU ? needs.gpuMillis : 0
     while remainingMillis > 0,
-      let index = claimed.sharedGPUs.firstIndex(where: { $0.device == device })
-        ?? claimed.sharedGPUs.enumerated().min(by: { $0.element.usedMillis < $1.element.usedMillis })?.offset
+      let index = extras.sharedGPUs.firstIndex(where: { $0.device == device })
+        ?? extras.sharedGPUs.enumerated().min(by: { $0.element.usedMillis < $1.element.usedMillis })?.offset
     {
-      let freed = min(remainingMillis, claimed.sharedGPUs[index].usedMillis)
-      claimed.sharedGPUs[index].usedMillis -= freed
-      if claimed.sharedGPUs[index].usedMillis == 0 { claimed.sharedGPUs.remove(at: index) }
+      let freed = min(remainingMillis, extras.sharedGPUs[index].usedMillis)
+      extras.sharedGPUs[index].usedMillis -= freed
+      if extras.sharedGPUs[index].usedMillis == 0 { extras.sharedGPUs.remove(at: index) }
       remainingMillis -= freed
     }
   }
 
   /// Changes the number of used units of a custom resource besides GPUs.
   mutating func addUse(_ count: Int64, of name: String) {
-    let index = claimed.units.partitioningIndex { $0.name >= name }
-    if index == claimed.units.count || claimed.units[index].name != name {
-      claimed.units.insert(CustomResourceAmount(name, 0), at: index)
+    let index = extras.units.partitioningIndex { $0.name >= name }
+    if index == extras.units.count || extras.units[index].name != name {
+      extras.units.insert(CustomResourceAmount(name, 0), at: index)
     }
-    claimed.units[index].count = claimed.units[index].count.saturatingAdd(count)
-    if claimed.units[index].count <= 0 { claimed.units.remove(at: index) }
+    extras.units[index].count = extras.units[index].count.saturatingAdd(count)
+    if extras.units[index].count <= 0 { extras.units.remove(at: index) }
   }
 }
 

@@ -11,18 +11,18 @@ package struct TaskNeeds: Hashable, Sendable {
   package private(set) var group = ""
   package private(set) var isExclusive = false
   /// Whether the task needs more than CPU, memory, disk and GPUs. Few tasks do.
-  private(set) var hasOtherClaims = false
+  private(set) var hasOtherExtras = false
 
   package init(_ resources: Resources) { self.resources = resources }
 
   package init(_ resources: Resources, _ placement: PlacementRequest) {
     self.resources = resources
-    guard placement.claims else { return }
+    guard placement.hasExtras else { return }
     for unit in placement.units where unit.count > 0 {
       if unit.name == CustomResourceAmount.gpuName { gpuMillis = unit.millis } else { units.append(unit) }
     }
     (group, isExclusive) = (placement.antiAffinity, placement.isExclusive)
-    hasOtherClaims = !units.isEmpty || !group.isEmpty || isExclusive
+    hasOtherExtras = !units.isEmpty || !group.isEmpty || isExclusive
   }
 
   package static var wholeNode: TaskNeeds {
@@ -31,8 +31,8 @@ package struct TaskNeeds: Hashable, Sendable {
     return needs
   }
 
-  mutating func makeExclusive() { (isExclusive, hasOtherClaims) = (true, true) }
+  mutating func makeExclusive() { (isExclusive, hasOtherExtras) = (true, true) }
 
-  var hasClaims: Bool { gpuMillis > 0 || hasOtherClaims }
+  var hasExtras: Bool { gpuMillis > 0 || hasOtherExtras }
   var sharesGPU: Bool { gpuMillis > 0 && gpuMillis < 1_000 }
 }

@@ -105,7 +105,7 @@ package struct VictimSelection: Sendable {
     for candidate in chosenVictims.sorted(by: { ($0.priority, $0.work) > ($1.priority, $1.work) }) {
       var roomIfSpared = room
       roomIfSpared.add(TaskNeeds(candidate.needs.resources))
-      roomIfSpared.claim(candidate.needs, device: candidate.device)
+      roomIfSpared.addExtras(candidate.needs, device: candidate.device)
       if roomIfSpared.fits(needs) {
         room = roomIfSpared
       } else {

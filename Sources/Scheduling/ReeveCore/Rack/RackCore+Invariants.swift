@@ -3,7 +3,7 @@ import ReeveModel
 // Checks that the components of the rack agree. The simulator runs these checks after each step.
 extension RackCore {
   func disagreements() -> [String] {
-    roomDisagreements() + claimDisagreements() + backlogDisagreements() + payloadDisagreements()
+    roomDisagreements() + extrasDisagreements() + backlogDisagreements() + payloadDisagreements()
   }
 
   /// A node's free resources must be its total less its attempts, strays and granted reservations.
@@ -36,17 +36,17 @@ extension RackCore {
     }
   }
 
-  /// Each claimant must hold resources on the node of its claim.
-  private func claimDisagreements() -> [String] {
-    guard !nodes.claims.isEmpty else { return [] }
-    var holders: Set<Claimant> = []
+  /// Each owner must hold resources on the node of its extras.
+  private func extrasDisagreements() -> [String] {
+    guard !nodes.extras.isEmpty else { return [] }
+    var holders: Set<ExtrasOwner> = []
     attempts.forEachHeld { holders.insert(.attempt($0.name.attempt, node: $0.node)) }
     for stray in attempts.strays { holders.insert(.attempt(stray.attempt, node: stray.node)) }
     for case let (row, node?) in reservations.rows.map({ ($0, $0.node) }) where row.isGranted {
-      holders.insert(.hold(row.id, node: node))
+      holders.insert(.reservation(row.id, node: node))
     }
-    let idle = Set(nodes.claims.keys).subtracting(holders)
-    return idle.isEmpty ? [] : ["claims without room: \(idle)"]
+    let idle = Set(nodes.extras.keys).subtracting(holders)
+    return idle.isEmpty ? [] : ["extras without room: \(idle)"]
   }
 
   /// The backlog must contain exactly the waiting attempts.

@@ -61,17 +61,17 @@ extension RackCore {
     for facts in commands.attemptFacts { attempts.recordFacts(facts) }
     for change in commands.services { apply(change) }
     if let rule = commands.placement { nodes.rule = rule }
-    if let reserved = commands.reservedNodes {
+    if let closed = commands.closedNodes {
       // The master has counted on these nodes for its earlier launches.
       placeWaiting(at: now, into: &effects)
-      nodes.reserve(reserved)
+      nodes.close(nodes: closed)
     }
     if let promises = commands.promisedMemory { reservations.plannedMemory = promises }
     if commands.dropsTemplates { dropTemplates() }
     accept(commands.launches)
     // Requests come before releases. The master can request and release a reservation in one turn.
     for reservation in commands.reservations { apply(reservation) }
-    claimReservations(commands.reservationClaims, releasing: commands.releases, at: now)
+    useReservations(commands.reservationUses, releasing: commands.releases, at: now)
     master.count(commands.batch)
     for kill in commands.kills { apply(kill) }
     for attempt in commands.acknowledged { acknowledge(attempt) }

@@ -121,7 +121,7 @@ extension RackCore {
     guard end.detail?.awaitsEpilog != true else { return attempts.keep(untilEpilog: end, on: node) }
     var end = end
     if let stray = attempts.removeStray(end.attempt, on: node) {
-      nodes.unclaim(.attempt(stray.attempt, node: node), on: node)
+      nodes.removeExtras(.attempt(stray.attempt, node: node), on: node)
       nodes.release(stray.resources, on: node)
       return outbox.acknowledge(end.attempt, on: node)
     }
@@ -204,10 +204,10 @@ extension RackCore {
   private mutating func reconcile(_ reportedAttempt: NodeRegistration.HeldAttempt, on node: Int, at now: Now)
   {
     nodes.hold(reportedAttempt.resources, on: node)
-    // Must run last, because `free` releases the previous claim of the same attempt.
+    // Must run last, because `free` releases the previous extras of the same attempt.
     defer {
-      nodes.claim(
-        TaskNeeds(reportedAttempt.resources, reportedAttempt.claim),
+      nodes.addExtras(
+        TaskNeeds(reportedAttempt.resources, reportedAttempt.placement),
         device: reportedAttempt.sharedGPU,
         by: .attempt(reportedAttempt.start.attempt, node: node),
         on: node
@@ -236,7 +236,7 @@ extension RackCore {
 
   private mutating func releaseStrays(of node: Int) {
     for stray in attempts.removeStrays(on: node) {
-      nodes.unclaim(.attempt(stray.attempt, node: node), on: node)
+      nodes.removeExtras(.attempt(stray.attempt, node: node), on: node)
       nodes.release(stray.resources, on: node)
     }
   }

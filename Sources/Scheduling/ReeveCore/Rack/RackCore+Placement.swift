@@ -112,7 +112,7 @@ extension RackCore {
     locality.catalogue.expect(payload.inputs, on: node)
     nodes.hold(row.resources, on: node)
     if row.constraints != .none {
-      nodes.claim(nodes.needs(of: row.shape), by: .attempt(row.name.attempt, node: node), on: node)
+      nodes.addExtras(nodes.needs(of: row.shape), by: .attempt(row.name.attempt, node: node), on: node)
     }
     attempts.send(index, to: node, because: reason, at: now)
     backlog.noteStart(ofLaunch: row.sequence)
@@ -122,10 +122,10 @@ extension RackCore {
     }
   }
 
-  /// Frees the resources and claims of an attempt on its node.
+  /// Frees the resources and extras of an attempt on its node.
   mutating func free(_ index: Int) {
     let row = attempts[index]
-    nodes.unclaim(.attempt(row.name.attempt, node: row.node), on: row.node)
+    nodes.removeExtras(.attempt(row.name.attempt, node: row.node), on: row.node)
     nodes.release(row.resources, on: row.node)
   }
 

@@ -4,26 +4,26 @@ import ReeveModel
 extension RackCore {
   mutating func apply(_ request: ReservationRequest) {
     guard reservations[request.id] == nil else { return }
-    guard let shape = master[request.shape] else { return master.unheld(request.id) }
+    guard let shape = master[request.shape] else { return master.reportLoss(of: request.id) }
     reservations.add(request, shape)
     if let node = request.suggestedNode.flatMap({ nodes.index(ofSuggested: $0, for: shape) }) {
       grant(reservations.rows.count - 1, on: node)
     }
   }
 
-  /// Releases reservations and starts the launches that claim them. If the node is gone or full, the launch
+  /// Releases reservations and starts the launches that use them. If the node is gone or full, the launch
   /// stays in the backlog.
-  mutating func claimReservations(
-    _ claims: [ReservationClaim],
+  mutating func useReservations(
+    _ uses: [ReservationUse],
     releasing released: [ReservationID],
     at now: Instant
   ) {
-    let grantedRows = claims.map { claim in
-      reservations[claim.reservation].flatMap { $0.isGranted ? $0 : nil }
+    let grantedRows = uses.map { use in
+      reservations[use.reservation].flatMap { $0.isGranted ? $0 : nil }
     }
     for id in released { release(id) }
-    for (claim, row) in zip(claims, grantedRows) {
-      guard let row, let node = row.node, let index = attempts.index(of: claim.attempt),
+    for (use, row) in zip(uses, grantedRows) {
+      guard let row, let node = row.node, let index = attempts.index(of: use.attempt),
         attempts[index].phase == .waiting,
         nodes.takesLaunches(node), nodes.fits(attempts[index].shape, on: node) > 0
       else { continue }
@@ -36,7 +36,7 @@ extension RackCore {
   private mutating func release(_ id: ReservationID) {
     guard let row = reservations.remove(id), let node = row.node else { return }
     if row.isGranted {
-      nodes.unclaim(.hold(row.id, node: node), on: node)
+      nodes.removeExtras(.reservation(row.id, node: node), on: node)
       nodes.giveBack(row.resources, on: node)
     } else {
       nodes.addPreemptors(-1, on: node)
@@ -46,7 +46,7 @@ extension RackCore {
   /// Releases all reservations, because they end with the master's session.
   mutating func dropReservations() {
     for row in reservations.rows { release(row.id) }
-    nodes.reserve([])
+    nodes.close(nodes: [])
     reservations.plannedMemory = []
   }
 
@@ -64,7 +64,7 @@ extension RackCore {
 
   private mutating func withdraw(_ id: ReservationID) {
     release(id)
-    master.unheld(id)
+    master.reportLoss(of: id)
   }
 
   /// Grants reservations that fit now. The others preempt attempts, or are withdrawn.
@@ -112,8 +112,8 @@ extension RackCore {
   private mutating func grant(_ reservationIndex: Int, on node: Int) {
     let row = reservations.rows[reservationIndex]
     nodes.setAside(row.resources, on: node)
-    nodes.claim(nodes.needs(of: row.shape), by: .hold(row.id, node: node), on: node)
-    reservations.hold(reservationIndex, on: node)
+    nodes.addExtras(nodes.needs(of: row.shape), by: .reservation(row.id, node: node), on: node)
+    reservations.grant(reservationIndex, on: node)
     master.reportGrant(GrantedReservation(id: row.id, node: nodes[node].number))
   }
 }

@@ -85,7 +85,7 @@ package final class VirtualLoop {
 
   /// Ends the attempts that are due, and gives turns to the lowest level that has events.
   /// - Returns: `false` if the instant is complete.
-  package func runRound(for host: some VirtualHost) -> Bool {
+  package func runTurns(for host: some VirtualHost) -> Bool {
     while let dueAt = plannedEnds.nextTime, dueAt <= time.boot,
       let attempt = plannedEnds.popFirst()?.happening
     {

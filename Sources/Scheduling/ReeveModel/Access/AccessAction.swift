@@ -109,7 +109,7 @@ extension OperatorCommand {
     case .policy, .policyChange, .role, .forgetRole, .user, .drain, .windows, .resume, .moveRack, .moveNodes,
       .confirmUpgrade, .pools:
       .manageCluster
-    case .acceptShare: .manageCluster
+    case .acceptDataSet: .manageCluster
     case .removeNode: .manageAccess
     case .channel(.test): .submit
     case .channel: .manageCluster
@@ -145,7 +145,7 @@ extension OperatorCommand {
     case .resume(let nodes): ("resume", Self.list(nodes))
     case .moveRack(let rack, _): ("move-rack", rack)
     case .moveNodes(let nodes, _): ("move-nodes", Self.list(nodes))
-    case .acceptShare(let set, let node): ("accept-data", "\(set) on \(node)")
+    case .acceptDataSet(let set, let node): ("accept-data", "\(set) on \(node)")
     case .removeNode(let node): ("remove-node", node)
     case .pools(.set(let pools, _)): ("set-pools", Self.list(pools.map(\.name)))
     case .pools(.remove(let name)): ("remove-pool", name)

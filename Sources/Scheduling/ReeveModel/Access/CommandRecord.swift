@@ -39,7 +39,7 @@ extension OperatorCommand {
     case .resume, .windows(_, .cancel): "nodes resume"
     case .moveRack: "racks move"
     case .moveNodes: "nodes move"
-    case .acceptShare: "data --accept"
+    case .acceptDataSet: "data --accept"
     case .removeNode: "nodes remove"
     case .pools(.set): "pools set"
     case .pools(.remove): "pools remove"

@@ -10,13 +10,13 @@ package struct NodeData: Hashable, Sendable {
   /// All images on the node, at most `Limits.nodeImages`. `nil`: unchanged. A session starts with none.
   package var images: [NodeImage]?
   /// The changed pages of shares. The first reports of a session have all pages.
-  package var sharePages: [SharePage] = []
+  package var dataSetPages: [DataSetPage] = []
 
   package init() {}
 
   package var isEmpty: Bool {
     stored.isEmpty && dropped.isEmpty && missingInputs.isEmpty && figures == nil && images == nil
-      && sharePages.isEmpty
+      && dataSetPages.isEmpty
   }
 }
 

@@ -19,11 +19,11 @@ package struct SharedFile: Hashable, Sendable {
 }
 
 /// A part of a node's index of a share. It has hashes instead of paths, so that a file takes 24 bytes.
-package struct SharePage: Hashable, Sendable {
+package struct DataSetPage: Hashable, Sendable {
   package enum Kind: UInt8, Sendable { case file, link, directory }
 
   package struct Entry: Hashable, Sendable {
-    /// `DataName.shareKey` of the path.
+    /// `DataName.dataSetKey` of the path.
     package var key: UInt64
     /// The size, with everything below a directory.
     package var bytes: Int64
@@ -54,7 +54,7 @@ package struct SharePage: Hashable, Sendable {
 }
 
 /// Versions of shared files that a job has begun to read.
-package struct SharePins: Hashable, Sendable {
+package struct DataSetPins: Hashable, Sendable {
   package var job: JobNumber
   /// Two columns of equal length.
   package var keys: [UInt64] = []
@@ -76,7 +76,7 @@ package struct SharingNode: Hashable, Sendable {
   /// The size of a path by the node's last scan. 0: it lacks the path. `nil`: its rack has no index yet.
   package var bytes: Int64?
   /// `nil`: the node has reported no scan.
-  package var inventory: ShareInventory?
+  package var inventory: DataSetInventory?
 
   package init(_ status: NodeStatus, rack: String) {
     (name, self.rack, address, state) = (status.name, rack, status.address, status.state)
@@ -84,7 +84,7 @@ package struct SharingNode: Hashable, Sendable {
 }
 
 /// The master's answer about shares.
-package enum ShareAnswer: Hashable, Sendable {
+package enum DataSetAnswer: Hashable, Sendable {
   /// No node shares the data set, but a job has its name.
   case job
   /// `isPinned`: the job has read the input before.
@@ -122,7 +122,7 @@ extension DataName {
   package var isWritten: Bool { origin != .none && !isSharedVersion }
 
   /// Hashes a path of a share (FNV-1a, mixed). The empty path is the share itself.
-  package static func shareKey(_ set: String, _ path: String) -> UInt64 {
+  package static func dataSetKey(_ set: String, _ path: String) -> UInt64 {
     var hash = StableHash(set)
     hash.add(0)
     hash.add(path)

@@ -9,7 +9,7 @@ package struct ArchivedJob: Hashable, Sendable {
   package var resizedTemplates: [ResizedTemplate] = []
   package var outputs: [NumberedTask<TaskOutputs>] = []
   package var repeats: [NumberedTask<RepeatRecord>] = []
-  package var sharePins: [SharePins] = []
+  package var dataSetPins: [DataSetPins] = []
   package var cancellations: [CommandRecord] = []
   /// The tasks that a power cut has hit. Only `node` and `marked` are set.
   package var writes: [SnapshotWrites] = []

@@ -31,14 +31,14 @@ package struct NodeRegistration: Hashable, Sendable {
     package var start: TaskStart
     package var resources: Resources
     /// Placement needs of the attempt, such as custom resources and exclusive use.
-    package var claim: PlacementRequest
+    package var placement: PlacementRequest
     /// Index of the GPU of which the attempt has a fraction. `nil`: it has no fraction.
     package var sharedGPU: Int?
 
-    package init(start: TaskStart, resources: Resources, claim: PlacementRequest = .none) {
+    package init(start: TaskStart, resources: Resources, placement: PlacementRequest = .none) {
       self.start = start
       self.resources = resources
-      self.claim = claim
+      self.placement = placement
     }
   }
 

@@ -109,7 +109,7 @@ package struct RackReport: Hashable, Sendable {
   /// Reservations that now have a node.
   package var grantedReservations: [GrantedReservation]
   /// Reservations that failed or ended because no node fits, or the node is gone.
-  package var unheld: [ReservationID]
+  package var lostReservations: [ReservationID]
   package var preempted: [PreemptedAttempt]
   package var data = DataExchange()
 
@@ -122,14 +122,15 @@ package struct RackReport: Hashable, Sendable {
     lost = []
     nodes = []
     grantedReservations = []
-    unheld = []
+    lostReservations = []
     preempted = []
   }
 
   /// Whether the report has no content.
   package var isEmpty: Bool {
     started.isEmpty && ends.isEmpty && returned.isEmpty && lost.isEmpty && offer == nil && nodes.isEmpty
-      && waiting.isEmpty && grantedReservations.isEmpty && unheld.isEmpty && preempted.isEmpty && data.isEmpty
+      && waiting.isEmpty && grantedReservations.isEmpty && lostReservations.isEmpty && preempted.isEmpty
+      && data.isEmpty
   }
 }
 
@@ -250,16 +251,16 @@ package struct RackCommands: Hashable, Sendable {
   package var droppedShapes: [ShapeNumber] = []
   /// Whether the rack drops the templates of earlier messages. It comes with launches or dropped shapes.
   package var dropsTemplates = false
-  /// All nodes that are reserved for tasks that don't fit yet. Only suggested launches may start there.
+  /// All nodes that are closed because of claims. Only suggested launches may start there.
   ///
   /// `nil`: unchanged. A session starts with none.
-  package var reservedNodes: [NodeNumber]?
+  package var closedNodes: [NodeNumber]?
   /// Replaces the promises of this session. `nil`: unchanged.
   package var promisedMemory: [PromisedMemory]?
   package var suggestions: [NodeSuggestion] = []
   package var reservations: [ReservationRequest]
   /// Launches in this message that use a reservation. Resources that they leave over become free.
-  package var reservationClaims: [ReservationClaim]
+  package var reservationUses: [ReservationUse]
   package var releases: [ReservationID]
   /// Role and priority of running attempts: after a registration, and after changes.
   package var attemptFacts: [AttemptFacts]
@@ -285,7 +286,7 @@ package struct RackCommands: Hashable, Sendable {
     acknowledged = []
     recalls = []
     reservations = []
-    reservationClaims = []
+    reservationUses = []
     releases = []
     attemptFacts = []
     services = []
@@ -298,12 +299,12 @@ package struct RackCommands: Hashable, Sendable {
 
   /// Whether the commands have no content except acknowledgements.
   package var isOnlyAcknowledgements: Bool {
-    launches.isEmpty && kills.isEmpty && recalls.isEmpty && shapes.isEmpty && reservedNodes == nil
+    launches.isEmpty && kills.isEmpty && recalls.isEmpty && shapes.isEmpty && closedNodes == nil
       && suggestions.isEmpty && reservations.isEmpty
       && releases.isEmpty
       && attemptFacts.isEmpty && services.isEmpty && arrivals.isEmpty && departures.isEmpty
       && placement == nil && promisedMemory == nil
-      && messages.isEmpty && reservationClaims.isEmpty && data.isEmpty && removals.isEmpty
+      && messages.isEmpty && reservationUses.isEmpty && data.isEmpty && removals.isEmpty
       && recordedPowerCuts.isEmpty && droppedShapes.isEmpty && signals.isEmpty
   }
 }

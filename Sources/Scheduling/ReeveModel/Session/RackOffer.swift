@@ -69,7 +69,7 @@ package struct NodeOffer: Hashable, Sendable {
   package var free: Resources
   /// Number of attempts and granted reservations.
   package var occupants: Int
-  package var claimed: ClaimedResources
+  package var extras: UsedExtras
   /// `nil`: unchanged.
   package var profile: NodeProfile?
 
@@ -78,14 +78,14 @@ package struct NodeOffer: Hashable, Sendable {
     availability: Availability = .open,
     free: Resources,
     occupants: Int = 0,
-    claimed: ClaimedResources = ClaimedResources(),
+    extras: UsedExtras = UsedExtras(),
     profile: NodeProfile? = nil
   ) {
     self.node = node
     self.availability = availability
     self.free = free
     self.occupants = occupants
-    self.claimed = claimed
+    self.extras = extras
     self.profile = profile
   }
 }
@@ -113,7 +113,7 @@ package struct NodeProfile: Hashable, Sendable {
 }
 
 /// The parts of a node that are in use, besides CPU, memory and disk.
-package struct ClaimedResources: Hashable, Sendable {
+package struct UsedExtras: Hashable, Sendable {
   /// Number of GPUs that belong to one task each.
   package var wholeGPUs: Int64 = 0
   package var sharedGPUs: [SharedGPU] = []

@@ -6,7 +6,7 @@ package struct ReservationRequest: Hashable, Sendable {
   package var id: ReservationID
   /// A shape that the session has defined.
   package var shape: ShapeNumber
-  /// A node that the task may use even if it is reserved. `nil`: none.
+  /// A node that the task may use even if it is closed. `nil`: none.
   package var suggestedNode: NodeNumber?
   /// Limits on the resources that may be reclaimed from other roles.
   package var reclaimLimits: [ReclaimLimit]
@@ -109,7 +109,7 @@ package struct PromisedMemory: Hashable, Sendable {
 }
 
 /// A launch that uses a reservation.
-package struct ReservationClaim: Hashable, Sendable {
+package struct ReservationUse: Hashable, Sendable {
   package var attempt: AttemptID
   package var reservation: ReservationID
 

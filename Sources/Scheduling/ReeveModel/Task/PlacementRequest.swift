@@ -27,10 +27,10 @@ package struct PlacementRequest: Hashable, Sendable {
   package static let none = PlacementRequest()
 
   /// Whether the task occupies custom resources, a whole node or an anti-affinity name.
-  package var claims: Bool { !units.isEmpty || isExclusive || !antiAffinity.isEmpty }
+  package var hasExtras: Bool { !units.isEmpty || isExclusive || !antiAffinity.isEmpty }
 
   /// The part of the request that occupies the node while an attempt runs.
-  package var claimed: PlacementRequest {
+  package var extras: PlacementRequest {
     PlacementRequest(
       units: units,
       isExclusive: isExclusive,

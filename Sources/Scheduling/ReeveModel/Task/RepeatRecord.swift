@@ -27,7 +27,7 @@ package struct RepeatRecord: Hashable, Sendable {
   /// Whether the master has repeated the task or its readers.
   package var hasRepeats: Bool { losses > 0 || changes > 0 || firstValidCheckpoint != .none }
 
-  /// The record for a new round. `nil`: nothing remains.
+  /// The record for a new series. `nil`: nothing remains.
   package var reset: RepeatRecord? {
     var record = RepeatRecord()
     (record.firstValidCheckpoint, record.earlierRuns) = (firstValidCheckpoint, earlierRuns)

@@ -33,13 +33,13 @@ package struct JobProgress: Hashable, Sendable {
   /// Ended tasks whose files may have been lost in a power cut.
   package var hitByPowerCut = 0
   package var repeats = RepeatCounts()
-  /// See `SharePins.warnings`.
+  /// See `DataSetPins.warnings`.
   package var dataWarnings: [String] = []
   /// Ended attempts with inputs.
   package var locality = LocalityCounts()
   /// The sum of all ended attempts.
   package var usage = UsageSum()
-  /// The reasons for which tasks have ended, in any round. Empty until the job has ended.
+  /// The reasons for which tasks have ended, in any series. Empty until the job has ended.
   package var reasons: FailureReasons = []
   /// The result of a job with one task.
   package var reason: FailureReason

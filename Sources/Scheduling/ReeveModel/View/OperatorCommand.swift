@@ -6,9 +6,9 @@ package enum OperatorCommand: Hashable, Sendable {
   case hold
   case release
   case priority(Int32)
-  /// Starts a new round of failed tasks, and optionally of cancelled and completed ones.
+  /// Starts a new series of failed tasks, and optionally of cancelled and completed ones.
   case retry(alsoCancelled: Bool, alsoCompleted: Bool = false, change: ResourceChange = ResourceChange())
-  /// Stops the attempts of tasks, and queues them again. Optionally, ended tasks start a new round.
+  /// Stops the attempts of tasks, and queues them again. Optionally, ended tasks start a new series.
   case requeue(alsoEnded: Bool)
   /// Sends a signal to running tasks.
   case signal(TaskSignal)
@@ -47,21 +47,21 @@ package enum OperatorCommand: Hashable, Sendable {
   /// Removes a node in any state, revokes its certificate and blocks its name. Its tasks are requeued.
   case removeNode(String)
   /// Forgets the files that a node had in a share, so that its next scan counts as complete.
-  case acceptShare(String, node: String)
+  case acceptDataSet(String, node: String)
   case pools(PoolCommand)
   indirect case channel(ChannelCommand)
   /// Raises the version of the cluster. The caller has checked that all processes run it.
   case confirmUpgrade(ReleaseVersion)
 
   /// Whether the command can run ended tasks again.
-  package var startsRound: Bool { if case .retry = self { true } else { self == .requeue(alsoEnded: true) } }
+  package var startsSeries: Bool { if case .retry = self { true } else { self == .requeue(alsoEnded: true) } }
 
   /// Whether the command applies to the whole cluster and selects no tasks.
   package var isOfCluster: Bool {
     switch self {
     case .policy, .policyChange, .role, .forgetRole, .user, .removeFramework, .drain, .windows, .resume,
       .moveRack,
-      .moveNodes, .schedule, .acceptShare,
+      .moveNodes, .schedule, .acceptDataSet,
       .removeNode, .pools, .channel, .confirmUpgrade:
       true
     case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget,

@@ -119,7 +119,7 @@ package enum Answer: Hashable, Sendable {
   case schedules([ScheduleView])
   case overview(ClusterOverview)
   case fileNeeds(FileNeeds)
-  case share(ShareAnswer)
+  case share(DataSetAnswer)
   case pools(PoolsView)
   case channels([MessageChannel])
   case messages([OutboundMessage])

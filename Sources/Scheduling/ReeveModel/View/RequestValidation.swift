@@ -150,7 +150,7 @@ extension OperatorCommand {
       }
       if case .pools(let command) = self { try command.validate() }
       if case .removeNode(let node) = self { try TaskName.validate(node, of: "node", field: "node") }
-      if case .acceptShare(let set, let node) = self {
+      if case .acceptDataSet(let set, let node) = self {
         try DataName.validate(set: set, field: "data_set")
         try TaskName.validate(node, of: "node", field: "node")
       }

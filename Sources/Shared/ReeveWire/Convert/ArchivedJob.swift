@@ -10,7 +10,7 @@ package func encodeArchivedJob(_ job: ArchivedJob) throws -> [UInt8] {
   wire.resizedTemplates = job.resizedTemplates.map { Reeve_V1_ResizedTemplate($0) }
   wire.outputs = Reeve_V1_SnapshotOutputs(job.outputs)
   wire.repeats = Reeve_V1_RepeatColumns(job.repeats)
-  wire.sharePins = job.sharePins.map { Reeve_V1_SharePins($0) }
+  wire.dataSetPins = job.dataSetPins.map { Reeve_V1_DataSetPins($0) }
   wire.cancellations = job.cancellations.map { Reeve_V1_CommandRecord($0) }
   wire.writes = job.writes.map { Reeve_V1_SnapshotNodeWrites($0) }
   return try wire.serializedBytes()
@@ -31,7 +31,7 @@ extension ArchivedJob {
     for row in wire.resizedTemplates { resizedTemplates.append(try ResizedTemplate(wire: row)) }
     outputs = try [NumberedTask<TaskOutputs>](wire: wire.outputs)
     repeats = try [NumberedTask<RepeatRecord>](wire: wire.repeats)
-    for row in wire.sharePins { sharePins.append(try SharePins(wire: row)) }
+    for row in wire.dataSetPins { dataSetPins.append(try DataSetPins(wire: row)) }
     for row in wire.cancellations { cancellations.append(try CommandRecord(wire: row)) }
     for row in wire.writes { writes.append(try SnapshotWrites(wire: row)) }
   }

@@ -6,7 +6,7 @@ extension Reeve_V1_NodeData {
     if !data.stored.isEmpty { stored = Reeve_V1_DataColumns(data.stored) }
     if !data.dropped.isEmpty { dropped = Reeve_V1_PackedStrings(data.dropped) }
     if !data.missingInputs.isEmpty { wanted = Reeve_V1_PackedStrings(data.missingInputs) }
-    sharePages = data.sharePages.map { Reeve_V1_SharePage($0) }
+    dataSetPages = data.dataSetPages.map { Reeve_V1_DataSetPage($0) }
     if let newFigures = data.figures { figures = Reeve_V1_DataFigures(newFigures) }
     if let newImages = data.images { images = Reeve_V1_NodeImages(newImages) }
   }
@@ -21,7 +21,7 @@ extension NodeData {
       data.missingInputs = try [DataName]("wanted", wire: wire.wanted)
       if wire.hasFigures { data.figures = try DataFigures("figures", wire: wire.figures) }
       if wire.hasImages { data.images = try [NodeImage]("images", wire: wire.images) }
-      data.sharePages = try parts("share_pages", wire.sharePages, SharePage.init(wire:))
+      data.dataSetPages = try parts("data_set_pages", wire.dataSetPages, DataSetPage.init(wire:))
       return data
     }
   }

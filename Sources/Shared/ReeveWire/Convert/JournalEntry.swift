@@ -26,7 +26,7 @@ extension Reeve_V1_Fact {
     case .released(let runs): released = Reeve_V1_TaskRuns(runs)
     case .prioritySet(let runs, let priority):
       (prioritySet.tasks, prioritySet.priority) = (Reeve_V1_TaskRuns(runs), priority)
-    case .roundBegan(let runs): roundBegan = Reeve_V1_TaskRuns(runs)
+    case .seriesBegan(let runs): seriesBegan = Reeve_V1_TaskRuns(runs)
     case .resized(let runs, let change):
       (resized.tasks, resized.change) = (Reeve_V1_TaskRuns(runs), Reeve_V1_ResourceChange(change))
     case .repeatsCounted(let rows): repeatsCounted = Reeve_V1_RepeatColumns(rows)
@@ -51,8 +51,8 @@ extension Reeve_V1_Fact {
       (windowsSet.node, windowsSet.windows) = (node.rawValue, windows.map { Reeve_V1_MaintenanceWindow($0) })
     case .nodeDrained(let node, let drain):
       (nodeDrained.node, nodeDrained.drain) = (node.rawValue, Reeve_V1_Drain(drain))
-    case .sharesPinned(let pins): sharesPinned = Reeve_V1_SharePins(pins)
-    case .shareRecorded(let record): shareRecorded = Reeve_V1_ShareRecord(record)
+    case .dataSetsPinned(let pins): dataSetsPinned = Reeve_V1_DataSetPins(pins)
+    case .dataSetRecorded(let record): dataSetRecorded = Reeve_V1_DataSetRecord(record)
     case .filesRecorded(let task, let files, let lineage):
       filesRecorded = Reeve_V1_FilesRecorded(files, lineage, of: task)
     case .filesDeleted(let job): filesDeleted = job.rawValue
@@ -98,7 +98,7 @@ extension JournalEntry {
     case .released(let runs): self = .released(try [TaskRange]("released", wire: runs))
     case .prioritySet(let set):
       self = .prioritySet(try [TaskRange]("priority_set.tasks", wire: set.tasks), set.priority)
-    case .roundBegan(let runs): self = .roundBegan(try [TaskRange]("round_began", wire: runs))
+    case .seriesBegan(let runs): self = .seriesBegan(try [TaskRange]("series_began", wire: runs))
     case .resized(let row):
       self = .resized(try [TaskRange]("resized.tasks", wire: row.tasks), try ResourceChange(wire: row.change))
     case .repeatsCounted(let columns): self = .repeatsCounted(try [NumberedTask<RepeatRecord>](wire: columns))
@@ -125,8 +125,8 @@ extension JournalEntry {
     case .nodeDrained(let drained):
       let drain = try part("node_drained.drain") { () throws(WireError) in try Drain(wire: drained.drain) }
       self = .nodeDrained(NodeNumber(drained.node), drain)
-    case .sharesPinned(let pins): self = .sharesPinned(try SharePins(wire: pins))
-    case .shareRecorded(let record): self = .shareRecorded(try ShareRecord(wire: record))
+    case .dataSetsPinned(let pins): self = .dataSetsPinned(try DataSetPins(wire: pins))
+    case .dataSetRecorded(let record): self = .dataSetRecorded(try DataSetRecord(wire: record))
     case .filesRecorded(let row): self = try JournalEntry(files: row)
     case .filesDeleted(let job): self = .filesDeleted(JobNumber(job))
     case .jobsArchived(let list): self = .jobsArchived(list.jobs.map { JobNumber($0) })

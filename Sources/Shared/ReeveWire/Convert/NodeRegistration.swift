@@ -15,9 +15,9 @@ extension Reeve_V1_NodeStatement {
     if !registration.running.isEmpty { running = Reeve_V1_StartColumns(registration.running.map(\.start)) }
     held = registration.running.map { Reeve_V1_Resources($0.resources) }
     units = registration.units.map { Reeve_V1_Units($0) }
-    claims = registration.running.enumerated().filter { $0.element.claim != .none }.map { index, held in
+    extras = registration.running.enumerated().filter { $0.element.placement != .none }.map { index, held in
       .with {
-        ($0.place, $0.claim) = (UInt32(index), Reeve_V1_PlacementRequest(held.claim))
+        ($0.place, $0.placement) = (UInt32(index), Reeve_V1_PlacementRequest(held.placement))
         if let device = held.sharedGPU { $0.sharedGpu = UInt32(clamping: device) }
       }
     }
@@ -64,17 +64,17 @@ extension NodeRegistration {
   private static func held(_ wire: Reeve_V1_NodeStatement) throws(WireError) -> [HeldAttempt] {
     let starts = try [TaskStart]("running", wire: wire.running)
     try check("held", length: wire.held.count, is: starts.count)
-    let held = try parts("held", wire.held) { wireClaim throws(WireError) in
-      try Resources(wire: wireClaim, in: Limits.nodeAmounts)
+    let held = try parts("held", wire.held) { resources throws(WireError) in
+      try Resources(wire: resources, in: Limits.nodeAmounts)
     }
     var attempts = zip(starts, held).map { HeldAttempt(start: $0, resources: $1) }
-    for claim in wire.claims {
-      guard Int(claim.place) < attempts.count else {
-        throw WireError("claims", "index \(claim.place) is out of range for \(attempts.count) attempts")
+    for row in wire.extras {
+      guard Int(row.place) < attempts.count else {
+        throw WireError("extras", "index \(row.place) is out of range for \(attempts.count) attempts")
       }
-      attempts[Int(claim.place)].claim = try PlacementRequest("claims", wire: claim.claim)
-      let sharesGPU = claim.hasSharedGpu && attempts[Int(claim.place)].claim.claims
-      attempts[Int(claim.place)].sharedGPU = sharesGPU ? Int(claim.sharedGpu) : nil
+      attempts[Int(row.place)].placement = try PlacementRequest("extras", wire: row.placement)
+      let sharesGPU = row.hasSharedGpu && attempts[Int(row.place)].placement.hasExtras
+      attempts[Int(row.place)].sharedGPU = sharesGPU ? Int(row.sharedGpu) : nil
     }
     return attempts
   }

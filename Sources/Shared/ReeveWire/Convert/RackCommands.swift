@@ -11,10 +11,10 @@ extension Reeve_V1_RackOrders {
     acknowledged = commands.acknowledged.map { $0.rawValue }
     recalls = commands.recalls.map { Reeve_V1_Recall($0) }
     shapes = commands.shapes.map { Reeve_V1_Shape($0) }
-    if let nodes = commands.reservedNodes { reserved.nodes = nodes.map(\.rawValue) }
+    if let nodes = commands.closedNodes { closed.nodes = nodes.map(\.rawValue) }
     if !commands.suggestions.isEmpty { suggestions = Reeve_V1_SuggestionColumns(commands.suggestions) }
-    holds = commands.reservations.map { Reeve_V1_HoldRoom($0) }
-    if !commands.reservationClaims.isEmpty { uses = Reeve_V1_HoldUses(commands.reservationClaims) }
+    reservations = commands.reservations.map { Reeve_V1_ReservationRequest($0) }
+    if !commands.reservationUses.isEmpty { uses = Reeve_V1_ReservationUses(commands.reservationUses) }
     releases = commands.releases.map(\.rawValue)
     if !commands.attemptFacts.isEmpty { known = Reeve_V1_KnownAttempts(commands.attemptFacts) }
     services = commands.services.map { Reeve_V1_ServiceChange($0) }
@@ -44,8 +44,8 @@ extension RackCommands {
     if wire.hasKills { kills = try [KillCommand]("kills", wire: wire.kills) }
     acknowledged = wire.acknowledged.map { AttemptID($0) }
     recalls = wire.recalls.map { Recall(wire: $0) }
-    reservations = try parts("holds", wire.holds, ReservationRequest.init(wire:))
-    if wire.hasUses { reservationClaims = try [ReservationClaim]("uses", wire: wire.uses) }
+    reservations = try parts("reservations", wire.reservations, ReservationRequest.init(wire:))
+    if wire.hasUses { reservationUses = try [ReservationUse]("uses", wire: wire.uses) }
     releases = try wire.releases.map { id throws(WireError) in
       ReservationID(try check("releases", number: id))
     }
@@ -63,7 +63,7 @@ extension RackCommands {
     if wire.hasMessages { messages = try TaskMessages("messages", wire: wire.messages) }
     if wire.hasData { data = try DataExchange("data", wire: wire.data) }
     shapes = try parts("shapes", wire.shapes, NumberedShape.init(wire:))
-    if wire.hasReserved { reservedNodes = wire.reserved.nodes.map { NodeNumber($0) } }
+    if wire.hasClosed { closedNodes = wire.closed.nodes.map { NodeNumber($0) } }
     if wire.hasSuggestions { suggestions = try [NodeSuggestion]("suggestions", wire: wire.suggestions) }
   }
 }

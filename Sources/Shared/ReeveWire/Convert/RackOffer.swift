@@ -10,7 +10,7 @@ extension Reeve_V1_RackOffer {
     freeDisk = offer.nodes.map { $0.free.disk }
     occupants = offer.nodes.map { UInt32(clamping: $0.occupants) }
     for (index, node) in offer.nodes.enumerated() {
-      if !node.claimed.isEmpty { claims.append(Reeve_V1_ClaimedResources(node.claimed, at: index)) }
+      if !node.extras.isEmpty { extras.append(Reeve_V1_UsedExtras(node.extras, at: index)) }
       if let profile = node.profile { profiles.append(Reeve_V1_NodeProfile(profile, at: index)) }
     }
     backlogShapes = offer.backlog.map { $0.shape.rawValue }
@@ -27,7 +27,7 @@ extension Reeve_V1_RackOffer {
     try check("free_memory", length: freeMemory.count, is: nodes.count)
     try check("free_disk", length: freeDisk.count, is: nodes.count)
     try check("occupants", length: occupants.count, is: nodes.count)
-    try check("claims", indices: claims.map(\.index), of: nodes.count)
+    try check("extras", indices: extras.map(\.index), of: nodes.count)
     try check("profiles", indices: profiles.map(\.index), of: nodes.count)
     try check("backlog_counts", length: backlogCounts.count, is: backlogShapes.count)
     try check("lowest_priorities", length: lowestPriorities.count, is: roles.count)
@@ -65,8 +65,8 @@ extension RackOffer {
       localityWait: wire.prefersData
         ? try TimeSpan("locality_wait_micros", wire: wire.localityWaitMicros) : nil
     )
-    for (row, claimed) in zip(wire.claims, try parts("claims", wire.claims, ClaimedResources.init(wire:))) {
-      nodes[Int(row.index)].claimed = claimed
+    for (row, extras) in zip(wire.extras, try parts("extras", wire.extras, UsedExtras.init(wire:))) {
+      nodes[Int(row.index)].extras = extras
     }
     for (row, profile) in zip(wire.profiles, try parts("profiles", wire.profiles, NodeProfile.init(wire:))) {
       nodes[Int(row.index)].profile = profile
@@ -74,21 +74,21 @@ extension RackOffer {
   }
 }
 
-extension Reeve_V1_ClaimedResources {
-  fileprivate init(_ claimed: ClaimedResources, at index: Int) {
+extension Reeve_V1_UsedExtras {
+  fileprivate init(_ extras: UsedExtras, at index: Int) {
     self.init()
     self.index = UInt32(index)
-    wholeGpus = UInt32(clamping: claimed.wholeGPUs)
-    sharedGpus = claimed.sharedGPUs.map { Int32(clamping: $0.device) }
-    sharedGpuMillis = claimed.sharedGPUs.map { UInt32(clamping: $0.usedMillis) }
-    units = claimed.units.map { Reeve_V1_Units($0) }
-    groups = claimed.groups
-    exclusiveCount = UInt32(clamping: claimed.exclusiveCount)
+    wholeGpus = UInt32(clamping: extras.wholeGPUs)
+    sharedGpus = extras.sharedGPUs.map { Int32(clamping: $0.device) }
+    sharedGpuMillis = extras.sharedGPUs.map { UInt32(clamping: $0.usedMillis) }
+    units = extras.units.map { Reeve_V1_Units($0) }
+    groups = extras.groups
+    exclusiveCount = UInt32(clamping: extras.exclusiveCount)
   }
 }
 
-extension ClaimedResources {
-  fileprivate init(wire: Reeve_V1_ClaimedResources) throws(WireError) {
+extension UsedExtras {
+  fileprivate init(wire: Reeve_V1_UsedExtras) throws(WireError) {
     self.init()
     try check("shared_gpu_millis", length: wire.sharedGpuMillis.count, is: wire.sharedGpus.count)
     wholeGPUs = Int64(wire.wholeGpus)

@@ -13,8 +13,8 @@ extension Reeve_V1_RackReport {
     if !report.lost.isEmpty { lost = Reeve_V1_LostColumns(report.lost) }
     if let offered = report.offer { offer = Reeve_V1_RackOffer(offered) }
     nodes = report.nodes.map { Reeve_V1_NodeState($0) }
-    if !report.grantedReservations.isEmpty { held = Reeve_V1_HeldColumns(report.grantedReservations) }
-    unheld = report.unheld.map(\.rawValue)
+    if !report.grantedReservations.isEmpty { granted = Reeve_V1_GrantedColumns(report.grantedReservations) }
+    lostReservations = report.lostReservations.map(\.rawValue)
     if !report.preempted.isEmpty { preempted = Reeve_V1_PreemptionColumns(report.preempted) }
     if !report.data.isEmpty { data = Reeve_V1_DataExchange(report.data) }
   }
@@ -33,8 +33,10 @@ extension RackReport {
       offer = try part("offer") { () throws(WireError) in try RackOffer(wire: wire.offer) }
     }
     nodes = try parts("nodes", wire.nodes, NodeStatus.init(wire:))
-    if wire.hasHeld { grantedReservations = try [GrantedReservation]("held", wire: wire.held) }
-    unheld = try wire.unheld.map { id throws(WireError) in ReservationID(try check("unheld", number: id)) }
+    if wire.hasGranted { grantedReservations = try [GrantedReservation]("granted", wire: wire.granted) }
+    lostReservations = try wire.lostReservations.map { id throws(WireError) in
+      ReservationID(try check("lost_reservations", number: id))
+    }
     if wire.hasPreempted { preempted = try [PreemptedAttempt]("preempted", wire: wire.preempted) }
     if wire.hasData { data = try DataExchange("data", wire: wire.data) }
   }

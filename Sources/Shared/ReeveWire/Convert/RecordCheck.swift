@@ -10,10 +10,10 @@ extension JournalEntry {
   package func checkRecord() throws(WireError) {
     switch self {
     case .assigned, .returned, .lost, .nodeAwaited, .nodeReturned, .started, .resumed, .ended, .retried,
-      .calledOff, .filesRecorded, .sharesPinned, .shareRecorded, .jobsArchived, .jobUnarchived,
+      .calledOff, .filesRecorded, .dataSetsPinned, .dataSetRecorded, .jobsArchived, .jobUnarchived,
       .jobsForgotten,
       .endOrdered, .gangAssigned, .membersStarted, .membersEnded,
-      .held, .released, .prioritySet, .roundBegan, .endsAcknowledged, .jobSubmitted, .commanded:
+      .held, .released, .prioritySet, .seriesBegan, .endsAcknowledged, .jobSubmitted, .commanded:
       break
     case .termBegan, .policySet, .frameworkSubscribed, .frameworkRemoved, .roleSet, .roleForgotten,
       .limitChanged, .receiptIssued,

@@ -1,13 +1,13 @@
 package import ReeveModel
 
-extension Reeve_V1_HoldRoom {
+extension Reeve_V1_ReservationRequest {
   package init(_ request: ReservationRequest) {
     self.init()
     id = request.id.rawValue
     shape = request.shape.rawValue
     suggestedNode = request.suggestedNode?.rawValue ?? 0
-    takes = request.reclaimLimits.map { take in
-      var wire = Reeve_V1_HoldTake()
+    reclaimLimits = request.reclaimLimits.map { take in
+      var wire = Reeve_V1_ReclaimLimit()
       wire.role = take.role.rawValue
       wire.most = Reeve_V1_Resources(take.limit)
       return wire
@@ -20,12 +20,12 @@ extension Reeve_V1_HoldRoom {
 }
 
 extension ReservationRequest {
-  package init(wire: Reeve_V1_HoldRoom) throws(WireError) {
+  package init(wire: Reeve_V1_ReservationRequest) throws(WireError) {
     self.init(
       id: ReservationID(try check("id", number: wire.id)),
       shape: ShapeNumber(wire.shape),
       suggestedNode: wire.suggestedNode == 0 ? nil : NodeNumber(wire.suggestedNode),
-      reclaimLimits: try parts("takes", wire.takes) { take throws(WireError) in
+      reclaimLimits: try parts("reclaim_limits", wire.reclaimLimits) { take throws(WireError) in
         ReclaimLimit(
           role: RoleNumber(take.role),
           limit: try Resources("most", wire: take.most, in: Limits.amounts)
@@ -38,22 +38,22 @@ extension ReservationRequest {
   }
 }
 
-extension Reeve_V1_HoldUses {
-  init(_ claims: [ReservationClaim]) {
+extension Reeve_V1_ReservationUses {
+  init(_ uses: [ReservationUse]) {
     self.init()
-    attempts = claims.map(\.attempt.rawValue)
-    holds = claims.map(\.reservation.rawValue)
+    attempts = uses.map(\.attempt.rawValue)
+    reservations = uses.map(\.reservation.rawValue)
   }
 }
 
-extension [ReservationClaim] {
-  init(_ field: String, wire: Reeve_V1_HoldUses) throws(WireError) {
+extension [ReservationUse] {
+  init(_ field: String, wire: Reeve_V1_ReservationUses) throws(WireError) {
     self = try part(field) { () throws(WireError) in
-      let (attempts, reservationIDs) = (wire.attempts, wire.holds)
-      try check("holds", length: reservationIDs.count, is: attempts.count)
-      try check("holds", reservationIDs, bits: Limits.numberBits)
+      let (attempts, reservationIDs) = (wire.attempts, wire.reservations)
+      try check("reservations", length: reservationIDs.count, is: attempts.count)
+      try check("reservations", reservationIDs, bits: Limits.numberBits)
       return attempts.indices.map {
-        ReservationClaim(attempt: AttemptID(attempts[$0]), reservation: ReservationID(reservationIDs[$0]))
+        ReservationUse(attempt: AttemptID(attempts[$0]), reservation: ReservationID(reservationIDs[$0]))
       }
     }
   }
@@ -94,20 +94,20 @@ extension [AttemptFacts] {
   }
 }
 
-extension Reeve_V1_HeldColumns {
+extension Reeve_V1_GrantedColumns {
   init(_ grantedReservations: [GrantedReservation]) {
     self.init()
-    holds = grantedReservations.map(\.id.rawValue)
+    reservations = grantedReservations.map(\.id.rawValue)
     nodes = grantedReservations.map(\.node.rawValue)
   }
 }
 
 extension [GrantedReservation] {
-  init(_ field: String, wire: Reeve_V1_HeldColumns) throws(WireError) {
+  init(_ field: String, wire: Reeve_V1_GrantedColumns) throws(WireError) {
     self = try part(field) { () throws(WireError) in
-      let (reservationIDs, nodes) = (wire.holds, wire.nodes)
+      let (reservationIDs, nodes) = (wire.reservations, wire.nodes)
       try check("nodes", length: nodes.count, is: reservationIDs.count)
-      try check("holds", reservationIDs, bits: Limits.numberBits)
+      try check("reservations", reservationIDs, bits: Limits.numberBits)
       return reservationIDs.indices.map {
         GrantedReservation(id: ReservationID(reservationIDs[$0]), node: NodeNumber(nodes[$0]))
       }
@@ -119,16 +119,16 @@ extension Reeve_V1_PreemptionColumns {
   init(_ preempted: [PreemptedAttempt]) {
     self.init()
     attempts = preempted.map(\.attempt.rawValue)
-    holds = preempted.map(\.reservation.rawValue)
+    reservations = preempted.map(\.reservation.rawValue)
   }
 }
 
 extension [PreemptedAttempt] {
   init(_ field: String, wire: Reeve_V1_PreemptionColumns) throws(WireError) {
     self = try part(field) { () throws(WireError) in
-      let (attempts, reservationIDs) = (wire.attempts, wire.holds)
-      try check("holds", length: reservationIDs.count, is: attempts.count)
-      try check("holds", reservationIDs, bits: Limits.numberBits)
+      let (attempts, reservationIDs) = (wire.attempts, wire.reservations)
+      try check("reservations", length: reservationIDs.count, is: attempts.count)
+      try check("reservations", reservationIDs, bits: Limits.numberBits)
       return attempts.indices.map {
         PreemptedAttempt(attempt: AttemptID(attempts[$0]), for: ReservationID(reservationIDs[$0]))
       }

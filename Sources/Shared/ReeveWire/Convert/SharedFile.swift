@@ -17,8 +17,8 @@ extension SharedFile {
   }
 }
 
-extension Reeve_V1_SharePage {
-  package init(_ page: SharePage) {
+extension Reeve_V1_DataSetPage {
+  package init(_ page: DataSetPage) {
     self.init()
     (set, number) = (page.set, UInt32(page.number))
     (keys, sizes) = (page.entries.map { $0.key }, page.entries.map { $0.bytes })
@@ -26,8 +26,8 @@ extension Reeve_V1_SharePage {
   }
 }
 
-extension SharePage {
-  package init(wire: Reeve_V1_SharePage) throws(WireError) {
+extension DataSetPage {
+  package init(wire: Reeve_V1_DataSetPage) throws(WireError) {
     guard let number = UInt8(exactly: wire.number),
       [wire.sizes.count, wire.contents.count, wire.kinds.count].allSatisfy({ $0 == wire.keys.count })
     else { throw WireError("keys", "invalid page \(wire.number)") }
@@ -42,15 +42,15 @@ extension SharePage {
   }
 }
 
-extension Reeve_V1_SharePins {
-  init(_ pins: SharePins) {
+extension Reeve_V1_DataSetPins {
+  init(_ pins: DataSetPins) {
     self.init()
     (job, keys, versions, warnings) = (pins.job.rawValue, pins.keys, pins.versions, pins.warnings)
   }
 }
 
-extension SharePins {
-  init(wire: Reeve_V1_SharePins) throws(WireError) {
+extension DataSetPins {
+  init(wire: Reeve_V1_DataSetPins) throws(WireError) {
     guard wire.keys.count == wire.versions.count else { throw WireError("versions", "not one for each key") }
     self.init(job: JobNumber(wire.job))
     (keys, versions, warnings) = (wire.keys, wire.versions, wire.warnings)
@@ -68,8 +68,8 @@ extension DirectoryProbe {
   package init(wire: Reeve_V1_DirectoryProbe) { self.init(identity: wire.identity, isEmpty: wire.empty) }
 }
 
-extension Reeve_V1_ShareInventory {
-  package init(_ inventory: ShareInventory) {
+extension Reeve_V1_DataSetInventory {
+  package init(_ inventory: DataSetInventory) {
     self.init()
     entries = inventory.entries.map { entry in
       var row = Entry()
@@ -81,8 +81,8 @@ extension Reeve_V1_ShareInventory {
   }
 }
 
-extension ShareInventory {
-  package init(wire: Reeve_V1_ShareInventory) throws(WireError) {
+extension DataSetInventory {
+  package init(wire: Reeve_V1_DataSetInventory) throws(WireError) {
     self.init()
     for row in wire.entries {
       guard let kind = Entry.Kind(rawValue: UInt8(clamping: row.kind)) else {
@@ -97,15 +97,15 @@ extension ShareInventory {
   }
 }
 
-extension Reeve_V1_ShareRecord {
-  init(_ record: ShareRecord) {
+extension Reeve_V1_DataSetRecord {
+  init(_ record: DataSetRecord) {
     self.init()
-    (set, node, inventory) = (record.set, record.node.rawValue, Reeve_V1_ShareInventory(record.inventory))
+    (set, node, inventory) = (record.set, record.node.rawValue, Reeve_V1_DataSetInventory(record.inventory))
   }
 }
 
-extension ShareRecord {
-  init(wire: Reeve_V1_ShareRecord) throws(WireError) {
-    self.init(try ShareInventory(wire: wire.inventory), of: wire.set, on: NodeNumber(wire.node))
+extension DataSetRecord {
+  init(wire: Reeve_V1_DataSetRecord) throws(WireError) {
+    self.init(try DataSetInventory(wire: wire.inventory), of: wire.set, on: NodeNumber(wire.node))
   }
 }

@@ -24,8 +24,8 @@ extension Reeve_V1_SnapshotPart {
     case .awaited(let rows): awaited = Reeve_V1_SnapshotAwaited(rows)
     case .unacknowledged(let rows): unacknowledged = Reeve_V1_SnapshotUnacknowledged(rows)
     case .outputs(let rows): outputs = Reeve_V1_SnapshotOutputs(rows)
-    case .sharePins(let pins): sharePins = Reeve_V1_SharePins(pins)
-    case .shareRecord(let record): shareRecord = Reeve_V1_ShareRecord(record)
+    case .dataSetPins(let pins): dataSetPins = Reeve_V1_DataSetPins(pins)
+    case .dataSetRecord(let record): dataSetRecord = Reeve_V1_DataSetRecord(record)
     case .schedules(let changes): schedules.changes = changes.map { Reeve_V1_ScheduleChange($0) }
     case .cancellations(let records): cancellations.records = records.map { Reeve_V1_CommandRecord($0) }
     case .receipts(let rows): receipts.receipts = rows.map { Reeve_V1_CommandReceipt($0) }
@@ -67,8 +67,8 @@ extension SnapshotPart {
       self = .outputs(
         try part("outputs") { () throws(WireError) in try [NumberedTask<TaskOutputs>](wire: rows) }
       )
-    case .sharePins(let pins): self = .sharePins(try SharePins(wire: pins))
-    case .shareRecord(let record): self = .shareRecord(try ShareRecord(wire: record))
+    case .dataSetPins(let pins): self = .dataSetPins(try DataSetPins(wire: pins))
+    case .dataSetRecord(let record): self = .dataSetRecord(try DataSetRecord(wire: record))
     case .messages(let change): self = .messages(try MessageChange(wire: change))
     case .schedules(let list):
       self = .schedules(try parts("schedules.changes", list.changes, ScheduleChange.init(wire:)))

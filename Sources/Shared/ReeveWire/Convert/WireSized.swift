@@ -55,13 +55,13 @@ extension JournalEntry: WireSized {
     switch self {
     case .jobSubmitted(let job): job.spec.wireBytesMax
     case .jobUnarchived(let job):
-      job.outputs.reduce(job.sharePins.reduce(job.wireBytesMax) { $0 + $1.storedBytes }) {
+      job.outputs.reduce(job.dataSetPins.reduce(job.wireBytesMax) { $0 + $1.storedBytes }) {
         $0 + $1.value.wireBytesMax
       }
     case .ended(let ends), .retried(let ends), .membersEnded(let ends): ends.wireBytes
     case .scheduleChanged(.set(let schedule)): schedule.job.wireBytesMax
-    case .sharesPinned(let pins): pins.storedBytes
-    case .shareRecorded(let record): record.inventory.storedBytes
+    case .dataSetsPinned(let pins): pins.storedBytes
+    case .dataSetRecorded(let record): record.inventory.storedBytes
     case .filesRecorded(_, let files, let lineage):
       WrittenFile.wireBytesMax(of: files.lazy.map { $0.path }) + (lineage?.wireBytesMax ?? 0)
     default: 0

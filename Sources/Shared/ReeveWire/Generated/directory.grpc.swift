@@ -111,16 +111,16 @@ package enum Reeve_V1_Directory: Sendable {
                 type: .unary
             )
         }
-        /// Namespace for "RecordShare" metadata.
-        package enum RecordShare: Sendable {
-            /// Request type for "RecordShare".
-            package typealias Input = Reeve_V1_RecordShareRequest
-            /// Response type for "RecordShare".
-            package typealias Output = Reeve_V1_RecordShareReply
-            /// Descriptor for "RecordShare".
+        /// Namespace for "RecordDataSet" metadata.
+        package enum RecordDataSet: Sendable {
+            /// Request type for "RecordDataSet".
+            package typealias Input = Reeve_V1_RecordDataSetRequest
+            /// Response type for "RecordDataSet".
+            package typealias Output = Reeve_V1_RecordDataSetReply
+            /// Descriptor for "RecordDataSet".
             package static let descriptor = GRPCCore.MethodDescriptor(
                 service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Directory"),
-                method: "RecordShare",
+                method: "RecordDataSet",
                 type: .unary
             )
         }
@@ -172,7 +172,7 @@ package enum Reeve_V1_Directory: Sendable {
             AdmitResize.descriptor,
             RecordFiles.descriptor,
             ResolveShared.descriptor,
-            RecordShare.descriptor,
+            RecordDataSet.descriptor,
             FindFileNeeds.descriptor,
             FindStored.descriptor,
             ReadStored.descriptor
@@ -332,23 +332,23 @@ extension Reeve_V1_Directory {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ResolveSharedReply>
 
-        /// Handle the "RecordShare" method.
+        /// Handle the "RecordDataSet" method.
         ///
         /// > Source IDL Documentation:
         /// >
         /// > Records the result of a node's scan of a share.
         ///
         /// - Parameters:
-        ///   - request: A streaming request of `Reeve_V1_RecordShareRequest` messages.
+        ///   - request: A streaming request of `Reeve_V1_RecordDataSetRequest` messages.
         ///   - context: Context providing information about the RPC.
         /// - Throws: Any error which occurred during the processing of the request. Thrown errors
         ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
         ///     to an internal error.
-        /// - Returns: A streaming response of `Reeve_V1_RecordShareReply` messages.
-        func recordShare(
-            request: GRPCCore.StreamingServerRequest<Reeve_V1_RecordShareRequest>,
+        /// - Returns: A streaming response of `Reeve_V1_RecordDataSetReply` messages.
+        func recordDataSet(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_RecordDataSetRequest>,
             context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_RecordShareReply>
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_RecordDataSetReply>
 
         /// Handle the "FindFileNeeds" method.
         ///
@@ -543,23 +543,23 @@ extension Reeve_V1_Directory {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Reeve_V1_ResolveSharedReply>
 
-        /// Handle the "RecordShare" method.
+        /// Handle the "RecordDataSet" method.
         ///
         /// > Source IDL Documentation:
         /// >
         /// > Records the result of a node's scan of a share.
         ///
         /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_RecordShareRequest` message.
+        ///   - request: A request containing a single `Reeve_V1_RecordDataSetRequest` message.
         ///   - context: Context providing information about the RPC.
         /// - Throws: Any error which occurred during the processing of the request. Thrown errors
         ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
         ///     to an internal error.
-        /// - Returns: A response containing a single `Reeve_V1_RecordShareReply` message.
-        func recordShare(
-            request: GRPCCore.ServerRequest<Reeve_V1_RecordShareRequest>,
+        /// - Returns: A response containing a single `Reeve_V1_RecordDataSetReply` message.
+        func recordDataSet(
+            request: GRPCCore.ServerRequest<Reeve_V1_RecordDataSetRequest>,
             context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_RecordShareReply>
+        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_RecordDataSetReply>
 
         /// Handle the "FindFileNeeds" method.
         ///
@@ -752,23 +752,23 @@ extension Reeve_V1_Directory {
             context: GRPCCore.ServerContext
         ) async throws -> Reeve_V1_ResolveSharedReply
 
-        /// Handle the "RecordShare" method.
+        /// Handle the "RecordDataSet" method.
         ///
         /// > Source IDL Documentation:
         /// >
         /// > Records the result of a node's scan of a share.
         ///
         /// - Parameters:
-        ///   - request: A `Reeve_V1_RecordShareRequest` message.
+        ///   - request: A `Reeve_V1_RecordDataSetRequest` message.
         ///   - context: Context providing information about the RPC.
         /// - Throws: Any error which occurred during the processing of the request. Thrown errors
         ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
         ///     to an internal error.
-        /// - Returns: A `Reeve_V1_RecordShareReply` to respond with.
-        func recordShare(
-            request: Reeve_V1_RecordShareRequest,
+        /// - Returns: A `Reeve_V1_RecordDataSetReply` to respond with.
+        func recordDataSet(
+            request: Reeve_V1_RecordDataSetRequest,
             context: GRPCCore.ServerContext
-        ) async throws -> Reeve_V1_RecordShareReply
+        ) async throws -> Reeve_V1_RecordDataSetReply
 
         /// Handle the "FindFileNeeds" method.
         ///
@@ -909,11 +909,11 @@ extension Reeve_V1_Directory.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
-            forMethod: Reeve_V1_Directory.Method.RecordShare.descriptor,
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_RecordShareRequest>(),
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_RecordShareReply>(),
+            forMethod: Reeve_V1_Directory.Method.RecordDataSet.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_RecordDataSetRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_RecordDataSetReply>(),
             handler: { request, context in
-                try await self.recordShare(
+                try await self.recordDataSet(
                     request: request,
                     context: context
                 )
@@ -1035,11 +1035,11 @@ extension Reeve_V1_Directory.ServiceProtocol {
         return GRPCCore.StreamingServerResponse(single: response)
     }
 
-    package func recordShare(
-        request: GRPCCore.StreamingServerRequest<Reeve_V1_RecordShareRequest>,
+    package func recordDataSet(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_RecordDataSetRequest>,
         context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_RecordShareReply> {
-        let response = try await self.recordShare(
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_RecordDataSetReply> {
+        let response = try await self.recordDataSet(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -1174,12 +1174,12 @@ extension Reeve_V1_Directory.SimpleServiceProtocol {
         )
     }
 
-    package func recordShare(
-        request: GRPCCore.ServerRequest<Reeve_V1_RecordShareRequest>,
+    package func recordDataSet(
+        request: GRPCCore.ServerRequest<Reeve_V1_RecordDataSetRequest>,
         context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_RecordShareReply> {
-        return GRPCCore.ServerResponse<Reeve_V1_RecordShareReply>(
-            message: try await self.recordShare(
+    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_RecordDataSetReply> {
+        return GRPCCore.ServerResponse<Reeve_V1_RecordDataSetReply>(
+            message: try await self.recordDataSet(
                 request: request.message,
                 context: context
             ),
@@ -1405,27 +1405,27 @@ extension Reeve_V1_Directory {
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ResolveSharedReply>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
-        /// Call the "RecordShare" method.
+        /// Call the "RecordDataSet" method.
         ///
         /// > Source IDL Documentation:
         /// >
         /// > Records the result of a node's scan of a share.
         ///
         /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_RecordShareRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_RecordShareRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_RecordShareReply` messages.
+        ///   - request: A request containing a single `Reeve_V1_RecordDataSetRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_RecordDataSetRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_RecordDataSetReply` messages.
         ///   - options: Options to apply to this RPC.
         ///   - handleResponse: A closure which handles the response and returns its result to
         ///       the caller. Returning from the closure will cancel the RPC if it hasn't
         ///       already finished.
         /// - Returns: The result of `handleResponse`.
-        func recordShare<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_RecordShareRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_RecordShareRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_RecordShareReply>,
+        func recordDataSet<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_RecordDataSetRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_RecordDataSetRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_RecordDataSetReply>,
             options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RecordShareReply>) async throws -> Result
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RecordDataSetReply>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "FindFileNeeds" method.
@@ -1756,33 +1756,33 @@ extension Reeve_V1_Directory {
             )
         }
 
-        /// Call the "RecordShare" method.
+        /// Call the "RecordDataSet" method.
         ///
         /// > Source IDL Documentation:
         /// >
         /// > Records the result of a node's scan of a share.
         ///
         /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_RecordShareRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_RecordShareRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_RecordShareReply` messages.
+        ///   - request: A request containing a single `Reeve_V1_RecordDataSetRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_RecordDataSetRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_RecordDataSetReply` messages.
         ///   - options: Options to apply to this RPC.
         ///   - handleResponse: A closure which handles the response and returns its result to
         ///       the caller. Returning from the closure will cancel the RPC if it hasn't
         ///       already finished.
         /// - Returns: The result of `handleResponse`.
-        package func recordShare<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_RecordShareRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_RecordShareRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_RecordShareReply>,
+        package func recordDataSet<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_RecordDataSetRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_RecordDataSetRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_RecordDataSetReply>,
             options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RecordShareReply>) async throws -> Result = { response in
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RecordDataSetReply>) async throws -> Result = { response in
                 try response.message
             }
         ) async throws -> Result where Result: Sendable {
             try await self.client.unary(
                 request: request,
-                descriptor: Reeve_V1_Directory.Method.RecordShare.descriptor,
+                descriptor: Reeve_V1_Directory.Method.RecordDataSet.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -2098,30 +2098,30 @@ extension Reeve_V1_Directory.ClientProtocol {
         )
     }
 
-    /// Call the "RecordShare" method.
+    /// Call the "RecordDataSet" method.
     ///
     /// > Source IDL Documentation:
     /// >
     /// > Records the result of a node's scan of a share.
     ///
     /// - Parameters:
-    ///   - request: A request containing a single `Reeve_V1_RecordShareRequest` message.
+    ///   - request: A request containing a single `Reeve_V1_RecordDataSetRequest` message.
     ///   - options: Options to apply to this RPC.
     ///   - handleResponse: A closure which handles the response and returns its result to
     ///       the caller. Returning from the closure will cancel the RPC if it hasn't
     ///       already finished.
     /// - Returns: The result of `handleResponse`.
-    package func recordShare<Result>(
-        request: GRPCCore.ClientRequest<Reeve_V1_RecordShareRequest>,
+    package func recordDataSet<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_RecordDataSetRequest>,
         options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RecordShareReply>) async throws -> Result = { response in
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RecordDataSetReply>) async throws -> Result = { response in
             try response.message
         }
     ) async throws -> Result where Result: Sendable {
-        try await self.recordShare(
+        try await self.recordDataSet(
             request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_RecordShareRequest>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_RecordShareReply>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_RecordDataSetRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_RecordDataSetReply>(),
             options: options,
             onResponse: handleResponse
         )
@@ -2447,7 +2447,7 @@ extension Reeve_V1_Directory.ClientProtocol {
         )
     }
 
-    /// Call the "RecordShare" method.
+    /// Call the "RecordDataSet" method.
     ///
     /// > Source IDL Documentation:
     /// >
@@ -2461,19 +2461,19 @@ extension Reeve_V1_Directory.ClientProtocol {
     ///       the caller. Returning from the closure will cancel the RPC if it hasn't
     ///       already finished.
     /// - Returns: The result of `handleResponse`.
-    package func recordShare<Result>(
-        _ message: Reeve_V1_RecordShareRequest,
+    package func recordDataSet<Result>(
+        _ message: Reeve_V1_RecordDataSetRequest,
         metadata: GRPCCore.Metadata = [:],
         options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RecordShareReply>) async throws -> Result = { response in
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RecordDataSetReply>) async throws -> Result = { response in
             try response.message
         }
     ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Reeve_V1_RecordShareRequest>(
+        let request = GRPCCore.ClientRequest<Reeve_V1_RecordDataSetRequest>(
             message: message,
             metadata: metadata
         )
-        return try await self.recordShare(
+        return try await self.recordDataSet(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -207,12 +207,12 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     set {fact = .prioritySet(newValue)}
   }
 
-  package var roundBegan: Reeve_V1_TaskRuns {
+  package var seriesBegan: Reeve_V1_TaskRuns {
     get {
-      if case .roundBegan(let v)? = fact {return v}
+      if case .seriesBegan(let v)? = fact {return v}
       return Reeve_V1_TaskRuns()
     }
-    set {fact = .roundBegan(newValue)}
+    set {fact = .seriesBegan(newValue)}
   }
 
   package var policySet: Reeve_V1_PolicySet {
@@ -424,20 +424,20 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     set {fact = .filesRecorded(newValue)}
   }
 
-  package var sharesPinned: Reeve_V1_SharePins {
+  package var dataSetsPinned: Reeve_V1_DataSetPins {
     get {
-      if case .sharesPinned(let v)? = fact {return v}
-      return Reeve_V1_SharePins()
+      if case .dataSetsPinned(let v)? = fact {return v}
+      return Reeve_V1_DataSetPins()
     }
-    set {fact = .sharesPinned(newValue)}
+    set {fact = .dataSetsPinned(newValue)}
   }
 
-  package var shareRecorded: Reeve_V1_ShareRecord {
+  package var dataSetRecorded: Reeve_V1_DataSetRecord {
     get {
-      if case .shareRecorded(let v)? = fact {return v}
-      return Reeve_V1_ShareRecord()
+      if case .dataSetRecorded(let v)? = fact {return v}
+      return Reeve_V1_DataSetRecord()
     }
-    set {fact = .shareRecorded(newValue)}
+    set {fact = .dataSetRecorded(newValue)}
   }
 
   package var limitChanged: Reeve_V1_LimitChange {
@@ -505,7 +505,7 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     case held(Reeve_V1_TaskRuns)
     case released(Reeve_V1_TaskRuns)
     case prioritySet(Reeve_V1_PrioritySet)
-    case roundBegan(Reeve_V1_TaskRuns)
+    case seriesBegan(Reeve_V1_TaskRuns)
     case policySet(Reeve_V1_PolicySet)
     case jobClosed(Reeve_V1_JobClosed)
     case frameworkSubscribed(Reeve_V1_SubscribedFramework)
@@ -533,8 +533,8 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     case resized(Reeve_V1_Resized)
     case repeatsCounted(Reeve_V1_RepeatColumns)
     case filesRecorded(Reeve_V1_FilesRecorded)
-    case sharesPinned(Reeve_V1_SharePins)
-    case shareRecorded(Reeve_V1_ShareRecord)
+    case dataSetsPinned(Reeve_V1_DataSetPins)
+    case dataSetRecorded(Reeve_V1_DataSetRecord)
     case limitChanged(Reeve_V1_LimitChange)
     case jobsArchived(Reeve_V1_JobList)
     /// an ArchivedJob of snapshot.proto, which imports this file
@@ -1905,7 +1905,7 @@ nonisolated extension Reeve_V1_JournalGroup: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Fact"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}round_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0\u{3}gang_assigned\0\u{3}members_started\0\u{3}members_ended\0\u{2}\u{c}resized\0\u{3}repeats_counted\0\u{3}files_recorded\0\u{4}\u{5}shares_pinned\0\u{3}share_recorded\0\u{4}\u{c}files_deleted\0\u{3}limit_changed\0\u{4}1jobs_archived\0\u{3}job_unarchived\0\u{3}jobs_forgotten\0\u{3}receipt_issued\0\u{4}\u{1b}schedule_changed\0\u{4}\u{a}messages_changed\0\u{4}\u{a}windows_set\0\u{4}(version_set\0\u{3}node_reset\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}series_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0\u{3}gang_assigned\0\u{3}members_started\0\u{3}members_ended\0\u{2}\u{c}resized\0\u{3}repeats_counted\0\u{3}files_recorded\0\u{4}\u{5}data_sets_pinned\0\u{3}data_set_recorded\0\u{4}\u{c}files_deleted\0\u{3}limit_changed\0\u{4}1jobs_archived\0\u{3}job_unarchived\0\u{3}jobs_forgotten\0\u{3}receipt_issued\0\u{4}\u{1b}schedule_changed\0\u{4}\u{a}messages_changed\0\u{4}\u{a}windows_set\0\u{4}(version_set\0\u{3}node_reset\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2165,12 +2165,12 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
         var hadOneofValue = false
         if let current = self.fact {
           hadOneofValue = true
-          if case .roundBegan(let m) = current {v = m}
+          if case .seriesBegan(let m) = current {v = m}
         }
         try decoder.decodeSingularMessageField(value: &v)
         if let v = v {
           if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.fact = .roundBegan(v)
+          self.fact = .seriesBegan(v)
         }
       }()
       case 21: try {
@@ -2447,29 +2447,29 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
         }
       }()
       case 57: try {
-        var v: Reeve_V1_SharePins?
+        var v: Reeve_V1_DataSetPins?
         var hadOneofValue = false
         if let current = self.fact {
           hadOneofValue = true
-          if case .sharesPinned(let m) = current {v = m}
+          if case .dataSetsPinned(let m) = current {v = m}
         }
         try decoder.decodeSingularMessageField(value: &v)
         if let v = v {
           if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.fact = .sharesPinned(v)
+          self.fact = .dataSetsPinned(v)
         }
       }()
       case 58: try {
-        var v: Reeve_V1_ShareRecord?
+        var v: Reeve_V1_DataSetRecord?
         var hadOneofValue = false
         if let current = self.fact {
           hadOneofValue = true
-          if case .shareRecorded(let m) = current {v = m}
+          if case .dataSetRecorded(let m) = current {v = m}
         }
         try decoder.decodeSingularMessageField(value: &v)
         if let v = v {
           if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.fact = .shareRecorded(v)
+          self.fact = .dataSetRecorded(v)
         }
       }()
       case 70: try {
@@ -2687,8 +2687,8 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
       guard case .prioritySet(let v)? = self.fact else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 19)
     }()
-    case .roundBegan?: try {
-      guard case .roundBegan(let v)? = self.fact else { preconditionFailure() }
+    case .seriesBegan?: try {
+      guard case .seriesBegan(let v)? = self.fact else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
     }()
     case .policySet?: try {
@@ -2775,12 +2775,12 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
       guard case .filesRecorded(let v)? = self.fact else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 52)
     }()
-    case .sharesPinned?: try {
-      guard case .sharesPinned(let v)? = self.fact else { preconditionFailure() }
+    case .dataSetsPinned?: try {
+      guard case .dataSetsPinned(let v)? = self.fact else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 57)
     }()
-    case .shareRecorded?: try {
-      guard case .shareRecorded(let v)? = self.fact else { preconditionFailure() }
+    case .dataSetRecorded?: try {
+      guard case .dataSetRecorded(let v)? = self.fact else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 58)
     }()
     case .filesDeleted?: try {

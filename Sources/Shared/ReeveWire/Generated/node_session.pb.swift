@@ -251,9 +251,9 @@ package nonisolated struct Reeve_V1_NodeStatement: @unchecked Sendable {
   }
 
   /// sparse
-  package var claims: [Reeve_V1_HeldClaim] {
-    get {_storage._claims}
-    set {_uniqueStorage()._claims = newValue}
+  package var extras: [Reeve_V1_HeldExtras] {
+    get {_storage._extras}
+    set {_uniqueStorage()._extras = newValue}
   }
 
   /// why the node accepts no tasks; empty: it is healthy
@@ -308,8 +308,8 @@ package nonisolated struct Reeve_V1_NodeStatement: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-/// An attempt's claim on its node other than CPUs, memory and disk.
-package nonisolated struct Reeve_V1_HeldClaim: Sendable {
+/// An attempt's use of its node besides CPUs, memory and disk.
+package nonisolated struct Reeve_V1_HeldExtras: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -317,14 +317,14 @@ package nonisolated struct Reeve_V1_HeldClaim: Sendable {
   /// in `running`
   package var place: UInt32 = 0
 
-  package var claim: Reeve_V1_PlacementRequest {
-    get {_claim ?? Reeve_V1_PlacementRequest()}
-    set {_claim = newValue}
+  package var placement: Reeve_V1_PlacementRequest {
+    get {_placement ?? Reeve_V1_PlacementRequest()}
+    set {_placement = newValue}
   }
-  /// Returns true if `claim` has been explicitly set.
-  package var hasClaim: Bool {self._claim != nil}
-  /// Clears the value of `claim`. Subsequent reads from it will return its default value.
-  package mutating func clearClaim() {self._claim = nil}
+  /// Returns true if `placement` has been explicitly set.
+  package var hasPlacement: Bool {self._placement != nil}
+  /// Clears the value of `placement`. Subsequent reads from it will return its default value.
+  package mutating func clearPlacement() {self._placement = nil}
 
   /// index of the GPU of which the attempt has a fraction
   package var sharedGpu: UInt32 {
@@ -340,7 +340,7 @@ package nonisolated struct Reeve_V1_HeldClaim: Sendable {
 
   package init() {}
 
-  fileprivate var _claim: Reeve_V1_PlacementRequest? = nil
+  fileprivate var _placement: Reeve_V1_PlacementRequest? = nil
   fileprivate var _sharedGpu: UInt32? = nil
 }
 
@@ -619,7 +619,7 @@ package nonisolated struct Reeve_V1_NodeData: Sendable {
   package mutating func clearImages() {self._images = nil}
 
   /// changed ones; the first reports of a session have all
-  package var sharePages: [Reeve_V1_SharePage] = []
+  package var dataSetPages: [Reeve_V1_DataSetPage] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1768,7 +1768,7 @@ nonisolated extension Reeve_V1_NodeDown: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatement"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}cluster\0\u{1}node\0\u{1}name\0\u{1}incarnation\0\u{1}address\0\u{1}total\0\u{1}running\0\u{1}held\0\u{1}ends\0\u{1}obeyed\0\u{1}rack\0\u{1}serial\0\u{1}attributes\0\u{1}units\0\u{1}claims\0\u{2}\u{18}problem\0\u{2}\u{4}interruption\0\u{1}writes\0\u{3}stop_micros\0\u{2}\u{4}ticket\0\u{4}x\u{1}knows_windows\0\u{4}\u{a}requests_drain\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}cluster\0\u{1}node\0\u{1}name\0\u{1}incarnation\0\u{1}address\0\u{1}total\0\u{1}running\0\u{1}held\0\u{1}ends\0\u{1}obeyed\0\u{1}rack\0\u{1}serial\0\u{1}attributes\0\u{1}units\0\u{1}extras\0\u{2}\u{18}problem\0\u{2}\u{4}interruption\0\u{1}writes\0\u{3}stop_micros\0\u{2}\u{4}ticket\0\u{4}x\u{1}knows_windows\0\u{4}\u{a}requests_drain\0")
 
   fileprivate class _StorageClass {
     var _version: String = String()
@@ -1786,7 +1786,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
     var _serial: UInt64 = 0
     var _attributes: [Reeve_V1_Variable] = []
     var _units: [Reeve_V1_Units] = []
-    var _claims: [Reeve_V1_HeldClaim] = []
+    var _extras: [Reeve_V1_HeldExtras] = []
     var _problem: String = String()
     var _interruption: String = String()
     var _stopMicros: Int64 = 0
@@ -1819,7 +1819,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
       _serial = source._serial
       _attributes = source._attributes
       _units = source._units
-      _claims = source._claims
+      _extras = source._extras
       _problem = source._problem
       _interruption = source._interruption
       _stopMicros = source._stopMicros
@@ -1860,7 +1860,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
         case 13: try { try decoder.decodeSingularUInt64Field(value: &_storage._serial) }()
         case 14: try { try decoder.decodeRepeatedMessageField(value: &_storage._attributes) }()
         case 15: try { try decoder.decodeRepeatedMessageField(value: &_storage._units) }()
-        case 16: try { try decoder.decodeRepeatedMessageField(value: &_storage._claims) }()
+        case 16: try { try decoder.decodeRepeatedMessageField(value: &_storage._extras) }()
         case 40: try { try decoder.decodeSingularStringField(value: &_storage._problem) }()
         case 44: try { try decoder.decodeSingularStringField(value: &_storage._interruption) }()
         case 45: try { try decoder.decodeSingularMessageField(value: &_storage._writes) }()
@@ -1925,8 +1925,8 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
       if !_storage._units.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._units, fieldNumber: 15)
       }
-      if !_storage._claims.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._claims, fieldNumber: 16)
+      if !_storage._extras.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._extras, fieldNumber: 16)
       }
       if !_storage._problem.isEmpty {
         try visitor.visitSingularStringField(value: _storage._problem, fieldNumber: 40)
@@ -1973,7 +1973,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
         if _storage._serial != rhs_storage._serial {return false}
         if _storage._attributes != rhs_storage._attributes {return false}
         if _storage._units != rhs_storage._units {return false}
-        if _storage._claims != rhs_storage._claims {return false}
+        if _storage._extras != rhs_storage._extras {return false}
         if _storage._problem != rhs_storage._problem {return false}
         if _storage._interruption != rhs_storage._interruption {return false}
         if _storage._stopMicros != rhs_storage._stopMicros {return false}
@@ -1990,9 +1990,9 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
   }
 }
 
-nonisolated extension Reeve_V1_HeldClaim: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".HeldClaim"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{1}claim\0\u{3}shared_gpu\0")
+nonisolated extension Reeve_V1_HeldExtras: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".HeldExtras"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{1}placement\0\u{3}shared_gpu\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2001,7 +2001,7 @@ nonisolated extension Reeve_V1_HeldClaim: SwiftProtobuf.Message, SwiftProtobuf._
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt32Field(value: &self.place) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._claim) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._placement) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self._sharedGpu) }()
       default: break
       }
@@ -2016,7 +2016,7 @@ nonisolated extension Reeve_V1_HeldClaim: SwiftProtobuf.Message, SwiftProtobuf._
     if self.place != 0 {
       try visitor.visitSingularUInt32Field(value: self.place, fieldNumber: 1)
     }
-    try { if let v = self._claim {
+    try { if let v = self._placement {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
     try { if let v = self._sharedGpu {
@@ -2025,9 +2025,9 @@ nonisolated extension Reeve_V1_HeldClaim: SwiftProtobuf.Message, SwiftProtobuf._
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Reeve_V1_HeldClaim, rhs: Reeve_V1_HeldClaim) -> Bool {
+  package static func ==(lhs: Reeve_V1_HeldExtras, rhs: Reeve_V1_HeldExtras) -> Bool {
     if lhs.place != rhs.place {return false}
-    if lhs._claim != rhs._claim {return false}
+    if lhs._placement != rhs._placement {return false}
     if lhs._sharedGpu != rhs._sharedGpu {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -2369,7 +2369,7 @@ nonisolated extension Reeve_V1_NodeHealth: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_NodeData: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeData"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stored\0\u{1}dropped\0\u{1}wanted\0\u{1}figures\0\u{1}images\0\u{3}share_pages\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stored\0\u{1}dropped\0\u{1}wanted\0\u{1}figures\0\u{1}images\0\u{3}data_set_pages\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2382,7 +2382,7 @@ nonisolated extension Reeve_V1_NodeData: SwiftProtobuf.Message, SwiftProtobuf._M
       case 3: try { try decoder.decodeSingularMessageField(value: &self._wanted) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._figures) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._images) }()
-      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.sharePages) }()
+      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.dataSetPages) }()
       default: break
       }
     }
@@ -2408,8 +2408,8 @@ nonisolated extension Reeve_V1_NodeData: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._images {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
     } }()
-    if !self.sharePages.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.sharePages, fieldNumber: 6)
+    if !self.dataSetPages.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.dataSetPages, fieldNumber: 6)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2420,7 +2420,7 @@ nonisolated extension Reeve_V1_NodeData: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._wanted != rhs._wanted {return false}
     if lhs._figures != rhs._figures {return false}
     if lhs._images != rhs._images {return false}
-    if lhs.sharePages != rhs.sharePages {return false}
+    if lhs.dataSetPages != rhs.dataSetPages {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

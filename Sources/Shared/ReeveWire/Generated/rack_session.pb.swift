@@ -374,19 +374,19 @@ package nonisolated struct Reeve_V1_RackReport: @unchecked Sendable {
   }
 
   /// new reservations
-  package var held: Reeve_V1_HeldColumns {
-    get {_storage._held ?? Reeve_V1_HeldColumns()}
-    set {_uniqueStorage()._held = newValue}
+  package var granted: Reeve_V1_GrantedColumns {
+    get {_storage._granted ?? Reeve_V1_GrantedColumns()}
+    set {_uniqueStorage()._granted = newValue}
   }
-  /// Returns true if `held` has been explicitly set.
-  package var hasHeld: Bool {_storage._held != nil}
-  /// Clears the value of `held`. Subsequent reads from it will return its default value.
-  package mutating func clearHeld() {_uniqueStorage()._held = nil}
+  /// Returns true if `granted` has been explicitly set.
+  package var hasGranted: Bool {_storage._granted != nil}
+  /// Clears the value of `granted`. Subsequent reads from it will return its default value.
+  package mutating func clearGranted() {_uniqueStorage()._granted = nil}
 
-  /// reservations that failed or ended: HoldID
-  package var unheld: [UInt64] {
-    get {_storage._unheld}
-    set {_uniqueStorage()._unheld = newValue}
+  /// reservations that failed or ended: ReservationID
+  package var lostReservations: [UInt64] {
+    get {_storage._lostReservations}
+    set {_uniqueStorage()._lostReservations = newValue}
   }
 
   /// attempts that are being preempted for reservations
@@ -415,13 +415,13 @@ package nonisolated struct Reeve_V1_RackReport: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-package nonisolated struct Reeve_V1_HeldColumns: Sendable {
+package nonisolated struct Reeve_V1_GrantedColumns: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// HoldID
-  package var holds: [UInt64] = []
+  /// ReservationID
+  package var reservations: [UInt64] = []
 
   package var nodes: [UInt32] = []
 
@@ -437,8 +437,8 @@ package nonisolated struct Reeve_V1_PreemptionColumns: Sendable {
 
   package var attempts: [UInt64] = []
 
-  /// HoldID
-  package var holds: [UInt64] = []
+  /// ReservationID
+  package var reservations: [UInt64] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -465,7 +465,7 @@ package nonisolated struct Reeve_V1_RackOffer: Sendable {
   package var occupants: [UInt32] = []
 
   /// of the nodes that have some
-  package var claims: [Reeve_V1_ClaimedResources] = []
+  package var extras: [Reeve_V1_UsedExtras] = []
 
   /// of the nodes whose profile may have changed
   package var profiles: [Reeve_V1_NodeProfile] = []
@@ -488,7 +488,7 @@ package nonisolated struct Reeve_V1_RackOffer: Sendable {
   package init() {}
 }
 
-package nonisolated struct Reeve_V1_ClaimedResources: Sendable {
+package nonisolated struct Reeve_V1_UsedExtras: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -783,13 +783,13 @@ package nonisolated struct Reeve_V1_RackOrders: @unchecked Sendable {
     set {_uniqueStorage()._shapes = newValue}
   }
 
-  package var holds: [Reeve_V1_HoldRoom] {
-    get {_storage._holds}
-    set {_uniqueStorage()._holds = newValue}
+  package var reservations: [Reeve_V1_ReservationRequest] {
+    get {_storage._reservations}
+    set {_uniqueStorage()._reservations = newValue}
   }
 
-  package var uses: Reeve_V1_HoldUses {
-    get {_storage._uses ?? Reeve_V1_HoldUses()}
+  package var uses: Reeve_V1_ReservationUses {
+    get {_storage._uses ?? Reeve_V1_ReservationUses()}
     set {_uniqueStorage()._uses = newValue}
   }
   /// Returns true if `uses` has been explicitly set.
@@ -797,7 +797,7 @@ package nonisolated struct Reeve_V1_RackOrders: @unchecked Sendable {
   /// Clears the value of `uses`. Subsequent reads from it will return its default value.
   package mutating func clearUses() {_uniqueStorage()._uses = nil}
 
-  /// HoldID
+  /// ReservationID
   package var releases: [UInt64] {
     get {_storage._releases}
     set {_uniqueStorage()._releases = newValue}
@@ -851,14 +851,14 @@ package nonisolated struct Reeve_V1_RackOrders: @unchecked Sendable {
   }
 
   /// absent: unchanged
-  package var reserved: Reeve_V1_ReservedNodes {
-    get {_storage._reserved ?? Reeve_V1_ReservedNodes()}
-    set {_uniqueStorage()._reserved = newValue}
+  package var closed: Reeve_V1_ClosedNodes {
+    get {_storage._closed ?? Reeve_V1_ClosedNodes()}
+    set {_uniqueStorage()._closed = newValue}
   }
-  /// Returns true if `reserved` has been explicitly set.
-  package var hasReserved: Bool {_storage._reserved != nil}
-  /// Clears the value of `reserved`. Subsequent reads from it will return its default value.
-  package mutating func clearReserved() {_uniqueStorage()._reserved = nil}
+  /// Returns true if `closed` has been explicitly set.
+  package var hasClosed: Bool {_storage._closed != nil}
+  /// Clears the value of `closed`. Subsequent reads from it will return its default value.
+  package mutating func clearClosed() {_uniqueStorage()._closed = nil}
 
   /// absent: unchanged
   package var promisedMemory: Reeve_V1_MemoryPromises {
@@ -940,12 +940,12 @@ package nonisolated struct Reeve_V1_ServiceChange: Sendable {
 }
 
 /// Reserves room for one task of a shape on one node.
-package nonisolated struct Reeve_V1_HoldRoom: Sendable {
+package nonisolated struct Reeve_V1_ReservationRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// HoldID; counted by the master
+  /// ReservationID; counted by the master
   package var id: UInt64 = 0
 
   /// defined in this session
@@ -954,7 +954,7 @@ package nonisolated struct Reeve_V1_HoldRoom: Sendable {
   /// 0: none
   package var suggestedNode: UInt32 = 0
 
-  package var takes: [Reeve_V1_HoldTake] = []
+  package var reclaimLimits: [Reeve_V1_ReclaimLimit] = []
 
   /// absent: no preemption by priority
   package var preemption: Reeve_V1_Preemption {
@@ -993,7 +993,7 @@ package nonisolated struct Reeve_V1_Preemption: Sendable {
 }
 
 /// The total resources that may be preempted from a role on this rack.
-package nonisolated struct Reeve_V1_HoldTake: Sendable {
+package nonisolated struct Reeve_V1_ReclaimLimit: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -1018,15 +1018,15 @@ package nonisolated struct Reeve_V1_HoldTake: Sendable {
 }
 
 /// Launches of the same message that use reservations.
-package nonisolated struct Reeve_V1_HoldUses: Sendable {
+package nonisolated struct Reeve_V1_ReservationUses: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   package var attempts: [UInt64] = []
 
-  /// HoldID
-  package var holds: [UInt64] = []
+  /// ReservationID
+  package var reservations: [UInt64] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1070,7 +1070,7 @@ package nonisolated struct Reeve_V1_Recall: Sendable {
 }
 
 /// Nodes on which only suggested launches may start.
-package nonisolated struct Reeve_V1_ReservedNodes: Sendable {
+package nonisolated struct Reeve_V1_ClosedNodes: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -1690,7 +1690,7 @@ nonisolated extension Reeve_V1_RosterNode: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_RackReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RackReport"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}counted_in\0\u{1}waiting\0\u{1}running\0\u{1}ends\0\u{1}returned\0\u{1}lost\0\u{1}offer\0\u{1}nodes\0\u{1}held\0\u{1}unheld\0\u{1}preempted\0\u{2}\u{9}data\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}counted_in\0\u{1}waiting\0\u{1}running\0\u{1}ends\0\u{1}returned\0\u{1}lost\0\u{1}offer\0\u{1}nodes\0\u{1}granted\0\u{3}lost_reservations\0\u{1}preempted\0\u{2}\u{9}data\0")
 
   fileprivate class _StorageClass {
     var _countedIn: UInt64 = 0
@@ -1701,8 +1701,8 @@ nonisolated extension Reeve_V1_RackReport: SwiftProtobuf.Message, SwiftProtobuf.
     var _lost: Reeve_V1_LostColumns? = nil
     var _offer: Reeve_V1_RackOffer? = nil
     var _nodes: [Reeve_V1_NodeState] = []
-    var _held: Reeve_V1_HeldColumns? = nil
-    var _unheld: [UInt64] = []
+    var _granted: Reeve_V1_GrantedColumns? = nil
+    var _lostReservations: [UInt64] = []
     var _preempted: Reeve_V1_PreemptionColumns? = nil
     var _data: Reeve_V1_DataExchange? = nil
 
@@ -1723,8 +1723,8 @@ nonisolated extension Reeve_V1_RackReport: SwiftProtobuf.Message, SwiftProtobuf.
       _lost = source._lost
       _offer = source._offer
       _nodes = source._nodes
-      _held = source._held
-      _unheld = source._unheld
+      _granted = source._granted
+      _lostReservations = source._lostReservations
       _preempted = source._preempted
       _data = source._data
     }
@@ -1753,8 +1753,8 @@ nonisolated extension Reeve_V1_RackReport: SwiftProtobuf.Message, SwiftProtobuf.
         case 6: try { try decoder.decodeSingularMessageField(value: &_storage._lost) }()
         case 7: try { try decoder.decodeSingularMessageField(value: &_storage._offer) }()
         case 8: try { try decoder.decodeRepeatedMessageField(value: &_storage._nodes) }()
-        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._held) }()
-        case 10: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._unheld) }()
+        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._granted) }()
+        case 10: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._lostReservations) }()
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._preempted) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._data) }()
         default: break
@@ -1793,11 +1793,11 @@ nonisolated extension Reeve_V1_RackReport: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._nodes.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._nodes, fieldNumber: 8)
       }
-      try { if let v = _storage._held {
+      try { if let v = _storage._granted {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
       } }()
-      if !_storage._unheld.isEmpty {
-        try visitor.visitPackedUInt64Field(value: _storage._unheld, fieldNumber: 10)
+      if !_storage._lostReservations.isEmpty {
+        try visitor.visitPackedUInt64Field(value: _storage._lostReservations, fieldNumber: 10)
       }
       try { if let v = _storage._preempted {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
@@ -1822,8 +1822,8 @@ nonisolated extension Reeve_V1_RackReport: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._lost != rhs_storage._lost {return false}
         if _storage._offer != rhs_storage._offer {return false}
         if _storage._nodes != rhs_storage._nodes {return false}
-        if _storage._held != rhs_storage._held {return false}
-        if _storage._unheld != rhs_storage._unheld {return false}
+        if _storage._granted != rhs_storage._granted {return false}
+        if _storage._lostReservations != rhs_storage._lostReservations {return false}
         if _storage._preempted != rhs_storage._preempted {return false}
         if _storage._data != rhs_storage._data {return false}
         return true
@@ -1835,9 +1835,9 @@ nonisolated extension Reeve_V1_RackReport: SwiftProtobuf.Message, SwiftProtobuf.
   }
 }
 
-nonisolated extension Reeve_V1_HeldColumns: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".HeldColumns"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holds\0\u{1}nodes\0")
+nonisolated extension Reeve_V1_GrantedColumns: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".GrantedColumns"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reservations\0\u{1}nodes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1845,7 +1845,7 @@ nonisolated extension Reeve_V1_HeldColumns: SwiftProtobuf.Message, SwiftProtobuf
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeRepeatedUInt64Field(value: &self.holds) }()
+      case 1: try { try decoder.decodeRepeatedUInt64Field(value: &self.reservations) }()
       case 2: try { try decoder.decodeRepeatedUInt32Field(value: &self.nodes) }()
       default: break
       }
@@ -1853,8 +1853,8 @@ nonisolated extension Reeve_V1_HeldColumns: SwiftProtobuf.Message, SwiftProtobuf
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if !self.holds.isEmpty {
-      try visitor.visitPackedUInt64Field(value: self.holds, fieldNumber: 1)
+    if !self.reservations.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.reservations, fieldNumber: 1)
     }
     if !self.nodes.isEmpty {
       try visitor.visitPackedUInt32Field(value: self.nodes, fieldNumber: 2)
@@ -1862,8 +1862,8 @@ nonisolated extension Reeve_V1_HeldColumns: SwiftProtobuf.Message, SwiftProtobuf
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Reeve_V1_HeldColumns, rhs: Reeve_V1_HeldColumns) -> Bool {
-    if lhs.holds != rhs.holds {return false}
+  package static func ==(lhs: Reeve_V1_GrantedColumns, rhs: Reeve_V1_GrantedColumns) -> Bool {
+    if lhs.reservations != rhs.reservations {return false}
     if lhs.nodes != rhs.nodes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -1872,7 +1872,7 @@ nonisolated extension Reeve_V1_HeldColumns: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_PreemptionColumns: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PreemptionColumns"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempts\0\u{1}holds\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempts\0\u{1}reservations\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1881,7 +1881,7 @@ nonisolated extension Reeve_V1_PreemptionColumns: SwiftProtobuf.Message, SwiftPr
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedFixed64Field(value: &self.attempts) }()
-      case 2: try { try decoder.decodeRepeatedUInt64Field(value: &self.holds) }()
+      case 2: try { try decoder.decodeRepeatedUInt64Field(value: &self.reservations) }()
       default: break
       }
     }
@@ -1891,15 +1891,15 @@ nonisolated extension Reeve_V1_PreemptionColumns: SwiftProtobuf.Message, SwiftPr
     if !self.attempts.isEmpty {
       try visitor.visitPackedFixed64Field(value: self.attempts, fieldNumber: 1)
     }
-    if !self.holds.isEmpty {
-      try visitor.visitPackedUInt64Field(value: self.holds, fieldNumber: 2)
+    if !self.reservations.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.reservations, fieldNumber: 2)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_PreemptionColumns, rhs: Reeve_V1_PreemptionColumns) -> Bool {
     if lhs.attempts != rhs.attempts {return false}
-    if lhs.holds != rhs.holds {return false}
+    if lhs.reservations != rhs.reservations {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1907,7 +1907,7 @@ nonisolated extension Reeve_V1_PreemptionColumns: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Reeve_V1_RackOffer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RackOffer"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}nodes\0\u{1}availabilities\0\u{3}free_cpu_millis\0\u{3}free_memory\0\u{3}free_disk\0\u{1}occupants\0\u{1}claims\0\u{1}profiles\0\u{3}backlog_shapes\0\u{3}backlog_counts\0\u{1}roles\0\u{3}lowest_priorities\0\u{3}prefers_data\0\u{3}locality_wait_micros\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}nodes\0\u{1}availabilities\0\u{3}free_cpu_millis\0\u{3}free_memory\0\u{3}free_disk\0\u{1}occupants\0\u{1}extras\0\u{1}profiles\0\u{3}backlog_shapes\0\u{3}backlog_counts\0\u{1}roles\0\u{3}lowest_priorities\0\u{3}prefers_data\0\u{3}locality_wait_micros\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1921,7 +1921,7 @@ nonisolated extension Reeve_V1_RackOffer: SwiftProtobuf.Message, SwiftProtobuf._
       case 4: try { try decoder.decodeRepeatedSInt64Field(value: &self.freeMemory) }()
       case 5: try { try decoder.decodeRepeatedSInt64Field(value: &self.freeDisk) }()
       case 6: try { try decoder.decodeRepeatedUInt32Field(value: &self.occupants) }()
-      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.claims) }()
+      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.extras) }()
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.profiles) }()
       case 9: try { try decoder.decodeRepeatedUInt32Field(value: &self.backlogShapes) }()
       case 10: try { try decoder.decodeRepeatedUInt32Field(value: &self.backlogCounts) }()
@@ -1953,8 +1953,8 @@ nonisolated extension Reeve_V1_RackOffer: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.occupants.isEmpty {
       try visitor.visitPackedUInt32Field(value: self.occupants, fieldNumber: 6)
     }
-    if !self.claims.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.claims, fieldNumber: 7)
+    if !self.extras.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.extras, fieldNumber: 7)
     }
     if !self.profiles.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.profiles, fieldNumber: 8)
@@ -1987,7 +1987,7 @@ nonisolated extension Reeve_V1_RackOffer: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.freeMemory != rhs.freeMemory {return false}
     if lhs.freeDisk != rhs.freeDisk {return false}
     if lhs.occupants != rhs.occupants {return false}
-    if lhs.claims != rhs.claims {return false}
+    if lhs.extras != rhs.extras {return false}
     if lhs.profiles != rhs.profiles {return false}
     if lhs.backlogShapes != rhs.backlogShapes {return false}
     if lhs.backlogCounts != rhs.backlogCounts {return false}
@@ -2000,8 +2000,8 @@ nonisolated extension Reeve_V1_RackOffer: SwiftProtobuf.Message, SwiftProtobuf._
   }
 }
 
-nonisolated extension Reeve_V1_ClaimedResources: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".ClaimedResources"
+nonisolated extension Reeve_V1_UsedExtras: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".UsedExtras"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}index\0\u{3}whole_gpus\0\u{3}shared_gpus\0\u{3}shared_gpu_millis\0\u{1}units\0\u{1}groups\0\u{3}exclusive_count\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
@@ -2047,7 +2047,7 @@ nonisolated extension Reeve_V1_ClaimedResources: SwiftProtobuf.Message, SwiftPro
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Reeve_V1_ClaimedResources, rhs: Reeve_V1_ClaimedResources) -> Bool {
+  package static func ==(lhs: Reeve_V1_UsedExtras, rhs: Reeve_V1_UsedExtras) -> Bool {
     if lhs.index != rhs.index {return false}
     if lhs.wholeGpus != rhs.wholeGpus {return false}
     if lhs.sharedGpus != rhs.sharedGpus {return false}
@@ -2354,7 +2354,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RackOrders"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalls\0\u{1}shapes\0\u{1}holds\0\u{1}uses\0\u{1}releases\0\u{1}known\0\u{1}services\0\u{1}arrivals\0\u{1}departures\0\u{1}placement\0\u{1}messages\0\u{1}reserved\0\u{1}suggestions\0\u{2}\u{3}data\0\u{2}\u{a}removals\0\u{3}recorded_power_cuts\0\u{2}'signals\0\u{4}2drops_templates\0\u{3}dropped_shapes\0\u{4}Y\u{1}promised_memory\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalls\0\u{1}shapes\0\u{1}reservations\0\u{1}uses\0\u{1}releases\0\u{1}known\0\u{1}services\0\u{1}arrivals\0\u{1}departures\0\u{1}placement\0\u{1}messages\0\u{1}closed\0\u{1}suggestions\0\u{2}\u{3}data\0\u{2}\u{a}removals\0\u{3}recorded_power_cuts\0\u{2}'signals\0\u{4}2drops_templates\0\u{3}dropped_shapes\0\u{4}Y\u{1}promised_memory\0")
 
   fileprivate class _StorageClass {
     var _dropsTemplates: Bool = false
@@ -2365,8 +2365,8 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
     var _acknowledged: [UInt64] = []
     var _recalls: [Reeve_V1_Recall] = []
     var _shapes: [Reeve_V1_Shape] = []
-    var _holds: [Reeve_V1_HoldRoom] = []
-    var _uses: Reeve_V1_HoldUses? = nil
+    var _reservations: [Reeve_V1_ReservationRequest] = []
+    var _uses: Reeve_V1_ReservationUses? = nil
     var _releases: [UInt64] = []
     var _known: Reeve_V1_KnownAttempts? = nil
     var _services: [Reeve_V1_ServiceChange] = []
@@ -2375,7 +2375,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
     var _placement: UInt32 = 0
     var _messages: Reeve_V1_MessageColumns? = nil
     var _signals: [Reeve_V1_AttemptSignal] = []
-    var _reserved: Reeve_V1_ReservedNodes? = nil
+    var _closed: Reeve_V1_ClosedNodes? = nil
     var _promisedMemory: Reeve_V1_MemoryPromises? = nil
     var _suggestions: Reeve_V1_SuggestionColumns? = nil
     var _removals: [UInt32] = []
@@ -2399,7 +2399,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
       _acknowledged = source._acknowledged
       _recalls = source._recalls
       _shapes = source._shapes
-      _holds = source._holds
+      _reservations = source._reservations
       _uses = source._uses
       _releases = source._releases
       _known = source._known
@@ -2409,7 +2409,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
       _placement = source._placement
       _messages = source._messages
       _signals = source._signals
-      _reserved = source._reserved
+      _closed = source._closed
       _promisedMemory = source._promisedMemory
       _suggestions = source._suggestions
       _removals = source._removals
@@ -2439,7 +2439,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
         case 4: try { try decoder.decodeRepeatedFixed64Field(value: &_storage._acknowledged) }()
         case 5: try { try decoder.decodeRepeatedMessageField(value: &_storage._recalls) }()
         case 6: try { try decoder.decodeRepeatedMessageField(value: &_storage._shapes) }()
-        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._holds) }()
+        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._reservations) }()
         case 8: try { try decoder.decodeSingularMessageField(value: &_storage._uses) }()
         case 9: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._releases) }()
         case 10: try { try decoder.decodeSingularMessageField(value: &_storage._known) }()
@@ -2448,7 +2448,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
         case 13: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._departures) }()
         case 14: try { try decoder.decodeSingularUInt32Field(value: &_storage._placement) }()
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._messages) }()
-        case 16: try { try decoder.decodeSingularMessageField(value: &_storage._reserved) }()
+        case 16: try { try decoder.decodeSingularMessageField(value: &_storage._closed) }()
         case 17: try { try decoder.decodeSingularMessageField(value: &_storage._suggestions) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._data) }()
         case 30: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._removals) }()
@@ -2487,8 +2487,8 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._shapes.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._shapes, fieldNumber: 6)
       }
-      if !_storage._holds.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._holds, fieldNumber: 7)
+      if !_storage._reservations.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._reservations, fieldNumber: 7)
       }
       try { if let v = _storage._uses {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
@@ -2514,7 +2514,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._messages {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
       } }()
-      try { if let v = _storage._reserved {
+      try { if let v = _storage._closed {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
       } }()
       try { if let v = _storage._suggestions {
@@ -2558,7 +2558,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._acknowledged != rhs_storage._acknowledged {return false}
         if _storage._recalls != rhs_storage._recalls {return false}
         if _storage._shapes != rhs_storage._shapes {return false}
-        if _storage._holds != rhs_storage._holds {return false}
+        if _storage._reservations != rhs_storage._reservations {return false}
         if _storage._uses != rhs_storage._uses {return false}
         if _storage._releases != rhs_storage._releases {return false}
         if _storage._known != rhs_storage._known {return false}
@@ -2568,7 +2568,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._placement != rhs_storage._placement {return false}
         if _storage._messages != rhs_storage._messages {return false}
         if _storage._signals != rhs_storage._signals {return false}
-        if _storage._reserved != rhs_storage._reserved {return false}
+        if _storage._closed != rhs_storage._closed {return false}
         if _storage._promisedMemory != rhs_storage._promisedMemory {return false}
         if _storage._suggestions != rhs_storage._suggestions {return false}
         if _storage._removals != rhs_storage._removals {return false}
@@ -2658,9 +2658,9 @@ nonisolated extension Reeve_V1_ServiceChange: SwiftProtobuf.Message, SwiftProtob
   }
 }
 
-nonisolated extension Reeve_V1_HoldRoom: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".HoldRoom"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}shape\0\u{3}suggested_node\0\u{1}takes\0\u{1}preemption\0\u{3}stopping_members\0")
+nonisolated extension Reeve_V1_ReservationRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ReservationRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}shape\0\u{3}suggested_node\0\u{3}reclaim_limits\0\u{1}preemption\0\u{3}stopping_members\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2671,7 +2671,7 @@ nonisolated extension Reeve_V1_HoldRoom: SwiftProtobuf.Message, SwiftProtobuf._M
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.id) }()
       case 2: try { try decoder.decodeSingularUInt32Field(value: &self.shape) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.suggestedNode) }()
-      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.takes) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.reclaimLimits) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._preemption) }()
       case 6: try { try decoder.decodeRepeatedFixed64Field(value: &self.stoppingMembers) }()
       default: break
@@ -2693,8 +2693,8 @@ nonisolated extension Reeve_V1_HoldRoom: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.suggestedNode != 0 {
       try visitor.visitSingularUInt32Field(value: self.suggestedNode, fieldNumber: 3)
     }
-    if !self.takes.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.takes, fieldNumber: 4)
+    if !self.reclaimLimits.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.reclaimLimits, fieldNumber: 4)
     }
     try { if let v = self._preemption {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
@@ -2705,11 +2705,11 @@ nonisolated extension Reeve_V1_HoldRoom: SwiftProtobuf.Message, SwiftProtobuf._M
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Reeve_V1_HoldRoom, rhs: Reeve_V1_HoldRoom) -> Bool {
+  package static func ==(lhs: Reeve_V1_ReservationRequest, rhs: Reeve_V1_ReservationRequest) -> Bool {
     if lhs.id != rhs.id {return false}
     if lhs.shape != rhs.shape {return false}
     if lhs.suggestedNode != rhs.suggestedNode {return false}
-    if lhs.takes != rhs.takes {return false}
+    if lhs.reclaimLimits != rhs.reclaimLimits {return false}
     if lhs._preemption != rhs._preemption {return false}
     if lhs.stoppingMembers != rhs.stoppingMembers {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -2752,8 +2752,8 @@ nonisolated extension Reeve_V1_Preemption: SwiftProtobuf.Message, SwiftProtobuf.
   }
 }
 
-nonisolated extension Reeve_V1_HoldTake: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".HoldTake"
+nonisolated extension Reeve_V1_ReclaimLimit: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ReclaimLimit"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}role\0\u{1}most\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
@@ -2783,7 +2783,7 @@ nonisolated extension Reeve_V1_HoldTake: SwiftProtobuf.Message, SwiftProtobuf._M
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Reeve_V1_HoldTake, rhs: Reeve_V1_HoldTake) -> Bool {
+  package static func ==(lhs: Reeve_V1_ReclaimLimit, rhs: Reeve_V1_ReclaimLimit) -> Bool {
     if lhs.role != rhs.role {return false}
     if lhs._most != rhs._most {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -2791,9 +2791,9 @@ nonisolated extension Reeve_V1_HoldTake: SwiftProtobuf.Message, SwiftProtobuf._M
   }
 }
 
-nonisolated extension Reeve_V1_HoldUses: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".HoldUses"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempts\0\u{1}holds\0")
+nonisolated extension Reeve_V1_ReservationUses: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ReservationUses"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempts\0\u{1}reservations\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2802,7 +2802,7 @@ nonisolated extension Reeve_V1_HoldUses: SwiftProtobuf.Message, SwiftProtobuf._M
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedFixed64Field(value: &self.attempts) }()
-      case 2: try { try decoder.decodeRepeatedUInt64Field(value: &self.holds) }()
+      case 2: try { try decoder.decodeRepeatedUInt64Field(value: &self.reservations) }()
       default: break
       }
     }
@@ -2812,15 +2812,15 @@ nonisolated extension Reeve_V1_HoldUses: SwiftProtobuf.Message, SwiftProtobuf._M
     if !self.attempts.isEmpty {
       try visitor.visitPackedFixed64Field(value: self.attempts, fieldNumber: 1)
     }
-    if !self.holds.isEmpty {
-      try visitor.visitPackedUInt64Field(value: self.holds, fieldNumber: 2)
+    if !self.reservations.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.reservations, fieldNumber: 2)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Reeve_V1_HoldUses, rhs: Reeve_V1_HoldUses) -> Bool {
+  package static func ==(lhs: Reeve_V1_ReservationUses, rhs: Reeve_V1_ReservationUses) -> Bool {
     if lhs.attempts != rhs.attempts {return false}
-    if lhs.holds != rhs.holds {return false}
+    if lhs.reservations != rhs.reservations {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2906,8 +2906,8 @@ nonisolated extension Reeve_V1_Recall: SwiftProtobuf.Message, SwiftProtobuf._Mes
   }
 }
 
-nonisolated extension Reeve_V1_ReservedNodes: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".ReservedNodes"
+nonisolated extension Reeve_V1_ClosedNodes: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ClosedNodes"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}nodes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
@@ -2929,7 +2929,7 @@ nonisolated extension Reeve_V1_ReservedNodes: SwiftProtobuf.Message, SwiftProtob
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Reeve_V1_ReservedNodes, rhs: Reeve_V1_ReservedNodes) -> Bool {
+  package static func ==(lhs: Reeve_V1_ClosedNodes, rhs: Reeve_V1_ClosedNodes) -> Bool {
     if lhs.nodes != rhs.nodes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true

@@ -154,20 +154,20 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     set {part = .unitGrants(newValue)}
   }
 
-  package var sharePins: Reeve_V1_SharePins {
+  package var dataSetPins: Reeve_V1_DataSetPins {
     get {
-      if case .sharePins(let v)? = part {return v}
-      return Reeve_V1_SharePins()
+      if case .dataSetPins(let v)? = part {return v}
+      return Reeve_V1_DataSetPins()
     }
-    set {part = .sharePins(newValue)}
+    set {part = .dataSetPins(newValue)}
   }
 
-  package var shareRecord: Reeve_V1_ShareRecord {
+  package var dataSetRecord: Reeve_V1_DataSetRecord {
     get {
-      if case .shareRecord(let v)? = part {return v}
-      return Reeve_V1_ShareRecord()
+      if case .dataSetRecord(let v)? = part {return v}
+      return Reeve_V1_DataSetRecord()
     }
-    set {part = .shareRecord(newValue)}
+    set {part = .dataSetRecord(newValue)}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -189,8 +189,8 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     case receipts(Reeve_V1_SnapshotReceipts)
     case schedules(Reeve_V1_SnapshotSchedules)
     case unitGrants(Reeve_V1_StartColumns)
-    case sharePins(Reeve_V1_SharePins)
-    case shareRecord(Reeve_V1_ShareRecord)
+    case dataSetPins(Reeve_V1_DataSetPins)
+    case dataSetRecord(Reeve_V1_DataSetRecord)
 
   }
 
@@ -1049,9 +1049,9 @@ package nonisolated struct Reeve_V1_ArchivedJob: @unchecked Sendable {
     set {_uniqueStorage()._writes = newValue}
   }
 
-  package var sharePins: [Reeve_V1_SharePins] {
-    get {_storage._sharePins}
-    set {_uniqueStorage()._sharePins = newValue}
+  package var dataSetPins: [Reeve_V1_DataSetPins] {
+    get {_storage._dataSetPins}
+    set {_uniqueStorage()._dataSetPins = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1161,7 +1161,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotPart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0\u{1}gang\0\u{1}receipts\0\u{4}\u{3}unit_grants\0\u{4}\u{2}share_pins\0\u{3}share_record\0\u{2}D\u{2}schedules\0\u{2}\u{a}messages\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0\u{1}gang\0\u{1}receipts\0\u{4}\u{3}unit_grants\0\u{4}\u{2}data_set_pins\0\u{3}data_set_record\0\u{2}D\u{2}schedules\0\u{2}\u{a}messages\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1339,29 +1339,29 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
         }
       }()
       case 17: try {
-        var v: Reeve_V1_SharePins?
+        var v: Reeve_V1_DataSetPins?
         var hadOneofValue = false
         if let current = self.part {
           hadOneofValue = true
-          if case .sharePins(let m) = current {v = m}
+          if case .dataSetPins(let m) = current {v = m}
         }
         try decoder.decodeSingularMessageField(value: &v)
         if let v = v {
           if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.part = .sharePins(v)
+          self.part = .dataSetPins(v)
         }
       }()
       case 18: try {
-        var v: Reeve_V1_ShareRecord?
+        var v: Reeve_V1_DataSetRecord?
         var hadOneofValue = false
         if let current = self.part {
           hadOneofValue = true
-          if case .shareRecord(let m) = current {v = m}
+          if case .dataSetRecord(let m) = current {v = m}
         }
         try decoder.decodeSingularMessageField(value: &v)
         if let v = v {
           if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.part = .shareRecord(v)
+          self.part = .dataSetRecord(v)
         }
       }()
       case 150: try {
@@ -1453,12 +1453,12 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
       guard case .unitGrants(let v)? = self.part else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
     }()
-    case .sharePins?: try {
-      guard case .sharePins(let v)? = self.part else { preconditionFailure() }
+    case .dataSetPins?: try {
+      guard case .dataSetPins(let v)? = self.part else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
     }()
-    case .shareRecord?: try {
-      guard case .shareRecord(let v)? = self.part else { preconditionFailure() }
+    case .dataSetRecord?: try {
+      guard case .dataSetRecord(let v)? = self.part else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
     }()
     case .schedules?: try {
@@ -2940,7 +2940,7 @@ nonisolated extension Reeve_V1_EpochTasks: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ArchivedJob"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}parts\0\u{1}framework\0\u{1}relatives\0\u{3}resized_templates\0\u{1}outputs\0\u{1}repeats\0\u{1}cancellations\0\u{1}writes\0\u{4}\u{9}share_pins\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}parts\0\u{1}framework\0\u{1}relatives\0\u{3}resized_templates\0\u{1}outputs\0\u{1}repeats\0\u{1}cancellations\0\u{1}writes\0\u{4}\u{9}data_set_pins\0")
 
   fileprivate class _StorageClass {
     var _parts: Reeve_V1_SnapshotJobs? = nil
@@ -2951,7 +2951,7 @@ nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf
     var _repeats: Reeve_V1_RepeatColumns? = nil
     var _cancellations: [Reeve_V1_CommandRecord] = []
     var _writes: [Reeve_V1_SnapshotNodeWrites] = []
-    var _sharePins: [Reeve_V1_SharePins] = []
+    var _dataSetPins: [Reeve_V1_DataSetPins] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2970,7 +2970,7 @@ nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf
       _repeats = source._repeats
       _cancellations = source._cancellations
       _writes = source._writes
-      _sharePins = source._sharePins
+      _dataSetPins = source._dataSetPins
     }
   }
 
@@ -2997,7 +2997,7 @@ nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf
         case 6: try { try decoder.decodeSingularMessageField(value: &_storage._repeats) }()
         case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._cancellations) }()
         case 8: try { try decoder.decodeRepeatedMessageField(value: &_storage._writes) }()
-        case 17: try { try decoder.decodeRepeatedMessageField(value: &_storage._sharePins) }()
+        case 17: try { try decoder.decodeRepeatedMessageField(value: &_storage._dataSetPins) }()
         default: break
         }
       }
@@ -3034,8 +3034,8 @@ nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf
       if !_storage._writes.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._writes, fieldNumber: 8)
       }
-      if !_storage._sharePins.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._sharePins, fieldNumber: 17)
+      if !_storage._dataSetPins.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._dataSetPins, fieldNumber: 17)
       }
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -3054,7 +3054,7 @@ nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._repeats != rhs_storage._repeats {return false}
         if _storage._cancellations != rhs_storage._cancellations {return false}
         if _storage._writes != rhs_storage._writes {return false}
-        if _storage._sharePins != rhs_storage._sharePins {return false}
+        if _storage._dataSetPins != rhs_storage._dataSetPins {return false}
         return true
       }
       if !storagesAreEqual {return false}

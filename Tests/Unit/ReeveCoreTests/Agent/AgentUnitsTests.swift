@@ -60,7 +60,9 @@ import Testing
     var story = agent(running: [kept])
     let registration = story.effects.compactMap { if case .state(_, let said) = $0 { said } else { nil } }
       .first
-    #expect(registration?.running.map(\.claim) == [PlacementRequest(units: [CustomResourceAmount("gpu", 1)])])
+    #expect(
+      registration?.running.map(\.placement) == [PlacementRequest(units: [CustomResourceAmount("gpu", 1)])]
+    )
     #expect(
       registration?.units == [
         CustomResourceAmount("gpu", ids: ["0", "1", "2"]), CustomResourceAmount("licence", 2),

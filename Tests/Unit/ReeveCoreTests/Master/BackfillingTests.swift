@@ -81,6 +81,6 @@ import Testing
     master.offer(.cores(4))
     master.time += 5_000
     master.offer(.zero, largest: .cores(4))
-    #expect(master.launches.count == 4 && master.reservedNodes.isEmpty)
+    #expect(master.launches.count == 4 && master.closedNodes.isEmpty)
   }
 }

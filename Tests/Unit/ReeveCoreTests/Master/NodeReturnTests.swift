@@ -177,7 +177,7 @@ import Testing
     }
     master.order(.policy(PolicySetting(.priority, preempts: true)))
     var node = NodeOffer(node: 1, free: .zero, occupants: 1)
-    node.claimed.exclusiveCount = 1
+    node.extras.exclusiveCount = 1
     master.report {
       $0.offer = RackOffer(nodes: [node], lowestPriorities: [RackOffer.RolePriority(role: 1, priority: 0)])
     }

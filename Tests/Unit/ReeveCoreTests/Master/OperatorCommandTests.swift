@@ -248,7 +248,7 @@ import Testing
       var state = master.core.state
       state.apply(.prioritySet(runs, 3))
       state.apply(.calledOff(runs, .cancelled, at: .ms(1)))
-      state.apply(.roundBegan(runs))
+      state.apply(.seriesBegan(runs))
       #expect(state.jobs.jobs[0].counts[.queued] == count)
     }
     #expect(time < .seconds(3))

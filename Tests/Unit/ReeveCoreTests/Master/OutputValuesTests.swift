@@ -147,7 +147,7 @@ import Testing
     #expect(master.referred[3]?.map(\.value) == ["1042"])
   }
 
-  @Test mutating func `a new round has its own values, and a cancelled task has none`() {
+  @Test mutating func `a new series has its own values, and a cancelled task has none`() {
     begin(job(("fetch", [], []), ("use", ["%{fetch.rows}"], [0])))
     master.order(.cancel, "j/fetch")
     end(1, .none, ("rows", "old"))

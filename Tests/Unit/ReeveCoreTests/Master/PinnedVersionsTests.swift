@@ -9,7 +9,7 @@ import Testing
 
   /// Reads a directory. Each node has a number as the content of each path.
   private mutating func read(_ nodes: [String: UInt8]...) throws -> [String: UInt8] {
-    var survey = ShareSurvey(of: try DataName(set: "set", path: "d"))
+    var survey = DataSetSurvey(of: try DataName(set: "set", path: "d"))
     for (i, contents) in nodes.enumerated() {
       let files = contents.sorted { $0.key < $1.key }.map { path, content in
         var file = SharedFile(path: path)
@@ -22,7 +22,7 @@ import Testing
         of: SharingNode(NodeStatus(number: NodeNumber(1), name: "n\(i)", state: .up, total: .zero), rack: "r")
       )
     }
-    var pins = SharePins(job: JobNumber(1))
+    var pins = DataSetPins(job: JobNumber(1))
     let choices = try versions.choose(in: survey, adding: &pins)
     versions.add(pins)
     warnings += pins.warnings

@@ -62,7 +62,7 @@ import Testing
       $0.grantedReservations = [GrantedReservation(id: 1, node: 1)]
     }
     #expect(
-      ordered.flatMap(\.reservationClaims) == [ReservationClaim(attempt: master.attempt(5), reservation: 1)]
+      ordered.flatMap(\.reservationUses) == [ReservationUse(attempt: master.attempt(5), reservation: 1)]
     )
     // A preempted task waits in the rack's backlog, behind the reservation.
     #expect((3...5).map { master.state($0) } == [.assigned, .queued, .assigned])
@@ -159,7 +159,7 @@ import Testing
     master.submit(.of(1, id: "high", cores: 2, priority: 5))
     full()
     wait(20)
-    master.report { $0.unheld = [1] }
+    master.report { $0.lostReservations = [1] }
     wait(20)
     #expect(reservations == [])
     wait(1_000)
@@ -178,7 +178,7 @@ import Testing
       $0.ends = [end]
       $0.grantedReservations = [GrantedReservation(id: 1, node: 1)]
     }
-    #expect(ordered.flatMap(\.reservationClaims) == [])
+    #expect(ordered.flatMap(\.reservationUses) == [])
     #expect(master.core.violations() == [])
   }
 

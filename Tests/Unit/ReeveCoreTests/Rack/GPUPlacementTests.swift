@@ -48,7 +48,7 @@ import Testing
 
   @Test func `for a whole GPU, only the fractions of one device are preempted`() {
     var room = node(1, running: TaskNeeds(.cores(4)))
-    room.claimed.sharedGPUs = [.init(device: 0, usedMillis: 1_000), .init(device: 1, usedMillis: 1_000)]
+    room.extras.sharedGPUs = [.init(device: 0, usedMillis: 1_000), .init(device: 1, usedMillis: 1_000)]
     let halves = (0..<4).map {
       VictimSelection.Preemptible(
         index: $0,

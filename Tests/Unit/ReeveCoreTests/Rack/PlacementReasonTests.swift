@@ -39,7 +39,7 @@ import Testing
       let template = TaskTemplate.needing(.cores(8)).numbered(8)
       let attempt = AttemptID(20 + id.rawValue)
       var use = RackCommands.launch(id.rawValue, .of([attempt], as: 8, carrying: [template]))
-      use.reservationClaims = [ReservationClaim(attempt: attempt, reservation: id)]
+      use.reservationUses = [ReservationUse(attempt: attempt, reservation: id)]
       use.releases = [id]
       story.at(Int64(10 * id.rawValue + 5), .masterOrdered(1, use))
       #expect(story.launched == [node: [attempt]])

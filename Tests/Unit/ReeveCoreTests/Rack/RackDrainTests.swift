@@ -58,7 +58,7 @@ import Testing
     story.at(2, .masterOrdered(1, order))
     let node = story.report.grantedReservations.first?.node ?? 0
     story.at(20, .masterOrdered(1, services(node, true)))
-    #expect(story.report.unheld == [1])
+    #expect(story.report.lostReservations == [1])
     order.reservations = [ReservationRequest(id: 2, shape: 0)]
     story.at(40, .masterOrdered(1, order))
     #expect(story.report.grantedReservations.map(\.node) == [3 - node.rawValue].map { NodeNumber($0) })

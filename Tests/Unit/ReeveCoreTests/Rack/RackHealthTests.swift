@@ -42,7 +42,7 @@ import Testing
     let node = story.report.grantedReservations.first?.node ?? 0
     let session = SessionNumber(UInt64(node.rawValue))
     story.at(20, .nodeReported(session, node, NodeReport(health: ill)))
-    #expect(story.report.unheld == [1])
+    #expect(story.report.lostReservations == [1])
   }
 
   @Test mutating func `launches that fit on no healthy node are returned`() {

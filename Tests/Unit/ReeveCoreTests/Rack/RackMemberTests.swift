@@ -10,7 +10,7 @@ import Testing
   private mutating func launch(on nodes: [NodeNumber]) {
     var commands = RackCommands.launch(1, .of([2, 3], as: 4, carrying: [fourCores]))
     commands.launches.add(GangLaunch(first: 1, addresses: ["a", "b", "c"]))
-    commands.reservedNodes = [3]
+    commands.closedNodes = [3]
     commands.suggestions = zip([2, 3] as [AttemptID], nodes).map {
       NodeSuggestion(attempt: $0, node: $1, cause: .bestFit)
     }

@@ -58,7 +58,7 @@ import Testing
     stopping: [AttemptID] = []
   ) {
     var commands = RackCommands()
-    commands.reservedNodes = reserved
+    commands.closedNodes = reserved
     commands.reservations = requests.enumerated().map { i, request in
       ReservationRequest(
         id: ReservationID(UInt64(firstID + i)),
@@ -118,9 +118,9 @@ import Testing
     #expect(killed == [4])
     hold(2, of: 2, below: 5, at: 20_001)
     #expect(killed == [])
-    #expect(story.report.unheld == [2])
+    #expect(story.report.lostReservations == [2])
     hold(3, of: 0, below: 0, at: 20_002)
-    #expect(story.report.unheld == [3])
+    #expect(story.report.lostReservations == [3])
   }
 
   @Test mutating func `a request leaves a later one its suggested node, even if that loses more work`() {
@@ -154,7 +154,7 @@ import Testing
     run([0, 0, 0, 0, 0, 0, 0, 0])
     hold(1, of: 0, below: 9, role: 2, at: 20_000)
     #expect(killed == [])
-    #expect(story.report.unheld == [1])
+    #expect(story.report.lostReservations == [1])
   }
 
   @Test mutating func `each attempt is preempted for one request only`() {
@@ -165,7 +165,7 @@ import Testing
     #expect(killed == [1, 2, 3, 4])
     hold(3, of: 0, below: 1, at: 20_002)
     #expect(killed == [])
-    #expect(story.report.unheld == [3])
+    #expect(story.report.lostReservations == [3])
   }
 
   @Test mutating func `a changed priority of a running attempt counts`() {

@@ -17,9 +17,9 @@ import Testing
         .of([AttemptID(i)], as: number, carrying: [template.numbered(number)])
       )
       if i == 2 {
-        story.at(2, .masterOrdered(1, .hold(99, of: 2)))
-        (commands.reservationClaims, commands.releases) = (
-          [ReservationClaim(attempt: 2, reservation: 99)], [99]
+        story.at(2, .masterOrdered(1, .reservation(99, of: 2)))
+        (commands.reservationUses, commands.releases) = (
+          [ReservationUse(attempt: 2, reservation: 99)], [99]
         )
       }
       story.at(2, .masterOrdered(1, commands))
@@ -31,7 +31,7 @@ import Testing
 
   @Test mutating func `a reservation that fits is granted at once, and its resources aren't offered`() {
     story.at(1, .masterOrdered(1, .ask([.cores(6)])))
-    story.at(2, .masterOrdered(1, .hold(1, of: 0)))
+    story.at(2, .masterOrdered(1, .reservation(1, of: 0)))
     #expect(story.report.grantedReservations == [GrantedReservation(id: 1, node: 1)])
     #expect(story.offered == [1: .cores(2)])
     story.at(20, .masterOrdered(1, .release([1])))
@@ -40,17 +40,17 @@ import Testing
 
   @Test mutating func `a reservation that fits nowhere is refused`() {
     fillHalf()
-    story.at(10, .masterOrdered(1, .hold(1, of: 1)))
-    #expect(story.report.unheld == [1])
+    story.at(10, .masterOrdered(1, .reservation(1, of: 1)))
+    #expect(story.report.lostReservations == [1])
   }
 
   @Test mutating func `a launch uses its reservation, and the rest becomes free`() {
     story.at(1, .masterOrdered(1, .ask([.cores(6)])))
-    story.at(2, .masterOrdered(1, .hold(1, of: 0)))
-    story.at(3, .masterOrdered(1, .hold(2, of: 0)))
+    story.at(2, .masterOrdered(1, .reservation(1, of: 0)))
+    story.at(3, .masterOrdered(1, .reservation(2, of: 0)))
     #expect(story.report.grantedReservations == [GrantedReservation(id: 2, node: 2)])
     var commands = RackCommands.launch(1, .of([1], as: 1, carrying: [oneCore]))
-    commands.reservationClaims = [ReservationClaim(attempt: 1, reservation: 2)]
+    commands.reservationUses = [ReservationUse(attempt: 1, reservation: 2)]
     commands.releases = [2]
     story.at(4, .masterOrdered(1, commands))
     #expect(story.launched == [2: [1]])
@@ -60,16 +60,16 @@ import Testing
 
   @Test mutating func `a lost node ends its reservations`() {
     fillHalf()
-    story.at(10, .masterOrdered(1, .hold(1, of: 0)))
+    story.at(10, .masterOrdered(1, .reservation(1, of: 0)))
     #expect(story.report.grantedReservations == [GrantedReservation(id: 1, node: 1)])
     story.at(12, .nodeDisconnected(1, 1))
     for second in 1...10 as ClosedRange<Int64> { story.at(20 + 1_000 * second, .nodeBeat(2, 2)) }
-    #expect(story.report.unheld == [1])
+    #expect(story.report.lostReservations == [1])
   }
 
   @Test mutating func `reservations end with the master's session`() {
     story.at(1, .masterOrdered(1, .ask([.cores(8)])))
-    story.at(2, .masterOrdered(1, .hold(1, of: 0)))
+    story.at(2, .masterOrdered(1, .reservation(1, of: 0)))
     story.at(3, .masterDisconnected(1))
     story.at(4, .masterConnected(2, .rack(1, nodes: [1, 2])))
     #expect(story.registration?.offer?.nodes.map(\.free) == [.cores(8), .cores(8)])
@@ -88,18 +88,18 @@ import Testing
       )
     }
     story.at(2, .nodeReported(1, 1, NodeReport(starts: (1...8).map { AttemptID($0).start(on: 1) })))
-    story.at(3, .masterOrdered(1, .hold(1, of: 0)))
+    story.at(3, .masterOrdered(1, .reservation(1, of: 0)))
     #expect(story.commands[1]?.kills == nil)
     // Three cores aren't enough, so no attempt is preempted.
-    story.at(4, .masterOrdered(1, .hold(1, of: 0, takes: [.init(role: 1, limit: .cores(3))])))
+    story.at(4, .masterOrdered(1, .reservation(1, of: 0, takes: [.init(role: 1, limit: .cores(3))])))
     #expect(story.commands[1]?.kills == nil)
-    story.at(5, .masterOrdered(1, .hold(1, of: 0, takes: [.init(role: 1, limit: .cores(4))])))
+    story.at(5, .masterOrdered(1, .reservation(1, of: 0, takes: [.init(role: 1, limit: .cores(4))])))
     #expect(
       story.commands[1]?.kills
         == [2, 3, 4, 5].map { KillCommand(attempt: AttemptID($0), reason: .preempted) }.reversed()
     )
     // Repeating the command changes nothing.
-    story.at(6, .masterOrdered(1, .hold(1, of: 0, takes: [.init(role: 1, limit: .cores(4))])))
+    story.at(6, .masterOrdered(1, .reservation(1, of: 0, takes: [.init(role: 1, limit: .cores(4))])))
     #expect(story.commands[1]?.kills == nil)
     story.at(7, .nodeReported(1, 1, NodeReport(ends: (2...5).map { AttemptID($0).end(on: 1, .preempted) })))
     #expect(story.report.grantedReservations == [GrantedReservation(id: 1, node: 1)])
@@ -114,7 +114,7 @@ import Testing
       .nodeConnected(1, .node(1, .cores(8), running: [held]))
     )
     story.at(1, .masterOrdered(1, .ask([.cores(8)])))
-    var commands = RackCommands.hold(1, of: 0, takes: [.init(role: 3, limit: .cores(8))])
+    var commands = RackCommands.reservation(1, of: 0, takes: [.init(role: 3, limit: .cores(8))])
     story.at(2, .masterOrdered(1, commands))
     #expect(story.commands[1]?.kills == nil)
     commands.attemptFacts = [AttemptFacts(attempt: 7, role: 3)]
@@ -132,7 +132,7 @@ extension RackStory {
 
 extension RackCommands {
   /// Requests `count` reservations with the IDs from `id` on.
-  fileprivate static func hold(
+  fileprivate static func reservation(
     _ id: UInt64,
     of shape: ShapeNumber,
     count: UInt64 = 1,

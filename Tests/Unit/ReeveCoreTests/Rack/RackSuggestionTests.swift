@@ -6,9 +6,9 @@ import Testing
 @Suite("Rack core: reserved nodes and suggestions") struct RackSuggestionTests {
   var story = RackStory.rack([1, 2], .cores(4))
 
-  private func reserve(_ nodes: [NodeNumber]) -> RackEvent {
+  private func close(nodes: [NodeNumber]) -> RackEvent {
     var commands = RackCommands()
-    commands.reservedNodes = nodes
+    commands.closedNodes = nodes
     return .masterOrdered(1, commands)
   }
 
@@ -53,7 +53,7 @@ import Testing
       ReservationRequest(id: 1, shape: 0), ReservationRequest(id: 2, shape: 0, suggestedNode: 2),
     ]
     story.at(1, reserve([1, 2]), .masterOrdered(1, commands))
-    #expect(story.report.unheld == [1])
+    #expect(story.report.lostReservations == [1])
     #expect(story.report.grantedReservations == [GrantedReservation(id: 2, node: 2)])
   }
 }

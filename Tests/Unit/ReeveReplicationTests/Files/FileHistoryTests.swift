@@ -157,7 +157,7 @@ import Testing
     for end in ends { try check(next, end.task.rawValue, end.reason) }
   }
 
-  @Test func `a later result replaces an earlier one, as after a new round`() throws {
+  @Test func `a later result replaces an earlier one, as after a new series`() throws {
     let history = try FileHistory(directory: directory)
     history.remember(Self.roster + [.ended([end(1, .exitCode)]), .ended([end(1)])])
     try check(history, 1)

@@ -63,7 +63,7 @@ extension AgentCore {
     var spawn = spawn
     var counts = files.cache.countStart(
       with: spawn.inputs,
-      sharedBytes: spawn.shareSearch.found?.localBytes,
+      sharedBytes: spawn.dataSetSearch.found?.localBytes,
       soughtAt: spawn.inputsSoughtAt ?? 0
     )
     // A launch is prepared again if an input was lost. Its earlier transfers still count.
@@ -112,7 +112,7 @@ extension AgentCore {
       unpin(abandoned.spawn)
       // The nodes with a shared file may have changed since the master named them.
       var spawn = abandoned.spawn
-      if abandoned.reason == .dataUnavailable, spawn.shareSearch.restart() {
+      if abandoned.reason == .dataUnavailable, spawn.dataSetSearch.restart() {
         prepare(spawn, at: now)
         continue
       }

@@ -8,7 +8,7 @@ struct AgentFiles: Sendable {
   var pacer = InputPacer()
   /// Launches that wait for the answer of S3 or the master about their inputs.
   var searchingSpawns: [AttemptID: AgentEffect.Spawn] = [:]
-  var shares = ShareReports()
+  var shares = DataSetReports()
   var images: ImageCache
   var imageStaging = ImageStaging()
   var cleanUps = SlowWaits()
@@ -61,7 +61,7 @@ struct AgentFiles: Sendable {
     cache.takeChanges(into: &data)
     data.images = images.takeReport()
     data.missingInputs = staging.takeQuestions()
-    data.sharePages = shares.takePages()
+    data.dataSetPages = shares.takePages()
     if figures != reportedFigures {
       (reportedFigures, figuresReportedAt) = (figures, now)
       data.figures = figures

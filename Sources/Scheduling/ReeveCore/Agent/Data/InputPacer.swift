@@ -90,7 +90,7 @@ extension AgentEffect.Spawn {
   /// Whether the inputs must be linked outside of the core's thread.
   package var hasManyInputs: Bool { inputs.count > Self.fewInputs }
 
-  var sharedFileCount: Int { shareSearch.found.map { $0.local.count + $0.remote.count } ?? 0 }
+  var sharedFileCount: Int { dataSetSearch.found.map { $0.local.count + $0.remote.count } ?? 0 }
 
   fileprivate var mayHaveManyInputs: Bool {
     template.inputs.count + (objects?.count ?? 0) + sharedFileCount > Self.fewInputs

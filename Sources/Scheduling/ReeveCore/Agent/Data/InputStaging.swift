@@ -94,7 +94,7 @@ package struct InputStaging: Sendable {
       setTimer(of: name, to: now)
     }
     fetches[name]?.attempts.append(spawn.attempt)
-    if let location = spawn.shareSearch.found?.remote[name] {
+    if let location = spawn.dataSetSearch.found?.remote[name] {
       fetches[name]?.sharers = location
       located(location)
     }

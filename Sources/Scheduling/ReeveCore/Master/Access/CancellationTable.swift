@@ -6,7 +6,7 @@ struct CancellationTable: Equatable, Sendable {
 
   var isEmpty: Bool { users.isEmpty }
 
-  /// `nil`: no user has cancelled the task in this round.
+  /// `nil`: no user has cancelled the task in this series.
   func user(at index: Int, of job: JobNumber) -> String? { users[job]?[index] }
 
   /// The users that cancelled tasks of these parts of a job, each once.
@@ -18,7 +18,7 @@ struct CancellationTable: Equatable, Sendable {
     return userNames
   }
 
-  /// Sets the user of tasks. `nil`: the tasks begin a new round.
+  /// Sets the user of tasks. `nil`: the tasks begin a new series.
   mutating func set(_ user: String?, of tasks: [TaskRange], in jobs: JobTable) {
     guard user != nil || !isEmpty else { return }
     for (job, indices) in jobs.taskIndices(of: tasks) {

@@ -24,8 +24,8 @@ package struct AllocationBudgets: Sendable {
   package var thoroughAttemptsMax = 10_000
   /// A sample has this many nodes, and two more for each wanted one.
   package var sampleSizeMin = 16
-  /// The number of examined nodes after which further holds and preemptions wait for the next round.
-  package var forecastsMax = 2_000
+  /// The number of examined nodes after which further claims and preemptions wait for the next round.
+  package var outlooksMax = 2_000
   /// The numbers of plans that a round may make, and revise. Each examines all suitable nodes.
   package var plansMax = 16
   package var revisionsMax = 16

@@ -27,7 +27,7 @@ package struct RequestKey: Hashable, Sendable {
   var owner: ShareTree.Member.Source { lane.map { .queue($0.queue) } ?? .framework(framework) }
 }
 
-/// A request in its turn.
+/// A request that is being served.
 struct AllocationRequest: Sendable {
   var task: Applicant
   /// The first tasks of a lane. `nil`: the request belongs to a framework.
@@ -110,7 +110,7 @@ enum WaitReason: Error, Sendable {
   /// The task exceeds the rest of a limit.
   case limit(LimitOwner)
   /// The rest of a limit is held for an earlier request.
-  case heldLimit(LimitOwner, for: RequestKey)
+  case keptLimit(LimitOwner, for: RequestKey)
   /// The launches of the user take too much of the master's time, or a framework may get no further offer.
   case paused
   case locatingInputs
@@ -129,7 +129,7 @@ enum WaitReason: Error, Sendable {
   var concernsNodes: Bool {
     switch self {
     case .claimed, .awaitingRack, .noRoom: true
-    case .limit, .heldLimit, .paused, .locatingInputs, .awaitingInputNodes, .awaitingPreferredNodes: false
+    case .limit, .keptLimit, .paused, .locatingInputs, .awaitingInputNodes, .awaitingPreferredNodes: false
     }
   }
 }

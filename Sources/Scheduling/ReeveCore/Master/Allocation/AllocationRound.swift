@@ -26,9 +26,9 @@ struct AllocationRound: Sendable {
   /// The lanes among them whose gangs wait for fewer racks.
   var rackWaits: [RequestKey] = []
   /// The first request that waits for each limit. Later ones leave enough for it.
-  var heldLimits: [LimitOwner: LimitHold] = [:]
+  var keptLimits: [LimitOwner: KeptLimit] = [:]
   /// The same from the round before.
-  var formerLimitHolds: [LimitOwner: LimitHold] = [:]
+  var formerKeptLimits: [LimitOwner: KeptLimit] = [:]
   var frameworkGPURequests: [AllocationRequest] = []
   /// The waiting tasks with GPUs, the most urgent first.
   var gpuDemands: [IdleGPURule.Demand] = []
@@ -64,9 +64,9 @@ struct AllocationRound: Sendable {
   var isCutShort = false
   /// Whether it was cut short because it has granted so much. The next round then follows at once.
   var isInterrupted = false
-  var granted = (turns: 0, tasks: 0)
+  var granted = (quanta: 0, tasks: 0)
   var accountCount = 0
-  var forecastsLeft: Int
+  var outlooksLeft: Int
   /// Whether a claim, or a task, has had the choice among only a part of its nodes.
   var hasSampledNodes = false
   var hasUnscoredNodes = false
@@ -92,7 +92,7 @@ struct AllocationRound: Sendable {
 
   init(_ budgets: AllocationBudgets, at clock: Now = Now(boot: .distantPast, wall: .none)) {
     self.clock = clock
-    forecastsLeft = budgets.forecastsMax
+    outlooksLeft = budgets.outlooksMax
     (plansLeft, revisionsLeft) = (budgets.plansMax, budgets.revisionsMax)
   }
 

@@ -59,7 +59,7 @@ extension Allocator {
     return true
   }
 
-  /// Whether another account is blocked in this round, or still awaits its turn.
+  /// Whether another account is blocked in this round, or has yet to be served.
   private func hasRival(_ account: Int, _ queue: SchedulingQueue) -> Bool {
     round.blocked.contains { $0.account != account } || queue.ready.shares.hasRequest(besides: account)
   }

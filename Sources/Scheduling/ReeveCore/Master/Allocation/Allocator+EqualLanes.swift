@@ -2,12 +2,12 @@ import ReeveModel
 
 /// The kinds of lanes that have found no node in a round of a busy master, so that it skips those of other users.
 ///
-/// A skipped lane gets no hold, and no exemption of its user. So each lane is still examined in some rounds.
+/// A skipped lane gets no claim, and no exemption of its user. So each lane is still examined in some rounds.
 struct EqualLanes: Sendable {
   /// The examined lane of each kind with the best rank.
   fileprivate var refusals: [UserQueue.LaneKey: (reason: WaitReason, rank: Double)] = [:]
-  /// The requests that would lose a hold or their patience if they were skipped. `nil`: not needed yet.
-  fileprivate var holders: Set<RequestKey>?
+  /// The requests that would lose a claim or their patience if they were skipped. `nil`: not needed yet.
+  fileprivate var claimants: Set<RequestKey>?
   fileprivate(set) var skippedCount = 0
 
   /// Whether the round may skip a lane.
@@ -31,12 +31,12 @@ extension Allocator {
     guard round.passedLaneCount > settings.budgets.shallowDepth, isBusy, let run = request.run,
       !queue.ready.shares.isBelowGuarantee(request.role), preemption(for: run, cluster, queue) == nil
     else { return }
-    let holders = round.equalLanes.holders ?? holdingRequests()
-    round.equalLanes.holders = holders
+    let claimants = round.equalLanes.claimants ?? requestsWithClaims()
+    round.equalLanes.claimants = claimants
     let refusedKind = queue.ready.queues[run.laneIndex.queue].lanes[run.laneIndex.lane].kind.ofAnyUser
     let bestRank: Double = round.equalLanes.refusals[refusedKind]?.rank ?? .infinity
     if reason.concernsNodes, run.cappedRank < bestRank, round.rackWaits.last != request.key,
-      !holders.contains(request.key), !round.postponed.contains(request.key)
+      !claimants.contains(request.key), !round.postponed.contains(request.key)
     {
       round.equalLanes.refusals[refusedKind] = (reason, run.cappedRank)
     }
@@ -45,7 +45,7 @@ extension Allocator {
       guard
         EqualLanes.maySkip(lane, inCompleteRound: completeRoundCount, period: settings.budgets.skipPeriod),
         let refusal = round.equalLanes.refusals[kind.ofAnyUser], refusal.rank <= run.cappedRank,
-        !holders.contains(key)
+        !claimants.contains(key)
       else { return false }
       round.reasons.append((key, refusal.reason))
       round.equalLanes.skippedCount += 1
@@ -53,9 +53,9 @@ extension Allocator {
     }
   }
 
-  private func holdingRequests() -> Set<RequestKey> {
+  private func requestsWithClaims() -> Set<RequestKey> {
     var keys = Set(waits.keys)
-    for hold in round.formerLimitHolds.values { keys.insert(hold.owner) }
+    for kept in round.formerKeptLimits.values { keys.insert(kept.owner) }
     return keys
   }
 }

@@ -17,7 +17,7 @@ struct NodeSearch {
   fileprivate var unscored = NodeBitset()
   /// Number of tasks that the claims of each node still admit, and whether any of them limits that.
   ///
-  /// Timelines lack the tasks of a turn until their commit, so they would no longer know the start of a claim.
+  /// Timelines lack the tasks of a quantum until their commit, so they would no longer know the start of a claim.
   fileprivate var admissions: [Int: (count: Int, claim: Int?)] = [:]
 
   /// The nodes that may still have room, the best first.
@@ -213,7 +213,7 @@ extension Allocator {
     }
     reviseClaims(of: request, cluster, queue, frameworks)
     queue.ready.shares.noteWait(of: request.member)
-    keepHeldLimits(for: request, cluster)
+    renewKeptLimits(for: request, cluster)
     round.block(request)
   }
 }

@@ -15,7 +15,7 @@ extension Allocator {
     _ frameworks: inout FrameworkSessions
   ) {
     guard cluster.state.policy.preempts else { return }
-    var nodesLeft = settings.budgets.forecastsMax
+    var nodesLeft = settings.budgets.outlooksMax
     for request in round.blocked {
       guard let run = request.run else { continue }
       if !cluster.shapes.isGang(run.shape), let preemption = preemption(for: run, cluster, queue),

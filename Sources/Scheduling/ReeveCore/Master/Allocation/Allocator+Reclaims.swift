@@ -52,8 +52,8 @@ extension Allocator {
       // A gang reclaims resources when it gets the plan.
       let isGang = cluster.shapes.isGang(request.shape)
       // Resources that become free at once shouldn't cost a framework its workers.
-      if starvingSince + settings.reserveAfter > round.now {
-        scheduleRound(at: starvingSince + settings.reserveAfter)
+      if starvingSince + settings.claimAfter > round.now {
+        scheduleRound(at: starvingSince + settings.claimAfter)
       } else if !isGang,
         announcedReclaims[request.key]?.count ?? 0 < min(count, settings.budgets.announcedMax)
       {
@@ -82,10 +82,10 @@ extension Allocator {
     _ frameworks: inout FrameworkSessions
   ) {
     // Requests and racks take turns, because the surplus on one rack may be useless for one request.
-    let turn = reclaims.count
-    reclaims = (round.now + Self.reclaimInterval, turn + 1)
+    let number = reclaims.count
+    reclaims = (round.now + Self.reclaimInterval, number + 1)
     scheduleRound(at: reclaims.next)
-    let (request, count) = dueRequests[turn % dueRequests.count]
+    let (request, count) = dueRequests[number % dueRequests.count]
     let roles = Set(dueRequests.map { cluster.state.role(ofJob: $0.request.job) })
     var surplus = surplus(for: request, besides: roles, cluster, queue)
     let racks = racks(with: surplus, for: request, cluster)
@@ -96,7 +96,7 @@ extension Allocator {
     )
     var row = ReservationTable.Reservation(
       name: request.key,
-      rack: announced?.rack ?? racks[turn / dueRequests.count % racks.count],
+      rack: announced?.rack ?? racks[number / dueRequests.count % racks.count],
       account: request.account
     )
     row.reclaimLimits = surplus.reclaimLimits(from: row.rack, &roleNumbers)

@@ -129,7 +129,7 @@ extension Allocator {
   }
 
   /// Assigns a ready task to a reservation that was granted for it.
-  mutating func claimReservation(
+  mutating func useReservation(
     _ id: ReservationID,
     _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue,
@@ -139,7 +139,7 @@ extension Allocator {
       cluster.antiAffinityLimit(row.shape, on: row.rack) > 0,
       let task = takeReady(of: row, cluster, &queue, &frameworks).first
     else { return drop(id, &cluster, &frameworks) }
-    decide(.claim(id, task, row.rack))
+    decide(.useReservation(id, task, row.rack))
   }
 
   /// The next ready task for a reservation, if there still is one.

@@ -6,7 +6,7 @@ enum AllocationDecision: Sendable {
   /// Assigns tasks to a rack. Without placements, they join its backlog.
   case assign([TaskNumber], RackNumber, ArraySlice<PredictedPlacement>)
   /// Assigns a task to the resources that its rack has reserved.
-  case claim(ReservationID, TaskNumber, RackNumber)
+  case useReservation(ReservationID, TaskNumber, RackNumber)
   /// Assigns the members of a gang, by rank.
   case assignGang(TaskNumber, [NodeNumber])
   case offer([FrameworkOffer], FrameworkNumber)
@@ -29,14 +29,14 @@ extension Allocator {
     _ data: inout DataLocality
   ) {
     if !round.isCutShort { earlierReasons = round.reasons }
-    let (limitHolds, timelines) = (round.heldLimits, round.timelines)
+    let (keptLimits, timelines) = (round.keptLimits, round.timelines)
     round = AllocationRound(settings.budgets, at: now)
-    round.formerLimitHolds = limitHolds
+    round.formerKeptLimits = keptLimits
     round.timelines = timelines
     refreshNodes(at: now.boot, &cluster)
     cluster.nodes.rooms.computeBounds()
     queue.ready.beginRound()
-    queue.ready.shares.roleTolerance = isLarge(cluster) ? ShareTree.turnTolerance : 0
+    queue.ready.shares.roleTolerance = isLarge(cluster) ? ShareTree.quantumTolerance : 0
     data.beginRound(queue.ready, cluster.racks, at: now.boot)
     round.grants = reservations.all { $0.key == nil && $0.node != nil }.reversed()
   }
@@ -52,7 +52,7 @@ extension Allocator {
       switch round.phase {
       case .granting:
         if let id = round.grants.popLast() {
-          claimReservation(id, &cluster, &queue, &frameworks)
+          useReservation(id, &cluster, &queue, &frameworks)
         } else {
           beginSharing(cluster, &queue, frameworks)
         }
@@ -83,10 +83,10 @@ extension Allocator {
     renewClaims(cluster, &queue, frameworks)
   }
 
-  /// Gives a request its turn. The first rule that allows it no task passes it over.
+  /// Gives a request its quantum. The first rule that allows it no task passes it over.
   private mutating func serve(
     _ request: AllocationRequest,
-    atMost turnLength: Int,
+    atMost quantumLength: Int,
     _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions,
@@ -96,7 +96,7 @@ extension Allocator {
     do throws(WaitReason) {
       try findNodes(of: &request, cluster, queue, frameworks)
       rankAgainstGPUs(&request, cluster, queue, frameworks)
-      let count = min(turnLength, try allowance(for: request, cluster, &queue, frameworks))
+      let count = min(quantumLength, try allowance(for: request, cluster, &queue, frameworks))
       try checkPace(of: request, cluster, queue)
       if request.key.demandKey != nil {
         try offerSlices(count, to: request, &cluster, &queue, &frameworks, &data)
@@ -163,7 +163,7 @@ extension Allocator {
     }
     if !round.isCutShort { completeRoundCount += 1 }
     failedPreemptions.expire(at: round.now, isAnyBlocked: !round.blocked.isEmpty)
-    if round.isCutShort { round.heldLimits.merge(round.formerLimitHolds) { present, _ in present } }
+    if round.isCutShort { round.keptLimits.merge(round.formerKeptLimits) { present, _ in present } }
     if round.isInterrupted {
       scheduleRound(at: round.now + .microseconds(1))
     } else if round.isCutShort {

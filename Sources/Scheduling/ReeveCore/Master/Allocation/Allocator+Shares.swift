@@ -86,12 +86,12 @@ extension Allocator {
     _ cluster: Cluster,
     _ queue: inout SchedulingQueue
   ) {
-    if count > 0 { round.granted = (round.granted.turns + 1, round.granted.tasks + count) }
+    if count > 0 { round.granted = (round.granted.quanta + 1, round.granted.tasks + count) }
     let amounts = chargedAmounts(of: request, cluster) * count
     queue.ready.shares.addCommitted(amounts, to: request.role)
     if request.run == nil { queue.ready.shares.charge(amounts, to: request.member) }
     if !waits.isEmpty { waits[request.key]?.since = round.now }
-    for owner in formerlyHeldLimits(of: request, cluster) { round.formerLimitHolds[owner] = nil }
+    for owner in formerlyKeptLimits(of: request, cluster) { round.formerKeptLimits[owner] = nil }
   }
 
   /// Makes the frameworks with requests members of their accounts, for this round.
@@ -125,40 +125,40 @@ extension Allocator {
     }
   }
 
-  /// The next request in fair order, with the most tasks of its turn. `nil`: all were passed over.
+  /// The next request in fair order, with the most tasks of its quantum. `nil`: all were passed over.
   mutating func nextRequest(
     _ cluster: Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
-  ) -> (request: AllocationRequest, turnLength: Int)? {
+  ) -> (request: AllocationRequest, quantumLength: Int)? {
     while true {
       if !queue.ready.distinguishesUsers, !round.frameworkRequests.isEmpty {
         lendAccountsToCommonQueues(cluster, &queue)
       }
-      guard let turn = queue.ready.shares.nextTurn() else { return nil }
-      let member = queue.ready.shares[turn.index]
+      guard let quantum = queue.ready.shares.nextQuantum() else { return nil }
+      let member = queue.ready.shares[quantum.index]
       if isLarge(cluster), pacer.interrupts(round) {
         if !round.isInterrupted { queue.ready.passOverAll() }
         (round.isCutShort, round.isInterrupted) = (true, true)
       }
       // Frameworks would otherwise get all room that the first lanes can't use, whatever their shares.
       if round.isCutShort {
-        queue.ready.shares.noteWait(of: turn.index)
-        queue.ready.shares.setNextTask(nil, of: turn.index)
+        queue.ready.shares.noteWait(of: quantum.index)
+        queue.ready.shares.setNextTask(nil, of: quantum.index)
         continue
       }
       if case .framework(let number) = member.source, let key = round.frameworkRequests[number]?.first {
         let job = cluster.state.frameworks[number].job
-        var request = AllocationRequest(key, in: job, of: turn.index, member.account, cluster.shapes)
+        var request = AllocationRequest(key, in: job, of: quantum.index, member.account, cluster.shapes)
         request.scope = scope(of: key, cluster, frameworks)
-        return (request, turn.length)
+        return (request, quantum.length)
       }
-      guard let run = queue.ready.run(in: turn) else { return nil }
+      guard let run = queue.ready.run(in: quantum) else { return nil }
       if round.passedLaneCount >= settings.budgets.shallowDepth, round.now < nextDeepRound {
         round.isCutShort = true
         queue.ready.passOverAll()
       } else if !queue.dropStale(run, in: cluster) {
-        return (AllocationRequest(run, of: turn.index, member.account, cluster.shapes), turn.length)
+        return (AllocationRequest(run, of: quantum.index, member.account, cluster.shapes), quantum.length)
       }
     }
   }

@@ -1,7 +1,7 @@
 /// A way in which the allocator has saved work, because it has reached one of its `AllocationBudgets`.
 package enum AllocationShortcut: Sendable, CaseIterable {
   case delayedRound, interruptedRound, shallowRound, skippedLanes, sampledNodes, unscoredNodes
-  case lastForecast, lastPlan, lastRevision, lastGPUShape
+  case lastOutlook, lastPlan, lastRevision, lastGPUShape
 }
 
 extension MasterCore {
@@ -18,7 +18,7 @@ extension Allocator {
     case .skippedLanes: round.equalLanes.skippedCount > 0
     case .sampledNodes: round.hasSampledNodes
     case .unscoredNodes: round.hasUnscoredNodes
-    case .lastForecast: round.forecastsLeft <= 0
+    case .lastOutlook: round.outlooksLeft <= 0
     case .lastPlan: round.plansLeft <= 0
     case .lastRevision: round.revisionsLeft <= 0
     case .lastGPUShape: round.gpuDemands.count == settings.budgets.gpuShapesMax

@@ -2,7 +2,7 @@ package import ReeveModel
 
 /// Divides a cluster by weighted Dominant Resource Fairness (Ghodsi et al., NSDI 2011, §4.1).
 ///
-/// All shares grow together, each by its weight, until a claim is met or a resource that it needs is used up
+/// All shares grow together, each by its weight, until a demand is met or a resource that it needs is used up
 /// (progressive filling). The result is fair, but may not fit, because nodes and whole tasks aren't
 /// considered.
 package struct FairDivision: Sendable {
@@ -20,50 +20,50 @@ package struct FairDivision: Sendable {
     }
   }
 
-  /// Computes the dominant share of each claim.
+  /// Computes the dominant share of each demand.
   /// - Parameters:
   ///   - total: the resources that correspond to a share of 1.
   ///   - available: the resources to divide. `nil`: all of `total`.
-  ///   - claims: the weights and demands.
-  /// - Returns: the dominant shares, in the order of `claims`.
-  /// - Complexity: O(*n*²) for *n* claims, because each step finishes at least one of them.
+  ///   - demands: the weights and demands.
+  /// - Returns: the dominant shares, in the order of `demands`.
+  /// - Complexity: O(*n*²) for *n* demands, because each step finishes at least one of them.
   package static func shares(
     of total: ResourceSet,
     available: ResourceSet? = nil,
-    among claims: [WeightedDemand]
+    among demands: [WeightedDemand]
   ) -> [Double] {
     func amounts(_ set: ResourceSet) -> [Double] {
       let standard = [set.standard.cpuMillis, set.standard.memory, set.standard.disk]
       return (standard + total.custom.map { set[$0.name] }).map { Double(max(0, $0)) }
     }
     let totals = amounts(total)
-    // The part of each resource that a claim uses at a dominant share of 1.
-    let rates = claims.map { claim in
-      let parts = zip(amounts(claim.demanded), totals).map { $1 > 0 ? $0 / $1 : 0 }
+    // The part of each resource that a demand uses at a dominant share of 1.
+    let rates = demands.map { demand in
+      let parts = zip(amounts(demand.demanded), totals).map { $1 > 0 ? $0 / $1 : 0 }
       let dominant = parts.max() ?? 0
       return dominant > 0 ? parts.map { $0 / dominant } : parts
     }
-    let limits = claims.map { min($0.demanded.dominantShare(of: total), $0.shareMax) }
-    var shares = claims.map { _ in 0.0 }
+    let limits = demands.map { min($0.demanded.dominantShare(of: total), $0.shareMax) }
+    var shares = demands.map { _ in 0.0 }
     var freeShares = zip(amounts(available ?? total), totals).map { $1 > 0 ? $0 / $1 : 0 }
-    var growingClaims = claims.indices.filter { limits[$0] > 0 }
-    while !growingClaims.isEmpty {
-      var step = growingClaims.map { (limits[$0] - shares[$0]) / claims[$0].weight }.min() ?? 0
+    var growing = demands.indices.filter { limits[$0] > 0 }
+    while !growing.isEmpty {
+      var step = growing.map { (limits[$0] - shares[$0]) / demands[$0].weight }.min() ?? 0
       let growth = freeShares.indices.map { resourceIndex in
-        growingClaims.reduce(0) { $0 + claims[$1].weight * rates[$1][resourceIndex] }
+        growing.reduce(0) { $0 + demands[$1].weight * rates[$1][resourceIndex] }
       }
       for resourceIndex in freeShares.indices where growth[resourceIndex] > 0 {
         step = min(step, freeShares[resourceIndex] / growth[resourceIndex])
       }
-      for i in growingClaims { shares[i] += step * claims[i].weight }
+      for i in growing { shares[i] += step * demands[i].weight }
       for resourceIndex in freeShares.indices { freeShares[resourceIndex] -= step * growth[resourceIndex] }
-      let count = growingClaims.count
-      growingClaims.removeAll { i in
+      let count = growing.count
+      growing.removeAll { i in
         limits[i] - shares[i] < precision
           || freeShares.indices.contains { rates[i][$0] > 0 && freeShares[$0] < precision }
       }
-      // Rounding can hide the end of a claim if the amounts differ by orders of magnitude.
-      guard growingClaims.count < count else { break }
+      // Rounding can hide the end of a demand if the amounts differ by orders of magnitude.
+      guard growing.count < count else { break }
     }
     return shares
   }

@@ -35,9 +35,9 @@ extension MasterCore {
       case .assign(let tasks, let rack, let placements):
         assign(tasks, to: rack, at: now, into: &effects)
         cluster.predict(placements, of: tasks, from: first, at: now.boot)
-      case .claim(let id, let task, let rack):
+      case .useReservation(let id, let task, let rack):
         assign([task], to: rack, at: now, into: &effects)
-        cluster.racks.claim([ReservationClaim(attempt: first, reservation: id)], on: rack)
+        cluster.racks.use([ReservationUse(attempt: first, reservation: id)], on: rack)
         allocator.drop(id, &cluster, &frameworks)
       case .assignGang(let task, let nodes): assignGang(task, to: nodes, at: now, into: &effects)
       case .offer(let offers, let framework): send(offers, to: framework, into: &effects)
@@ -64,15 +64,15 @@ extension MasterCore {
     if let preemptor, active.hasStarted { usage.notePreemption(of: victim.attempt, for: preemptor) }
   }
 
-  /// Processes the reservations that a rack has granted (`granted`) and those that it can't keep (`unheld`).
+  /// Processes the reservations that a rack has granted (`granted`) and those that it can't keep (`lostReservations`).
   mutating func handle(
     granted: [GrantedReservation],
-    unheld: [ReservationID],
+    lostReservations: [ReservationID],
     on rack: RackNumber,
     at now: Instant,
     into effects: inout [MasterEffect]
   ) {
-    for id in unheld {
+    for id in lostReservations {
       rescindFromNodes(
         allocator.recordRefusal(of: id, by: rack, at: now, &cluster, &frameworks),
         into: &effects

@@ -27,21 +27,21 @@ struct ReclaimableShares: Sendable {
     let guaranteed = roles.reduce(ResourceSet.zero) {
       $0 + (state.frameworks.role(named: $1).guarantee?.finite ?? .zero)
     }
-    let claims = names.map {
+    let demands = names.map {
       FairDivision.WeightedDemand(
         weight: state.frameworks.role(named: $0).weight,
         demanded: usageByRole[$0] ?? .zero
       )
     }
-    let shares = FairDivision.shares(of: total, available: total - guaranteed, among: claims)
-    for ((name, claim), share) in zip(zip(names, claims), shares) {
-      let demandedShare = claim.demanded.dominantShare(of: total)
+    let shares = FairDivision.shares(of: total, available: total - guaranteed, among: demands)
+    for ((name, demand), share) in zip(zip(names, demands), shares) {
+      let demandedShare = demand.demanded.dominantShare(of: total)
       let guarantee = state.frameworks.role(named: name).guarantee?.finite ?? .zero
       // Racks take standard resources. A guarantee of a custom resource protects the same part of these.
-      let guaranteedFraction = claim.demanded.custom.reduce(0.0) {
+      let guaranteedFraction = demand.demanded.custom.reduce(0.0) {
         max($0, min(1, Double(guarantee[$1.name]) / Double($1.millis)))
       }
-      let demanded = claim.demanded.standard
+      let demanded = demand.demanded.standard
       let spare = (demanded - demanded.scaled(by: guaranteedFraction).maximum(guarantee.standard)).orZero
       let fairPart = demanded.scaled(by: keepsFairShares && demandedShare > 0 ? share / demandedShare : 0)
       (spareByRole[name], remainingByRole[name]) = (spare, (demanded - fairPart).orZero.minimum(spare))

@@ -47,7 +47,7 @@ struct RoundPacer: Sendable {
 
   /// Whether a round has granted enough for one turn. The next one repeats the overhead, so that raises the limit.
   @inline(__always) func interrupts(_ round: AllocationRound) -> Bool {
-    let micros: Int = round.granted.turns * Self.microsPerGrant + round.granted.tasks * Self.microsPerTask
+    let micros: Int = round.granted.quanta * Self.microsPerGrant + round.granted.tasks * Self.microsPerTask
     return micros > budgets.turnMicrosMax + Self.overheadMicros(of: round) / 2
   }
 

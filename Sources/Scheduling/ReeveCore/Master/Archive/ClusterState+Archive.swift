@@ -37,7 +37,7 @@ extension ClusterState {
     }
     job.outputs = Self.rows(of: tasks, in: outputs)
     job.repeats = Self.rows(of: tasks, in: repeats)
-    job.sharePins = pinnedVersions[head]?.parts(of: head) ?? []
+    job.dataSetPins = pinnedVersions[head]?.parts(of: head) ?? []
     job.cancellations = cancellations.records(of: parts, in: jobs)
     job.writes = writes.marked.runs(in: .whole(head), jobs).map {
       SnapshotWrites(node: $0.node, unsynced: [], lost: nil, marked: [jobs[$0.job].run($0.taskIndices)])
@@ -139,7 +139,7 @@ extension ClusterState {
     holdings.insert(numbers.map { computedHolding(ofTemplate: $0) }, at: numbers)
     for row in archived.outputs { setOutputs(row.value, of: row.task) }
     for row in archived.repeats { repeats[row.task] = row.value }
-    for pins in archived.sharePins { pin(pins) }
+    for pins in archived.dataSetPins { pin(pins) }
     for record in archived.cancellations { cancellations.set(record.user, of: record.cancelled, in: jobs) }
     for row in archived.writes { writes.mark(row.marked, on: row.node, in: jobs) }
     rebuildExternalEdges(after: Set(parts.map { $0.number }))
@@ -225,6 +225,6 @@ extension JobTable {
 extension JobSpec {
   /// Names the receipt of an archived job. Its user has a suffix, so that jobs displace no receipts of commands.
   fileprivate var receiptID: CommandID {
-    CommandID(user: user + "\njobs", key: DataName.shareKey("", key), fingerprint: 0)
+    CommandID(user: user + "\njobs", key: DataName.dataSetKey("", key), fingerprint: 0)
   }
 }

@@ -142,7 +142,7 @@ extension MasterCore {
     case .submitted(_, let spec, _): missing.add(spec)
     case .ordered(_, let command, let selectors, _):
       for selector in selectors { missing.add(selector) }
-      guard command.startsRound else { break }
+      guard command.startsSeries else { break }
       var names = EntryFinder()
       let tasks: [TaskRange] = selectors.flatMap { (try? cluster.state.select($0, &names).get()) ?? [] }
       missing.addSources(of: tasks, marked: cluster.state.writes.marked)

@@ -138,7 +138,7 @@ extension MasterCore {
     allocator.releaseClaims { [table = cluster.state.frameworks] in !table.rows.has($0.index) }
   }
 
-  /// Rejects a new round in jobs whose dependencies have no record any more.
+  /// Rejects a new series in jobs whose dependencies have no record any more.
   func checkTargets(of tasks: [TaskRange]) throws(Refusal) {
     let jobs = cluster.state.jobs
     let heads = Set(jobs.taskIndices(of: tasks).map { jobs[$0.job].head })

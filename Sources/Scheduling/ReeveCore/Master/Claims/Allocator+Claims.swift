@@ -192,7 +192,7 @@ extension Allocator {
     let changed = closed.members(besides: announcedNodes) + announcedNodes.members(besides: closed)
     for rack in Set(changed.map { cluster.nodes.rows[$0].rack }) {
       let nodes = cluster.nodes.nodes(of: rack).filter { closed[$0] }
-      cluster.racks.reserve(nodes.map { cluster.nodes.rooms[$0].number }, on: rack)
+      cluster.racks.close(nodes: nodes.map { cluster.nodes.rooms[$0].number }, on: rack)
     }
     announcedNodes = closed
     for (first, placement) in round.launches where placement.cause != nil || closed[placement.node] {

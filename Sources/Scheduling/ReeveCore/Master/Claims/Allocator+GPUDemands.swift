@@ -10,7 +10,7 @@ extension Allocator {
   ) {
     var demands: [IdleGPURule.Demand] = []
     var indices: [ShapeNumber: Int] = [:]
-    var planned = round.formerLimitHolds.mapValues { $0.amounts }
+    var planned = round.formerKeptLimits.mapValues { $0.amounts }
     for var request in gpuRequests(cluster, &queue) where obstacle(to: request.key) == nil {
       round.gpuLaneCount += 1
       do { try findNodes(of: &request, cluster, queue, frameworks) } catch { continue }

@@ -6,8 +6,8 @@ import ReeveModel
 extension Allocator {
   /// The shortest time between two reviews of a task's claims. It grows with the wait, so that they stay in the end.
   private static let reviewIntervalMin = TimeSpan.seconds(2)
-  /// A look at this many claims costs as much as the forecast for one node.
-  private static let claimsPerForecast = 32
+  /// A look at this many claims costs as much as the outlook for one node.
+  private static let claimsPerOutlook = 32
 
   /// Lets the blocked requests claim nodes that another one could take.
   ///
@@ -36,7 +36,7 @@ extension Allocator {
     round.unclaimed.removeLast(round.unclaimed.count - keptCount)
   }
 
-  /// The policy decides between the jobs of a role. Others get claims at the latest after `reserveAfter`.
+  /// The policy decides between the jobs of a role. Others get claims at the latest after `claimAfter`.
   private func deservesClaim(
     _ blocked: AllocationRequest,
     before overtaker: AllocationRequest,
@@ -46,7 +46,7 @@ extension Allocator {
       if cluster.state.policy.backfills || cluster.shapes.isGang(blocked.shape) { return true }
       if blocked.role == overtaker.role { return false }
     }
-    return starvation.hasWaited(blocked.key, for: settings.reserveAfter, at: round.now)
+    return starvation.hasWaited(blocked.key, for: settings.claimAfter, at: round.now)
   }
 
   /// Claims a node for each task of a request that comes before another request.
@@ -63,15 +63,15 @@ extension Allocator {
       if claimedCount == 0 { planGang(blocked, isPassed: true, cluster, queue, frameworks) }
       return false
     }
-    guard round.forecastsLeft > 0, maySearchNodes(for: blocked) else { return false }
+    guard round.outlooksLeft > 0, maySearchNodes(for: blocked) else { return false }
     // Each later request can come here for each blocked one.
-    if isOverloaded { round.forecastsLeft -= 1 }
+    if isOverloaded { round.outlooksLeft -= 1 }
     let waitingCount = waitingCount(of: blocked, cluster, queue, frameworks)
     let wantedCount = min(waitingCount, count(of: blocked, before: overtaker, cluster, queue))
     var missingCount = min(wantedCount - claimedCount, claimsLeft(for: blocked.task, cluster))
     guard missingCount > 0 else { return claimedCount >= wantedCount && wantedCount < waitingCount }
     beginSearch(for: blocked)
-    round.forecastsLeft -= claims.awaitedNodes.count / Self.claimsPerForecast
+    round.outlooksLeft -= claims.awaitedNodes.count / Self.claimsPerOutlook
     let (unclaimed, awaited) = claimableNodes(for: blocked, cluster)
     var options = taskOptions(
       on: unclaimed,
@@ -131,7 +131,7 @@ extension Allocator {
     for node in claims.nodes(of: request.key) { own[node] = true }
     var nodes = own
     // Half of the round's work is left for new claims.
-    if round.forecastsLeft > settings.budgets.forecastsMax / 2 {
+    if round.outlooksLeft > settings.budgets.outlooksMax / 2 {
       let unclaimed = claimableNodes(for: request, cluster).unclaimed.subtracting(claims.awaitedNodes)
       nodes.formUnion(sample(of: unclaimed, toChoose: own.count, cluster))
     }
@@ -167,7 +167,7 @@ extension Allocator {
     let own = Set(claims.nodes(of: request.key))
     var options: [PassedTaskRule.Option] = []
     for node in sample(of: nodes, toChoose: count, cluster).members() where cluster.nodes.isDependable(node) {
-      round.forecastsLeft -= isOverloaded ? Self.sampledForecastPrice : 1
+      round.outlooksLeft -= isOverloaded ? Self.sampledOutlookPrice : 1
       guard let (timeline, start) = outlook(of: request, on: node, cluster) else { continue }
       let wait = timeline.expectedWait(of: request.task.needs)
       guard round.now + wait <= deadline(for: request.task, on: node, cluster) else { continue }

@@ -2,8 +2,8 @@ import ReeveModel
 
 // An overloaded allocator chooses claims among a sample of the nodes, like Borg's relaxed randomization.
 extension Allocator {
-  /// Samples share no timelines, so each of their nodes counts as this many forecasts.
-  static let sampledForecastPrice = 4
+  /// Samples share no timelines, so each of their nodes counts as this many outlooks.
+  static let sampledOutlookPrice = 4
 
   /// Whether the last rounds were expensive. It is never true in a small cluster.
   @inline(__always) var isBusy: Bool { pacer.isBusy(at: round.now) }

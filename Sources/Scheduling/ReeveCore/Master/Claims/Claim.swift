@@ -78,7 +78,7 @@ package struct Claim: Equatable, Sendable {
     }
   }
 
-  /// Whether the owner of another claim on the node must respect this one, once its owner has had its turn.
+  /// Whether the owner of another claim on the node must respect this one, once its owner has been served.
   func precedes(_ other: Claim) -> Bool {
     guard let otherRank = other.requestRank else { return true }
     guard var ownRank = requestRank else { return rank.isBetter(than: otherRank) }
@@ -132,7 +132,7 @@ package struct RequestRank: Hashable, Sendable {
   let place: Place?
   /// `nil`: the request may take the room of idle GPUs.
   package var priorityAgainstGPUs: Int32?
-  /// Whether all other requests outrank the claim, because its owner hasn't had its turn in this round.
+  /// Whether all other requests outrank the claim, because its owner hasn't been served in this round.
   var isPending = false
 
   package init(role: Int, place: Place?) {

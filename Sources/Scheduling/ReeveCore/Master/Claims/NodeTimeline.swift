@@ -119,7 +119,7 @@ package struct NodeTimeline: Sendable {
     occupants.indices.contains {
       needs.resources.fits(in: occupants[$0].needs.resources)
         && needs.gpuMillis <= occupants[$0].needs.gpuMillis
-        && (!needs.hasOtherClaims || needs == occupants[$0].needs) && isOwn(occupants[$0].job)
+        && (!needs.hasOtherExtras || needs == occupants[$0].needs) && isOwn(occupants[$0].job)
     }
   }
 
@@ -151,7 +151,7 @@ package struct NodeTimeline: Sendable {
     }
     guard futureRoom.fits(needs) else { return (nil, leastRoom(fitting: needs)) }
     // An attempt without a limit may end long before the others, and the master doesn't know the GPUs of fractions.
-    let isOrderKnown = occupants.last?.latestEnd != nil && room.claimed.sharedGPUs.isEmpty
+    let isOrderKnown = occupants.last?.latestEnd != nil && room.extras.sharedGPUs.isEmpty
     return (start, isOrderKnown ? futureRoom : leastRoom(fitting: needs))
   }
 
@@ -172,8 +172,8 @@ package struct NodeTimeline: Sendable {
       )
     }
     futureRoom.free += (needs.resources - room.free).maximum(smallestRelease ?? .zero)
-    if room.claimed.sharedGPUs.isEmpty {
-      futureRoom.claimed.wholeGPUs -= max(0, needs.gpuMillis / 1_000 - room.idleGPUs)
+    if room.extras.sharedGPUs.isEmpty {
+      futureRoom.extras.wholeGPUs -= max(0, needs.gpuMillis / 1_000 - room.idleGPUs)
     }
     for unit in needs.units {
       futureRoom.addUse(-max(0, unit.count - room.idleUnits(of: unit.name)), of: unit.name)
@@ -228,11 +228,11 @@ extension NodeCapacity {
   /// Adds tasks even if their GPUs are still busy. They may then get any of them, so no fraction is left.
   fileprivate mutating func take(_ needs: TaskNeeds, count: Int, keepingFractions: Bool) {
     let lacksGPUs = needs.gpuMillis > largestGPURequest
-    let sharedGPUs = claimed.sharedGPUs
+    let sharedGPUs = extras.sharedGPUs
     add(needs, count: count)
     free = free.orZero
     guard lacksGPUs else { return }
-    claimed.sharedGPUs = keepingFractions ? sharedGPUs : []
-    if !keepingFractions { claimed.wholeGPUs = gpuCount }
+    extras.sharedGPUs = keepingFractions ? sharedGPUs : []
+    if !keepingFractions { extras.wholeGPUs = gpuCount }
   }
 }

@@ -20,8 +20,8 @@ struct RackSession: Sendable {
   var awaitingProgram: [AttemptID: NodeNumber] = [:]
   /// Commands of this turn that haven't been sent yet. Only `RackSessions` adds some.
   var commands = RackCommands()
-  /// The nodes that the rack knows as reserved.
-  var reservedNodes: [NodeNumber] = []
+  /// The nodes that the rack knows as closed.
+  var closedNodes: [NodeNumber] = []
   var promisedMemory: [PromisedMemory] = []
   /// The IDs of the queries about inputs that the rack hasn't answered.
   var openQueries: ClosedRange<UInt64>?
@@ -111,11 +111,11 @@ struct RackSession: Sendable {
     openQueries = id < queryRange.upperBound ? (id + 1)...queryRange.upperBound : nil
   }
 
-  /// Whether a task would start soon in the backlog, because the attempts that end free its CPUs and claims.
+  /// Whether a task would start soon in the backlog, because the attempts that end free its CPUs and extras.
   func mayWait(_ shape: ShapeNumber, _ needs: TaskNeeds, at now: Instant) -> Bool {
     needs.resources.cpuMillis <= lastFreedNeeds.resources.cpuMillis
       && needs.gpuMillis <= lastFreedNeeds.gpuMillis
-      && (!needs.hasOtherClaims || needs == lastFreedNeeds) && returnedShapes[shape].map { $0 <= now } ?? true
+      && (!needs.hasOtherExtras || needs == lastFreedNeeds) && returnedShapes[shape].map { $0 <= now } ?? true
   }
 
   /// The longest run time for which a backlog pays off. Longer tasks lose at most 1 % by a round trip.

@@ -102,10 +102,10 @@ extension RackSessions {
   }
 
   /// Replaces the nodes on which a rack starts only suggested launches.
-  mutating func reserve(_ nodes: [NodeNumber], on rack: RackNumber) {
-    guard nodes != self[rack].reservedNodes else { return }
-    self[rack].reservedNodes = nodes
-    self[rack].commands.reservedNodes = nodes
+  mutating func close(nodes: [NodeNumber], on rack: RackNumber) {
+    guard nodes != self[rack].closedNodes else { return }
+    self[rack].closedNodes = nodes
+    self[rack].commands.closedNodes = nodes
   }
 
   mutating func promise(_ memory: [PromisedMemory], on rack: RackNumber) {
@@ -115,8 +115,8 @@ extension RackSessions {
   }
 
   /// Tells a rack which launches of the same message use a reservation.
-  mutating func claim(_ claims: [ReservationClaim], on rack: RackNumber) {
-    self[rack].commands.reservationClaims += claims
+  mutating func use(_ uses: [ReservationUse], on rack: RackNumber) {
+    self[rack].commands.reservationUses += uses
   }
 
   mutating func release(_ reservation: ReservationID, on rack: RackNumber) {

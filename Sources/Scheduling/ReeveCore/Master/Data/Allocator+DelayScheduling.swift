@@ -12,7 +12,7 @@ extension Allocator {
   private static let manyReaders = 32
   private static let briefWait = TimeSpan.milliseconds(200)
 
-  /// The state of one turn of a lane.
+  /// The state of one quantum of a lane.
   private struct LaneMatching {
     let run: ReadyQueue.LaneRun
     var tasksMax: Int

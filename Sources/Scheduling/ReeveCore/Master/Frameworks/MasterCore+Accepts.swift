@@ -165,18 +165,18 @@ extension MasterCore {
       let template = cluster.state.jobs.template(at: taskIndex, of: job)
       indicesBySize[cluster.state.templates[template.index].amounts, default: []].append(taskIndex)
     }
-    var claims: [ReservationClaim] = []
+    var uses: [ReservationUse] = []
     for (row, contents) in zip(rows, packing.contents) {
       for (size, count) in contents {
         for _ in 0..<count {
           guard let pinIndex = indicesBySize[size]?.popLast(), let reservation = row.reservations.first else {
             continue
           }
-          claims.append(ReservationClaim(attempt: first.advanced(by: pinIndex), reservation: reservation))
+          uses.append(ReservationUse(attempt: first.advanced(by: pinIndex), reservation: reservation))
         }
       }
     }
-    cluster.racks.claim(claims.sorted { $0.attempt < $1.attempt }, on: rows[0].rack)
+    cluster.racks.use(uses.sorted { $0.attempt < $1.attempt }, on: rows[0].rack)
   }
 
   /// The open offers of a framework with these IDs.

@@ -32,14 +32,14 @@ extension MasterCore {
 
   /// Finds the nodes that may have a shared input, or chooses among the versions that they have listed.
   mutating func resolve(
-    _ request: ShareRequest,
+    _ request: DataSetRequest,
     for number: RequestNumber,
     at now: Instant,
     into effects: inout [MasterEffect]
   ) {
     do throws(Refusal) {
       let active = try verifiedAttempt(request.reader.task, request.reader.attempt, on: request.node)
-      var pins = SharePins(job: cluster.state.jobs[active.job].head)
+      var pins = DataSetPins(job: cluster.state.jobs[active.job].head)
       guard let survey = request.survey else {
         let groups = [[request.input], [try DataName(set: request.input.set, path: "*")]]
         _ = data.search(
@@ -58,14 +58,14 @@ extension MasterCore {
         at: now
       )
       try admit(bytes: pins.storedBytes, of: cluster.state.jobs[pins.job].spec.user)
-      if pins.storedBytes > 0 { commit(.sharesPinned(pins), into: &effects) }
+      if pins.storedBytes > 0 { commit(.dataSetsPinned(pins), into: &effects) }
       effects.append(.answered(number, .share(answer)))
     } catch { effects.append(.answered(number, .refused(error))) }
   }
 
   /// Journals the changes that a node has found in a share.
   mutating func record(
-    _ scan: ShareInventory,
+    _ scan: DataSetInventory,
     of set: String,
     on name: String,
     for request: RequestNumber,
@@ -74,9 +74,9 @@ extension MasterCore {
     guard let node = cluster.state.registry.node(named: name) else {
       return effects.append(.answered(request, .refused(Refusal(.notFound, "node \(name.quoted) not found"))))
     }
-    let earlier = cluster.state.inventories[set, node] ?? ShareInventory()
+    let earlier = cluster.state.inventories[set, node] ?? DataSetInventory()
     let new = earlier.updated(by: scan)
-    if new != earlier { commit(.shareRecorded(ShareRecord(new, of: set, on: node)), into: &effects) }
+    if new != earlier { commit(.dataSetRecorded(DataSetRecord(new, of: set, on: node)), into: &effects) }
     effects.append(.answered(request, .share(.recorded)))
   }
 

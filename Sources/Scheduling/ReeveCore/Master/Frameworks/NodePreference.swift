@@ -13,7 +13,7 @@ struct NodePreference: Sendable {
   var nodeDeclines: [Int: Int] = [:]
   var rackDeclines: [RackNumber: Int] = [:]
 
-  /// Further declines don't count, so that the penalty stays below that of a reserved node.
+  /// Further declines don't count, so that the penalty stays below that of a claimed node.
   private static let declinesMax = 900
 
   var isEmpty: Bool { racks.isEmpty && inputShares == nil && nodeDeclines.isEmpty && rackDeclines.isEmpty }

@@ -1,7 +1,7 @@
 import OrderedCollections
 import ReeveModel
 
-// Gives blocked gangs their plans. A plan is made again in each turn of its gang, and after each start that can change it.
+// Gives blocked gangs their plans. A plan is made again whenever its gang is served, and after each start that can change it.
 extension Allocator {
   /// The plan of a gang that has claims.
   func plan(of request: RequestKey) -> GangPlan? {
@@ -26,7 +26,7 @@ extension Allocator {
     ].compactMap(\.self)
     let isDue =
       request.key.demandKey == nil
-      || starvation.hasWaited(request.key, for: settings.reserveAfter, at: round.now)
+      || starvation.hasWaited(request.key, for: settings.claimAfter, at: round.now)
     let isFirst = isDue && !round.blocked.contains { $0.nodes.intersects(request.nodes) }
     // A plan with victims passes all blocked requests, so these choose first.
     if !victimRules.isEmpty { claimNodes(before: request, cluster, queue, frameworks) }
@@ -172,7 +172,7 @@ extension Allocator {
       var option = GangRule.Option(node: node, rack: cluster.nodes.rows[node].rack, start: bound)
       option.deadline = deadline(for: request.task, on: node, cluster)
       guard start.time ?? round.now <= option.deadline else { continue }
-      let isExclusive = cluster.nodes.rooms[node].claimed.exclusiveCount > 0
+      let isExclusive = cluster.nodes.rooms[node].extras.exclusiveCount > 0
       option.shortage = isExclusive ? 1 : cluster.nodes.rooms[node].shortage(of: request.task.needs)
       option.isClaimed = own.contains(node)
       option.replacesOwnTask = seeksOthers && hasOwnSlot(in: timeline, for: request, cluster)

@@ -19,7 +19,7 @@ extension Allocator {
     -> GangVictimRule?
   {
     let (since, framework) = (starvation[request.key] ?? round.now, request.key.framework)
-    guard since + settings.reserveAfter <= round.now, frameworks[framework].timer.silenceCount == 0,
+    guard since + settings.claimAfter <= round.now, frameworks[framework].timer.silenceCount == 0,
       countWithinGuarantee(of: request, cluster, queue) > 0,
       gangs.victims.values.allSatisfy({ $0.preemptor == request.key }),
       reservations.pending.allSatisfy(\.reclaimLimits.isEmpty)

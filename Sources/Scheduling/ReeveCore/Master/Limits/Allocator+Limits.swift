@@ -7,7 +7,7 @@ enum LimitOwner: Hashable, Sendable {
 }
 
 /// A part of a limit that is kept for a waiting request.
-struct LimitHold: Sendable {
+struct KeptLimit: Sendable {
   let owner: RequestKey
   let amounts: ResourceSet
   /// Only tasks with a worse rank must leave it.
@@ -16,7 +16,7 @@ struct LimitHold: Sendable {
 
 // The limits of users and roles.
 extension Allocator {
-  /// The number of tasks that the limits of a request allow in one turn.
+  /// The number of tasks that the limits of a request allow in one quantum.
   mutating func allowance(
     for request: AllocationRequest,
     _ cluster: Cluster,
@@ -58,21 +58,21 @@ extension Allocator {
       guard quota.count(of: amounts, usage: .zero) > 0, !request.nodes.isEmpty
       else { throw .limit(owner) }
       if case .role = owner { queue.ready.shares.noteWaitWithinRole(of: request.account) }
-      if round.heldLimits[owner] == nil {
-        holdLimit(quota, of: owner, amounts, for: request, cluster, queue)
+      if round.keptLimits[owner] == nil {
+        keepLimit(quota, of: owner, amounts, for: request, cluster, queue)
       }
       throw .limit(owner)
     }
-    guard let hold = round.heldLimits[owner], hold.rank < request.run?.front.rank ?? 0 else { return count }
-    let restCount = quota.count(of: amounts, usage: used, besides: hold.amounts)
-    guard restCount > 0 else { throw .heldLimit(owner, for: hold.owner) }
+    guard let kept = round.keptLimits[owner], kept.rank < request.run?.front.rank ?? 0 else { return count }
+    let restCount = quota.count(of: amounts, usage: used, besides: kept.amounts)
+    guard restCount > 0 else { throw .keptLimit(owner, for: kept.owner) }
     return restCount
   }
 
   /// Keeps a part of a limit for the first request that exceeds the rest, unless endless attempts are in its way.
   ///
   /// A user's less urgent tasks always leave it, because no preemption can win it back.
-  private mutating func holdLimit(
+  private mutating func keepLimit(
     _ quota: ResourceQuota,
     of owner: LimitOwner,
     _ amounts: ResourceSet,
@@ -82,14 +82,14 @@ extension Allocator {
   ) {
     guard request.key.lane.map({ reservations.pendingCount(for: $0) }) ?? 0 == 0 else { return }
     if case .user = owner, let rank = request.run?.front.rank {
-      round.heldLimits[owner] = LimitHold(owner: request.key, amounts: amounts, rank: rank)
+      round.keptLimits[owner] = KeptLimit(owner: request.key, amounts: amounts, rank: rank)
     }
     guard cluster.state.policy.backfills else { return }
     if endlessUse.validUntil <= round.now {
       endlessUse = (sumEndlessAttempts(cluster, queue), round.now + endlessUseInterval)
     }
     guard quota.count(of: amounts, usage: endlessUse.amounts[owner] ?? .zero) > 0 else { return }
-    round.heldLimits[owner] = LimitHold(owner: request.key, amounts: amounts, rank: -.infinity)
+    round.keptLimits[owner] = KeptLimit(owner: request.key, amounts: amounts, rank: -.infinity)
     scheduleRound(at: endlessUse.validUntil)
     // The request keeps its nodes. Otherwise later tasks would take these and the limit in turn.
     round.postponed.insert(request.key)
@@ -98,23 +98,23 @@ extension Allocator {
   /// Lets a request that has waited for a limit keep its part while it waits for nodes.
   ///
   /// Otherwise later tasks would take the limit back each time, before the request gets a claim.
-  mutating func keepHeldLimits(for request: AllocationRequest, _ cluster: Cluster) {
-    for owner in formerlyHeldLimits(of: request, cluster) where round.heldLimits[owner] == nil {
-      guard let hold = round.formerLimitHolds[owner], hold.rank == -.infinity else { continue }
+  mutating func renewKeptLimits(for request: AllocationRequest, _ cluster: Cluster) {
+    for owner in formerlyKeptLimits(of: request, cluster) where round.keptLimits[owner] == nil {
+      guard let kept = round.formerKeptLimits[owner], kept.rank == -.infinity else { continue }
       guard obstacle(to: request.key) == nil,
         request.key.lane.map({ reservations.pendingCount(for: $0) }) ?? 0 == 0
       else { return }
-      round.heldLimits[owner] = hold
+      round.keptLimits[owner] = kept
     }
   }
 
   /// The limits of which the last round has kept a part for a request.
-  @inline(__always) func formerlyHeldLimits(of request: AllocationRequest, _ cluster: Cluster)
+  @inline(__always) func formerlyKeptLimits(of request: AllocationRequest, _ cluster: Cluster)
     -> [LimitOwner]
   {
-    guard !round.formerLimitHolds.isEmpty else { return [] }
+    guard !round.formerKeptLimits.isEmpty else { return [] }
     let owners: [LimitOwner] = [.user(cluster.state.jobs.user(of: request.job)), .role(request.role)]
-    return owners.filter { [former = round.formerLimitHolds] in former[$0]?.owner == request.key }
+    return owners.filter { [former = round.formerKeptLimits] in former[$0]?.owner == request.key }
   }
 
   private func sumEndlessAttempts(_ cluster: Cluster, _ queue: SchedulingQueue) -> [LimitOwner:
@@ -229,7 +229,7 @@ extension Allocator {
     var count = countMax
     for owner in owners {
       guard let (quota, used) = limit(of: owner, cluster, queue, frameworks) else { return 0 }
-      let others = round.formerLimitHolds[owner]?.owner == request.key ? nil : planned[owner]
+      let others = round.formerKeptLimits[owner]?.owner == request.key ? nil : planned[owner]
       count = min(count, quota.count(of: amounts, usage: used, besides: others ?? .zero))
     }
     for owner in owners { planned[owner, default: .zero] += amounts * count }

@@ -11,7 +11,7 @@ extension Cluster {
       for input in template.inputs {
         guard let name = try? DataName(parsing: input, of: fileID), name.set != fileID.text,
           let head = state.head(ofSet: name.set), warnings.isEmpty || state.jobs.isOver(head),
-          !state.mayWrite(name.path, in: head, &budget), !shareNames.contains(name.set)
+          !state.mayWrite(name.path, in: head, &budget), !dataSetNames.contains(name.set)
         else { continue }
         let job = state.fullName(ofJob: head).quoted
         let field = "tasks[\(spec.taskTemplates.firstIndex(of: UInt32(i)) ?? 0)].inputs"

@@ -1,21 +1,21 @@
 import ReeveModel
 
 extension ClusterState {
-  /// Rejects a round of a finished job that keeps a reader of results that have changed since the job's end.
+  /// Rejects a series of a finished job that keeps a reader of results that have changed since the job's end.
   ///
   /// Otherwise the job would have results of two versions, and `OutdatedTasks` relies on none having old ones.
-  func checkKeptReaders(outside round: [TaskRange]) throws(Refusal) {
-    let round = round.distinct
+  func checkKeptReaders(outside series: [TaskRange]) throws(Refusal) {
+    let series = series.distinct
     var (budget, values) = (WorkBudget(), ReferredValues())
     var lastChanges: [JobNumber: AttemptID] = [:]
-    for head in Set(jobs.taskIndices(of: round).map { jobs[$0.job].head }).sorted() where jobs.isOver(head) {
+    for head in Set(jobs.taskIndices(of: series).map { jobs[$0.job].head }).sorted() where jobs.isOver(head) {
       let sources = jobs.parts(of: head).flatMap { jobs[$0].inputSets }.compactMap(head(ofSet:)).filter {
         $0 != head
       }
       for source in sources where lastChanges[source] == nil { lastChanges[source] = lastChange(in: source) }
       let end = jobs[head].attemptAfterEnd
       guard sources.contains(where: { lastChanges[$0, default: .none] >= end }) else { continue }
-      for task in jobs.tasks(of: [head]).subtracting(round).tasks where state(of: task) == .succeeded {
+      for task in jobs.tasks(of: [head]).subtracting(series).tasks where state(of: task) == .succeeded {
         let job = jobs.job(of: task)
         let files = values.lookUpLaunch(of: jobs[job].taskIndex(task), in: job, self).files
         guard budget.spend(items: 1, steps: values.takeSteps()) else {

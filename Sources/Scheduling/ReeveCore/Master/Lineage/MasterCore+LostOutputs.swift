@@ -8,13 +8,13 @@ extension MasterCore {
   /// A reader looks for its inputs again after this time, even if their producer hasn't ended.
   private static let producerWait = TimeSpan.seconds(3_600)
 
-  /// Begins a new round of the producers, and keeps their requeued readers from starting meanwhile.
+  /// Begins a new series of the producers, and keeps their requeued readers from starting meanwhile.
   mutating func remakeOutputs(_ recovery: OutputRecovery, at now: Now, into effects: inout [MasterEffect]) {
     for (user, budget) in recovery.budgets {
       queue.pacer.charge(budget.spent, to: user, at: now.boot)
     }
-    for task in recovery.awaitingShares where cluster.state.state(of: task) == .queued {
-      queue.backoffs.add(task, until: now.boot + OutputRecovery.sharePause)
+    for task in recovery.awaitingDataSets where cluster.state.state(of: task) == .queued {
+      queue.backoffs.add(task, until: now.boot + OutputRecovery.dataSetPause)
     }
     guard !recovery.readers.isEmpty else { return }
     // Other results of this turn may have stopped the job.
@@ -23,10 +23,10 @@ extension MasterCore {
       recovery.losses[task].map { NumberedTask(task: task, value: $0) }
     }
     if !losses.isEmpty {
-      beginRound(of: cluster.state.jobs.ranges(ofSorted: losses.map(\.task)), at: now.wall, into: &effects)
+      beginSeries(of: cluster.state.jobs.ranges(ofSorted: losses.map(\.task)), at: now.wall, into: &effects)
       commit(.repeatsCounted(losses), into: &effects)
     }
-    // The round blocks only direct dependents. A new leader starts the others, and they report the loss again.
+    // The series blocks only direct dependents. A new leader starts the others, and they report the loss again.
     for (reader, producers) in readers where cluster.state.state(of: reader) == .queued {
       guard let producer = producers.last(where: { cluster.state.state(of: $0)?.isTerminal == false }) else {
         continue

@@ -114,7 +114,7 @@ extension MasterCore {
     orderEnd(of: stopped, .inputChanged, into: &effects)
     let reopened = OutdatedTasks.reopened(among: outdated.tasks, in: cluster.state)
     let records = outdated.records(keeping: reopened, in: cluster.state)
-    if !reopened.isEmpty { beginRound(of: reopened, at: now.wall, into: &effects) }
+    if !reopened.isEmpty { beginSeries(of: reopened, at: now.wall, into: &effects) }
     if !records.isEmpty { commit(.repeatsCounted(records), into: &effects) }
   }
 

@@ -51,7 +51,7 @@ struct OutdatedTasks {
     if count > 0 { counts[change.task] = count }
   }
 
-  /// The records after the repeat. They include those of the reopened tasks, because a round resets them.
+  /// The records after the repeat. They include those of the reopened tasks, because a series resets them.
   func records(keeping reopened: [TaskRange], in state: ClusterState) -> [NumberedTask<RepeatRecord>] {
     var records: [TaskNumber: RepeatRecord] = [:]
     func change(_ task: TaskNumber, _ body: (inout RepeatRecord) -> Void) {
@@ -186,7 +186,7 @@ struct OutdatedTasks {
     }
   }
 
-  /// The ended tasks that begin a new round.
+  /// The ended tasks that begin a new series.
   static func reopened(among tasks: [TaskRange], in state: ClusterState) -> [TaskRange] {
     state.pieces(of: tasks).flatMap { job, indices, template in
       let mayRunTwice = Self.obstacle(to: template, of: job, in: state) == nil

@@ -42,7 +42,7 @@ struct ResultChange {
       }
       files.append(file)
     }
-    // Files that earlier attempts of this round have published stay.
+    // Files that earlier attempts of this series have published stay.
     for known in isResult ? old.files : [] where outputs.file(at: known.path) == nil {
       guard known.isOutdated else {
         files.append(known)
@@ -68,7 +68,7 @@ struct ResultChange {
         != state.referencedOutputs(outputs, of: state.jobs[job].taskIndex(task), in: job).digest
   }
 
-  /// Whether dependents may have run after an earlier round. With `when`, they may have done without its files.
+  /// Whether dependents may have run after an earlier series. With `when`, they may have done without its files.
   private func mayHaveBeenRead(_ old: TaskOutputs, in state: ClusterState) -> Bool {
     let index = state.jobs[job].taskIndex(task)
     return !old.values.isEmpty || old.files.contains { $0.isDeclared || $0.isOutdated }

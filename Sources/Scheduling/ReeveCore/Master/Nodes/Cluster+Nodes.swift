@@ -95,7 +95,7 @@ extension Cluster {
     var nodeOccupants = occupancy.occupants(of: nodes.rooms[node].number, state, at: now)
     // A task that has lost several nodes runs alone, although its template doesn't say so.
     if nodeOccupants.count == 1, nodes.rooms[node].occupants == 1,
-      nodes.rooms[node].claimed.exclusiveCount > 0
+      nodes.rooms[node].extras.exclusiveCount > 0
     {
       nodeOccupants[0].needs.makeExclusive()
     }

@@ -139,7 +139,9 @@ extension OfferedNodes {
 extension NodeCapacity {
   /// Replaces the used resources with those of an offer.
   mutating func reset(to offer: NodeOffer, isInService: Bool) {
-    (free, occupants, claimed) = (offer.free, offer.occupants, offer.claimed)
+    free = offer.free
+    occupants = offer.occupants
+    extras = offer.extras
     isOpen = isInService && (offer.availability == .open || offer.availability == .onTrial)
   }
 }

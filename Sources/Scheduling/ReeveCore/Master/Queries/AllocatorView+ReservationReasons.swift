@@ -3,7 +3,7 @@ import ReeveModel
 
 // Explanations of queued tasks that leave resources idle, or that can't use idle ones.
 extension AllocatorView {
-  /// The rack and shape of the first pending reservation or reserved node of some requests.
+  /// The rack and shape of the first pending reservation or claim of some requests.
   func reservation(where isWanted: (RequestKey) -> Bool) -> (rack: RackNumber, shape: ShapeNumber)? {
     if let row = allocator.reservations.pending.first(where: { isWanted($0.name) }) {
       return (row.rack, row.shape)
@@ -82,10 +82,10 @@ extension AllocatorView {
     switch reason {
     case .limit(.user(let user)):
       return (.limit, sentence(aboutLimitOf: user, needing: cluster.chargedAmounts(of: view.number)))
-    case .heldLimit(.user(let user), _): return (.limit, sentence(aboutLimitOf: user, needing: nil))
+    case .keptLimit(.user(let user), _): return (.limit, sentence(aboutLimitOf: user, needing: nil))
     case .limit(.role(let role)):
       return (.limit, sentence(aboutLimitOfRole: role, needing: cluster.chargedAmounts(of: view.number)))
-    case .heldLimit(.role(let role), let owner):
+    case .keptLimit(.role(let role), let owner):
       let name = queue.ready.shares.roles[role].role.name.quoted
       return (
         .reserved,

@@ -13,7 +13,7 @@ extension Cluster {
       racks[node.rack].nodes[number]
       ?? NodeStatus(number: number, name: node.name, state: node.isLost ? .lost : .unknown)
     let index = nodes.index(of: number, in: node.rack)
-    if let index, status.running > 0, nodes.rows[index].offer.claimed.exclusiveCount > 0 {
+    if let index, status.running > 0, nodes.rows[index].offer.extras.exclusiveCount > 0 {
       (status.free, status.unitsFree, status.gpuRemainders) = (Resources(disk: status.free.disk), [], [])
     }
     return NodeView(

@@ -42,7 +42,7 @@ struct FairChoice: Sendable {
 
   /// Chooses among the competitors, and removes all of them.
   /// - Returns: the winner, and the number of its tasks after which another one may win.
-  mutating func takeWinner() -> (winner: Competitor, turnLength: Int)? {
+  mutating func takeWinner() -> (winner: Competitor, quantumLength: Int)? {
     defer { competitors.removeAll(keepingCapacity: true) }
     guard competitors.count > 1 else { return competitors.first.map { ($0, .max) } }
     discountBacklogs()

@@ -135,15 +135,15 @@ package struct ReadyQueue: Sendable {
   }
 
   /// Next ready tasks in policy order. `nil`: none are left, or a framework is next.
-  package var first: LaneRun? { mutating get { shares.nextTurn().flatMap { run(in: $0) } } }
+  package var first: LaneRun? { mutating get { shares.nextQuantum().flatMap { run(in: $0) } } }
 
-  func run(in turn: ShareTree.Turn) -> LaneRun? {
-    guard case .queue(let queue) = shares[turn.index].source, let lane = queues[queue].fronts.winner,
+  func run(in quantum: ShareTree.Quantum) -> LaneRun? {
+    guard case .queue(let queue) = shares[quantum.index].source, let lane = queues[queue].fronts.winner,
       var run = run(at: LaneIndex(queue: queue, lane: lane))
     else { return nil }
     run.endPosition = queues[queue].fronts.runnerUp
-    (run.nextRank, run.tasksMax) = (run.endPosition?.rank, turn.length)
-    if let rivalRank = turn.rivalRank {
+    (run.nextRank, run.tasksMax) = (run.endPosition?.rank, quantum.length)
+    if let rivalRank = quantum.rivalRank {
       run.endPosition = min(run.endPosition ?? .last, run.front.position.endOfRank)
       let isAhead = shares.fullSharePenalty == 0 && rivalRank > run.cappedRank
       run.nextRank = min(run.nextRank ?? .infinity, isAhead ? rivalRank : run.front.rank)

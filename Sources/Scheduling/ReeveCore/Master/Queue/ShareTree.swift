@@ -12,7 +12,7 @@ struct ShareTree: Sendable {
     fileprivate var isBelowGuarantee = false
     fileprivate var members: [Member] = []
     /// The winner among the members, unless `isStale`.
-    fileprivate var next: Turn?
+    fileprivate var next: Quantum?
     /// The step of some member with the best rank whose next task needs no GPU. `nil`: there is none.
     fileprivate var stepWithoutGPUs: Double?
     fileprivate var isStale = true
@@ -56,7 +56,7 @@ struct ShareTree: Sendable {
   }
 
   /// The member whose request is next.
-  struct Turn: Sendable {
+  struct Quantum: Sendable {
     let index: MemberIndex
     /// The number of tasks after which another member may be next.
     var length: Int
@@ -69,10 +69,10 @@ struct ShareTree: Sendable {
   private(set) var total = ResourceSet.zero
   /// Rank penalty for a user with 100 % share. 0: shares only decide between equal ranks.
   var fullSharePenalty = 0.0
-  /// The part of the cluster that a turn may take, although another role would be next.
+  /// The part of the cluster that a quantum may take, although another role would be next.
   var roleTolerance = 0.0
   /// Level rivals would otherwise take turns with single tasks, each with its own search and journal entry.
-  static let turnTolerance = 0.002
+  static let quantumTolerance = 0.002
   /// By user number.
   private var accountsByUser: [[Int]] = []
   private var servedUntil: Instant?
@@ -228,21 +228,21 @@ struct ShareTree: Sendable {
   // MARK: Order
 
   /// The member that is next. Roles below their guarantee come first.
-  mutating func nextTurn() -> Turn? {
+  mutating func nextQuantum() -> Quantum? {
     for role in roles.indices where roles[role].isStale {
-      (roles[role].next, roles[role].isStale) = (nextTurn(in: role), false)
+      (roles[role].next, roles[role].isStale) = (nextQuantum(in: role), false)
     }
     guard roles.count > 1 else { return roles.isEmpty ? nil : roles[0].next }
-    guard let turn = chooseRole(forGPUs: false) else { return nil }
+    guard let quantum = chooseRole(forGPUs: false) else { return nil }
     // A role can win for a user who stands behind a request for GPUs. Such requests then go first, in their own order.
-    let isForOthers = self[turn.index].needsGPUs && roles[turn.index.role].stepWithoutGPUs != nil
-    guard isForOthers, var first = chooseRole(forGPUs: true) else { return turn }
-    first.length = min(first.length, turn.length)
+    let isForOthers = self[quantum.index].needsGPUs && roles[quantum.index.role].stepWithoutGPUs != nil
+    guard isForOthers, var first = chooseRole(forGPUs: true) else { return quantum }
+    first.length = min(first.length, quantum.length)
     return first
   }
 
   /// With `forGPUs`, only roles compete whose next task needs GPUs.
-  private mutating func chooseRole(forGPUs: Bool) -> Turn? {
+  private mutating func chooseRole(forGPUs: Bool) -> Quantum? {
     let hasGuarantee = roles.indices.contains { hasPrecedence($0) }
     for role in roles.indices where !hasGuarantee || hasPrecedence(role) {
       guard let member = roles[role].next.map({ self[$0.index] }), let step = member.step,
@@ -254,10 +254,12 @@ struct ShareTree: Sendable {
         choice.add(role, roles[role].standing[forGPUs: member.needsGPUs], taskShare: step)
       }
     }
-    guard let (winner, length) = choice.takeWinner(), var turn = roles[winner.index].next else { return nil }
-    let toleratedCount = roleTolerance > 0 ? Int(steps: self[turn.index].step ?? 0, in: roleTolerance) : 0
-    turn.length = min(turn.length, max(length, toleratedCount))
-    return turn
+    guard let (winner, length) = choice.takeWinner(), var quantum = roles[winner.index].next else {
+      return nil
+    }
+    let toleratedCount = roleTolerance > 0 ? Int(steps: self[quantum.index].step ?? 0, in: roleTolerance) : 0
+    quantum.length = min(quantum.length, max(length, toleratedCount))
+    return quantum
   }
 
   /// Whether any other account has a request left in this round.
@@ -271,7 +273,7 @@ struct ShareTree: Sendable {
   }
 
   /// Only the queues with the best rank compete, and the frameworks.
-  private mutating func nextTurn(in role: Int) -> Turn? {
+  private mutating func nextQuantum(in role: Int) -> Quantum? {
     var ranks: (best: Double?, second: Double?)
     for member in roles[role].members where member.step != nil {
       guard let rank = rank(of: member) else { continue }
@@ -293,12 +295,12 @@ struct ShareTree: Sendable {
     if fullSharePenalty > 0, case (let best?, let second?) = ranks {
       length = min(length, 1 + Int(steps: winner.step, in: (second - best) / fullSharePenalty))
     }
-    // A turn may also add 1/32 to a share.
+    // A quantum may also add 1/32 to a share.
     let tolerance = max(
       winner.share / 32,
-      Self.turnTolerance / accounts[roles[role].members[winner.index].account].standing.weight
+      Self.quantumTolerance / accounts[roles[role].members[winner.index].account].standing.weight
     )
-    return Turn(
+    return Quantum(
       index: MemberIndex(role: role, member: winner.index),
       length: max(length, Int(steps: winner.step, in: tolerance)),
       rivalRank: ranks.second

@@ -193,7 +193,13 @@ extension MasterCore {
     abandonUnreported(on: report.nodes, of: rack, at: now, into: &effects)
     if let offer = report.offer { cluster.store(offer, of: rack, countedIn: report.countedIn, at: now.boot) }
     handle(preempted: report.preempted, on: rack)
-    handle(granted: report.grantedReservations, unheld: report.unheld, on: rack, at: now.boot, into: &effects)
+    handle(
+      granted: report.grantedReservations,
+      lostReservations: report.lostReservations,
+      on: rack,
+      at: now.boot,
+      into: &effects
+    )
   }
 
   /// Sends the commands that have gathered for a rack.

@@ -55,8 +55,8 @@ extension MasterCore {
     case .moveNodes(let nodes, let rack): return try moveNodes(nodes, to: rack, at: now, into: &effects)
     case .moveRack(let rack, let address): return try moveRack(rack, to: address, at: now, into: &effects)
     case .removeNode(let node): return try removeNode(node, at: now, into: &effects)
-    case .acceptShare(let set, let node):
-      commit(.shareRecorded(try cluster.acceptance(of: set, on: node)), into: &effects)
+    case .acceptDataSet(let set, let node):
+      commit(.dataSetRecorded(try cluster.acceptance(of: set, on: node)), into: &effects)
       return 1
     case .pools(let command): return try apply(command, at: now, into: &effects)
     case .channel(let command): return try apply(command, at: now, into: &effects)

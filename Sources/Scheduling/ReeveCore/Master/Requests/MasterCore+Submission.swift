@@ -38,7 +38,7 @@ extension MasterCore {
     if !duplicate {
       warnings += try cluster.state.messages.checkRule(of: spec)
       let job = try admitted(spec, journalHasSpace: journalHasSpace, at: now)
-      if settings.knowsShares { warnings += try cluster.checkForeignInputs(of: spec) }
+      if settings.knowsDataSets { warnings += try cluster.checkForeignInputs(of: spec) }
       if !isDryRun { acceptJob(job, at: now, into: &effects) }
     }
     var submission = Submission(id: spec.id, tasks: spec.count, isDuplicate: duplicate)
@@ -64,7 +64,7 @@ extension MasterCore {
     if let refusal = leadership.isDiskLow || !journalHasSpace ? Self.diskLow : neverFits(spec) {
       throw refusal
     }
-    if settings.knowsShares, let refusal = cluster.unknownInput(of: spec) { throw refusal }
+    if settings.knowsDataSets, let refusal = cluster.unknownInput(of: spec) { throw refusal }
     let spec = try cluster.state.settlingDependencies(of: spec)
     try admit(spec)
     var job = try submitted(checkingSecrets(of: spec), at: now.wall)

@@ -31,7 +31,7 @@ extension ClusterState {
     }
   }
 
-  /// Reason why an edge blocks its entry for this round. An alternative does so only with all the others.
+  /// Reason why an edge blocks its entry for this series. An alternative does so only with all the others.
   func verdict(on edge: ExternalEdge) -> FailureReason {
     let reason = verdict(edge.kind.condition, by: edge.target)
     guard reason != .none, edge.kind.isAlternative else { return reason }
@@ -88,7 +88,7 @@ extension ClusterState {
     return jobs.isOver(target.job) && outcomes(ofJob: target.job).satisfies(condition)
   }
 
-  /// Reason why a condition can't come true in this round. `.none`: the condition is met or can still be met.
+  /// Reason why a condition can't come true in this series. `.none`: the condition is met or can still be met.
   func verdict(_ condition: DependencyKind.Condition, by target: ExternalTarget) -> FailureReason {
     guard jobs.has(target.job) else { return .none }
     guard target.isWhole else { return jobs[target.job].verdict(condition, by: target.indices) }
@@ -195,7 +195,7 @@ extension ClusterState {
     jobs[job].recountUnmet(externalUnmet: external)
   }
 
-  mutating func beginRound(of runs: [TaskRange], queued: inout [TaskRange]) {
+  mutating func beginSeries(of runs: [TaskRange], queued: inout [TaskRange]) {
     let reopened = jobs.taskIndices(of: runs)
     // Computed before the tasks are reopened, because it needs their old states.
     let unmet =

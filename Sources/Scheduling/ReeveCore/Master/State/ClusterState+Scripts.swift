@@ -2,7 +2,7 @@ package import ReeveModel
 
 // The values that scripts for Slurm get from the master.
 extension ClusterState {
-  /// How often a script has run before its current or last attempt, in all rounds.
+  /// How often a script has run before its current or last attempt, in all series.
   package func restartCount(of task: TaskNumber) -> Int {
     Int(repeats[task]?.earlierRuns ?? 0) + (retryStates[task]?.runCount ?? 0)
   }

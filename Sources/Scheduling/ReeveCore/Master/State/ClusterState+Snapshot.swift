@@ -44,9 +44,9 @@ extension ClusterState {
     try Self.forEachPart(of: frameworks.unacknowledged, size.tasks) { try body(.unacknowledged($0)) }
     try Self.forEachPart(of: outputs, size.bytes, weight: { $0.wireBytesMax }) { try body(.outputs($0)) }
     for (job, versions) in pinnedVersions.sorted(by: { $0.key < $1.key }) {
-      for pins in versions.parts(of: job) { try body(.sharePins(pins)) }
+      for pins in versions.parts(of: job) { try body(.dataSetPins(pins)) }
     }
-    for record in inventories.records { try body(.shareRecord(record)) }
+    for record in inventories.records { try body(.dataSetRecord(record)) }
     try schedules.forEachPart(bytesMax: size.bytes, body)
     if pools != PoolState() { try body(.pools(pools.snapshot)) }
     for row in writes.snapshot(in: jobs) { try body(.writes([row])) }

@@ -122,7 +122,7 @@ package struct ClusterState: Equatable, Sendable {
     case .prioritySet(let runs, let priority):
       for (job, indexRanges) in jobs.taskIndices(of: runs) { jobs[job].setPriority(priority, indexRanges) }
       queued += runs
-    case .roundBegan(let runs): beginRound(of: runs, queued: &queued)
+    case .seriesBegan(let runs): beginSeries(of: runs, queued: &queued)
     case .repeatsCounted(let rows): for row in rows { repeats[row.task] = row.value }
     case .resized(let runs, let change): resize(runs, by: change)
     case .policySet(let policy): self.policy = policy
@@ -140,8 +140,8 @@ package struct ClusterState: Equatable, Sendable {
       releaseWaitingForAll(of: job, queued: &queued)
     case .filesDeleted(let job): jobs[job].spec.files.isDeleted = true
     case .filesRecorded(let task, let files, let lineage): record(files, lineage, of: task)
-    case .sharesPinned(let pins): pin(pins)
-    case .shareRecorded(let record): inventories.apply(record)
+    case .dataSetsPinned(let pins): pin(pins)
+    case .dataSetRecorded(let record): inventories.apply(record)
     case .jobsArchived(let heads): remove(heads)
     case .jobsForgotten(let heads): forgetJobs(heads)
     case .jobUnarchived(let job): insert(job)

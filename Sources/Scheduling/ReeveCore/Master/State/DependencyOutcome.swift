@@ -48,7 +48,7 @@ struct DependencyOutcome: Equatable, Sendable {
     }
   }
 
-  /// Reason why the condition can't come true in this round. `.none`: the condition is met or can still be
+  /// Reason why the condition can't come true in this series. `.none`: the condition is met or can still be
   /// met.
   func verdict(_ condition: DependencyKind.Condition, isOver: Bool) -> FailureReason {
     switch condition {

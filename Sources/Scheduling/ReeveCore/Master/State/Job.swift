@@ -58,7 +58,7 @@ package struct Job: Equatable, Sendable {
   package var lastEnd = LastEnd() {
     didSet { if lastEnd.reason != .none { reasons.formUnion(FailureReasons(lastEnd.reason)) } }
   }
-  /// The reasons for which tasks have ended, in any round.
+  /// The reasons for which tasks have ended, in any series.
   package private(set) var reasons: FailureReasons = []
   /// Ended attempts with inputs. The first part of an open job counts for all parts.
   package var locality = LocalityCounts()
@@ -294,7 +294,7 @@ extension Job {
   /// Number of tasks that failed by themselves, not because of a dependency.
   var ownFailures: Int { counts[.failed] - dependencyFailures }
 
-  /// Blocks ended tasks again, so that they can run in a new round.
+  /// Blocks ended tasks again, so that they can run in a new series.
   mutating func reopen(_ indexRanges: [Range<Int>]) {
     let layout = layout
     for taskIndices in indexRanges {
@@ -340,7 +340,7 @@ extension Job {
     return isOver && outcomes.satisfies(condition)
   }
 
-  /// Reason why an entry can't meet a condition in this round. `.none`: the condition is met or can still be
+  /// Reason why an entry can't meet a condition in this series. `.none`: the condition is met or can still be
   /// met.
   func verdict(_ condition: DependencyKind.Condition, byEntry entry: Int) -> FailureReason {
     let (outcomes, isOver) = outcomes(ofEntry: entry)

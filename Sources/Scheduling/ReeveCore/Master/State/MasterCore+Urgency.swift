@@ -6,7 +6,7 @@ extension MasterCore {
   mutating func noteUrgency(_ entry: JournalEntry) {
     // Most entries don't affect priorities.
     switch entry {
-    case .jobSubmitted, .calledOff, .prioritySet, .roundBegan: break
+    case .jobSubmitted, .calledOff, .prioritySet, .seriesBegan: break
     default: return
     }
     guard cluster.state.policy.looksAtPriorities else { return }
@@ -18,7 +18,7 @@ extension MasterCore {
         $0.first < job.firstTask
       }
     case .calledOff(let runs, _, _): changedTasks = queue.factors.priorities.remove(runs, in: cluster.state)
-    case .prioritySet(let runs, _), .roundBegan(let runs):
+    case .prioritySet(let runs, _), .seriesBegan(let runs):
       let jobs = cluster.state.jobs.taskIndices(of: runs).map(\.job).filter(cluster.state.hasEdges)
       changedTasks = jobs.isEmpty ? [] : queue.factors.priorities.refresh(Set(jobs), in: cluster.state)
     default: return

@@ -29,7 +29,7 @@ package struct Restoration: Sendable {
   private var cancellations = CancellationTable()
   private var receipts = ReceiptTable()
   private var messages = MessageTable()
-  private var sharePins: [SharePins] = []
+  private var dataSetPins: [DataSetPins] = []
   private var inventories = InventoryTable()
   private var pools = PoolState()
   private var writes = WriteTable()
@@ -55,12 +55,12 @@ package struct Restoration: Sendable {
     case .cancellations(let records): for record in records { try restore(record) }
     case .receipts(let rows): for row in rows { receipts.add(row) }
     case .messages(let change): messages.apply(change)
-    case .sharePins(let pins):
+    case .dataSetPins(let pins):
       guard jobs.has(pins.job) else {
         throw SnapshotFlaw("it has shared files of the unknown job \(pins.job)")
       }
-      sharePins.append(pins)
-    case .shareRecord(let record):
+      dataSetPins.append(pins)
+    case .dataSetRecord(let record):
       guard registry.has(record.node) else {
         throw SnapshotFlaw("it has a share of the unknown node \(record.node)")
       }
@@ -111,7 +111,7 @@ package struct Restoration: Sendable {
     state.messages = messages
     state.gangs = gangs
     state.unitGrants = unitGrants
-    for pins in sharePins { state.pin(pins) }
+    for pins in dataSetPins { state.pin(pins) }
     state.inventories = inventories
     state.pools = pools
     state.writes = writes

@@ -54,7 +54,7 @@ extension ClusterState {
     return dependents(among: completed, of: sourceTasks).distinct
   }
 
-  /// The completed tasks among `runs` that can begin a new round, with their completed dependents in the same job.
+  /// The completed tasks among `runs` that can begin a new series, with their completed dependents in the same job.
   func revocableTasks(among runs: [TaskRange]) -> [TaskRange] {
     func completed(_ indices: Range<Int>, _ job: JobNumber) -> [TaskRange] {
       jobs[job].runs(in: indices) { state, _ in state == .succeeded }

@@ -68,7 +68,7 @@ extension MasterCore {
     var revoked = cluster.state.revocableTasks(among: tasks)
     while !revoked.isEmpty {
       let readers = cluster.state.startedReaders(of: revoked)
-      beginRound(of: revoked, at: wall, into: &effects)
+      beginSeries(of: revoked, at: wall, into: &effects)
       var sources = NodesOfTasks()
       sources.set(node, of: revoked, in: cluster.state.jobs)
       let started = cluster.state.candidates(after: sources) { state, _ in state.hasAttempt }

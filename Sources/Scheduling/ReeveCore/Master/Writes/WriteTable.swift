@@ -45,7 +45,7 @@ struct WriteTable: Equatable, Sendable {
     unsynced[node] = remainingEpochs.isEmpty ? nil : remainingEpochs
   }
 
-  /// Forgets the results of tasks that begin a new round.
+  /// Forgets the results of tasks that begin a new series.
   mutating func reopen(_ tasks: [TaskRange], in jobs: JobTable) {
     let tasks = tasks.distinct
     marked.set(nil, of: markedTasks(among: tasks, in: jobs), in: jobs)

@@ -62,7 +62,7 @@ package struct RackReservations: Sendable {
     hasGrown = true
   }
 
-  package mutating func hold(_ reservationIndex: Int, on node: Int) {
+  package mutating func grant(_ reservationIndex: Int, on node: Int) {
     (rows[reservationIndex].node, rows[reservationIndex].isGranted) = (node, true)
   }
 

@@ -10,7 +10,7 @@ package struct DataCatalogue: Sendable {
   private var entryOf: [DataName: Int] = [:]
   /// Files on each node as indices in `entries`, by node index.
   private var entriesByNode: [Set<Int>] = []
-  var shares = ShareCatalogue()
+  var shares = DataSetCatalogue()
   private var sets: [InputSet] = []
   private var vacantSets: [Int] = []
   private var setOf: [InputKey: InputsNumber] = [:]

@@ -6,8 +6,8 @@ extension RackCore {
     locality.catalogue.recordItems(data.stored, on: node)
     for item in data.stored { answerDataLookups(of: item.name) }
     locality.catalogue.drop(data.dropped, on: node)
-    for page in data.sharePages { locality.catalogue.shares.record(page, on: node) }
-    if !data.stored.isEmpty || !data.sharePages.isEmpty, !backlog.isEmpty { backlog.hasGrown = true }
+    for page in data.dataSetPages { locality.catalogue.shares.record(page, on: node) }
+    if !data.stored.isEmpty || !data.dataSetPages.isEmpty, !backlog.isEmpty { backlog.hasGrown = true }
     if let images = data.images { receive(images, from: node) }
     if let figures = data.figures { nodes.record(figures, of: node) }
     for name in data.missingInputs { locateInput(name, for: node) }

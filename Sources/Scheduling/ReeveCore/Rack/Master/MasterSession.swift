@@ -129,8 +129,8 @@ package struct MasterSession: Sendable {
   package mutating func reportGrant(_ room: GrantedReservation) {
     if isSynchronized { report.grantedReservations.append(room) }
   }
-  package mutating func unheld(_ reservation: ReservationID) {
-    if isSynchronized { report.unheld.append(reservation) }
+  package mutating func reportLoss(of reservation: ReservationID) {
+    if isSynchronized { report.lostReservations.append(reservation) }
   }
   package mutating func preempted(_ attempt: PreemptedAttempt) {
     if isSynchronized { report.preempted.append(attempt) }
@@ -148,7 +148,7 @@ package struct MasterSession: Sendable {
   /// Starts and ends can wait. Returned and lost attempts, reservations, preemptions and file requests can't.
   package mutating func mayBatch(at now: Instant, for interval: TimeSpan) -> Instant? {
     guard hasChanges, report.returned.isEmpty, report.lost.isEmpty, report.grantedReservations.isEmpty,
-      report.unheld.isEmpty,
+      report.lostReservations.isEmpty,
       report.preempted.isEmpty,
       report.data.isEmpty,
       report.started.count + report.ends.count < Self.batchItemsMax

@@ -38,7 +38,7 @@ package struct ConstraintTable: Sendable {
 
   private struct Row: Sendable {
     var requirements: Requirements
-    /// The claims of the placement request, without resources.
+    /// The extras of the placement request, without resources.
     var needs: TaskNeeds
     /// By node index.
     var isMet: [Bool]

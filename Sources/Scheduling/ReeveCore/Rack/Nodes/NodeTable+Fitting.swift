@@ -71,7 +71,7 @@ extension NodeTable {
     where mayTake: (Int) -> Bool,
     at now: Instant
   ) -> (node: Int, room: Int)? {
-    guard !awaitedConstraints.contains(.none), !needs(of: shape).hasClaims else { return nil }
+    guard !awaitedConstraints.contains(.none), !needs(of: shape).hasExtras else { return nil }
     var best: (node: Int, room: Int)?
     for node in indices where constraints.isMet(shape.constraints, by: node) && mayTake(node) {
       guard !awaitedConstraints.contains(where: { constraints.isMet($0, by: node) }) else { continue }

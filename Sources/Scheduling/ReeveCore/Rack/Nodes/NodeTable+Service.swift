@@ -67,7 +67,7 @@ extension NodeTable {
     changed(node, .state)
   }
 
-  /// Whether the node can get launches. If it is reserved, only suggested ones can start.
+  /// Whether the node can get launches. If it is closed, only suggested ones can start.
   package func takesLaunches(_ node: Int) -> Bool {
     rows[node].isConnected && isInService(node) && rows[node].pausedUntil == nil
       && rows[node].trust.takesLaunches

@@ -23,7 +23,7 @@ extension NodeTable {
           availability: availability(of: node),
           free: rooms[node].free,
           occupants: rooms[node].occupants,
-          claimed: rooms[node].claimed,
+          extras: rooms[node].extras,
           profile: isComplete || rows[node].offerChange == .state ? profile(of: node) : nil
         )
       )
@@ -68,7 +68,7 @@ extension NodeTable {
     if row.state == .lost {
       status.silentSince = row.loss.silentSince
     } else {
-      status.gpuRemainders = rooms[node].claimed.sharedGPUs.map { max(0, 1_000 - $0.usedMillis) }
+      status.gpuRemainders = rooms[node].extras.sharedGPUs.map { max(0, 1_000 - $0.usedMillis) }
     }
     status.total.disk = row.diskBytes
     (status.data, status.version) = (row.data, row.version)

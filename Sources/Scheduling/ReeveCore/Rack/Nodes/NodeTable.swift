@@ -16,7 +16,7 @@ package struct NodeTable: Sendable {
   /// All node indices, sorted by node number. Effects are created in this order.
   package private(set) var indices: [Int] = []
   package var constraints = ConstraintTable()
-  var claims: [Claimant: NodeClaim] = [:]
+  var extras: [ExtrasOwner: OwnedExtras] = [:]
   /// Placement rule of the cluster, for tasks without one of their own.
   package var rule = PlacementRule.pack
   /// Grows with each change that can affect an offer.
@@ -80,7 +80,7 @@ package struct NodeTable: Sendable {
     /// Number of reservations that wait for their victims on this node to end.
     fileprivate(set) var preemptors = 0
     /// Whether the master keeps the node for a task that doesn't fit yet.
-    fileprivate(set) var isReserved = false
+    fileprivate(set) var isClosed = false
     /// The kind of change since the last offer.
     var offerChange = StatusChange.none
     /// Number of granted reservations.
@@ -270,12 +270,12 @@ package struct NodeTable: Sendable {
     refreshOpen(node)
   }
 
-  /// Replaces the reserved nodes. They get only the launches that the master suggests for them.
-  mutating func reserve(_ numbers: [NodeNumber]) {
-    var isReserved = Array(repeating: false, count: rows.count)
-    for case let node? in numbers.map(index(of:)) { isReserved[node] = true }
-    for node in indices where rows[node].isReserved != isReserved[node] {
-      rows[node].isReserved = isReserved[node]
+  /// Replaces the closed nodes. They get only the launches that the master suggests for them.
+  mutating func close(nodes numbers: [NodeNumber]) {
+    var isClosed = Array(repeating: false, count: rows.count)
+    for case let node? in numbers.map(index(of:)) { isClosed[node] = true }
+    for node in indices where rows[node].isClosed != isClosed[node] {
+      rows[node].isClosed = isClosed[node]
       refreshOpen(node)
     }
   }
@@ -295,7 +295,7 @@ package struct NodeTable: Sendable {
   /// All must have the same resources, and the last end must have freed enough for one of them.
   mutating func aheadRoom(for need: Resources, on node: Int, at now: Instant) -> Int {
     guard rooms[node].isOpen, rows[node].trust == .trusted, rows[node].grantedReservations == 0,
-      rooms[node].claimed.exclusiveCount == 0,
+      rooms[node].extras.exclusiveCount == 0,
       need.fits(in: rows[node].endShape)
     else { return 0 }
     guard !rooms[node].free.isNonNegative else { return backlogTarget(on: node, waiting: 0, at: now) }
@@ -372,7 +372,7 @@ package struct NodeTable: Sendable {
   }
 
   private func isForAll(_ node: Int) -> Bool {
-    takesLaunches(node) && rows[node].preemptors == 0 && !rows[node].isReserved
+    takesLaunches(node) && rows[node].preemptors == 0 && !rows[node].isClosed
   }
 
   package func violations() -> [String] {

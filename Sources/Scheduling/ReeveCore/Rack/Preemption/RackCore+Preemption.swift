@@ -55,7 +55,7 @@ extension RackCore {
     let suggested = reservations.suggestedNodes(forEqualsOf: row)
     return nodes.indices.filter { node in
       guard nodes.mayBeHeld(node, for: row.shape) else { return false }
-      guard nodes[node].isReserved, nodes[node].number != row.suggestedNode else { return true }
+      guard nodes[node].isClosed, nodes[node].number != row.suggestedNode else { return true }
       return nodes.windows(of: node).isEmpty
         && (row.preemption == nil || suggested.contains(nodes[node].number))
     }
@@ -109,8 +109,8 @@ extension RackCore {
   /// Describes an attempt on a node as a victim.
   func preemptible(_ index: Int, at now: Now) -> VictimSelection.Preemptible {
     let row = attempts[index]
-    let claim = nodes.claims[.attempt(row.name.attempt, node: row.node)]
-    var needs = claim?.needs ?? TaskNeeds(row.resources)
+    let extras = nodes.extras[.attempt(row.name.attempt, node: row.node)]
+    var needs = extras?.needs ?? TaskNeeds(row.resources)
     needs.resources = row.resources
     return VictimSelection.Preemptible(
       index: index,
@@ -118,7 +118,7 @@ extension RackCore {
       priority: row.priority,
       needs: needs,
       on: nodes.rooms[row.node],
-      device: claim?.device,
+      device: extras?.device,
       nodes: Int(row.taskNodes),
       ranFor: row.phase == .running ? now.boot - row.runningSince : .zero,
       sequence: row.sequence

@@ -16,12 +16,12 @@ import Testing
   @Test mutating func `one task takes all nodes of the offer`() {
     let offers = demand(nodes: 3)
     #expect(master.offered(on: 11).map(\.nodes) == [["n3", "n4", "n1"]])
-    #expect(master.rackCommands.compactMap(\.reservedNodes) == [[1], [3, 4]])
+    #expect(master.rackCommands.compactMap(\.closedNodes) == [[1], [3, 4]])
     master.accept(offers, 2, of: "f", on: 11)
     #expect(master.refusal?.message == "an offer of 3 nodes is for exactly one task")
     master.accept(offers, 1, of: "f", on: 11)
     #expect(master.core.state.gangs[TaskNumber(1)]?.nodes == [3, 4, 1])
-    #expect(master.rackCommands.compactMap(\.reservedNodes) == [[], []])
+    #expect(master.rackCommands.compactMap(\.closedNodes) == [[], []])
     master.accept(offers, 1, of: "f", on: 11)
     #expect(master.reply == .success(1) && master.launches.count == 3)
   }

@@ -50,8 +50,8 @@ import Testing
     master.accept(offers, 2, of: "f", cores: 2, on: one)
     #expect(master.reply == .success(2))
     let commands = ordered.first ?? RackCommands()
-    #expect(Set(commands.reservationClaims.map(\.reservation)) == [1, 2])
-    #expect(commands.reservationClaims.map(\.attempt).sorted() == master.launches.map(\.attempt))
+    #expect(Set(commands.reservationUses.map(\.reservation)) == [1, 2])
+    #expect(commands.reservationUses.map(\.attempt).sorted() == master.launches.map(\.attempt))
     #expect(commands.releases == [1, 2])
     #expect(master.core.violations() == [])
   }
@@ -135,11 +135,11 @@ import Testing
 
   @Test mutating func `a refused reservation is requested again, and the offer of a lost one is rescinded`() {
     pinned(1)
-    master.report { $0.unheld = [1] }
+    master.report { $0.lostReservations = [1] }
     #expect(reservations.map(\.id) == [2])
     hold(on: [1], [2])
     let offer = master.offered(on: one).first?.id ?? OfferID(0)
-    master.report { $0.unheld = [2] }
+    master.report { $0.lostReservations = [2] }
     #expect(master.rescinded(on: one) == [offer])
     #expect(master.core.violations() == [])
   }
@@ -170,11 +170,11 @@ import Testing
     master.offer(.cores(0), largest: .cores(8))
     // A single core is free. The small framework gets it, because six cores don't fit.
     master.offer(.cores(1), largest: .cores(8))
-    #expect(master.offered(on: two).map(\.count) == [1] && master.reservedNodes.isEmpty)
+    #expect(master.offered(on: two).map(\.count) == [1] && master.closedNodes.isEmpty)
     master.accept(master.offered(on: two).map(\.id), 1, of: "small", named: "b", on: two)
     master.time += 1_001
     master.offer(.cores(1), largest: .cores(8))
-    #expect(master.offered(on: two) == [] && master.reservedNodes[1] == [1])
+    #expect(master.offered(on: two) == [] && master.closedNodes[1] == [1])
     master.offer(.cores(6), largest: .cores(8))
     #expect(reservations.map(\.suggestedNode) == [1])
     #expect(master.core.violations() == [])
@@ -200,11 +200,11 @@ import Testing
 
   @Test mutating func `with backfilling, a node is reserved as soon as a later task could pass`() {
     blockLargeTask()
-    #expect(master.reservedNodes.isEmpty)
+    #expect(master.closedNodes.isEmpty)
     master.submit(.of(1, id: "small"))
-    #expect(master.reservedNodes[1] == [1] && master.launches.map(\.task) == [1])
+    #expect(master.closedNodes[1] == [1] && master.launches.map(\.task) == [1])
     master.offer(.cores(8))
-    #expect(master.reservedNodes[1] == [] && master.launches.map(\.task) == [1, 2])
+    #expect(master.closedNodes[1] == [] && master.launches.map(\.task) == [1, 2])
     #expect(ordered.flatMap(\.suggestions).map(\.attempt) == [master.attempt(2)])
     #expect(master.core.violations() == [])
   }

@@ -127,7 +127,7 @@ package enum IdleGPURule: StandingRule {
 extension NodeCapacity {
   /// The number of such tasks that would use as much of the GPUs as the present attempts.
   fileprivate func countOnBusyGPUs(of needs: TaskNeeds) -> Int {
-    Int(claimed.sharedGPUs.reduce(1_000 * claimed.wholeGPUs) { $0 + $1.usedMillis } / needs.gpuMillis)
+    Int(extras.sharedGPUs.reduce(1_000 * extras.wholeGPUs) { $0 + $1.usedMillis } / needs.gpuMillis)
   }
 
   /// How many of some tasks fit into the same part of the node as all of them use of its GPUs.
