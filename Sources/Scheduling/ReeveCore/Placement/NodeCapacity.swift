@@ -40,7 +40,7 @@ package struct NodeCapacity: Sendable {
   var idleGPUs: Int64 { max(0, gpuCount - extras.wholeGPUs - Int64(extras.sharedGPUs.count)) }
 
   /// The largest request for GPUs that fits, in thousandths.
-  var largestGPURequest: Int64 {
+  @inline(__always) var largestGPURequest: Int64 {
     idleGPUs > 0 ? idleGPUs * 1_000 : extras.sharedGPUs.reduce(0) { max($0, 1_000 - $1.usedMillis) }
   }
 

@@ -55,6 +55,7 @@ extension Allocator {
 
   /// Whether a task with GPUs waits for a node behind a task without them.
   private func isGPUTaskInLine(on node: Int) -> Bool {
+    guard claims[node].count > 1 else { return false }
     let waiting = claims[node].filter { $0.requestRank != nil }
     return waiting.drop { $0.needs.gpuMillis > 0 }.contains { $0.needs.gpuMillis > 0 }
   }

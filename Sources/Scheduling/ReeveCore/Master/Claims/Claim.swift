@@ -64,7 +64,7 @@ package struct Claim: Equatable, Sendable {
   var requestRank: RequestRank? { if case .request(let rank) = rank { rank } else { nil } }
 
   /// Whether a waiting task of a request has made the claim.
-  func isAwaited(by request: RequestKey) -> Bool {
+  @inline(__always) func isAwaited(by request: RequestKey) -> Bool {
     if case .request = rank { owner == request } else { false }
   }
 
@@ -76,6 +76,18 @@ package struct Claim: Equatable, Sendable {
     case .gpus: owner?.shape == request.shape && count > 0
     case .request: owner == request
     }
+  }
+
+  /// Updates the claim of a waiting task.
+  /// - Returns: whether that can change the room that the claims of the node leave.
+  mutating func renew(rank newRank: RequestRank, start newStart: Instant?, bound: TimeSpan?) -> Bool {
+    let isChanged =
+      start != newStart || end != .after(bound)
+      || requestRank?.priorityAgainstGPUs != newRank.priorityAgainstGPUs
+    rank = .request(newRank)
+    start = newStart
+    end = .after(bound)
+    return isChanged
   }
 
   /// Whether the owner of another claim on the node must respect this one, once its owner has been served.

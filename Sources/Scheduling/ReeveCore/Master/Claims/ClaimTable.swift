@@ -39,7 +39,12 @@ package struct ClaimTable: Sendable {
 
   /// Whether a task of a request waits for a node.
   func awaits(_ request: RequestKey, on node: Int) -> Bool {
-    awaitedNodes[node] && rows[node].claims.contains { $0.isAwaited(by: request) }
+    awaitedNodes[node] && index(ofClaimAwaitedBy: request, on: node) != nil
+  }
+
+  private func index(ofClaimAwaitedBy request: RequestKey, on node: Int) -> Int? {
+    let claims = rows[node].claims
+    return claims.indices.first { claims[$0].isAwaited(by: request) }
   }
 
   // MARK: Admission
@@ -217,18 +222,10 @@ package struct ClaimTable: Sendable {
     for (number, node) in nodes(of: task.key).enumerated() {
       var rank = task.rank
       rank.isPending = number >= firmCount
-      guard let index = self[node].lastIndex(where: { $0.isAwaited(by: task.key) }) else {
-        continue
+      guard let index = index(ofClaimAwaitedBy: task.key, on: node) else { continue }
+      if rows[node].claims[index].renew(rank: rank, start: start, bound: task.bound) {
+        rows[node].revision = nil
       }
-      var claim = rows[node].claims[index]
-      let isTimedAnew =
-        claim.start != start || claim.end != .after(task.bound)
-        || claim.requestRank?.priorityAgainstGPUs != task.rank.priorityAgainstGPUs
-      claim.rank = .request(rank)
-      claim.start = start
-      claim.end = .after(task.bound)
-      rows[node].claims[index] = claim
-      if isTimedAnew { rows[node].revision = nil }
       for earlier in self[node].prefix(index)
       where earlier.requestRank.map({ !$0.isPending && task.rank.outranks($0) }) == true {
         displace(earlier)

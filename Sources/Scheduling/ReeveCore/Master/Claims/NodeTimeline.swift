@@ -28,7 +28,7 @@ package struct NodeTimeline: Sendable {
   }
 
   private mutating func sortOccupants() {
-    let ends = occupants.map { $0.latestEnd ?? .distantFuture }
+    let ends = occupants.indices.map { occupants[$0].latestEnd ?? .distantFuture }
     guard zip(ends, ends.dropFirst()).contains(where: >) else { return }
     occupants = ends.indices.sorted { ends[$0] < ends[$1] }.map { occupants[$0] }
   }
@@ -106,10 +106,11 @@ package struct NodeTimeline: Sendable {
   package func expectedWait(of needs: TaskNeeds) -> TimeSpan {
     var futureRoom = room
     var start = now
-    for index in occupants.indices.sorted(by: { occupants[$0].expectedEnd < occupants[$1].expectedEnd })
+    let ends = occupants.indices.map { occupants[$0].expectedEnd }
+    for index in ends.indices.sorted(by: { ends[$0] < ends[$1] })
     where futureRoom.lacks(partOf: occupants[index].needs, for: needs) {
       futureRoom.remove(occupants[index].needs)
-      start = max(start, occupants[index].expectedEnd)
+      start = max(start, ends[index])
     }
     return futureRoom.fits(needs) ? start - now : start - now + Self.unknownWait
   }
@@ -211,14 +212,16 @@ struct BackfillWindow: Sendable {
   let spare: NodeCapacity
 
   /// Number of tasks that don't delay the claim. `end` is their latest end. `nil`: they have no limit.
-  func admittedCount(of needs: TaskNeeds, until end: Instant?) -> Int {
-    if let start, let end, end <= start { .max } else { spare.count(of: needs) }
+  @inline(__always) func admittedCount(of needs: TaskNeeds, until end: Instant?) -> Int {
+    if let start, let end, end <= start { return .max }
+    // The inlined test spares most refusals a copy of the node.
+    return spare.fits(needs) ? spare.count(of: needs) : 0
   }
 }
 
 extension NodeCapacity {
   /// The largest share of one of the node's resources that a task lacks.
-  func shortage(of needs: TaskNeeds) -> Double {
+  @inline(__always) func shortage(of needs: TaskNeeds) -> Double {
     let missingShare = ((needs.isExclusive ? total : needs.resources) - free).orZero.dominantShare(of: total)
     return gpuCount > 0
       ? max(missingShare, Double(needs.gpuMillis - largestGPURequest) / Double(gpuCount * 1_000))

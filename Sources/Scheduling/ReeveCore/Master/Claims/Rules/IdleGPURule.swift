@@ -37,37 +37,41 @@ package enum IdleGPURule: StandingRule {
   }
 
   package static func claims(in cluster: ClaimInputs) -> [Claim] {
-    guard !cluster.gpuDemands.isEmpty else { return [] }
-    var idle = cluster.rooms.indices.compactMap { IdleGPUs(on: $0, cluster.rooms[$0]) }
+    // The nodes as if their attempts used no CPUs, memory or disk, with the tasks of earlier demands on them.
+    var idleRooms: [Int: NodeCapacity] = [:]
     var inheritedNodes = NodeBitset()
     var claims: [Claim] = []
     for demand in cluster.gpuDemands {
       var restCount = demand.count * demand.nodesPerTask
-      var candidates = Heap(self.candidates(among: idle, for: demand, cluster.rooms))
-      while restCount > 0, let index = candidates.popMin()?.index {
-        let node = idle[index].node
-        let fittingCount = min(restCount, demand.count, idle[index].room.count(of: demand.needs))
+      var candidates = restCount > 0 ? candidates(for: demand, cluster.rooms) : Heap()
+      while restCount > 0, let node = candidates.popMin()?.node {
+        let room = cluster.rooms[node]
+        var idleRoom = idleRooms[node] ?? room
+        if idleRooms[node] == nil { idleRoom.free = room.total }
+        let fittingCount = min(restCount, demand.count, idleRoom.count(of: demand.needs))
+        guard fittingCount > 0 else { continue }
         var claim = self.claim(on: node, for: demand)
         // The tasks on busy GPUs may already exceed their part.
-        let busyCount = cluster.rooms[node].countOnBusyGPUs(of: demand.needs)
-        claim.count =
-          cluster.rooms[node].countWithinPart(busyCount + fittingCount, of: demand.needs) - busyCount
+        let busyCount = room.countOnBusyGPUs(of: demand.needs)
+        claim.count = room.countWithinPart(busyCount + fittingCount, of: demand.needs) - busyCount
         if claim.count > 0 { claims.append(claim) }
-        idle[index].room.add(demand.needs, count: fittingCount)
+        idleRoom.add(demand.needs, count: fittingCount)
+        idleRooms[node] = idleRoom
         restCount -= fittingCount
       }
       // The other tasks are going to replace those on busy GPUs.
       restCount += demand.limitedCount * demand.nodesPerTask
+      guard restCount > 0 else { continue }
       for node in demand.nodes.members(besides: inheritedNodes) where restCount > 0 {
-        let room = cluster.rooms[node]
         let busyCount = min(
           restCount,
           demand.count + demand.limitedCount,
-          room.countOnBusyGPUs(of: demand.needs)
+          cluster.rooms[node].countOnBusyGPUs(of: demand.needs)
         )
         guard busyCount > 0 else { continue }
         var claim = self.claim(on: node, for: demand)
-        claim.inherited = demand.needs.resources * room.countWithinPart(busyCount, of: demand.needs)
+        claim.inherited =
+          demand.needs.resources * cluster.rooms[node].countWithinPart(busyCount, of: demand.needs)
         if claim.inherited != .zero { claims.append(claim) }
         inheritedNodes[node] = true
         restCount -= busyCount
@@ -93,40 +97,27 @@ package enum IdleGPURule: StandingRule {
     return claim
   }
 
-  private static func candidates(among idle: [IdleGPUs], for demand: Demand, _ rooms: CapacityIndex)
-    -> [Candidate]
-  {
-    idle.indices.compactMap { index in
-      guard demand.nodes[idle[index].node], idle[index].room.fits(demand.needs) else { return nil }
-      return Candidate(shortage: rooms[idle[index].node].shortage(of: demand.needs), index: index)
+  /// The nodes with enough idle GPUs for one task.
+  private static func candidates(for demand: Demand, _ rooms: CapacityIndex) -> Heap<Candidate> {
+    var candidates: [Candidate] = []
+    for node in demand.nodes.members() where demand.needs.gpuMillis <= rooms[node].largestGPURequest {
+      candidates.append(Candidate(shortage: rooms[node].shortage(of: demand.needs), node: node))
     }
-  }
-
-  private struct IdleGPUs {
-    let node: Int
-    /// The node as if its attempts used no CPUs, memory or disk.
-    var room: NodeCapacity
-
-    init?(on node: Int, _ room: NodeCapacity) {
-      guard room.largestGPURequest > 0 else { return nil }
-      self.node = node
-      self.room = room
-      self.room.free = room.total
-    }
+    return Heap(candidates)
   }
 
   /// The node that lacks the least is the smallest.
   private struct Candidate: Comparable {
     let shortage: Double
-    let index: Int
+    let node: Int
 
-    static func < (a: Self, b: Self) -> Bool { (a.shortage, a.index) < (b.shortage, b.index) }
+    static func < (a: Self, b: Self) -> Bool { (a.shortage, a.node) < (b.shortage, b.node) }
   }
 }
 
 extension NodeCapacity {
   /// The number of such tasks that would use as much of the GPUs as the present attempts.
-  fileprivate func countOnBusyGPUs(of needs: TaskNeeds) -> Int {
+  @inline(__always) fileprivate func countOnBusyGPUs(of needs: TaskNeeds) -> Int {
     Int(extras.sharedGPUs.reduce(1_000 * extras.wholeGPUs) { $0 + $1.usedMillis } / needs.gpuMillis)
   }
 
