@@ -80,7 +80,10 @@ package enum LocalClusterNotice {
     let names = tasks.prefix(namesMax).joined(separator: ", ") + overflowText
     let count = Amounts.count(tasks.count, "task")
     guard !stopsTasks else {
-      return ["reeve: stopping \(count): \(names)", "hint: the next `reeve up` runs \(pronoun(tasks)) again"]
+      return [
+        "reeve: stopping \(count): \(names)",
+        "hint: the next `reeve up` requeues tasks that may run again; those with `--on-node-loss fail` fail",
+      ]
     }
     return [
       "reeve: the cluster has stopped, and \(count) continue\(tasks.count == 1 ? "s" : ""): \(names)",

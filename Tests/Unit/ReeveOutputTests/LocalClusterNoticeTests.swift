@@ -78,7 +78,8 @@ import Testing
     #expect(lines(7)[0].hasSuffix("7 tasks continue: j/sh.0, j/sh.1, j/sh.2, j/sh.3, j/sh.4 and 2 more"))
     #expect(
       lines(2, stopsTasks: true) == [
-        "reeve: stopping 2 tasks: j/sh.0, j/sh.1", "hint: the next `reeve up` runs them again",
+        "reeve: stopping 2 tasks: j/sh.0, j/sh.1",
+        "hint: the next `reeve up` requeues tasks that may run again; those with `--on-node-loss fail` fail",
       ]
     )
   }

@@ -21,7 +21,12 @@ struct Down: Command {
       """
   )
 
-  @Flag(help: ArgumentHelp("Also stop running tasks", discussion: "The next `reeve up` runs them again."))
+  @Flag(
+    help: ArgumentHelp(
+      "Also stop running tasks",
+      discussion: "The next `reeve up` requeues those that may run again."
+    )
+  )
   var stopTasks = false
 
   @Option(help: DataDirectory.help)

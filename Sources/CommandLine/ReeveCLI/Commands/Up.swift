@@ -88,7 +88,7 @@ struct Up: Command {
   @Flag(
     help: ArgumentHelp(
       "Also stop running tasks when the cluster stops",
-      discussion: "The next start runs them again."
+      discussion: "The next start requeues those that may run again."
     )
   )
   var stopTasks = false
