@@ -138,12 +138,45 @@ def test_stored_results_follow_the_status_of_files_but_not_of_outputs(racks):
     assert racks.output(*python(program)).startswith("2 False")
 
 
+def test_stored_results_follow_permissions_and_the_sizes_in_listings(racks):
+    program = """
+        def call():
+            with os.scandir("listed") as entries:
+                sizes = [entry.stat().st_size for entry in entries if isinstance(entry, os.DirEntry)]
+            return sizes, os.access("tool", os.X_OK), os.urandom(8).hex()
+        with ReeveExecutor(1, state="listing") as pool:
+            print(*pool.submit(call).result())
+    """
+    (racks.directory / "listed").mkdir()
+    (racks.directory / "listed/file").write_text("x")
+    (racks.directory / "tool").touch()
+    first = racks.output(*python(program))
+    assert racks.output(*python(program)) == first
+    (racks.directory / "listed/file").write_text("xx")
+    assert racks.output(*python(program)).startswith("[2] False")
+    (racks.directory / "tool").chmod(0o755)
+    assert racks.output(*python(program)).startswith("[2] True")
+
+
+def test_stored_results_follow_the_settings_of_modules_that_workers_get(racks):
+    program = """
+        import settings
+        settings.RATE = {rate}
+        def prepare(rate): settings.RATE = rate
+        with ReeveExecutor(1, state="settings", initializer={initializer}, initargs=[settings.RATE]) as pool:
+            print(pool.submit(lambda: settings.RATE).result())
+    """
+    (racks.directory / "settings.py").write_text("RATE = 1")
+    for rate, initializer, expected in [(2, None, "1\n"), (2, "prepare", "2\n"), (3, "prepare", "3\n")]:
+        assert racks.output(*python(program.format(rate=rate, initializer=initializer))) == expected
+
+
 def test_a_worker_with_an_old_module_does_not_survive_a_restart(racks):
     program = """
         def call():
             import edited
             Path("imported").touch()
-            while not os.access("go", os.F_OK):
+            while os.system("test -e go") != 0:
                 time.sleep(0.05)
             return edited.VALUE
         with ReeveExecutor(1, state="restart", failover="10m") as pool:
@@ -208,7 +241,7 @@ def test_a_killed_program_continues_with_its_workers_and_results(racks):
             with open("runs", "a") as runs:
                 print(n, file=runs)
             # The state would notice `exists`, and run all calls again.
-            while n >= 4 and not os.access("continue", os.F_OK):
+            while n >= 4 and os.system("test -e continue") != 0:
                 time.sleep(0.05)
             return n * n
         with ReeveExecutor(1, state="state", failover="10m") as pool:

@@ -54,7 +54,7 @@ def _stamp(path: bytes) -> str:
     """Returns a text that changes with each write. Unlike the time of modification, `st_ctime` can't be restored."""
     status = _status(path)
     if status and path.endswith(frames.ONLY_EXISTENCE.encode()):
-        return "present"
+        return f"present {status.st_mode} {status.st_uid} {status.st_gid}"
     return f"{status.st_size} {status.st_ctime_ns}" if status else "absent"
 
 

@@ -6,7 +6,7 @@ import stat
 import sys
 import time
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from typing import Any
 
@@ -36,6 +36,8 @@ class Sources:
         # These raise no audit event. `os.path` and `pathlib` call them.
         os.stat = self._watched(os.stat)
         os.lstat = self._watched(os.lstat)
+        os.access = _watched_access(os.access)
+        os.scandir = _watched_scandir(os.scandir)
 
     def take_new(self) -> dict[str, float]:
         """Returns the paths that are new since the last call, each with the time of its first use."""
@@ -51,7 +53,6 @@ class Sources:
         return new
 
     def _watched(self, function: Callable[..., os.stat_result]) -> Callable[..., os.stat_result]:
-        @functools.wraps(function, assigned=("__name__", "__qualname__", "__doc__"))
         def watched(path: Any, **options: Any) -> os.stat_result:
             used = time.time()
             is_directory = False
@@ -63,12 +64,7 @@ class Sources:
                 if options.get("dir_fd") is None:
                     self._note_examined(path, is_directory, used)
 
-        # Pickles and `shutil` must take it for the original.
-        watched.__module__ = "os"
-        for functions in (os.supports_fd, os.supports_dir_fd, os.supports_follow_symlinks):
-            if function in functions:
-                functions.add(watched)
-        return watched
+        return _disguised(watched, function)
 
     def _note_examined(self, file: Any, is_directory: bool, used: float) -> None:
         if path := self._path(file):
@@ -114,3 +110,71 @@ class Sources:
         except (OSError, TypeError):
             return ""
         return "" if path.startswith(self._ignored) or path.endswith(".pyc") else path
+
+
+def _disguised(watched: Callable[..., Any], function: Callable[..., Any]) -> Any:
+    """Makes pickles and `shutil` take a replacement for the original function of `os`."""
+    functools.update_wrapper(watched, function, assigned=("__name__", "__qualname__", "__doc__"))
+    watched.__module__ = "os"
+    for functions in (os.supports_fd, os.supports_dir_fd, os.supports_follow_symlinks, os.supports_effective_ids):
+        if function in functions:
+            functions.add(watched)
+    return watched
+
+
+def _watched_access(function: Callable[..., bool]) -> Any:
+    def watched(path: Any, mode: int, **options: Any) -> bool:
+        if options.get("dir_fd") is None:
+            # The watched `os.stat` notes the path.
+            os.path.exists(path)
+        return function(path, mode, **options)
+
+    return _disguised(watched, function)
+
+
+def _watched_scandir(function: Callable[..., Any]) -> Any:
+    def watched(path: Any = None) -> Any:
+        return function(path) if isinstance(path, int) else _Listing(function(path))
+
+    return _disguised(watched, function)
+
+
+class _Listing(Iterator["_Entry"]):
+    """The result of `os.scandir`, with watched entries."""
+
+    def __init__(self, entries: Any) -> None:
+        self._entries = entries
+        self.close = entries.close
+
+    def __next__(self) -> "_Entry":
+        return _Entry(next(self._entries))
+
+    def __enter__(self) -> "_Listing":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
+class _Entry:
+    """Stands in for an `os.DirEntry`, whose method `stat` can't be replaced."""
+
+    # `isinstance` must take it for the original.
+    __class__: Any = os.DirEntry
+
+    def __init__(self, entry: "os.DirEntry[Any]") -> None:
+        self._entry = entry
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._entry, name)
+
+    def __fspath__(self) -> Any:
+        return self._entry.path
+
+    def __repr__(self) -> str:
+        return repr(self._entry)
+
+    def stat(self, *, follow_symlinks: bool = True) -> os.stat_result:
+        """Notes the path through the watched `os.stat`, and returns the status."""
+        os.path.exists(self._entry.path)
+        return self._entry.stat(follow_symlinks=follow_symlinks)
