@@ -73,7 +73,15 @@ import Testing
     #expect(try isComplete("d", listed: 0..<count, silent: scan(0..<count)))
     #expect(try !isComplete("d", listed: 0..<count, silent: scan(0...count)))
     #expect(try !isComplete("d", listed: 0..<count, silent: nil))
-    #expect(try isComplete("d/1", listed: 0..<count, silent: scan(0...count)))
+    #expect(try isComplete("d/1", listed: 0..<count, silent: scan(0..<count)))
+    #expect(try isComplete("d/1", listed: 0..<count, silent: scan(0...count)) == (count == 3))
+  }
+
+  @Test(arguments: [1, 2]) func `a file below a silent summary needs a second copy`(copies: Int) throws {
+    var survey = ShareSurvey(of: try DataName(set: "set", path: "d/1"))
+    for i in 0..<copies { survey.add([SharedFile(path: "d/1")], probes: [], of: node("n\(i)", nil)) }
+    survey.add(silent: node("b", scan(0..<5_000)), problem: "the node is lost")
+    #expect((survey.gap == nil) == (copies == 2))
   }
 
   @Test(arguments: [1, 2]) func `a silent copy with other content is a gap, unless it is outvoted`(

@@ -104,7 +104,11 @@ package struct ShareSurvey: Sendable {
   }
 
   private func hasCopy(of entry: ShareInventory.Entry) -> Bool {
-    guard entry.kind == .file else { return isOneFile || digests.contains(entry.digest) }
+    // A summary may have had a better copy of any file, unless two nodes agree on that file.
+    guard entry.kind == .file else {
+      return digests.contains(entry.digest)
+        || isOneFile && files[0].versions.contains { $0.holders.count > 1 }
+    }
     guard let index = indices[DataName.shareKey(input.set, entry.path)] else { return false }
     return files[index].versions.contains { version in
       guard version.file.size == entry.size else { return version.file.size > entry.size }
