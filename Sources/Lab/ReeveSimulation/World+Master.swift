@@ -155,7 +155,7 @@ extension World {
     observeCancelled(effect)
     if losesAnswer(effect) { return }
     switch effect {
-    case .record, .receiptFound, .deliver: break
+    case .record, .receiptFound, .deliver, .resultsDoubted: break
     case .assign(let session, let assignment): notify(session, .assignment(assignment))
     case .order(let session, let commands): notify(session, .rackOrders(commands))
     case .refuseRack(let session, _):

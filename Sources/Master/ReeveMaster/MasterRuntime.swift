@@ -292,6 +292,13 @@ final class MasterRuntime: Sendable {
     submission.finish(result)
   }
 
+  private func logDoubtedResults(from task: String, count: Int, on node: String) {
+    log.error(
+      "completed tasks may be wrong after a power cut",
+      metadata: ["first": "\(task)", "count": "\(count)", "node": "\(node)"]
+    )
+  }
+
   private func perform(_ effect: MasterEffect) {
     switch effect {
     // The entries of a turn are performed before its answers, so a new credential works at once.
@@ -306,6 +313,7 @@ final class MasterRuntime: Sendable {
       applyToArchive(entry)
     case .archive(let rows): store(rows)
     case .lookUp: break
+    case .resultsDoubted(let task, let count, let node): logDoubtedResults(from: task, count: count, on: node)
     case .assign(let session, let assignment):
       log.notice(
         "rack assigned to scheduler",

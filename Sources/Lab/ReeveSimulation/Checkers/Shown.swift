@@ -30,7 +30,7 @@ struct Shown: Checker {
     case .located, .holdersFound, .submitted, .obeyed, .forgotten, .receiptFound, .answered, .watchEnded,
       .followRefused,
       .refuseRack, .copied, .welcomed, .offered, .rescinded, .updated, .replied, .refuseFramework,
-      .inverseOffered, .accessAnswered, .provider, .saveFiles, .deliver, .archive, .lookUp:
+      .inverseOffered, .accessAnswered, .provider, .saveFiles, .deliver, .archive, .lookUp, .resultsDoubted:
       return []
     }
   }

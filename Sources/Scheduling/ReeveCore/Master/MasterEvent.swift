@@ -118,6 +118,8 @@ package enum MasterEffect: Equatable, Sendable {
   case archive([ArchiveRow])
   /// Searches the archive. It needn't wait for the journal.
   case lookUp(UInt64, [ArchiveKey])
+  /// Warns of consecutive tasks that stay completed, although they may have used files that a node has lost.
+  indirect case resultsDoubted(firstTask: String, count: Int, node: String)
 }
 
 /// The rack of a node and its rack scheduler.

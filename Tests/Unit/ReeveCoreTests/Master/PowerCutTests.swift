@@ -4,12 +4,12 @@ import ReeveTestSupport
 import Testing
 
 @Suite("Master: power cuts") struct PowerCutTests {
-  private var master = MasterStory()
+  var master = MasterStory()
 
   /// Node 1 runs tasks in epoch 10. After its power cut, it is in epoch 12.
-  private static let before = NodeWrites(unsynced: WriteEpoch(10)...WriteEpoch(11))
+  static let before = NodeWrites(unsynced: WriteEpoch(10)...WriteEpoch(11))
   private static let synced = NodeWrites(unsynced: WriteEpoch(11)...WriteEpoch(12))
-  private static let cut = NodeWrites(unsynced: WriteEpoch(12)...WriteEpoch(13), lost: before.unsynced)
+  static let cut = NodeWrites(unsynced: WriteEpoch(12)...WriteEpoch(13), lost: before.unsynced)
 
   init() {
     master.connect()
@@ -23,13 +23,13 @@ import Testing
     return status
   }
 
-  private mutating func report(_ writes: NodeWrites, _ state: NodeStatus.Liveness = .up) {
+  mutating func report(_ writes: NodeWrites, _ state: NodeStatus.Liveness = .up) {
     master.report { $0.nodes = [Self.status(writes, state)] }
   }
 
-  private mutating func offer() { master.offer(.cores(100, memory: 64)) }
+  mutating func offer() { master.offer(.cores(100, memory: 64)) }
 
-  private mutating func end(_ task: Int, _ reason: FailureReason = .none, epoch: UInt32 = 10) {
+  mutating func end(_ task: Int, _ reason: FailureReason = .none, epoch: UInt32 = 10) {
     var end = master.end(task, reason)
     end.epoch = WriteEpoch(epoch)
     end.detail = (try? TaskOutputs([.init(name: "n", value: "\(epoch)")])).map { TaskEnd.Detail(outputs: $0) }
@@ -37,7 +37,7 @@ import Testing
   }
 
   /// Completes task 1, the only one of the job `first`.
-  private mutating func completeFirst(outputs: [String] = []) {
+  mutating func completeFirst(outputs: [String] = []) {
     var spec = JobSpec.of(1, id: "first")
     spec.templates[0].outputs = outputs
     master.submit(spec)
@@ -45,7 +45,7 @@ import Testing
     end(1)
   }
 
-  private mutating func submitDependent(
+  mutating func submitDependent(
     _ id: String = "second",
     isHeld: Bool = false,
     inputs: [String] = [],
@@ -57,14 +57,14 @@ import Testing
     master.submit(spec)
   }
 
-  private mutating func view(_ job: String) throws -> TaskView {
+  mutating func view(_ job: String) throws -> TaskView {
     let request = master.request()
     master.turn(.asked(request, .tasks(Query.TaskFilter(selector: TaskSelector(job: job), details: true))))
     let views = master.sent.compactMap { if case .answered(_, .tasks(let all, _)) = $0 { all } else { nil } }
     return try #require(views.first?.first)
   }
 
-  private func check() throws {
+  func check() throws {
     var restoration = Restoration()
     for part in master.core.state.parts() { try restoration.restore(part) }
     #expect(try restoration.finish().state == master.core.state)
@@ -251,7 +251,7 @@ import Testing
   }
 
   /// Completes a task on node 2, which syncs no files.
-  private mutating func completeElsewhere(_ task: Int, writing paths: [String] = []) {
+  mutating func completeElsewhere(_ task: Int, writing paths: [String] = []) {
     offer()
     var end = master.end(task, .none)
     end.node = 2

@@ -66,13 +66,23 @@ extension MasterCore {
   }
 
   /// Jobs that stay for some seconds, until nodes have made their files durable.
+  ///
+  /// If a node is lost, later users of these jobs stay, too, because it may still report a power cut.
   private func unsyncedJobs() -> Set<JobNumber> {
     let jobs = cluster.state.jobs
     var heads: Set<JobNumber> = []
-    for row in cluster.state.writes.unsynced.values.joined() {
-      heads.formUnion(jobs.taskIndices(of: row.tasks).map { jobs[$0.job].head })
+    var unguardedHeads: Set<JobNumber> = []
+    var firstAttempts: [AttemptID] = []
+    for (node, rows) in cluster.state.writes.unsynced {
+      let nodeHeads = rows.flatMap { jobs.taskIndices(of: $0.tasks) }.map { jobs[$0.job].head }
+      heads.formUnion(nodeHeads)
+      guard state.registry.has(node), let first = queue.powerCuts.firstUnguardedAttempt(of: node, in: state)
+      else { continue }
+      unguardedHeads.formUnion(nodeHeads)
+      firstAttempts.append(first)
     }
-    return heads
+    guard let first = firstAttempts.min() else { return heads }
+    return heads.union(state.jobsToRevoke(after: unguardedHeads, since: first))
   }
 
   /// Removes the stored jobs, unless they have changed or are needed by now.

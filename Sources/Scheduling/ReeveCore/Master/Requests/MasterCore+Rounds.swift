@@ -118,7 +118,7 @@ extension MasterCore {
   }
 
   /// Deletes the outputs of completed tasks. Those beyond the budget go when their tasks complete again.
-  private mutating func withdrawOutputs(of tasks: [TaskRange]) {
+  mutating func withdrawOutputs(of tasks: [TaskRange]) {
     var budget = WorkBudget()
     for row in ClusterState.rows(of: tasks.distinct, in: cluster.state.outputs) {
       guard budget.spend(steps: LaunchCost.fileSteps * row.value.files.count + 4 * row.value.wireBytesMax)

@@ -75,6 +75,8 @@ extension MasterCore {
 
   private mutating func acceptJob(_ job: SubmittedJob, at now: Now, into effects: inout [MasterEffect]) {
     commit(.jobSubmitted(job), into: &effects)
+    // Reused tasks may have unsynced files on a node that is away.
+    if job.spec.hasFiles { queue.powerCuts.needsReview = true }
     // Subscribers of an open job are notified about added tasks.
     markJobChanged(cluster.state.jobs[job.number].head)
     if !job.spec.externalDependencies.isEmpty || job.spec.hasFiles && job.spec.hasDependencies {

@@ -4,6 +4,7 @@ extension ClusterState {
   /// Completes the reused tasks of a new job, and makes their files and values available.
   mutating func completeReusedTasks(of job: JobNumber) {
     jobs[job].completeReusedTasks()
+    writes.addReusedTasks(of: job, in: jobs)
     for (taskIndex, values) in jobs[job].spec.files.values.sorted(by: { $0.key < $1.key }) {
       setOutputs(values, of: jobs[job].task(taskIndex))
     }

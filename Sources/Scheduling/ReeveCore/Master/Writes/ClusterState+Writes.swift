@@ -49,9 +49,33 @@ extension ClusterState {
   /// The completed dependents of the given tasks, without the jobs that ended before an attempt.
   func completedDependents(of sourceTasks: NodesOfTasks, since first: AttemptID) -> [TaskRange] {
     let completed = jobsDepending(on: sourceTasks.jobs)
-      .filter { !jobs.isOver(jobs[$0].head) || jobs[jobs[$0].head].attemptAfterEnd > first }
+      .filter { mayHaveRun(jobs[$0].head, since: first) }
       .flatMap { jobs[$0].runs(in: 0..<jobs[$0].count) { state, _ in state == .succeeded } }
     return dependents(among: completed, of: sourceTasks).distinct
+  }
+
+  private func mayHaveRun(_ head: JobNumber, since first: AttemptID) -> Bool {
+    !jobs.isOver(head) || jobs[head].attemptAfterEnd > first
+  }
+
+  /// The jobs that may have used results of others since an attempt, also indirectly, with all their dependencies.
+  func jobsToRevoke(after sources: Set<JobNumber>, since first: AttemptID) -> Set<JobNumber> {
+    var users: [JobNumber: [JobNumber]] = [:]
+    var targets: [JobNumber: [JobNumber]] = [:]
+    for job in jobs.jobs where mayHaveRun(job.head, since: first) {
+      let awaited = job.externalTargets.filter { jobs.has($0.job) }.map { jobs[$0.job].head }
+      let read = job.inputSets.compactMap(head(ofSet:))
+      for source in awaited + read + jobs.relatives(of: job.number) {
+        users[source, default: []].append(job.head)
+      }
+      targets[job.head, default: []] += awaited
+    }
+    var found = sources
+    var unvisited = Array(sources)
+    while let next = unvisited.popLast() {
+      unvisited += users[next, default: []].filter { found.insert($0).inserted }
+    }
+    return found.union(found.flatMap { targets[$0] ?? [] })
   }
 
   /// The completed tasks among `runs` that can begin a new round, with their completed dependents in the same job.
@@ -65,7 +89,7 @@ extension ClusterState {
       let hasTargets = jobs.parts(of: head).allSatisfy {
         jobs[$0].externalTargets.allSatisfy { jobs.has($0.job) }
       }
-      guard hasTargets, jobs[head].framework == .batch, jobs.reusers(of: head).isEmpty else { continue }
+      guard hasTargets, jobs[head].framework == .batch else { continue }
       tasks += ranges.flatMap { completed($0, job) }
     }
     let search = DependentSearch(after: tasks, in: self) { indices, job in

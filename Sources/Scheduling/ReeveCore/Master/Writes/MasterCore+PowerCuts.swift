@@ -51,31 +51,47 @@ extension MasterCore {
     )
     guard let first else { return }
     let completed = cluster.state.completedDependents(of: affectedTasks, since: first)
+    let earlier = queue.powerCuts.sparedTasks(of: node).filter {
+      cluster.state.jobs.number(of: $0.first) != nil
+    }
     // Marked dependents have ended before the power cut.
-    let spared =
-      queue.powerCuts.sparedTasks(of: node)
-      + cluster.state.writes.markedTasks(among: completed, in: cluster.state.jobs)
+    let marked = cluster.state.writes.markedTasks(among: completed, in: cluster.state.jobs)
+    let spared = earlier + cluster.state.jobs.copies(of: earlier) + marked
     revokeResults(of: completed.subtracting(spared.distinct), after: node, at: wall, into: &effects)
   }
 
-  /// Fails completed tasks that may have read lost files, and their dependents and readers that have started.
+  /// Fails completed tasks that may have read lost files, and their copies, dependents and readers that have started.
+  ///
+  /// A task that can't begin a new round stays completed, but loses its outputs.
   private mutating func revokeResults(
     of tasks: [TaskRange],
     after node: NodeNumber,
     at wall: WallTime,
     into effects: inout [MasterEffect]
   ) {
-    var revoked = cluster.state.revocableTasks(among: tasks)
-    while !revoked.isEmpty {
-      let readers = cluster.state.startedReaders(of: revoked)
-      beginRound(of: revoked, at: wall, into: &effects)
+    var irrevocable: [TaskRange] = []
+    var pending = tasks.distinct
+    while !pending.isEmpty {
+      let revoked = cluster.state.revocableTasks(among: pending)
+      let doubted = (pending + revoked).distinct
+      irrevocable = (irrevocable + pending.subtracting(revoked)).distinct
+      let readers = cluster.state.startedReaders(of: doubted)
+      let copies = cluster.state.jobs.copies(of: doubted)
+      if !revoked.isEmpty { beginRound(of: revoked, at: wall, into: &effects) }
       var sources = NodesOfTasks()
-      sources.set(node, of: revoked, in: cluster.state.jobs)
+      sources.set(node, of: doubted, in: cluster.state.jobs)
       let started = cluster.state.candidates(after: sources) { state, _ in state.hasAttempt }
       let failing = revoked + readers + cluster.state.dependents(among: started, of: sources)
       _ = end(failing.distinct, .dataMissing, at: wall, into: &effects)
-      let dependents = cluster.state.completedDependents(of: sources, since: .none)
-      revoked = cluster.state.revocableTasks(among: readers + dependents)
+      let users = readers + copies + cluster.state.completedDependents(of: sources, since: .none)
+      pending = runs(users.distinct) { state, _ in state == .succeeded }.distinct.subtracting(irrevocable)
+    }
+    withdrawOutputs(of: irrevocable)
+    for range in irrevocable {
+      let task = cluster.state.fullName(of: range.first)
+      effects.append(
+        .resultsDoubted(firstTask: task, count: Int(range.count), node: state.registry[node].name)
+      )
     }
   }
 

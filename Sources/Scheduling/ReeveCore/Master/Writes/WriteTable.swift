@@ -31,6 +31,20 @@ struct WriteTable: Equatable, Sendable {
     rows[i].tasks.append(task, joining: joining)
   }
 
+  /// Gives the reused tasks of a new job the epochs and marks of the tasks that ran, because they share their files.
+  mutating func addReusedTasks(of job: JobNumber, in jobs: JobTable) {
+    guard !jobs[job].spec.files.reused.isEmpty else { return }
+    let reused = ReusedTasks(of: jobs[job])
+    for (node, rows) in unsynced {
+      unsynced[node] = rows.map { EpochTasks(epoch: $0.epoch, tasks: $0.tasks + reused.copies(of: $0.tasks)) }
+    }
+    for source in jobs.relatives(of: job) {
+      for run in marked.runs(in: 0..<jobs[source].count, of: source) {
+        mark(reused.copies(of: [jobs[source].run(run.taskIndices)]), on: run.node, in: jobs)
+      }
+    }
+  }
+
   /// Marks the tasks of lost epochs, and forgets those of synced ones. `nil`: the node is gone for good.
   mutating func settle(_ writes: NodeWrites?, of node: NodeNumber, in jobs: JobTable) {
     if let epochs = writes?.lost { lost[node] = epochs }
