@@ -21,7 +21,7 @@ import Testing
   }
 
   @Test func `a user with several tasks claims the nodes of others`() {
-    #expect(nodes(1, waits: [1, 99]) { $0.replacesOwnTask = true } == [1])
+    #expect(nodes(1, waits: [1, 99]) { $0.levelsNoShare = true } == [1])
   }
 }
 

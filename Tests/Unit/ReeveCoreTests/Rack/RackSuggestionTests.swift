@@ -20,7 +20,7 @@ import Testing
   }
 
   @Test mutating func `a reserved node takes only suggested launches`() {
-    story.at(1, reserve([1]), launch(1), launch(2))
+    story.at(1, close(nodes: [1]), launch(1), launch(2))
     #expect(story.launched == [2: [1]])
     story.at(2, launch(3, suggesting: 1))
     #expect(story.launched == [1: [3]])
@@ -29,13 +29,13 @@ import Testing
   }
 
   @Test mutating func `launches that came before the reservation can still use the node`() {
-    story.at(1, launch(1), reserve([1, 2]), launch(2))
+    story.at(1, launch(1), close(nodes: [1, 2]), launch(2))
     #expect(story.launched == [1: [1]])
   }
 
   @Test mutating func `a node is reserved until the next list, or until the session ends`() {
-    story.at(1, reserve([1, 2]), launch(1), launch(2))
-    story.at(2, reserve([1]))
+    story.at(1, close(nodes: [1, 2]), launch(1), launch(2))
+    story.at(2, close(nodes: [1]))
     #expect(story.launched == [2: [1]])
     story.at(3, .masterDisconnected(1))
     #expect(story.launched == [1: [2]])
@@ -52,7 +52,7 @@ import Testing
     commands.reservations = [
       ReservationRequest(id: 1, shape: 0), ReservationRequest(id: 2, shape: 0, suggestedNode: 2),
     ]
-    story.at(1, reserve([1, 2]), .masterOrdered(1, commands))
+    story.at(1, close(nodes: [1, 2]), .masterOrdered(1, commands))
     #expect(story.report.lostReservations == [1])
     #expect(story.report.grantedReservations == [GrantedReservation(id: 2, node: 2)])
   }

@@ -129,7 +129,9 @@ enum WaitReason: Error, Sendable {
   var concernsNodes: Bool {
     switch self {
     case .claimed, .awaitingRack, .noRoom: true
-    case .limit, .keptLimit, .paused, .locatingInputs, .awaitingInputNodes, .awaitingPreferredNodes: false
+    case .limit, .keptLimit, .paused, .locatingInputs, .awaitingInputNodes,
+      .awaitingPreferredNodes:
+      false
     }
   }
 }

@@ -23,8 +23,6 @@ struct AllocationRound: Sendable {
   var frameworkRequests: [FrameworkNumber: ArraySlice<RequestKey>] = [:]
   /// Why each lane was passed over.
   var reasons: [(key: RequestKey, reason: WaitReason)] = []
-  /// The lanes among them whose gangs wait for fewer racks.
-  var rackWaits: [RequestKey] = []
   /// The first request that waits for each limit. Later ones leave enough for it.
   var keptLimits: [LimitOwner: KeptLimit] = [:]
   /// The same from the round before.

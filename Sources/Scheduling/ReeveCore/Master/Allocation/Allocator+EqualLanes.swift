@@ -35,8 +35,9 @@ extension Allocator {
     round.equalLanes.claimants = claimants
     let refusedKind = queue.ready.queues[run.laneIndex.queue].lanes[run.laneIndex.lane].kind.ofAnyUser
     let bestRank: Double = round.equalLanes.refusals[refusedKind]?.rank ?? .infinity
-    if reason.concernsNodes, run.cappedRank < bestRank, round.rackWaits.last != request.key,
-      !claimants.contains(request.key), !round.postponed.contains(request.key)
+    let lacksNodes = if case .awaitingRack = reason { false } else { reason.concernsNodes }
+    if lacksNodes, run.cappedRank < bestRank, !claimants.contains(request.key),
+      !round.postponed.contains(request.key)
     {
       round.equalLanes.refusals[refusedKind] = (reason, run.cappedRank)
     }

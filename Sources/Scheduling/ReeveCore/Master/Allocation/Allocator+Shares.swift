@@ -192,7 +192,6 @@ extension Allocator {
     }
     queue.ready.passOver(run)
     round.reasons.append((request.key, reason))
-    if case .awaitingRack = reason { round.rackWaits.append(request.key) }
     skipEqualLanes(after: request, passedFor: reason, cluster, &queue)
   }
 }

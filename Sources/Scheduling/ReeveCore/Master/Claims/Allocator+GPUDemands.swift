@@ -87,7 +87,7 @@ extension Allocator {
 
   /// Obliges a request without GPUs to respect the claims for them.
   ///
-  /// A task would starve if these took all its nodes, or each node that it claims. It then ignores them while its user
+  /// A task would starve if these took all its nodes. It then ignores them while its user
   /// has less than one such task.
   func rankAgainstGPUs(
     _ request: inout AllocationRequest,
@@ -105,9 +105,7 @@ extension Allocator {
     var task = request.task
     task.rank.priorityAgainstGPUs = priority(for: request, cluster, queue)
     let nodes = request.nodes.subtracting(claims.nodes(barring: task, at: round.now))
-    if !suffice(nodes, for: request, cluster)
-      || claims.nodes(of: request.key).contains(where: { !nodes[$0] })
-    {
+    if !suffice(nodes, for: request, cluster) {
       let user = cluster.state.jobs.user(of: request.job)
       let used = limitedUse(of: user, cluster, frameworks).dominantShare(of: cluster.total)
       guard used >= cluster.shapes.amounts(of: request.shape).dominantShare(of: cluster.total) else { return }

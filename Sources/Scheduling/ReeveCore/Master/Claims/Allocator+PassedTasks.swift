@@ -178,7 +178,7 @@ extension Allocator {
       )
       option.endlessFrom = start.endlessFrom
       option.isClaimed = own.contains(node)
-      option.replacesOwnTask = seeksOthers && hasOwnSlot(in: timeline, for: request, cluster)
+      option.levelsNoShare = seeksOthers && levelsNoShare(in: timeline, for: request, cluster, queue)
       options.append(option)
     }
     return options

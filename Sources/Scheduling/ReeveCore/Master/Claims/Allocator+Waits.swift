@@ -96,15 +96,22 @@ extension Allocator {
     return nil
   }
 
-  /// Whether a task would only replace one of the same user.
+  /// Whether a task would only replace one of a user who has no more than its own.
   ///
-  /// The first task of a request gets such a node anyway. Further ones must claim others to raise the user's share.
-  func hasOwnSlot(in timeline: NodeTimeline, for request: AllocationRequest, _ cluster: Cluster) -> Bool {
-    let user = cluster.state.jobs.user(of: request.job)
-    return !timeline.room.fits(request.task.needs)
-      && timeline.hasSlot(for: request.task.needs) {
-        cluster.state.jobs.has($0) && cluster.state.jobs.user(of: $0) == user
-      }
+  /// The first task of a request gets such a node anyway. Further ones must claim others to level the shares.
+  func levelsNoShare(
+    in timeline: NodeTimeline,
+    for request: AllocationRequest,
+    _ cluster: Cluster,
+    _ queue: SchedulingQueue
+  ) -> Bool {
+    guard !timeline.room.fits(request.task.needs) else { return false }
+    return timeline.hasSlot(for: request.task.needs) { job in
+      guard cluster.state.jobs.has(job) else { return false }
+      let user = cluster.state.jobs.user(of: job)
+      let account = queue.ready.shares.existingAccount(of: user, in: cluster.state.role(ofJob: job))
+      return account.map { !queue.ready.shares.hasMore($0, than: request.account) } ?? false
+    }
   }
 
   /// Claims on the same nodes as before keep their place in line.

@@ -116,11 +116,11 @@ package struct NodeTimeline: Sendable {
   }
 
   /// Whether the end of a single attempt of some jobs frees enough for a task.
-  func hasSlot(for needs: TaskNeeds, ofJobs isOwn: (JobNumber) -> Bool) -> Bool {
+  func hasSlot(for needs: TaskNeeds, ofJobs isIncluded: (JobNumber) -> Bool) -> Bool {
     occupants.indices.contains {
       needs.resources.fits(in: occupants[$0].needs.resources)
         && needs.gpuMillis <= occupants[$0].needs.gpuMillis
-        && (!needs.hasOtherExtras || needs == occupants[$0].needs) && isOwn(occupants[$0].job)
+        && (!needs.hasOtherExtras || needs == occupants[$0].needs) && isIncluded(occupants[$0].job)
     }
   }
 

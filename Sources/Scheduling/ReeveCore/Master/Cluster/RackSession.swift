@@ -139,9 +139,6 @@ struct RackSession: Sendable {
     (lastFreedNeeds, roundTrip) = (other.lastFreedNeeds, other.roundTrip)
   }
 
-  /// Notes that a gang takes the nodes of the attempts that have just ended. These predict no further ends.
-  mutating func noteGangStart() { shortTermEndRate = EventRate() }
-
   /// Maximum of a measured round trip, in microseconds. Longer ones mean that a process was suspended or
   /// overloaded, and more backlog wouldn't help.
   private static let roundTripMicrosMax: Int64 = 250_000

@@ -24,10 +24,7 @@ extension Allocator {
       if plan(of: request.key) != nil {
         gangs.launched.append(TaskAttempt(attempt: cluster.state.firstFreeAttempt, task: task))
       }
-      for node in nodes {
-        _ = charge(1, to: node, in: &search, &cluster)
-        cluster.racks[cluster.nodes.rows[node].rack].noteGangStart()
-      }
+      for node in nodes { _ = charge(1, to: node, in: &search, &cluster) }
       decide(.assignGang(task, nodes.map { cluster.nodes.rooms[$0].number }))
     }
     noteGrant(of: 1, to: request, cluster, &queue)
@@ -94,7 +91,6 @@ extension Allocator {
     _ frameworks: FrameworkSessions
   ) throws(WaitReason) -> (NodeSearch, [Int]) {
     let shape = cluster.shapes[request.shape]
-    guard !isBehindRackWait(request) else { throw .awaitingRack }
     let admitted = try admit(request, cluster, queue, frameworks)
     let search = searchNodes(admitted, for: request, by: preference, cluster)
     let usable = search.rankedNodes.filter { cluster.nodes.takesMembers($0, in: cluster.state.registry) }
@@ -117,16 +113,6 @@ extension Allocator {
       return (search, nodes)
     }
     throw .noRoom
-  }
-
-  /// Whether an equal gang of the same queue waits for fewer racks. Equal tasks keep their order across lanes.
-  private func isBehindRackWait(_ request: AllocationRequest) -> Bool {
-    for key in round.rackWaits where key.shape == request.shape && key.owner == request.key.owner {
-      if round.blocked.contains(where: { $0.key == key && $0.run?.limit == request.run?.limit }) {
-        return true
-      }
-    }
-    return false
   }
 
   /// Whether a gang that could start waits for the fewer racks of its plan.

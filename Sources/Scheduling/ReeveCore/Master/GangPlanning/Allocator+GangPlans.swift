@@ -28,8 +28,6 @@ extension Allocator {
       request.key.demandKey == nil
       || starvation.hasWaited(request.key, for: settings.claimAfter, at: round.now)
     let isFirst = isDue && !round.blocked.contains { $0.nodes.intersects(request.nodes) }
-    // A plan with victims passes all blocked requests, so these choose first.
-    if !victimRules.isEmpty { claimNodes(before: request, cluster, queue, frameworks) }
     for rule in victimRules where mayPlan(request, cluster) {
       preempt(forGang: request, by: rule, cluster, queue, &frameworks)
     }
@@ -160,6 +158,7 @@ extension Allocator {
     let seeksOthers =
       cluster.state.policy.reservationsMax == nil
       && waitingCount(of: request, cluster, queue, frameworks) > 1
+      && queue.ready.shares.isBehind(request.account, by: cluster.shapes.amounts(of: request.shape))
     let planned = claims.nodes(of: request.key)
     let own = Set(planned)
     var options: [GangRule.Option] = []
@@ -175,7 +174,7 @@ extension Allocator {
       let isExclusive = cluster.nodes.rooms[node].extras.exclusiveCount > 0
       option.shortage = isExclusive ? 1 : cluster.nodes.rooms[node].shortage(of: request.task.needs)
       option.isClaimed = own.contains(node)
-      option.replacesOwnTask = seeksOthers && hasOwnSlot(in: timeline, for: request, cluster)
+      option.levelsNoShare = seeksOthers && levelsNoShare(in: timeline, for: request, cluster, queue)
       options.append(option)
     }
     return options

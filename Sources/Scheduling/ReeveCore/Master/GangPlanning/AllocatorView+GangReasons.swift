@@ -39,11 +39,8 @@ extension AllocatorView {
         "No nodes are reserved for it, because \(blockerText(obstacle)) has no time limit and may never end."
       )
     } else if let recorded {
-      let isBehindRackWait = recorded.code == .gathering
-      explanation.code = isBehindRackWait ? .reserved : recorded.code
-      sentences.append(
-        isBehindRackWait ? "An earlier task waits for nodes in fewer racks." : recorded.sentence
-      )
+      explanation.code = recorded.code
+      sentences.append(recorded.sentence)
     } else if tasksAhead > 0 {
       sentences.append("\(tasksAhead == 1 ? "1 task is" : "\(tasksAhead) tasks are") ahead in the queue.")
     } else if let (request, _) = plans.first {

@@ -322,6 +322,24 @@ struct ShareTree: Sendable {
     return 1 + Int(steps: step / a.weight + step / b.weight, in: b.share - a.share)
   }
 
+  /// Whether an account has a larger share than another one. If their roles differ, these are compared.
+  func hasMore(_ account: Int, than other: Int) -> Bool {
+    let role = accounts[account].role
+    let otherRole = accounts[other].role
+    guard role != otherRole else { return accounts[account].standing.share > accounts[other].standing.share }
+    return roles[role].standing[forGPUs: true].share > roles[otherRole].standing[forGPUs: true].share
+  }
+
+  /// Whether an account, or its role, would still have less than a rival after one more task.
+  func isBehind(_ account: Int, by amounts: ResourceSet) -> Bool {
+    let step = amounts.dominantShare(of: total)
+    let role = accounts[account].role
+    let share = accounts[account].standing.share + step / accounts[account].standing.weight
+    let roleShare = roles[role].standing[forGPUs: amounts.hasGPUs].share + step / roles[role].role.weight
+    return accounts.contains { $0.role == role && share < $0.standing.share }
+      || roles.contains { $0.leastService != nil && roleShare < $0.standing[forGPUs: amounts.hasGPUs].share }
+  }
+
   func isBelowGuarantee(_ role: Int) -> Bool { roles[role].isBelowGuarantee }
 
   var hasGuarantees: Bool { roles.contains { $0.isBelowGuarantee } }

@@ -13,8 +13,8 @@ package struct GangRule: ClaimRule {
     package var deadline = Instant.distantFuture
     /// Whether the present plan has the node.
     package var isClaimed = false
-    /// Whether several gangs wait, and the member would only replace a task of its user.
-    package var replacesOwnTask = false
+    /// Whether the gang's user is behind, and the member would only replace a task of a user who has no more.
+    package var levelsNoShare = false
 
     package init(node: Int, rack: RackNumber, start: StartBound) {
       self.node = node
@@ -57,8 +57,8 @@ package struct GangRule: ClaimRule {
     let domains = needsOneRack ? options.groupedByRack(\.rack) : [options]
     guard var best = earliestChoice(among: domains) else { return nil }
     let promise = promisedStart.map { max($0, best.start ?? $0) }
-    if best.all.contains(where: \.replacesOwnTask),
-      let others = earliestChoice(among: [best.all.filter { !$0.replacesOwnTask }]),
+    if best.all.contains(where: \.levelsNoShare),
+      let others = earliestChoice(among: [best.all.filter { !$0.levelsNoShare }]),
       others.starts(by: promise),
       others.start != nil || best.start == nil
     {

@@ -12,8 +12,8 @@ package enum PassedTaskRule: ClaimRule {
     var endlessFrom: Instant?
     /// Whether the task already has a claim there.
     package var isClaimed = false
-    /// Whether several tasks wait, and this one would only replace another one of its user.
-    package var replacesOwnTask = false
+    /// Whether several tasks wait, and this one would only replace one of a user who has no more than its own.
+    package var levelsNoShare = false
 
     package init(node: Int, expectedWait: TimeSpan, shortage: Double = 0) {
       self.node = node
@@ -23,7 +23,7 @@ package enum PassedTaskRule: ClaimRule {
 
     /// A claim only moves to a node that promises less than half the wait.
     fileprivate var order: (Int, Double, Int, Double) {
-      (replacesOwnTask ? 1 : 0, expectedWait.seconds * (isClaimed ? 1 : 2), isClaimed ? 0 : 1, shortage)
+      (levelsNoShare ? 1 : 0, expectedWait.seconds * (isClaimed ? 1 : 2), isClaimed ? 0 : 1, shortage)
     }
   }
 
