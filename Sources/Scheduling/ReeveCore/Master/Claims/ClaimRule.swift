@@ -23,7 +23,7 @@ let standingRules: [any StandingRule.Type] = [
 package struct ClaimInputs: Sendable {
   package var now: Now
   package var rooms: CapacityIndex
-  /// The nodes of each rack.
+  /// The nodes of each rack, in the order of their first offers. They include those that are out of service.
   package var racks: [[Int]] = []
   package var windows: [NodeNumber: [MaintenanceWindow]] = [:]
   package var offeredGangs: [OfferRule.Offer] = []
