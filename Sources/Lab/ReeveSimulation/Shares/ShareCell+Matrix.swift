@@ -91,7 +91,7 @@ extension ShareCell {
     ShareCell(2, [.gpu, .node], [.limits]),
   ]
 
-  /// Cells in which the master paces its turnovers, samples nodes and skips lanes.
+  /// Cells in which the master paces its rounds, samples nodes and skips lanes.
   private static let large = [
     ShareCell(logWith: .node), ShareCell(logWith: .gpus), ShareCell(logWith: .gang),
   ]

@@ -253,7 +253,7 @@ extension Allocator {
       gangs.victims[task] = (gang.first, row.name)
     }
     let node = cluster.nodes.nodes(of: rack).first {
-      cluster.occupancy.has(victims[0], on: cluster.nodes.rooms[$0].number)
+      cluster.occupancy.has(victims[0], on: cluster.nodes.rooms[$0].number, cluster.state)
     }
     reservations.change(id) { ($0.predictedNode, $0.victims) = (node, victims) }
     return row.preemptingTask

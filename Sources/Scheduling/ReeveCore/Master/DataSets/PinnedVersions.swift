@@ -64,7 +64,7 @@ package struct PinnedVersions: Equatable, Sendable {
     guard !survey.files.isEmpty else {
       throw Refusal(
         .conflict,
-        "the input \(input) matches no file on the nodes that data set \(input.set.quoted)"
+        "the input \(input) matches no file on the nodes that share \(input.set.quoted)"
       )
     }
     let texts = Self.difference(in: survey, choices).map { [$0] } ?? []

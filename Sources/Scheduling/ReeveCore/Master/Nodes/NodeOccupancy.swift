@@ -82,8 +82,8 @@ struct NodeOccupancy: Sendable {
     nodes[node.index].endlessThreshold.flatMap { now < $0.until ? $0.span : nil } ?? Self.endlessThresholdMin
   }
 
-  func has(_ attempt: AttemptID, on node: NodeNumber) -> Bool {
-    node.index < nodes.count && nodes[node.index].entries.contains { $0.name.attempt == attempt }
+  func has(_ attempt: AttemptID, on node: NodeNumber, _ state: borrowing ClusterState) -> Bool {
+    node.index < nodes.count && currentEntries(of: node, state).contains { $0.name.attempt == attempt }
   }
 
   /// Whether an attempt on a node may be old enough to count as endless.

@@ -78,24 +78,31 @@ extension ClusterState {
     return found.union(found.flatMap { targets[$0] ?? [] })
   }
 
-  /// The completed tasks among `runs` that can begin a new series, with their completed dependents in the same job.
-  func revocableTasks(among runs: [TaskRange]) -> [TaskRange] {
+  /// The completed tasks among `runs`, with their completed dependents in the same job.
+  func completedTasks(from runs: [TaskRange]) -> [TaskRange] {
     func completed(_ indices: Range<Int>, _ job: JobNumber) -> [TaskRange] {
       jobs[job].runs(in: indices) { state, _ in state == .succeeded }
     }
-    var tasks: [TaskRange] = []
-    for (job, ranges) in jobs.taskIndices(of: runs.distinct) {
-      let head = jobs[job].head
-      let hasTargets = jobs.parts(of: head).allSatisfy {
-        jobs[$0].externalTargets.allSatisfy { jobs.has($0.job) }
-      }
-      guard hasTargets, jobs[head].framework == .batch else { continue }
-      tasks += ranges.flatMap { completed($0, job) }
+    let tasks = jobs.taskIndices(of: runs.distinct).flatMap { job, ranges in
+      ranges.flatMap { completed($0, job) }
     }
     let search = DependentSearch(after: tasks, in: self) { indices, job in
       completed(indices, job).map { jobs[job].taskIndices($0) }
     }
     return (tasks + search.ranges(in: self)).distinct
+  }
+
+  /// The tasks among `runs` whose jobs can begin a new series.
+  func revocableTasks(among runs: [TaskRange]) -> [TaskRange] {
+    var tasks: [TaskRange] = []
+    for (job, ranges) in jobs.taskIndices(of: runs) {
+      let head = jobs[job].head
+      let hasTargets = jobs.parts(of: head).allSatisfy {
+        jobs[$0].externalTargets.allSatisfy { jobs.has($0.job) }
+      }
+      if hasTargets, jobs[head].framework == .batch { tasks += ranges.map { jobs[job].run($0) } }
+    }
+    return tasks.distinct
   }
 
   /// The started tasks that read files of some producers, also without a dependency. Beyond the budget, all may.

@@ -51,9 +51,11 @@ extension MasterCore {
     )
     guard let first else { return }
     let completed = cluster.state.completedDependents(of: affectedTasks, since: first)
-    let earlier = queue.powerCuts.sparedTasks(of: node).filter {
+    let started = queue.powerCuts.sparedTasks(of: node).filter {
       cluster.state.jobs.number(of: $0.first) != nil
     }
+    let ended = cluster.state.completedDependents(of: affectedTasks, since: .none).subtracting(completed)
+    let earlier = started + ended
     // Marked dependents have ended before the power cut.
     let marked = cluster.state.writes.markedTasks(among: completed, in: cluster.state.jobs)
     let spared = earlier + cluster.state.jobs.copies(of: earlier) + marked
@@ -72,9 +74,9 @@ extension MasterCore {
     var irrevocable: [TaskRange] = []
     var pending = tasks.distinct
     while !pending.isEmpty {
-      let revoked = cluster.state.revocableTasks(among: pending)
-      let doubted = (pending + revoked).distinct
-      irrevocable = (irrevocable + pending.subtracting(revoked)).distinct
+      let doubted = cluster.state.completedTasks(from: pending)
+      let revoked = cluster.state.revocableTasks(among: doubted)
+      irrevocable = (irrevocable + doubted.subtracting(revoked)).distinct
       let readers = cluster.state.startedReaders(of: doubted)
       let copies = cluster.state.jobs.copies(of: doubted)
       if !revoked.isEmpty { beginSeries(of: revoked, at: wall, into: &effects) }
