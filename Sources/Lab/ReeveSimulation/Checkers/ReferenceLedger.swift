@@ -157,9 +157,7 @@ struct ReferenceLedger: Sendable {
     case .windowsSet(let node, _): nodesWithWindows.insert(node)
     case .nodeMarked, .nodeReset, .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted,
       .filesRecorded, .dataSetsPinned, .dataSetRecorded, .jobsArchived, .jobUnarchived, .jobsForgotten,
-      .nodeKept,
-      .versionSet,
-      .frameworkRemoved, .endsAcknowledged, .roleSet, .roleForgotten, .accessChanged,
+      .nodeKept, .versionSet, .frameworkRemoved, .endsAcknowledged, .roleSet, .roleForgotten, .accessChanged,
       .commanded, .receiptIssued, .poolChanged, .messagesChanged, .scheduleChanged, .writesSettled,
       .repeatsCounted:
       break

@@ -62,6 +62,14 @@ struct PreemptionCheck: Sendable {
     disturbedAt = now + MasterCore.Settings().preemptionRetryDelay
   }
 
+  /// A node that is paused after failures loses its reservations, so their victims have stopped in vain.
+  mutating func notePause(of node: NodeNumber, losing reservations: [ReservationID]) {
+    for (index, preemption) in openPreemptions.enumerated()
+    where preemption.request.suggestedNode == node && reservations.contains(preemption.request.id) {
+      openPreemptions[index].isSuperseded = true
+    }
+  }
+
   /// Compares the victims that a rack has just chosen with those of all other nodes.
   mutating func noteVictims(
     _ preempted: [PreemptedAttempt],

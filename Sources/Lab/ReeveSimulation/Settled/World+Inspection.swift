@@ -135,6 +135,9 @@ extension World {
 
   mutating func noteVictims(in report: RackReport) {
     if !report.lostReservations.isEmpty { scheduling.preemptions.noteRefusal(at: now) }
+    for node in report.offer?.nodes ?? [] where node.availability == .paused {
+      scheduling.preemptions.notePause(of: node.node, losing: report.lostReservations)
+    }
     guard !report.preempted.isEmpty, let cluster = settledCluster else { return }
     scheduling.preemptions.noteVictims(report.preempted, in: cluster, &invariants.tally)
   }

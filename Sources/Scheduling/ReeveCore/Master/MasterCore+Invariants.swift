@@ -69,7 +69,7 @@ extension MasterCore {
     }
     return problems + allocation.sharingViolations() + priorityViolations()
       + allocation.reservationViolations()
-      + allocator.suitability.violations(among: cluster.nodes, cluster.shapes)
+      + allocation.searchViolations()
       + inverseOfferViolations() + memberViolations() + shapeViolations() + storedBytesViolations()
   }
 

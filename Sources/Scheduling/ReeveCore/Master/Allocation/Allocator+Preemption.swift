@@ -59,8 +59,11 @@ extension Allocator {
     var sites: [PreemptionSite] = []
     for task in tasks {
       var cheapest = sites.cheapest(for: needs)
-      // The samples grow, and a search only fails after the last node.
-      while cheapest == nil, !unexamined.isEmpty {
+      // The samples grow while other nodes may have less urgent victims. A search only fails after the last node.
+      while !unexamined.isEmpty,
+        cheapest.map({ hasVictims(.init(role: preemption.role, below: $0.victims.cost.priority), cluster) })
+          ?? true
+      {
         let nodes = sample(of: unexamined, toChoose: tasks.count + sites.count, cluster)
         unexamined.subtract(nodes)
         sites += preemptionSites(among: nodes, for: request, preemption, cluster, queue)
@@ -215,10 +218,15 @@ extension Allocator {
       role: roleNumber(of: run.front.job, cluster),
       below: priority(of: run.front, cluster, queue)
     )
-    if round.hasVictims[preemption] == nil {
-      round.hasVictims[preemption] = cluster.racks.rows.contains { $0.mayPreempt(preemption) }
-    }
-    return round.hasVictims[preemption] == true ? preemption : nil
+    return hasVictims(preemption, cluster) ? preemption : nil
+  }
+
+  /// Whether any rack has attempts that a preemption allows.
+  private mutating func hasVictims(_ preemption: ReservationRequest.Preemption, _ cluster: Cluster) -> Bool {
+    if let known = round.hasVictims[preemption] { return known }
+    let hasVictims = cluster.racks.rows.indices.contains { cluster.racks.rows[$0].mayPreempt(preemption) }
+    round.hasVictims[preemption] = hasVictims
+    return hasVictims
   }
 
   /// Releases the queue's reservations whose tasks no longer wait.

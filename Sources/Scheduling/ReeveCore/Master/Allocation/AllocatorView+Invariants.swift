@@ -2,6 +2,10 @@ import OrderedCollections
 import ReeveModel
 
 extension AllocatorView {
+  func searchViolations() -> [String] {
+    allocator.suitability.violations(among: cluster.nodes, cluster.shapes)
+  }
+
   /// Checks that each pending reservation of the queue has a ready task. Otherwise tasks that fit would wait
   /// for nothing.
   func reservationViolations() -> [String] {

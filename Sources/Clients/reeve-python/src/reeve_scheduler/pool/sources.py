@@ -52,7 +52,7 @@ class Sources:
         self.reported.update(new)
         return new
 
-    def _watched(self, function: Callable[..., os.stat_result]) -> Callable[..., os.stat_result]:
+    def _watched(self, function: Callable[..., os.stat_result]) -> Any:
         def watched(path: Any, **options: Any) -> os.stat_result:
             used = time.time()
             is_directory = False
