@@ -14,6 +14,15 @@ from support import PATIENCE_SECONDS, REPOSITORY, free_address, wait_for
 
 QUESTIONS = [["GetPolicy", {}], ["ListTokens", {}], ["ListChannels", {}], ["GetPoolLimit", {}]]
 
+# A repeat of the first task changes its output, so that the second one runs again.
+CHAIN = {
+    "id": "chain",
+    "tasks": [
+        {"id": "write", "command": "date +%N >part", "outputs": ["part"]},
+        {"id": "read", "command": "cat part", "after": ["write"], "inputs": ["part"]},
+    ],
+}
+
 
 def declared_kinds():
     """The names of all kinds of entries, by their field numbers."""
@@ -93,6 +102,8 @@ class Recording(Roles):
         producer = self.submit("producer", "echo hello; date +%N >part; reeve task publish part", "--output=part")
         reader = self.submit("reader", "cat part", f"--after={producer}", f"--input={producer}:part", "--input=models:weights")
         self.do(f"wait {reader}", f"retry --completed {producer}", f"wait {producer} {reader}")
+        (self.directory / "chain.json").write_text(json.dumps(CHAIN))
+        self.do("submit -f chain.json --wait", "retry --completed chain/write", "wait chain")
         failed = self.submit("failed", "exit %{index}", "--array=0-1", "--retries=1", "--retry-delay=0s")
         self.do(f"wait {failed}; true", f"delete {failed}")
         job = self.submit("open", "true", "--open", "--cpus=99")
