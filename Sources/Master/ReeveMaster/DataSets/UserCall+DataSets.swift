@@ -46,7 +46,7 @@ extension UserCall {
         .notFound,
         field: "data_set",
         "share \(set.quoted) not found",
-        hint: "list the data sets with `reeve data`"
+        hint: "list the shares with `reeve data`"
       )
     }
     guard !request.path.isEmpty else {

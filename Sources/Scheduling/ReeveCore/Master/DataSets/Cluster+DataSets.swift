@@ -30,7 +30,7 @@ extension Cluster {
           .invalid,
           field: field,
           "the input \(input.quoted) names neither a job of yours nor a shared directory\(names)",
-          hint: "list the data sets with `reeve data`; to wait for \(set.quoted), use --allow-pending"
+          hint: "list the shares with `reeve data`; to wait for \(set.quoted), use --allow-pending"
         )
       }
     }
