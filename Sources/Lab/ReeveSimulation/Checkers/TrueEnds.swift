@@ -7,9 +7,17 @@ struct TrueEnds: Checker {
   private var ends: [AttemptID: TaskEnd] = [:]
   private var agentsBySpawnedAttempt: [AttemptID: Int] = [:]
   private var interruptedAgents: Set<Int> = []
+  /// The results that each agent still keeps, and those that it kept when its machine died.
+  private var keptResults: [Int: Set<AttemptID>] = [:]
+  private var strandedResults: Set<AttemptID> = []
 
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
-    if case .exited(_, let end) = event { ends[end.attempt] = end }
+    if case .exited(let agent, let end) = event {
+      ends[end.attempt] = end
+      keptResults[agent, default: []].insert(end.attempt)
+    }
+    if case .forgotten(let agent, let attempt) = event { keptResults[agent]?.remove(attempt) }
+    if case .nodeDied(let agent, _) = event { strandedResults.formUnion(keptResults[agent] ?? []) }
     if case .spawned(let agent, let spawn, _, _, _) = event { agentsBySpawnedAttempt[spawn.attempt] = agent }
     if case .interrupted(let agent) = event { interruptedAgents.insert(agent) }
     let recorded: [TaskEnd] =
@@ -47,10 +55,10 @@ struct TrueEnds: Checker {
     }
   }
 
-  /// Whether an attempt went down with a machine whose end was announced. That is part of the interruption.
+  /// Whether an attempt or its result went down with a machine whose end was announced. That is part of the interruption.
   private func wasLostAfterNotice(_ attempt: AttemptID) -> Bool {
     guard let agent = agentsBySpawnedAttempt[attempt], interruptedAgents.contains(agent) else { return false }
     guard let reason = ends[attempt]?.reason else { return true }
-    return reason == .nodeLost || reason == .exitUnknown
+    return reason == .nodeLost || reason == .exitUnknown || strandedResults.contains(attempt)
   }
 }
