@@ -83,14 +83,14 @@ import Testing
     try await TestNode.run { node in
       try node.makeSlots()
       let events = Events()
-      let (supervisor, _) = try node.connect(events)
+      // The result waits for only half a second, and other tests can occupy all of Swift's threads for longer.
+      let (supervisor, _) = try Supervisor.connect(directory: node.directory, executable: node.executable) {
+        if $0.contains(.gone(attempt: 1)), let own = node.supervisorPID { kill(own, SIGTERM) }
+        events.add($0)
+      }
       // Like Python, the task removes its handler before it exits.
-      supervisor.spawn([node.shell(1, "trap 'trap - TERM; exit 0' TERM; sleep 5; echo; sleep 1000 & wait")])
-      let (task, own) = (try await events.pid(of: 1), try #require(node.supervisorPID))
-      try await waitUntil("it has run for a while") { node.text("slots/1/stdout") == "\n" }
-      kill(task, SIGTERM)
-      try await waitUntil("it has exited") { events.all.contains(.gone(attempt: 1)) }
-      kill(own, SIGTERM)
+      supervisor.spawn([node.shell(1, "trap 'trap - TERM; exit 0' TERM; sleep 5; kill $$; sleep 1000 & wait")]
+      )
       #expect(try await events.end(of: 1).reason == ProcessEnd.shutdown)
       try await waitUntil("the supervisor is gone") { events.all.contains(.disconnected) }
     }
