@@ -99,7 +99,7 @@ struct PublicServices: RegistrableRPCService {
     let bytes: [UInt8] = try response.serializedBytes()
     let held = ConnectionBudget.current?.holdAnswer(bytes.count)
     return StreamingServerResponse { writer in
-      defer { withExtendedLifetime(held) {} }
+      defer { held?.keepUntilWritten() }
       try await writer.write(bytes)
       return [:]
     }

@@ -12,6 +12,7 @@ package final class ConnectionBudget: Sendable {
   let user: UserBudget
   let channel: any NIOCore.Channel
   private let unsent = Mutex(WeakBytes())
+  private let isAborted = Atomic(false)
 
   init(of user: UserBudget, on channel: any NIOCore.Channel) { (self.user, self.channel) = (user, channel) }
 
@@ -19,13 +20,21 @@ package final class ConnectionBudget: Sendable {
   package var worker: UserWorker { user.worker }
   package var downloads: AsyncSemaphore { user.downloads }
 
+  /// Whether the connection's calls still get answers. A busy event loop closes its channel much later.
+  var isOpen: Bool { !isAborted.load(ordering: .relaxed) && channel.isActive }
+
+  func abort() {
+    isAborted.store(true, ordering: .relaxed)
+    ConnectionTable.abort(channel)
+  }
+
   /// Counts a call towards the user's rate.
   /// - Parameter waits: Whether the call waits instead of being rejected, because its client can't repeat it.
   /// - Throws: `rate-limited` with the time to retry.
   package func admitCall(waits: Bool) async throws {
     while let (refusal, delay) = user.countCall(at: BootClock.boot()) {
       if delay > .zero { try await Task.sleep(delay) }
-      guard waits, channel.isActive else { throw refusal }
+      guard waits, isOpen else { throw refusal }
       try await Task.sleep(for: .milliseconds(refusal.retryMillis))
     }
   }
@@ -35,7 +44,7 @@ package final class ConnectionBudget: Sendable {
     let delay = user.countMessage(at: BootClock.boot())
     if delay > .zero { try await Task.sleep(delay) }
     await worker.awaitTurn()
-    guard channel.isActive else { throw ConnectionTable.closed }
+    guard isOpen else { throw ConnectionTable.closed }
   }
 
   package func hold(_ bytes: Int = 0) -> HeldBytes {
@@ -91,7 +100,7 @@ package func buildPage<Page>(_ build: () async throws -> Page) async throws -> P
   guard let budget = ConnectionBudget.current else { return try await build() }
   let pass = try await budget.user.pages.passUnlessCancelled()
   defer { pass.release() }
-  guard budget.channel.isActive else { throw ConnectionTable.closed }
+  guard budget.isOpen else { throw ConnectionTable.closed }
   return try await build()
 }
 
@@ -102,6 +111,11 @@ package final class HeldBytes: Sendable {
 
   fileprivate init(on connection: ConnectionBudget) { self.connection = connection }
   deinit { add(-count.load(ordering: .relaxed)) }
+
+  /// Keeps the bytes until the connection's event loop has taken the earlier writes, which then count there.
+  package func keepUntilWritten() {
+    connection.channel.eventLoop.execute { withExtendedLifetime(self) {} }
+  }
 
   /// If the connection is closed, the bytes become part of its `unsentFrames`.
   func finishWrite() {

@@ -116,7 +116,7 @@ final class UserBudget: Sendable {
       return largest.connection
     }
     guard let victim else { return }
-    ConnectionTable.abort(victim.channel)
+    victim.abort()
     guard rates.withLock({ $0.logLines.admit(Self.logInterval, at: BootClock.boot()) }) == nil else { return }
     log.warning("connection closed, too many bytes in requests and answers", metadata: ["user": "\(name)"])
   }
