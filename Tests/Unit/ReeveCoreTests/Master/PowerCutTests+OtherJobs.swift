@@ -78,6 +78,26 @@ extension PowerCutTests {
     #expect([2, 3].map(master.state) == [.failed, .failed])
   }
 
+  @Test(arguments: ["first", "other"])
+  mutating func `the dependencies of a job stay while a lost node can fail it`(dependency: String) throws {
+    _ = master.place("n2")
+    completeFirst()
+    report(Self.before, .lost)
+    master.submit(.of(1, id: "other"))
+    completeElsewhere(2)
+    var late = JobSpec.of(1, id: "late")
+    late.externalDependencies = ["first", "other"].map { ExternalDependency(entry: 0, job: $0) }
+    master.submit(late)
+    completeElsewhere(3)
+    master.order(.forget, dependency)
+    var refusal: Refusal?
+    for case .obeyed(_, .failure(let found)) in master.sent { refusal = found }
+    #expect(refusal?.message.contains("lost node") == true)
+    report(Self.cut)
+    #expect(master.reason(3) == .dataMissing)
+    try check()
+  }
+
   @Test mutating func `a framework's reader loses its outputs, and its dependents fail`() throws {
     _ = master.place("n2")
     completeFirst()

@@ -65,24 +65,26 @@ extension MasterCore {
     return users
   }
 
-  /// Jobs that stay for some seconds, until nodes have made their files durable.
-  ///
-  /// If a node is lost, later users of these jobs stay, too, because it may still report a power cut.
+  /// Jobs that stay until nodes have made their files durable, and those that a lost node's report would need.
   private func unsyncedJobs() -> Set<JobNumber> {
-    let jobs = cluster.state.jobs
-    var heads: Set<JobNumber> = []
-    var unguardedHeads: Set<JobNumber> = []
-    var firstAttempts: [AttemptID] = []
-    for (node, rows) in cluster.state.writes.unsynced {
-      let nodeHeads = rows.flatMap { jobs.taskIndices(of: $0.tasks) }.map { jobs[$0.job].head }
-      heads.formUnion(nodeHeads)
-      guard state.registry.has(node), let first = queue.powerCuts.firstUnguardedAttempt(of: node, in: state)
-      else { continue }
-      unguardedHeads.formUnion(nodeHeads)
-      firstAttempts.append(first)
+    let unsynced = state.writes.unsynced.keys.flatMap(unsyncedJobs(on:))
+    let revocable = revocableJobs().keys
+    return Set(unsynced + revocable + revocable.flatMap(state.upstreamJobs(of:)))
+  }
+
+  private func unsyncedJobs(on node: NodeNumber) -> [JobNumber] {
+    let rows = state.writes.unsynced[node] ?? []
+    return rows.flatMap { state.jobs.taskIndices(of: $0.tasks) }.map { state.jobs[$0.job].head }
+  }
+
+  /// The jobs that fail if a lost node still reports a power cut, each with such a node.
+  private func revocableJobs() -> [JobNumber: NodeNumber] {
+    var nodes: [JobNumber: NodeNumber] = [:]
+    for node in state.writes.unsynced.keys.sorted() where state.registry.has(node) {
+      guard let first = queue.powerCuts.firstUnguardedAttempt(of: node, in: state) else { continue }
+      for job in state.jobsToRevoke(after: Set(unsyncedJobs(on: node)), since: first) { nodes[job] = node }
     }
-    guard let first = firstAttempts.min() else { return heads }
-    return heads.union(state.jobsToRevoke(after: unguardedHeads, since: first))
+    return nodes
   }
 
   /// Removes the stored jobs, unless they have changed or are needed by now.
@@ -123,7 +125,23 @@ extension MasterCore {
     let (count, jobs) = (try copy.state.checkDeletion(of: selectors), copy.cluster.state.jobs)
     let heads = Set(selectors.compactMap { jobs[JobID($0.job)] }).sorted()
     try jobs.checkUnneeded(heads)
+    try checkUnneededForRevocation(Set(heads))
     return (count, heads)
+  }
+
+  /// Rejects forgetting the jobs without which a lost node's report couldn't fail another job.
+  private func checkUnneededForRevocation(_ heads: Set<JobNumber>) throws(Refusal) {
+    for (job, node) in revocableJobs().sorted(by: { $0.key < $1.key }) where !heads.contains(job) {
+      guard let needed = state.upstreamJobs(of: job).first(where: heads.contains) else { continue }
+      let name = state.registry[node].name
+      throw Refusal(
+        .conflict,
+        field: "job",
+        "job \"\(state.jobs[needed].spec.id)\" can't be forgotten, because a job that has used it "
+          + "must fail if the lost node \(name.quoted) reports a power cut",
+        hint: "forget both jobs together, or wait until that node returns or an operator forgets it"
+      )
+    }
   }
 
   private mutating func removeJobs(

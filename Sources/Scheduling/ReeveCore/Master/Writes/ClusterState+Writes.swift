@@ -58,24 +58,26 @@ extension ClusterState {
     !jobs.isOver(head) || jobs[head].attemptAfterEnd > first
   }
 
-  /// The jobs that may have used results of others since an attempt, also indirectly, with all their dependencies.
+  /// The jobs that may have used results of others since an attempt, also indirectly.
   func jobsToRevoke(after sources: Set<JobNumber>, since first: AttemptID) -> Set<JobNumber> {
     var users: [JobNumber: [JobNumber]] = [:]
-    var targets: [JobNumber: [JobNumber]] = [:]
-    for job in jobs.jobs where mayHaveRun(job.head, since: first) {
-      let awaited = job.externalTargets.filter { jobs.has($0.job) }.map { jobs[$0.job].head }
-      let read = job.inputSets.compactMap(head(ofSet:))
-      for source in awaited + read + jobs.relatives(of: job.number) {
-        users[source, default: []].append(job.head)
-      }
-      targets[job.head, default: []] += awaited
+    for job in jobs.jobs where job.number == job.head && mayHaveRun(job.head, since: first) {
+      for source in upstreamJobs(of: job.head) { users[source, default: []].append(job.head) }
     }
-    var found = sources
+    var found: Set<JobNumber> = []
     var unvisited = Array(sources)
     while let next = unvisited.popLast() {
       unvisited += users[next, default: []].filter { found.insert($0).inserted }
     }
-    return found.union(found.flatMap { targets[$0] ?? [] })
+    return found
+  }
+
+  /// The jobs that a job waits for, reads from, or shares results with.
+  func upstreamJobs(of job: JobNumber) -> [JobNumber] {
+    jobs.parts(of: job).flatMap { part in
+      let awaited = jobs[part].externalTargets.filter { jobs.has($0.job) }.map { jobs[$0.job].head }
+      return awaited + jobs[part].inputSets.compactMap(head(ofSet:)) + jobs.relatives(of: part)
+    }
   }
 
   /// The completed tasks among `runs`, with their completed dependents in the same job.
