@@ -97,7 +97,8 @@ struct PublicServices: RegistrableRPCService {
   /// Encodes a response at once, because it waits in memory while its connection is blocked.
   private static func single(_ response: any Message) throws -> StreamingServerResponse<[UInt8]> {
     let bytes: [UInt8] = try response.serializedBytes()
-    let held = ConnectionBudget.current?.holdAnswer(bytes.count)
+    // The event loop copies each waiting answer into a frame, even if it closes the connection next.
+    let held = ConnectionBudget.current?.holdAnswer(2 * bytes.count)
     return StreamingServerResponse { writer in
       defer { held?.keepUntilWritten() }
       try await writer.write(bytes)
