@@ -10,6 +10,12 @@ import Testing
     #expect(matrix.rows.map(\.result.misses) == [[]], "\(matrix.lines)")
   }
 
+  /// With a claim for each user that binds all others, users of whole nodes lose a sixth of their share.
+  @Test(.slow, .optimised) func `200 users of a busy master get their shares`() throws {
+    let cell = ShareCell.matrix[43]
+    #expect(ShareResult(of: cell, on: try cell.run(seed: 1)).misses.isEmpty)
+  }
+
   /// One task is 3 points of this cell. One of its seeds packs a task less, so the mean has a gap of 5.2.
   @Test(.slow) func `users of CPUs and of memory come close to their shares`() throws {
     let result = try #require(try ShareMatrix(running: "40").rows.first).result

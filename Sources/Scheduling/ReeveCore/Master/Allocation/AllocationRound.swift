@@ -55,7 +55,7 @@ struct AllocationRound: Sendable {
 
   var equalLanes = EqualLanes()
   /// The number of lanes that were examined in vain.
-  var passedLaneCount: Int { reasons.count - equalLanes.skippedCount }
+  var passedLaneCount: Int { reasons.count - equalLanes.skipped.count }
   /// The `releaseCount` of the claims when they first refused a request. `nil`: they haven't.
   var releaseCountAtRefusal: Int?
   /// Whether the round has ended before the last request.

@@ -1,3 +1,4 @@
+import OrderedCollections
 import ReeveModel
 
 /// The kinds of lanes that have found no node in a round of a busy master, so that it skips those of other users.
@@ -8,10 +9,10 @@ struct EqualLanes: Sendable {
   fileprivate var refusals: [UserQueue.LaneKey: (reason: WaitReason, rank: Double)] = [:]
   /// The requests that would lose a claim or their patience if they were skipped. `nil`: not needed yet.
   fileprivate var claimants: Set<RequestKey>?
-  fileprivate(set) var skippedCount = 0
+  fileprivate(set) var skipped: [RequestKey] = []
 
   /// Whether the round may skip a lane.
-  @inline(__always) static func maySkip(
+  @inline(__always) fileprivate static func maySkip(
     _ lane: ReadyQueue.LaneIndex,
     inCompleteRound number: Int,
     period: Int
@@ -49,13 +50,14 @@ extension Allocator {
         !claimants.contains(key)
       else { return false }
       round.reasons.append((key, refusal.reason))
-      round.equalLanes.skippedCount += 1
+      round.equalLanes.skipped.append(key)
       return true
     }
   }
 
   private func requestsWithClaims() -> Set<RequestKey> {
-    var keys = Set(waits.keys)
+    var keys = Set(claims.nodesByRequest.keys)
+    for (key, wait) in waits where wait.obstacle != nil { keys.insert(key) }
     for kept in round.formerKeptLimits.values { keys.insert(kept.owner) }
     return keys
   }

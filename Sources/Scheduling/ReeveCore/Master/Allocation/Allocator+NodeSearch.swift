@@ -47,7 +47,7 @@ extension Allocator {
     guard !fitting.isEmpty else { throw .noRoom }
     let allowed = cluster.allowedNodes(among: fitting, for: request.shape, within: request.scope)
     guard suffice(allowed, for: request, cluster) else { throw .noRoom }
-    reviseGangPlans(cluster, queue, frameworks)
+    reviseGangPlans(cluster)
     // A request that the present claims already stop passes no other.
     let nodes = try admittingNodes(among: allowed, for: request, cluster)
     guard !round.unclaimed.isEmpty else { return nodes }

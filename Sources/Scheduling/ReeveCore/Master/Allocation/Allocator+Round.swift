@@ -150,17 +150,12 @@ extension Allocator {
   /// Remembers the blocked requests of a round. `countsWaits`: whether anything depends on how long they wait.
   private mutating func recordBlockedRequests(countsWaits: Bool, _ queue: SchedulingQueue) {
     contenders = round.isCutShort ? contenders.union(round.contenders) : round.contenders
-    let stillWaiting = Array(round.postponed).filter { starvation[$0] != nil }
-    let (hasSkipped, number) = (round.equalLanes.skippedCount > 0, completeRoundCount)
-    let period = settings.budgets.skipPeriod
+    let stillWaiting = (round.equalLanes.skipped + round.postponed).filter { starvation[$0] != nil }
     starvation.update(
       blocked: countsWaits ? round.blocked.map(\.key) + stillWaiting : [],
       isComplete: !round.isCutShort,
       at: round.now
-    ) { key in
-      guard hasSkipped, let lane = key.lane else { return false }
-      return EqualLanes.maySkip(lane, inCompleteRound: number, period: period)
-    }
+    )
     if !round.isCutShort { completeRoundCount += 1 }
     failedPreemptions.expire(at: round.now, isAnyBlocked: !round.blocked.isEmpty)
     if round.isCutShort { round.keptLimits.merge(round.formerKeptLimits) { present, _ in present } }

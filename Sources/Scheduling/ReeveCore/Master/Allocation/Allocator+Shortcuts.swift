@@ -15,7 +15,7 @@ extension Allocator {
     case .delayedRound: pacer.deadline != nil
     case .interruptedRound: round.isInterrupted
     case .shallowRound: round.isCutShort && !round.isInterrupted
-    case .skippedLanes: round.equalLanes.skippedCount > 0
+    case .skippedLanes: !round.equalLanes.skipped.isEmpty
     case .sampledNodes: round.hasSampledNodes
     case .unscoredNodes: round.hasUnscoredNodes
     case .lastOutlook: round.outlooksLeft <= 0

@@ -91,16 +91,11 @@ struct StarvationTable: Sendable {
   }
 
   /// Adds the blocked requests of a round. If the round has seen all requests, the others are removed.
-  mutating func update(
-    blocked: [RequestKey],
-    isComplete: Bool,
-    at now: Instant,
-    keeping mayBeSkipped: (RequestKey) -> Bool
-  ) {
+  mutating func update(blocked: [RequestKey], isComplete: Bool, at now: Instant) {
     guard !blocked.isEmpty || !starvingSince.isEmpty else { return }
     if isComplete {
       let names = Set(blocked)
-      let served: [RequestKey] = starvingSince.keys.filter { !mayBeSkipped($0) && !names.contains($0) }
+      let served: [RequestKey] = starvingSince.keys.filter { !names.contains($0) }
       for name in served { starvingSince[name] = nil }
     }
     for name in blocked where starvingSince[name] == nil { starvingSince[name] = now }

@@ -90,7 +90,7 @@ extension Allocator {
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
-    var owners: Set<ShareTree.Member.Source> = []
+    let senior = longestWaitingClaimant(cluster)
     for key in claims.nodesByRequest.keys where !claims.nodes(of: key).isEmpty {
       guard let request = renewedRequest(key, cluster, &queue, frameworks) else {
         claims.trim(key, to: 0)
@@ -102,12 +102,18 @@ extension Allocator {
       {
         claims.displace(key, from: node)
       }
-      // Plans must hold, and one claim of each owner prevents starvation.
+      // Plans must hold, and one claim for the longest wait prevents starvation.
       // Further ones would freeze an order that the shares have changed.
-      let isFirm = cluster.shapes.isGang(key.shape) || owners.insert(key.owner).inserted
+      let isFirm = cluster.shapes.isGang(key.shape) || key == senior
       let firmCount = isFirm ? cluster.shapes[key.shape].nodes : 0
       claims.setRank(of: request.task, start: plan(of: key)?.backfillEnd, firmCount: firmCount)
     }
+  }
+
+  /// The request for single tasks that has claims, and has waited longest for a start.
+  private func longestWaitingClaimant(_ cluster: Cluster) -> RequestKey? {
+    let claimants = claims.nodesByRequest.keys.lazy.filter { !cluster.shapes.isGang($0.shape) }
+    return claimants.min { waits[$0]?.since ?? round.now < waits[$1]?.since ?? round.now }
   }
 
   /// A request of an earlier round, as it is now. `nil`: it is gone, or has no nodes.
@@ -141,7 +147,7 @@ extension Allocator {
   ) {
     guard !claims.nodes(of: request.key).isEmpty else { return }
     if cluster.shapes.isGang(request.shape) {
-      planGang(request, cluster, queue, frameworks)
+      planGang(request, cluster)
     } else {
       moveClaims(of: request, cluster, queue, frameworks)
     }
@@ -156,6 +162,7 @@ extension Allocator {
     guard !waits.isEmpty else { return }
     var neededCounts: [RequestKey: Int] = [:]
     for key in round.postponed { neededCounts[key] = .max }
+    for key in round.equalLanes.skipped where waits[key] != nil { neededCounts[key] = .max }
     for request in round.blocked where waits[request.key] != nil {
       neededCounts[request.key] =
         cluster.shapes.isGang(request.shape) ? .max : waitingCount(of: request, cluster, queue, frameworks)
@@ -165,11 +172,8 @@ extension Allocator {
       var count = neededCounts[key] ?? (round.isCutShort ? .max : 0)
       if let lane = key.lane, queue.firstReady(at: lane, in: cluster)?.shape != key.shape { count = 0 }
       claims.trim(key, to: count)
-      if !claims.nodes(of: key).isEmpty {
-        if let time = waits[key]?.reviewAt { scheduleReview(at: time) }
-      } else if count == 0 || waits[key]?.obstacle == nil && waits[key]?.plan == nil {
-        waits[key] = nil
-      }
+      if count == 0 { waits[key] = nil }
+      if !claims.nodes(of: key).isEmpty, let time = waits[key]?.reviewAt { scheduleReview(at: time) }
     }
     // A request that came earlier may be able to use a released node.
     if let count = round.releaseCountAtRefusal, count < claims.releaseCount {

@@ -1,3 +1,4 @@
+import OrderedCollections
 import ReeveModel
 
 // Blocked tasks claim nodes only when a later one is about to pass them.
@@ -60,7 +61,8 @@ extension Allocator {
   ) -> Bool {
     let claimedCount = claims.nodes(of: blocked.key).count
     guard !cluster.shapes.isGang(blocked.shape) else {
-      if claimedCount == 0 { planGang(blocked, isPassed: true, cluster, queue, frameworks) }
+      guard claimedCount == 0, !followsEqualGang(blocked) else { return false }
+      planGang(blocked, isPassed: true, cluster)
       return false
     }
     guard round.outlooksLeft > 0, maySearchNodes(for: blocked) else { return false }
@@ -91,6 +93,14 @@ extension Allocator {
     enforceClaimLimit(for: blocked.task, cluster)
     planReview(of: blocked.key, among: options)
     return options.count >= missingCount && wantedCount < waitingCount
+  }
+
+  /// Whether an earlier gang of the same owner and shape has a plan. Lanes with other time limits then wait for their turn.
+  private func followsEqualGang(_ gang: AllocationRequest) -> Bool {
+    claims.nodesByRequest.keys.contains { key in
+      key.shape == gang.shape && key.owner == gang.key.owner
+        && claims.rank(of: key).map(gang.task.rank.outranks) == false
+    }
   }
 
   /// Number of tasks of a blocked request that would start before a later request, if they fitted.
@@ -182,5 +192,23 @@ extension Allocator {
       options.append(option)
     }
     return options
+  }
+
+  /// Whether a task would only replace one of a user who has no more than its own.
+  ///
+  /// The first task of a request gets such a node anyway. Further ones must claim others to level the shares.
+  private func levelsNoShare(
+    in timeline: NodeTimeline,
+    for request: AllocationRequest,
+    _ cluster: Cluster,
+    _ queue: SchedulingQueue
+  ) -> Bool {
+    guard !timeline.room.fits(request.task.needs) else { return false }
+    return timeline.hasSlot(for: request.task.needs) { job in
+      guard cluster.state.jobs.has(job) else { return false }
+      let user = cluster.state.jobs.user(of: job)
+      let account = queue.ready.shares.existingAccount(of: user, in: cluster.state.role(ofJob: job))
+      return account.map { !queue.ready.shares.hasMore($0, than: request.account) } ?? false
+    }
   }
 }

@@ -1,7 +1,7 @@
 import OrderedCollections
 import ReeveModel
 
-/// The first task of a blocked request that has claims, or has searched for nodes in vain.
+/// The first task of a blocked request that has searched for nodes to claim.
 struct WaitingTask: Sendable {
   /// The request at its last search.
   var request: AllocationRequest
@@ -83,10 +83,7 @@ extension Allocator {
   )? {
     var timeline = timeline(of: node, cluster)
     if claims.nodes[node] {
-      let revision = cluster.revision(of: node)
-      if claims.isOutdated(node, revision: revision) {
-        claims.update(node, from: timeline, revision: revision)
-      }
+      updateClaims(on: node, cluster)
       claims.addClaims(before: request.task, on: node, to: &timeline)
     }
     round.examinedAttemptCount += 1
@@ -94,24 +91,6 @@ extension Allocator {
     guard let endless = start.endlessFrom, endless <= round.now else { return (timeline, start) }
     if waits[request.key]?.obstacle == nil { waits[request.key]?.obstacle = (node, start.blocker) }
     return nil
-  }
-
-  /// Whether a task would only replace one of a user who has no more than its own.
-  ///
-  /// The first task of a request gets such a node anyway. Further ones must claim others to level the shares.
-  func levelsNoShare(
-    in timeline: NodeTimeline,
-    for request: AllocationRequest,
-    _ cluster: Cluster,
-    _ queue: SchedulingQueue
-  ) -> Bool {
-    guard !timeline.room.fits(request.task.needs) else { return false }
-    return timeline.hasSlot(for: request.task.needs) { job in
-      guard cluster.state.jobs.has(job) else { return false }
-      let user = cluster.state.jobs.user(of: job)
-      let account = queue.ready.shares.existingAccount(of: user, in: cluster.state.role(ofJob: job))
-      return account.map { !queue.ready.shares.hasMore($0, than: request.account) } ?? false
-    }
   }
 
   /// Claims on the same nodes as before keep their place in line.

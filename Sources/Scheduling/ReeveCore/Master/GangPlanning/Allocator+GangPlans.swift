@@ -33,7 +33,7 @@ extension Allocator {
     }
     let hasPlan = plan(of: request.key) != nil
     block(request, cluster, &queue, frameworks)
-    if !hasPlan, isFirst || !victimRules.isEmpty { planGang(request, cluster, queue, frameworks) }
+    if !hasPlan, isFirst || !victimRules.isEmpty { planGang(request, cluster) }
   }
 
   private func mayPlan(_ request: AllocationRequest, _ cluster: Cluster) -> Bool {
@@ -44,27 +44,13 @@ extension Allocator {
   /// Chooses the nodes of a blocked gang, unless other waiting tasks get too many of them first.
   ///
   /// If it `isPassed` by a later request, it may stand in line for these.
-  mutating func planGang(
-    _ request: AllocationRequest,
-    isPassed: Bool = false,
-    _ cluster: Cluster,
-    _ queue: SchedulingQueue,
-    _ frameworks: FrameworkSessions
-  ) {
+  mutating func planGang(_ request: AllocationRequest, isPassed: Bool = false, _ cluster: Cluster) {
     guard mayPlan(request, cluster) else { return }
     let isNew = plan(of: request.key) == nil
     let keepsNodes = !isNew && hasSearchedLately(for: request.key) && !isPreempting(request.key)
     beginSearch(for: request)
     let rule = gangRule(for: request, cluster)
-    let plan = choosePlan(
-      by: rule,
-      for: request,
-      keepsNodes: keepsNodes,
-      isPassed: isPassed,
-      cluster,
-      queue,
-      frameworks
-    )
+    let plan = choosePlan(by: rule, for: request, keepsNodes: keepsNodes, isPassed: isPassed, cluster)
     if isNew, plan != nil || isOverloaded && obstacle(to: request.key) != nil { round.plansLeft -= 1 }
     guard let plan else { return claims.trim(request.key, to: 0) }
     replaceClaims(of: request.key, by: rule.claims(for: plan))
@@ -85,15 +71,11 @@ extension Allocator {
     for request: AllocationRequest,
     keepsNodes: Bool,
     isPassed: Bool,
-    _ cluster: Cluster,
-    _ queue: SchedulingQueue,
-    _ frameworks: FrameworkSessions
+    _ cluster: Cluster
   ) -> GangPlan? {
     var nodes = NodeBitset()
     for node in claims.nodes(of: request.key) { nodes[node] = request.nodes[node] }
-    if keepsNodes,
-      let plan = rule.plan(among: memberOptions(on: nodes, for: request, cluster, queue, frameworks))
-    {
+    if keepsNodes, let plan = rule.plan(among: memberOptions(on: nodes, for: request, cluster)) {
       return plan
     }
     let (unclaimed, awaited) = claimableNodes(for: request, cluster)
@@ -106,7 +88,7 @@ extension Allocator {
     }
     for (index, addition) in additions.enumerated() where index == 0 || !addition.subtracting(nodes).isEmpty {
       nodes.formUnion(addition)
-      if let plan = rule.plan(among: memberOptions(on: nodes, for: request, cluster, queue, frameworks)) {
+      if let plan = rule.plan(among: memberOptions(on: nodes, for: request, cluster)) {
         return plan
       }
     }
@@ -114,15 +96,11 @@ extension Allocator {
   }
 
   /// Makes the plans again that could avoid the tasks which have started since.
-  mutating func reviseGangPlans(
-    _ cluster: Cluster,
-    _ queue: SchedulingQueue,
-    _ frameworks: FrameworkSessions
-  ) {
+  mutating func reviseGangPlans(_ cluster: Cluster) {
     for key in round.flexibleGangs where round.revisionsLeft > 0 && plan(of: key)?.hasAlternatives == true {
       guard let wait = waits[key], wait.placementCount < round.placementCount else { continue }
       round.revisionsLeft -= 1
-      planGang(wait.request, cluster, queue, frameworks)
+      planGang(wait.request, cluster)
     }
   }
 
@@ -150,21 +128,15 @@ extension Allocator {
   private mutating func memberOptions(
     on nodes: NodeBitset,
     for request: AllocationRequest,
-    _ cluster: Cluster,
-    _ queue: SchedulingQueue,
-    _ frameworks: FrameworkSessions
+    _ cluster: Cluster
   ) -> [GangRule.Option] {
     guard suffice(nodes, for: request, cluster) else { return [] }
-    let seeksOthers =
-      cluster.state.policy.reservationsMax == nil
-      && waitingCount(of: request, cluster, queue, frameworks) > 1
-      && queue.ready.shares.isBehind(request.account, by: cluster.shapes.amounts(of: request.shape))
     let planned = claims.nodes(of: request.key)
     let own = Set(planned)
     var options: [GangRule.Option] = []
     for node in cluster.nodes.awaitable(among: nodes.members(), planned: planned, in: cluster.state.registry)
     {
-      guard let (timeline, start) = outlook(of: request, on: node, cluster) else { continue }
+      guard let start = outlook(of: request, on: node, cluster)?.start else { continue }
       // The room of a rack's victims belongs to their preemptor.
       let isPreempting = cluster.nodes.rows[node].offer.availability == .preempting
       let bound = isPreempting ? StartBound(shortage: 1) : start
@@ -174,7 +146,6 @@ extension Allocator {
       let isExclusive = cluster.nodes.rooms[node].extras.exclusiveCount > 0
       option.shortage = isExclusive ? 1 : cluster.nodes.rooms[node].shortage(of: request.task.needs)
       option.isClaimed = own.contains(node)
-      option.levelsNoShare = seeksOthers && levelsNoShare(in: timeline, for: request, cluster, queue)
       options.append(option)
     }
     return options

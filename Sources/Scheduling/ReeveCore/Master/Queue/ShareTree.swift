@@ -313,31 +313,22 @@ struct ShareTree: Sendable {
 
   /// The number of tasks that level an account with another, if they take its resources. It is at least 1.
   func count(of amounts: ResourceSet, levelling account: Int, with other: Int) -> Int {
-    let (role, otherRole) = (accounts[account].role, accounts[other].role)
-    let (a, b) =
-      role == otherRole
-      ? (accounts[account].standing, accounts[other].standing)
-      : (roles[role].standing[forGPUs: amounts.hasGPUs], roles[otherRole].standing[forGPUs: amounts.hasGPUs])
+    let (own, rival) = standings(of: account, and: other, forGPUs: amounts.hasGPUs)
     let step = amounts.dominantShare(of: total)
-    return 1 + Int(steps: step / a.weight + step / b.weight, in: b.share - a.share)
+    return 1 + Int(steps: step / own.weight + step / rival.weight, in: rival.share - own.share)
   }
 
-  /// Whether an account has a larger share than another one. If their roles differ, these are compared.
   func hasMore(_ account: Int, than other: Int) -> Bool {
+    let (own, rival) = standings(of: account, and: other, forGPUs: true)
+    return own.share > rival.share
+  }
+
+  /// The standings by which two accounts compare. If their roles differ, these compete instead.
+  private func standings(of account: Int, and other: Int, forGPUs: Bool) -> (Standing, Standing) {
     let role = accounts[account].role
     let otherRole = accounts[other].role
-    guard role != otherRole else { return accounts[account].standing.share > accounts[other].standing.share }
-    return roles[role].standing[forGPUs: true].share > roles[otherRole].standing[forGPUs: true].share
-  }
-
-  /// Whether an account, or its role, would still have less than a rival after one more task.
-  func isBehind(_ account: Int, by amounts: ResourceSet) -> Bool {
-    let step = amounts.dominantShare(of: total)
-    let role = accounts[account].role
-    let share = accounts[account].standing.share + step / accounts[account].standing.weight
-    let roleShare = roles[role].standing[forGPUs: amounts.hasGPUs].share + step / roles[role].role.weight
-    return accounts.contains { $0.role == role && share < $0.standing.share }
-      || roles.contains { $0.leastService != nil && roleShare < $0.standing[forGPUs: amounts.hasGPUs].share }
+    guard role != otherRole else { return (accounts[account].standing, accounts[other].standing) }
+    return (roles[role].standing[forGPUs: forGPUs], roles[otherRole].standing[forGPUs: forGPUs])
   }
 
   func isBelowGuarantee(_ role: Int) -> Bool { roles[role].isBelowGuarantee }

@@ -13,8 +13,6 @@ package struct GangRule: ClaimRule {
     package var deadline = Instant.distantFuture
     /// Whether the present plan has the node.
     package var isClaimed = false
-    /// Whether the gang's user is behind, and the member would only replace a task of a user who has no more.
-    package var levelsNoShare = false
 
     package init(node: Int, rack: RackNumber, start: StartBound) {
       self.node = node
@@ -55,15 +53,8 @@ package struct GangRule: ClaimRule {
   /// `nil`: too few nodes are worth waiting for.
   package func plan(among options: [Option]) -> GangPlan? {
     let domains = needsOneRack ? options.groupedByRack(\.rack) : [options]
-    guard var best = earliestChoice(among: domains) else { return nil }
+    guard let best = earliestChoice(among: domains) else { return nil }
     let promise = promisedStart.map { max($0, best.start ?? $0) }
-    if best.all.contains(where: \.levelsNoShare),
-      let others = earliestChoice(among: [best.all.filter { !$0.levelsNoShare }]),
-      others.starts(by: promise),
-      others.start != nil || best.start == nil
-    {
-      best = others
-    }
     let compact = compactChoice(ratherThan: best, promise: promise)
     return plan(from: compact ?? best, isCompact: compact != nil)
   }
