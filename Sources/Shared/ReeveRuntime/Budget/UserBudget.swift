@@ -16,13 +16,17 @@ final class UserBudget: Sendable {
   private struct Memory {
     var open: [ObjectIdentifier: (connection: ConnectionBudget, bytes: Int)] = [:]
     var openBytes = 0
+    /// The connections whose channels are about to close. Their late calls must not get a new budget.
+    var aborted: [ObjectIdentifier: ConnectionBudget] = [:]
     /// Includes closed connections, whose requests may still wait.
     var allBytes = 0
     /// The highest value of `allBytes` since memory was last returned to the system.
     var peakBytes = 0
 
     mutating func remove(_ connection: ConnectionBudget) {
-      openBytes -= open.removeValue(forKey: ObjectIdentifier(connection.channel))?.bytes ?? 0
+      let key = ObjectIdentifier(connection.channel)
+      openBytes -= open.removeValue(forKey: key)?.bytes ?? 0
+      aborted[key] = nil
     }
   }
 
@@ -86,9 +90,10 @@ final class UserBudget: Sendable {
 
   func connection(on channel: any NIOCore.Channel) -> ConnectionBudget {
     let (connection, isNew) = memory.withLock { memory in
-      if let entry = memory.open[ObjectIdentifier(channel)] { return (entry.connection, false) }
+      let key = ObjectIdentifier(channel)
+      if let connection = memory.open[key]?.connection ?? memory.aborted[key] { return (connection, false) }
       let connection = ConnectionBudget(of: self, on: channel)
-      memory.open[ObjectIdentifier(channel)] = (connection, 0)
+      memory.open[key] = (connection, 0)
       return (connection, true)
     }
     if isNew { channel.closeFuture.whenComplete { _ in self.memory.withLock { $0.remove(connection) } } }
@@ -113,6 +118,7 @@ final class UserBudget: Sendable {
         let largest = memory.open.values.max(by: { $0.bytes < $1.bytes })
       else { return nil }
       memory.remove(largest.connection)
+      memory.aborted[ObjectIdentifier(largest.connection.channel)] = largest.connection
       return largest.connection
     }
     guard let victim else { return }
