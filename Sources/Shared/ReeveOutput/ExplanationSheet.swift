@@ -73,7 +73,10 @@ package struct ExplanationSheet: Sendable {
     ]
   }
 
-  package var text: String {
+  package var text: String { reasonText + detailsText }
+
+  /// The first lines, which don't depend on the forecast.
+  package var reasonText: String {
     let state = explanation.task.state.shown
     let headline =
       explanation.code == .ended ? "has ended: \(state)" : "is \(state): \(explanation.code.shown)"
@@ -99,11 +102,17 @@ package struct ExplanationSheet: Sendable {
     if omittedCount > 0 {
       lines.append("  … and \(omittedCount) more")
     }
+    return lines.map { $0 + "\n" }.joined()
+  }
+
+  /// The forecast and the tables.
+  package var detailsText: String {
+    var lines: [String] = []
     // If the task needs a change, the explanation has said which.
     if let forecast, forecast.start.obstacle != .needsChange { lines += forecast.sentences(at: now) }
     // A table isn't needed if the priority is the only term.
     if explanation.rankTerms.contains(where: { $0.name != "priority" }) { lines.append(priorityTermsTable) }
-    let text = lines.joined(separator: "\n") + "\n"
+    let text = lines.map { $0 + "\n" }.joined()
     guard !explanation.racks.isEmpty else { return text }
     var table = Table(Self.columns)
     return text + "\n" + table.page(rows)

@@ -83,13 +83,19 @@ struct Explain: Command {
 
   private func explain(_ task: String, in job: String, _ client: ClusterClient) async throws {
     let explanation = try await client.explain(task, in: job)
+    // A forecast of a long queue takes seconds.
+    if !output.json {
+      StandardOutput.write(ExplanationSheet(explanation).reasonText)
+      StandardOutput.flush()
+    }
     let targets = explanation.task.state.isTerminal ? [] : [(job: job, task: task)]
     let forecast =
       advice
       ? try await client.forecast(of: job, task: task, advice: true)
       : await client.availableForecasts(of: targets, within: ClusterClient.fullWait).first
     let sheet = ExplanationSheet(explanation, forecast: forecast, at: BootClock().now().wall)
-    var (fields, text) = (sheet.fields, sheet.text)
+    var fields = sheet.fields
+    var text = sheet.detailsText
     if advice, let forecast {
       fields += forecast.adviceFields
       text += "\n" + forecast.adviceText(at: BootClock().now().wall)
