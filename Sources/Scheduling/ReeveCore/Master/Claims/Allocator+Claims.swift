@@ -90,7 +90,7 @@ extension Allocator {
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
-    let senior = longestWaitingClaimant(cluster)
+    var singles: [AllocationRequest] = []
     for key in claims.nodesByRequest.keys where !claims.nodes(of: key).isEmpty {
       guard let request = renewedRequest(key, cluster, &queue, frameworks) else {
         claims.trim(key, to: 0)
@@ -102,18 +102,24 @@ extension Allocator {
       {
         claims.displace(key, from: node)
       }
-      // Plans must hold, and one claim for the longest wait prevents starvation.
-      // Further ones would freeze an order that the shares have changed.
-      let isFirm = cluster.shapes.isGang(key.shape) || key == senior
-      let firmCount = isFirm ? cluster.shapes[key.shape].nodes : 0
-      claims.setRank(of: request.task, start: plan(of: key)?.backfillEnd, firmCount: firmCount)
+      // Plans must hold. Other claims that bound earlier requests would freeze an order that the shares have changed.
+      let isGang = cluster.shapes.isGang(key.shape)
+      claims.setRank(of: request.task, start: plan(of: key)?.backfillEnd, firmCount: isGang ? .max : 0)
+      if !isGang { singles.append(request) }
     }
+    protectLongestWaits(among: singles)
   }
 
-  /// The request for single tasks that has claims, and has waited longest for a start.
-  private func longestWaitingClaimant(_ cluster: Cluster) -> RequestKey? {
-    let claimants = claims.nodesByRequest.keys.lazy.filter { !cluster.shapes.isGang($0.shape) }
-    return claimants.min { waits[$0]?.since ?? round.now < waits[$1]?.since ?? round.now }
+  /// Lets one claim bind all requests, so that no task starves: that of the longest wait for its node.
+  private mutating func protectLongestWaits(among requests: [AllocationRequest]) {
+    let starts = requests.map { waits[$0.key]?.since ?? round.now }
+    var contestedNodes = NodeBitset()
+    for index in requests.indices.sorted(by: { starts[$0] < starts[$1] }) {
+      let request = requests[index]
+      guard let node = claims.nodes(of: request.key).first, !contestedNodes[node] else { continue }
+      claims.setRank(of: request.task, start: nil, firmCount: 1)
+      contestedNodes.formUnion(request.nodes)
+    }
   }
 
   /// A request of an earlier round, as it is now. `nil`: it is gone, or has no nodes.

@@ -61,7 +61,8 @@ extension Allocator {
   ) -> Bool {
     let claimedCount = claims.nodes(of: blocked.key).count
     guard !cluster.shapes.isGang(blocked.shape) else {
-      guard claimedCount == 0, !followsEqualGang(blocked) else { return false }
+      guard claimedCount == 0 else { return false }
+      if queue.ready.distinguishesUsers, followsEqualGang(blocked) { return false }
       planGang(blocked, isPassed: true, cluster)
       return false
     }
@@ -95,7 +96,7 @@ extension Allocator {
     return options.count >= missingCount && wantedCount < waitingCount
   }
 
-  /// Whether an earlier gang of the same owner and shape has a plan. Lanes with other time limits then wait for their turn.
+  /// Whether an earlier gang of the same owner and shape has a plan. A plan for each time limit would exceed a user's share.
   private func followsEqualGang(_ gang: AllocationRequest) -> Bool {
     claims.nodesByRequest.keys.contains { key in
       key.shape == gang.shape && key.owner == gang.key.owner

@@ -7,7 +7,8 @@ struct WaitingTask: Sendable {
   var request: AllocationRequest
   /// The start of the wait. It begins again when an equal task starts.
   var since: Instant
-  let firstSearch: Instant
+  /// The search that has led to its present claims.
+  var firstSearch: Instant
   var lastSearch: Instant
   /// The next time at which its claims are reviewed without an event.
   var reviewAt = Instant.distantPast
@@ -47,6 +48,10 @@ extension Allocator {
     if wait.request.run?.front.first != request.run?.front.first {
       wait.since = round.now
       wait.rackDeadline = nil
+    }
+    if claims.nodes(of: request.key).isEmpty {
+      wait.firstSearch = round.now
+      wait.reviewAt = .distantPast
     }
     if !hasSearchedLately(for: request.key) { wait.lastSearch = round.now }
     wait.request = request
