@@ -76,7 +76,8 @@ struct LeaderAPI: ClusterAPI {
         reusers.formUnion(part.reusers.map { $0.qualified(by: part.user) })
       }
     }
-    guard reusers.isSubset(of: selected) else { return [] }
+    let revocable = await copies(.revocable(needing: selectors.map { JobID($0.job) }))
+    guard reusers.isSubset(of: selected), revocable.isEmpty else { return [] }
     do throws(Refusal) { _ = try await execute(.deleteFiles, selectors, by: user, as: nil) } catch {
       var refusal = error
       if refusal.field == "disk" { return files }

@@ -89,13 +89,45 @@ extension PowerCutTests {
     late.externalDependencies = ["first", "other"].map { ExternalDependency(entry: 0, job: $0) }
     master.submit(late)
     completeElsewhere(3)
-    master.order(.forget, dependency)
-    var refusal: Refusal?
-    for case .obeyed(_, .failure(let found)) in master.sent { refusal = found }
-    #expect(refusal?.message.contains("lost node") == true)
+    #expect(isKeptForLostNode(dependency))
     report(Self.cut)
     #expect(master.reason(3) == .dataMissing)
     try check()
+  }
+
+  @Test mutating func `the dependencies of a workflow stay while a lost node can fail its later tasks`()
+    throws
+  {
+    _ = master.place("n2")
+    master.submit(.of(1, id: "other"))
+    var workflow = JobSpec.of(2, id: "workflow", edges: [[], [0]])
+    workflow.externalDependencies = [ExternalDependency(entry: 1, job: "other")]
+    master.submit(workflow)
+    offer()
+    end(2)
+    report(Self.before, .lost)
+    for task in [1, 3] { completeElsewhere(task) }
+    #expect(isKeptForLostNode("other"))
+    report(Self.cut)
+    #expect(master.reason(3) == .dataMissing)
+  }
+
+  @Test mutating func `a lost node keeps no job that nothing has used`() {
+    completeFirst()
+    report(Self.before, .lost)
+    #expect(!isKeptForLostNode("first") && master.core.state.jobs.jobs.isEmpty)
+  }
+
+  /// Tries to forget a job. The runtime asks before, so that it deletes no files in vain.
+  private mutating func isKeptForLostNode(_ job: String) -> Bool {
+    master.turn(.copiesWanted(master.request(), .revocable(needing: [JobID(job)])))
+    var users: [JobCopy] = []
+    for case .copied(_, let found) in master.sent { users = found }
+    master.order(.forget, job)
+    var message = ""
+    for case .obeyed(_, .failure(let refusal)) in master.sent { message = refusal.message }
+    #expect(message.contains("lost node") == !users.isEmpty)
+    return !users.isEmpty
   }
 
   @Test mutating func `a framework's reader loses its outputs, and its dependents fail`() throws {

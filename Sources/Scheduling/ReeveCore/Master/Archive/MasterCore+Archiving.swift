@@ -69,7 +69,8 @@ extension MasterCore {
   private func unsyncedJobs() -> Set<JobNumber> {
     let unsynced = state.writes.unsynced.keys.flatMap(unsyncedJobs(on:))
     let revocable = revocableJobs().keys
-    return Set(unsynced + revocable + revocable.flatMap(state.upstreamJobs(of:)))
+    let parts = revocable.flatMap(state.jobs.parts(of:))
+    return Set(unsynced + revocable + parts.flatMap { state.awaitedJobs(by: state.jobs[$0]) })
   }
 
   private func unsyncedJobs(on node: NodeNumber) -> [JobNumber] {
@@ -129,19 +130,28 @@ extension MasterCore {
     return (count, heads)
   }
 
-  /// Rejects forgetting the jobs without which a lost node's report couldn't fail another job.
-  private func checkUnneededForRevocation(_ heads: Set<JobNumber>) throws(Refusal) {
-    for (job, node) in revocableJobs().sorted(by: { $0.key < $1.key }) where !heads.contains(job) {
-      guard let needed = state.upstreamJobs(of: job).first(where: heads.contains) else { continue }
-      let name = state.registry[node].name
-      throw Refusal(
-        .conflict,
-        field: "job",
-        "job \"\(state.jobs[needed].spec.id)\" can't be forgotten, because a job that has used it "
-          + "must fail if the lost node \(name.quoted) reports a power cut",
-        hint: "forget both jobs together, or wait until that node returns or an operator forgets it"
-      )
+  /// Another job that a lost node's report could no longer fail without one of some jobs.
+  func revocableJob(needing heads: Set<JobNumber>) -> (job: JobNumber, needed: JobNumber, node: NodeNumber)? {
+    let revocable = revocableJobs().filter { !heads.contains($0.key) }
+    guard !revocable.isEmpty else { return nil }
+    let keptHeads = unsyncedJobs().intersection(heads)
+    for (job, node) in revocable.sorted(by: { $0.key < $1.key }) {
+      let parts = state.jobs.parts(of: job).map { state.jobs[$0] }
+      let used = parts.flatMap { state.awaitedJobs(by: $0) + state.jobsRead(by: $0) }
+      if let needed = used.first(where: keptHeads.contains) { return (job, needed, node) }
     }
+    return nil
+  }
+
+  private func checkUnneededForRevocation(_ heads: Set<JobNumber>) throws(Refusal) {
+    guard let (job, needed, node) = revocableJob(needing: heads) else { return }
+    throw Refusal(
+      .conflict,
+      field: "job",
+      "job \"\(state.jobs[needed].spec.id)\" can't be forgotten, because job \"\(state.jobs[job].spec.id)\" has used it, "
+        + "and must fail if the lost node \(state.registry[node].name.quoted) reports a power cut",
+      hint: "forget both jobs together, or wait until that node returns or an operator forgets it"
+    )
   }
 
   private mutating func removeJobs(

@@ -10,6 +10,8 @@ package struct JobCopy: Equatable, Sendable {
     case key(String), number(JobNumber)
     /// Up to `limit` jobs, beginning with the job that contains the next task after this one.
     case after(TaskNumber, limit: Int)
+    /// One job that keeps some others from being forgotten, because a lost node can still fail it.
+    case revocable(needing: [JobID])
   }
 
   package let number: JobNumber
@@ -82,6 +84,9 @@ extension MasterCore {
     case .number(let number): return cluster.state.jobs.has(number) ? [copy(cluster.state.jobs[number])] : []
     case .after(let task, let limit):
       return jobs[cluster.state.jobs.index(after: task)...].prefix(limit).map(copy)
+    case .revocable(let ids):
+      let heads = Set(ids.compactMap { cluster.state.jobs[$0] })
+      return revocableJob(needing: heads).map { copies(.number($0.job)) } ?? []
     }
   }
 

@@ -58,11 +58,14 @@ extension ClusterState {
     !jobs.isOver(head) || jobs[head].attemptAfterEnd > first
   }
 
-  /// The jobs that may have used results of others since an attempt, also indirectly.
+  /// The jobs that may have used results of some jobs since an attempt, also indirectly, or of their own tasks.
   func jobsToRevoke(after sources: Set<JobNumber>, since first: AttemptID) -> Set<JobNumber> {
     var users: [JobNumber: [JobNumber]] = [:]
-    for job in jobs.jobs where job.number == job.head && mayHaveRun(job.head, since: first) {
-      for source in upstreamJobs(of: job.head) { users[source, default: []].append(job.head) }
+    for job in jobs.jobs where mayHaveRun(job.head, since: first) {
+      let own = job.spec.dependencies.isEmpty ? [] : [job.head]
+      for source in own + awaitedJobs(by: job) + jobsRead(by: job) + jobs.relatives(of: job.number) {
+        users[source, default: []].append(job.head)
+      }
     }
     var found: Set<JobNumber> = []
     var unvisited = Array(sources)
@@ -72,13 +75,11 @@ extension ClusterState {
     return found
   }
 
-  /// The jobs that a job waits for, reads from, or shares results with.
-  func upstreamJobs(of job: JobNumber) -> [JobNumber] {
-    jobs.parts(of: job).flatMap { part in
-      let awaited = jobs[part].externalTargets.filter { jobs.has($0.job) }.map { jobs[$0.job].head }
-      return awaited + jobs[part].inputSets.compactMap(head(ofSet:)) + jobs.relatives(of: part)
-    }
+  func awaitedJobs(by part: Job) -> [JobNumber] {
+    part.externalTargets.filter { jobs.has($0.job) }.map { jobs[$0.job].head }
   }
+
+  func jobsRead(by part: Job) -> [JobNumber] { part.inputSets.compactMap(head(ofSet:)) }
 
   /// The completed tasks among `runs`, with their completed dependents in the same job.
   func completedTasks(from runs: [TaskRange]) -> [TaskRange] {
