@@ -247,6 +247,15 @@ extension BenchCluster {
     return Samples(spans)
   }
 
+  /// Cancels all tasks, and records how their jobs have ended.
+  func cancelRemainingJobs() async throws {
+    while try await client.overview().taskCounts.unfinished > 0 {
+      for state in ["pending", "running"] { try? await cancelAll(state) }
+      try await Task.sleep(for: .milliseconds(200))
+    }
+    observations.recordAnswer(try await client.jobs())
+  }
+
   /// Cancels all tasks in a state.
   func cancelAll(_ state: String = "pending") async throws {
     _ = try await client.apply(.cancel, to: [TaskSelector(job: "", state: state)])

@@ -21,6 +21,7 @@ package let scenarios: [any Scenario] = [
   WatchScenario(), ForecastScenario(), BucketTransferScenario(),
   SiteScenario(isBusy: false), SiteScenario(isBusy: true),
   SimulatedSiteScenario(grows: false), SimulatedSiteScenario(grows: true),
+  SiteQueueScenario(), SimulatedQueueScenario(),
 ]
 
 /// The cluster to measure, and the number of repetitions.
@@ -54,6 +55,7 @@ package struct BenchSetting: Sendable {
   package var virtualNodes = 1_000
   /// The number of tasks for large clusters.
   package var tasks = 1_000_000
+  package var queue = QueueSize(users: 200, lanes: 3_000, jobs: 100_000)
 
   package init(executable: String, nodes: Int = 4, racks: Int = 2, cpus: String? = nil, repeats: Int = 3) {
     self.executable = executable

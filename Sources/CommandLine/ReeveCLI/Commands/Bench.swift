@@ -47,6 +47,11 @@ package struct Bench: ParsableCommand, Sendable {
   @Option(help: ArgumentHelp("Number of tasks in the large scenarios, a multiple of 10000", valueName: "n"))
   package var tasks =
     1_000_000
+  @Option(help: ArgumentHelp("Number of users, for site-queue", valueName: "n")) package var users = 200
+  @Option(help: ArgumentHelp("Number of different requests, for site-queue", valueName: "n"))
+  package var lanes = 3_000
+  @Option(help: ArgumentHelp("Number of waiting jobs, for site-queue", valueName: "n"))
+  package var jobs = 100_000
   @Flag(help: "Print each result as a line of JSON") package var json = false
 
   package init() {}
@@ -78,6 +83,15 @@ package struct Bench: ParsableCommand, Sendable {
     }
     guard (1...VirtualOptions.nodesMax).contains(virtual) else {
       throw UsageError.outOfRange("--virtual", virtual, use: "1 to \(VirtualOptions.nodesMax)")
+    }
+    guard (1...10_000).contains(users) else {
+      throw UsageError.outOfRange("--users", users, use: "1 to 10000")
+    }
+    guard (users...100_000).contains(lanes) else {
+      throw UsageError.outOfRange("--lanes", lanes, use: "\(users) to 100000, at least as many as --users")
+    }
+    guard (lanes...1_000_000).contains(jobs) else {
+      throw UsageError.outOfRange("--jobs", jobs, use: "\(lanes) to 1000000, at least as many as --lanes")
     }
     guard (1...1_000).contains(tasks / 10_000), tasks % 10_000 == 0 else {
       throw UsageError.outOfRange("--tasks", tasks, use: "a multiple of 10000, up to 10000000")

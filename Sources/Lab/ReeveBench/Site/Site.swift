@@ -70,10 +70,6 @@ struct SiteScenario: Scenario {
     report(Figure("\(name).memory.leader", Double(leader.process.memoryPeak) / 1_024, "MiB"))
     let completed = Int(try await cluster.client.overview().taskCounts.completed)
     costs.reportFigures(name, tasks: isBusy ? completed : load.site.tasks, report)
-    while try await cluster.client.overview().taskCounts.unfinished > 0 {
-      for state in ["pending", "running"] { try? await cluster.cancelAll(state) }
-      try await Task.sleep(for: .milliseconds(200))
-    }
-    cluster.observations.recordAnswer(try await cluster.client.jobs())
+    try await cluster.cancelRemainingJobs()
   }
 }

@@ -112,7 +112,7 @@ struct SiteWorkload: Sendable {
     return job
   }
 
-  private static func template(cpus: Int, gpuMillis: Int64 = 0) -> TaskTemplate {
+  static func template(cpus: Int, gpuMillis: Int64 = 0) -> TaskTemplate {
     var template = TaskTemplate.sleeping(nil, cpus: cpus, gpuMillis: gpuMillis)
     template.resources.memory = Int64(cpus) << 31
     return template
@@ -120,5 +120,5 @@ struct SiteWorkload: Sendable {
 }
 
 extension SeededRandom {
-  fileprivate mutating func index(below count: Int) -> Int { Int(next() % UInt64(count)) }
+  mutating func index(below count: Int) -> Int { Int(next() % UInt64(count)) }
 }

@@ -1,0 +1,84 @@
+import ReeveAPI
+import ReeveClient
+import ReeveCommandClient
+import ReeveModel
+import ReeveOutput
+import ReeveSimulation
+import Synchronization
+
+/// Measures a full cluster with a long queue of different jobs, in which some tens of tasks end per second.
+struct SiteQueueScenario: Scenario {
+  let name = "site-queue"
+  let summary = "Leader's CPU and answers with --jobs waiting in --lanes (needs etcd)"
+
+  /// The length of each of the two phases: without and with lists and forecasts.
+  private static let phase = Duration.seconds(30)
+
+  @concurrent func run(_ setting: BenchSetting, report: @escaping @Sendable (Figure) -> Void) async throws {
+    let workload = QueueWorkload(nodes: setting.virtualNodes, size: setting.queue)
+    let agents = RecordedAgents(for: workload.nodes)
+    let period = Mutex<Range<TimeSpan>?>(nil)
+    try await BenchCluster.audited(name, report) { directory in
+      let runTime = ["--run-time", "exponential:\(workload.meanRunTime.milliseconds)ms"]
+      let plan = FragileCluster.Plan(usesEtcd: true, agents: agents.arguments.map { $0 + runTime })
+      return try await FragileCluster.start(setting.virtual(), plan, directory: directory)
+    } body: { cluster, roles in
+      let load = try await QueueLoad(workload, on: cluster)
+      defer { load.close() }
+      let measured = try await measure(load, on: cluster, roles, report)
+      period.withLock { $0 = measured }
+      try await cluster.cancelRemainingJobs()
+    } review: { journal in
+      var record = SiteRecord(workload.nodes, names: agents.nodeNames)
+      try journal.read { for entry in $0 { record.add(entry) } }
+      try record.checkResults(tasks: nil)
+      for figure in try record.figures(name, period: period.withLock { $0 }) { report(figure) }
+    }
+  }
+
+  /// - Returns: the time of the first phase, since the first submission.
+  private func measure(
+    _ load: QueueLoad,
+    on cluster: BenchCluster,
+    _ roles: FragileCluster,
+    _ report: @Sendable (Figure) -> Void
+  ) async throws -> Range<TimeSpan> {
+    let leader = try await roles.leadingMaster(cluster.client).process
+    let origin = ContinuousClock.now
+    try await load.fillQueue()
+    let fillTime = ContinuousClock.now - origin
+    report(Figure("\(name).submissions", Double(load.workload.initialCount) / fillTime.seconds, "jobs/s"))
+    async let arrivals: Void = load.submitArrivals()
+    try await measureLeader(leader, of: cluster, load, report)
+    for figure in try await load.runViewers(name, for: Self.phase) { report(figure) }
+    report(
+      Figure("\(name).forecast_has_time", try await load.hasForecast(atPosition: 1_000) ? 1 : 0, "answers")
+    )
+    report(Figure("\(name).memory.leader", Double(leader.memoryPeak) / 1_024, "MiB"))
+    guard try await roles.leadingMaster(cluster.client).process == leader else {
+      throw Refusal(.unavailable, "the leader has changed during the run")
+    }
+    load.endArrivals()
+    try await arrivals
+    let start = TimeSpan.milliseconds(Int64(fillTime.milliseconds))
+    return start..<start + .milliseconds(Int64(Self.phase.milliseconds))
+  }
+
+  private func measureLeader(
+    _ leader: ClusterProcess,
+    of cluster: BenchCluster,
+    _ load: QueueLoad,
+    _ report: @Sendable (Figure) -> Void
+  ) async throws {
+    let earlierTurns = try await TurnCounts(of: cluster)
+    let earlierEnds = try await cluster.client.overview().taskCounts.ended
+    let earlierSeconds = ProcessTimes(of: leader.pid).ownSeconds
+    let times = try await load.askForStatus(for: Self.phase)
+    let seconds = ProcessTimes(of: leader.pid).ownSeconds - earlierSeconds
+    let ends = try await cluster.client.overview().taskCounts.ended - earlierEnds
+    report(Figure("\(name).ends_per_second", Double(ends) / Self.phase.seconds, "tasks/s"))
+    report(Figure("\(name).leader_cpu", 100 * seconds / Self.phase.seconds, "%"))
+    for figure in Figure.percentiles("\(name).status", ofMillis: times) { report(figure) }
+    for figure in try await TurnCounts(of: cluster, since: earlierTurns).figures(name) { report(figure) }
+  }
+}
