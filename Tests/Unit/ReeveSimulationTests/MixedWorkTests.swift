@@ -275,6 +275,17 @@ import Testing
     #expect(cluster.explanation(of: "many", 0)?.ahead == 0)
   }
 
+  @Test(.slow, arguments: [1, 3]) func `reports of starts don't move a claim behind the next equal task`(
+    nodes: Int
+  ) throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 256) * 4)
+    cluster.start("small", count: 20_000, seconds: 2)
+    cluster.run(for: .seconds(5))
+    cluster.start("large", cpus: 256, nodes: nodes)
+    cluster.run(for: .seconds(5))
+    #expect(cluster.count("large") == nodes)
+  }
+
   /// Each user gets tasks of a random kind. The longest take 15 seconds. The single seeds have starved a user.
   @Test(.slow, arguments: Array(1...UInt64(12)) + [28, 30, 62, 70, 164, 170, 265, 294])
   func `no user is passed for ever, with gangs, frameworks and limits`(

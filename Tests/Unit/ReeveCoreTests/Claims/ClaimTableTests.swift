@@ -66,6 +66,18 @@ import Testing
     #expect(node.admits(large) == 1)
   }
 
+  @Test mutating func `room that was offered before the end of its attempt leaves nothing beside a claim`() {
+    let ended = NodeOccupant(needs: .cpus(8), since: .second(0), latestEnd: .second(10))
+    var claim = Claim(by: GangRule.self, on: 0, for: Applicant.task(.cpus(8)))
+    claim.start = .second(100)
+    node.table.add(claim)
+    node.table.update(0, from: NodeTimeline(of: node.rooms[0], with: [ended], at: .second(0)), revision: 0)
+    let counts = [100, 101].map { limit in
+      node.table.admission(of: .task(.cpus(1), queue: 1, limit: limit), on: 0, at: .second(0)).count
+    }
+    #expect(counts == [.max, 0])
+  }
+
   @Test mutating func `room that was offered before the end of its attempt counts once`() {
     let ended = NodeOccupant(needs: .cpus(8), since: .second(0), latestEnd: .second(1))
     node.run(.cpus(8), until: 100)

@@ -20,10 +20,10 @@ package struct NodeTimeline: Sendable {
     sortOccupants()
   }
 
-  /// The room to which the ends of the occupants add, for a task that may have to wait for them.
-  private func baseRoom(for needs: TaskNeeds) -> NodeCapacity {
+  /// The room to which the ends of the occupants add.
+  private var baseRoom: NodeCapacity {
     var base = room
-    if !room.fits(needs) { base.free -= freedEarly }
+    base.free -= freedEarly
     return base
   }
 
@@ -77,8 +77,9 @@ package struct NodeTimeline: Sendable {
   /// It waits for an attempt without a limit for at least as long as it had waited when that started. Its
   /// patience therefore doubles until it outlasts the attempts, but never for the same one.
   package func start(of needs: TaskNeeds, waitingSince: Instant) -> StartBound {
-    var futureRoom = baseRoom(for: needs)
     var bound = StartBound(time: now)
+    guard !room.fits(needs) else { return bound }
+    var futureRoom = baseRoom
     for index in occupants.indices where !futureRoom.fits(needs) {
       guard let end = occupants[index].latestEnd else { break }
       futureRoom.remove(occupants[index].needs)
@@ -142,14 +143,18 @@ package struct NodeTimeline: Sendable {
 
   /// The latest time at which a task fits, and the room that is certain to be free then.
   private func room(fitting needs: TaskNeeds, notBefore: Instant?) -> (start: Instant?, room: NodeCapacity) {
-    var futureRoom = baseRoom(for: needs)
+    let fitsNow = room.fits(needs)
+    var futureRoom = baseRoom
     var start = max(now, notBefore ?? now)
     for index in occupants.indices {
       // Attempts that end at the same time count together.
-      guard let end = occupants[index].latestEnd, !futureRoom.fits(needs) || end <= start else { break }
+      guard let end = occupants[index].latestEnd, !(fitsNow || futureRoom.fits(needs)) || end <= start else {
+        break
+      }
       futureRoom.remove(occupants[index].needs)
       start = max(start, end)
     }
+    futureRoom.free = futureRoom.free.maximum(room.free)
     guard futureRoom.fits(needs) else { return (nil, leastRoom(fitting: needs)) }
     // An attempt without a limit may end long before the others, and the master doesn't know the GPUs of fractions.
     let isOrderKnown = occupants.last?.latestEnd != nil && room.extras.sharedGPUs.isEmpty

@@ -78,7 +78,7 @@ extension MasterCore {
       // Racks report the starts at different times, but plans must expect all nodes back at once.
       for member in gang.members where !member.hasEnded {
         let name = TaskAttempt(attempt: member.attempt, task: task)
-        cluster.occupancy.add(member: name, on: member.node, since: now.boot, cluster.state)
+        cluster.occupancy.add(member: name, on: member.node, since: now.latestReportedStart, cluster.state)
       }
     }
     guard let (result, verdict, node) = gang.result(in: cluster.state.registry) else { return }

@@ -73,7 +73,7 @@ extension MasterCore {
         cluster.racks.kill(name.attempt, .cancelled, on: rack)
         continue
       }
-      cluster.occupancy.add(member: name, on: member.node, since: now.boot, cluster.state)
+      cluster.occupancy.add(member: name, on: member.node, since: now.latestReportedStart, cluster.state)
       confirm(member, of: name.task, on: rack)
     }
     var starts: [TaskStart] = []
@@ -88,7 +88,7 @@ extension MasterCore {
         cluster.occupancy.add(registered: start, cluster.state, at: now)
       } else {
         let name = TaskAttempt(attempt: start.attempt, task: start.task)
-        cluster.occupancy.add(member: name, on: member.node, since: now.boot, cluster.state)
+        cluster.occupancy.add(member: name, on: member.node, since: now.latestReportedStart, cluster.state)
       }
       if !member.hasStarted { starts.append(start) }
       confirm(member, of: start.task, on: rack)

@@ -163,6 +163,13 @@ struct NodeOccupancy: Sendable {
   }
 }
 
+extension Now {
+  /// An attempt has started before its report, and so ends before a task with the same limit that starts now.
+  ///
+  /// If both ended together, each report would admit the next such task beside a claim, and delay it for ever.
+  var latestReportedStart: Instant { boot - .microseconds(1) }
+}
+
 /// An attempt on a node, with the times at which it may free its resources.
 package struct NodeOccupant: Sendable {
   /// The task is 0 if the occupant stands for a claim.

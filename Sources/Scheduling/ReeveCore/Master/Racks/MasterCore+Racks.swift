@@ -261,7 +261,7 @@ extension MasterCore {
     guard !counting.isEmpty else { return }
     commit(.started(counting), into: &effects)
     awaitArrivals(counting, from: rack, at: now, into: &effects)
-    cluster.noteStarts(counting, at: now.boot)
+    cluster.noteStarts(counting, at: now.latestReportedStart)
     for start in counting {
       markChanged(start.task)
       if cluster.state.registry.drains[start.node] != nil { evict(started: start.task) }
