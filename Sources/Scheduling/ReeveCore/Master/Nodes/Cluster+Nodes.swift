@@ -104,11 +104,13 @@ extension Cluster {
 
   /// Adds attempts to their nodes, after their starts were committed.
   mutating func noteStarts(_ starts: [TaskStart], at now: Instant) {
-    for start in starts {
+    // Each addition can remove the launches of the other attempts.
+    let times = starts.map { occupancy.startTime(of: $0, reportedAt: now) }
+    for (start, time) in zip(starts, times) {
       occupancy.add(
         TaskAttempt(attempt: start.attempt, task: start.task),
         on: start.node,
-        since: now,
+        since: time,
         isPredicted: false,
         state
       )

@@ -13,6 +13,9 @@ struct NodeOccupancy: Sendable {
   /// An attempt without a time limit never counts as endless before this age.
   static let endlessThresholdMin = TimeSpan.seconds(60)
 
+  /// A later start has waited for something, such as its inputs.
+  private static let promptStartMax = TimeSpan.seconds(1)
+
   /// The number of ended attempts that even an empty node may list. Each costs a look-up when the node is read.
   private static let pruneSlack = 4
 
@@ -46,6 +49,18 @@ struct NodeOccupancy: Sendable {
     if nodes[node.index].entries.count >= nodes[node.index].pruneAt { prune(node, state) }
     nodes[node.index].entries.append(Entry(name: name, since: since, isPredicted: isPredicted))
     nodes[node.index].revision += 1
+  }
+
+  /// The time from which the limit of an attempt counts in plans.
+  ///
+  /// After a prompt start, it stays the time of the launch. Otherwise each report would move the plans a little,
+  /// and a steady stream of equal tasks would move them for ever.
+  func startTime(of start: TaskStart, reportedAt now: Instant) -> Instant {
+    guard start.node.index < nodes.count,
+      let launch = nodes[start.node.index].entries.last(where: { $0.name.attempt == start.attempt }),
+      now - launch.since < Self.promptStartMax
+    else { return now }
+    return launch.since
   }
 
   /// Adds the member of a gang, or corrects its age. It occupies its node from the assignment on.
