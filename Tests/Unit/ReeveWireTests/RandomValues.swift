@@ -303,6 +303,7 @@ extension RandomValues {
     )
     status.version = "0.2.1"
     status.silentSince = WallTime(microseconds: Int64(u32()))
+    status.foreignGeneration = bool() ? generation() : nil
     status.gpuRemainders = list { Int64($0.u32()) }
     status.data = some { $0.dataFigures() } ?? DataFigures()
     status.usage = some { $0.nodeUse() }

@@ -185,6 +185,8 @@ package struct NodeStatus: Hashable, Sendable {
   package var trialReason: String
   /// The last contact with a lost node. `.none`: unknown.
   package var silentSince = WallTime.none
+  /// A higher generation that the agent has obeyed in another rack, so that it rejects this one. `nil`: none.
+  package var foreignGeneration: Generation?
   /// Custom resources in total and free. Sorted by name, without repeats.
   package var units: [CustomResourceAmount]
   package var unitsFree: [CustomResourceAmount]

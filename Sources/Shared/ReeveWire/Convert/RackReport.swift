@@ -64,6 +64,7 @@ extension Reeve_V1_NodeState {
     doubt = status.trialReason
     awaitingHook = status.awaitingHook.map(\.rawValue)
     incarnation = status.incarnation
+    if let generation = status.foreignGeneration { foreignGeneration = Reeve_V1_Generation(generation) }
     awaitingDriver = status.awaitingDriver.map(\.rawValue)
     if let nodeWrites = status.writes { writes = Reeve_V1_NodeWrites(nodeWrites) }
     units = status.units.map { Reeve_V1_Units($0) }
@@ -95,6 +96,9 @@ extension NodeStatus {
     awaitingHook = wire.awaitingHook.map { AttemptID($0) }
     incarnation = wire.incarnation
     awaitingDriver = wire.awaitingDriver.map { AttemptID($0) }
+    if wire.hasForeignGeneration {
+      foreignGeneration = try Generation("foreign_generation", wire: wire.foreignGeneration)
+    }
     if wire.hasWrites { writes = try NodeWrites("writes", wire: wire.writes) }
     if wire.hasData { data = try DataFigures("data", wire: wire.data) }
     if wire.hasImages { images = try [NodeImage]("images", wire: wire.images) }

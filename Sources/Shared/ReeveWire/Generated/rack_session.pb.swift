@@ -718,6 +718,16 @@ package nonisolated struct Reeve_V1_NodeState: @unchecked Sendable {
     set {_uniqueStorage()._incarnation = newValue}
   }
 
+  /// the agent has obeyed it, and so rejects this rack; absent: it doesn't
+  package var foreignGeneration: Reeve_V1_Generation {
+    get {_storage._foreignGeneration ?? Reeve_V1_Generation()}
+    set {_uniqueStorage()._foreignGeneration = newValue}
+  }
+  /// Returns true if `foreignGeneration` has been explicitly set.
+  package var hasForeignGeneration: Bool {_storage._foreignGeneration != nil}
+  /// Clears the value of `foreignGeneration`. Subsequent reads from it will return its default value.
+  package mutating func clearForeignGeneration() {_uniqueStorage()._foreignGeneration = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2116,7 +2126,7 @@ nonisolated extension Reeve_V1_NodeProfile: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeState"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{3}gpu_remainders\0\u{1}version\0\u{1}incarnation\0\u{2}\u{7}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{3}awaiting_driver\0\u{1}interruption\0\u{1}writes\0\u{3}stop_micros\0\u{4}T\u{1}silent_since_micros\0\u{4}2requests_drain\0\u{3}awaiting_hook\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{3}gpu_remainders\0\u{1}version\0\u{1}incarnation\0\u{3}foreign_generation\0\u{2}\u{6}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{3}awaiting_driver\0\u{1}interruption\0\u{1}writes\0\u{3}stop_micros\0\u{4}T\u{1}silent_since_micros\0\u{4}2requests_drain\0\u{3}awaiting_hook\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -2144,6 +2154,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
     var _writes: Reeve_V1_NodeWrites? = nil
     var _version: String = String()
     var _incarnation: UInt64 = 0
+    var _foreignGeneration: Reeve_V1_Generation? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2179,6 +2190,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       _writes = source._writes
       _version = source._version
       _incarnation = source._incarnation
+      _foreignGeneration = source._foreignGeneration
     }
   }
 
@@ -2210,6 +2222,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         case 11: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._gpuRemainders) }()
         case 12: try { try decoder.decodeSingularStringField(value: &_storage._version) }()
         case 13: try { try decoder.decodeSingularFixed64Field(value: &_storage._incarnation) }()
+        case 14: try { try decoder.decodeSingularMessageField(value: &_storage._foreignGeneration) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._data) }()
         case 31: try { try decoder.decodeSingularMessageField(value: &_storage._images) }()
         case 40: try { try decoder.decodeSingularStringField(value: &_storage._problem) }()
@@ -2273,6 +2286,9 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       if _storage._incarnation != 0 {
         try visitor.visitSingularFixed64Field(value: _storage._incarnation, fieldNumber: 13)
       }
+      try { if let v = _storage._foreignGeneration {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+      } }()
       try { if let v = _storage._data {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
       } }()
@@ -2343,6 +2359,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._writes != rhs_storage._writes {return false}
         if _storage._version != rhs_storage._version {return false}
         if _storage._incarnation != rhs_storage._incarnation {return false}
+        if _storage._foreignGeneration != rhs_storage._foreignGeneration {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -181,6 +181,21 @@ import Testing
     #expect(Set(master.core.state.awaited.keys) == [1, 2])
   }
 
+  @Test mutating func `a node that has obeyed its old rack unnoticed gets a higher generation`() {
+    move()
+    master.connect("a", on: 3, incarnation: 9)
+    var status = NodeStatus(number: 1, name: "n1", state: .suspect, total: .cores(4))
+    status.foreignGeneration = Generation(term: 1, number: 4)
+    master.report(on: 2) { $0.nodes = [status] }
+    let since = Generation(term: 1, number: 5)
+    #expect(commands(on: 2).arrivals == [RegisteredNode(number: 1, name: "n1", lowestGeneration: since)])
+    master.report(on: 2) { $0.nodes = [status] }
+    #expect(commands(on: 2).arrivals == [], "once is enough")
+    status.foreignGeneration = Generation(term: 9, number: 1)
+    master.report(on: 2) { $0.nodes = [status] }
+    #expect(commands(on: 2).arrivals == [], "no master has issued it")
+  }
+
   @Test
   mutating func `a node that obeys a new scheduler of its old rack still moves`() {
     move()

@@ -118,14 +118,16 @@ extension MasterCore {
     for (task, _) in awaitedAttempts { markChanged(task) }
   }
 
-  /// Raises the generation of a node that has connected to a rack that it has left.
+  /// Raises the generation of a node that may have obeyed a rack that it has left.
   ///
-  /// The agent may have obeyed the generation of that rack. If its own rack had a lower one, the agent would
-  /// leave it again and again.
-  mutating func raiseGeneration(_ rack: RackNumber, on node: NodeNumber, into effects: inout [MasterEffect]) {
-    guard cluster.state.registry[rack].generation > cluster.state.registry.generation(of: node) else {
-      return
-    }
+  /// If its own rack had a lower one, the agent would leave it again and again.
+  mutating func raiseGeneration(
+    of node: NodeNumber,
+    above foreign: Generation,
+    into effects: inout [MasterEffect]
+  ) {
+    // No generation could exceed a forged one.
+    guard foreign > cluster.state.registry.generation(of: node), foreign < nextGeneration else { return }
     let currentRack = cluster.state.registry[node].rack
     let placed = RegisteredNode(
       number: node,

@@ -342,8 +342,14 @@ extension MasterCore {
         cluster.racks[rack].remove(node.number)
         // The departure that was sent on an older session may not have arrived.
         if node.state != .lost { cluster.racks.announceDeparture(of: node.number, from: rack) }
-        if node.state == .up { raiseGeneration(rack, on: node.number, into: &effects) }
+        if node.state == .up {
+          raiseGeneration(of: node.number, above: cluster.state.registry[rack].generation, into: &effects)
+        }
         continue
+      }
+      // The other rack's scheduler may have died before it could report the node.
+      if let foreign = node.foreignGeneration {
+        raiseGeneration(of: node.number, above: foreign, into: &effects)
       }
       cluster.racks[rack].recordStatus(node)
       noteReset(of: node, into: &effects)

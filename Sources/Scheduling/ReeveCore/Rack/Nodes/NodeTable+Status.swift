@@ -73,6 +73,7 @@ extension NodeTable {
     status.total.disk = row.diskBytes
     (status.data, status.version) = (row.data, row.version)
     status.incarnation = row.incarnation
+    if row.welcomed != .none, row.welcomed < row.obeyed { status.foreignGeneration = row.obeyed }
     status.writes = row.writes
     status.awaitingDriver = row.state == .lost ? [] : row.awaitingDriver
     status.awaitingHook = row.state == .lost ? [] : row.awaitingHook

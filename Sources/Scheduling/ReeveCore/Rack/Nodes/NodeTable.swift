@@ -45,6 +45,8 @@ package struct NodeTable: Sendable {
     package fileprivate(set) var lowestGeneration = Generation.none
     /// The generation last sent to the node.
     package var welcomed = Generation.none
+    /// The highest generation that the agent had obeyed at its registration.
+    fileprivate(set) var obeyed = Generation.none
     /// The newest session. Its stream may be closed.
     package var session: SessionNumber?
     package var isConnected = false
@@ -178,6 +180,7 @@ package struct NodeTable: Sendable {
     (rows[node].name, rows[node].address) = (registration.name, registration.address)
     (rows[node].awaitingDriver, rows[node].awaitingHook) = ([], [])
     rows[node].writes = registration.writes
+    rows[node].obeyed = registration.obeyed
     record(registration.health, of: node)
     rooms[node].resize(to: registration.total, units: registration.units)
     constraints.recordNode(node, name: registration.name, attributes: registration.attributes)
