@@ -51,13 +51,11 @@ package enum CoverageMark: Int, Sendable, CaseIterable {
   case passedBesideEndless
   case hundredsOfShapes
   // Turns of the master after a round that has reached one of its budgets.
-  case roundDelayed
-  case roundInterrupted
-  case roundShallow
+  case startedInShortRound
+  case passSliced
   case lanesSkipped
   case nodesSampled
-  case nodesUnscored
-  case outlooksUsedUp
+  case searchesUsedUp
   case gpuShapesUsedUp
   /// Attempts that got more memory while they ran, and those that had too little.
   case resized

@@ -77,7 +77,7 @@ package struct SimulationOptions: Sendable {
   /// Whether two users compete for a node with equal tasks.
   var hasRivals: Bool { bug == .favoursUser || seed.isMultiple(of: 20) }
   /// Whether the allocator follows the rules of a large cluster.
-  var hasTinyBudgets: Bool { seed % 11 >= 8 && (bug == nil || bug == .staysShallow) }
+  var hasTinyBudgets: Bool { seed % 11 >= 8 && (bug == nil || bug == .stopsPlanning) }
 
   /// The settings of the master.
   ///
@@ -90,7 +90,7 @@ package struct SimulationOptions: Sendable {
     if hasArchive { settings.idleShapeBytesMax = 0 }
     if hasArchive { settings.finishedMax.jobs = seed.isMultiple(of: 3) ? 2 : 0 }
     if hasTinyBudgets { settings.budgets = AllocationBudgets(tinyFor: seed) }
-    if bug == .staysShallow { settings.budgets.pausePerLane = .seconds(3_600) }
+    if bug == .stopsPlanning { settings.budgets.pausePerStep = .seconds(3_600) }
     return settings
   }
 

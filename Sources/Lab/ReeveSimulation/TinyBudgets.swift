@@ -2,7 +2,7 @@ import ReeveCore
 import ReeveModel
 
 extension AllocationBudgets {
-  /// Draws budgets with which a few nodes follow the rules of a large cluster.
+  /// Draws budgets with which a few nodes take the shortcuts of a large cluster.
   ///
   /// Some keep their default, because one shortcut can keep a round from reaching another.
   init(tinyFor seed: UInt64) {
@@ -12,22 +12,18 @@ extension AllocationBudgets {
       let value = random.within(range)
       if random.chance(0.6) { budget = value }
     }
-    unpacedNodesMax = 0
-    roundPriceMin = .zero
-    burstPrice = random.pick([.microseconds(200), .milliseconds(5), burstPrice])
-    shrink(&turnMicrosMax, to: 40...300)
-    shrink(&shallowDepth, to: 1...4)
-    shrink(&skipPeriod, to: 2...4)
-    shrink(&scoredNodesMax, to: 1...2)
-    shrink(&thoroughAttemptsMax, to: 0...4)
+    freeSteps = 0
+    planningBurst = random.pick([.zero, .milliseconds(20), .milliseconds(200)])
+    pausePerStep = random.pick([pausePerStep, .milliseconds(1), .milliseconds(4)])
+    shrink(&stepsPerRound, to: 2...40)
+    shrink(&searchStepsMax, to: 4...40)
+    shrink(&vainStepsMax, to: 1...4)
     shrink(&sampleSizeMin, to: 0...1)
-    shrink(&outlooksMax, to: 4...16)
-    shrink(&plansMax, to: 1...2)
-    shrink(&revisionsMax, to: 1...2)
     shrink(&gpuShapesMax, to: 1...2)
     shrink(&gpuLanesMax, to: 1...2)
     shrink(&gpuLanesPerQueueMin, to: 1...2)
     shrink(&preemptorsMax, to: 1...2)
+    shrink(&reclaimersMax, to: 1...4)
     shrink(&reclaimedMax, to: 1...2)
     shrink(&announcedMax, to: 1...4)
   }
@@ -38,16 +34,12 @@ extension CoverageTally {
   mutating func countShortcuts(of master: MasterCore) {
     for shortcut in AllocationShortcut.allCases where master.hasTaken(shortcut) {
       switch shortcut {
-      case .delayedRound: self[.roundDelayed] += 1
-      case .interruptedRound: self[.roundInterrupted] += 1
-      case .shallowRound: self[.roundShallow] += 1
+      case .shortRound: self[.startedInShortRound] += 1
+      case .slicedPass: self[.passSliced] += 1
       case .skippedLanes: self[.lanesSkipped] += 1
       case .sampledNodes: self[.nodesSampled] += 1
-      case .unscoredNodes: self[.nodesUnscored] += 1
-      case .lastOutlook: self[.outlooksUsedUp] += 1
+      case .lastSearch: self[.searchesUsedUp] += 1
       case .lastGPUShape: self[.gpuShapesUsedUp] += 1
-      case .lastPlan: self[.plansUsedUp] += 1
-      case .lastRevision: self[.revisionsUsedUp] += 1
       }
     }
   }

@@ -69,6 +69,7 @@ extension World {
 
   private mutating func finishMasterTurn(_ effects: inout [MasterEffect]) {
     let time = clock(of: .master)
+    let earlierRounds = master.core.roundCounts
     master.core.decide(at: time, into: &effects)
     noteDecisions(effects)
     invariants.tally.countShortcuts(of: master.core)
@@ -99,7 +100,9 @@ extension World {
     beginSync()
     release(upTo: master.disk.durable.count)
     guard master.lifecycle.isUp else { return }
-    wake(.master, at: master.core.nextDeadline)
+    // A round takes time, so events can come between the slices of a pass.
+    let turnEnd = master.core.roundCounts == earlierRounds ? time.boot : time.boot + .microseconds(1)
+    wake(.master, at: master.core.nextDeadline.map { max($0, turnEnd) })
   }
 
   /// Runs the first steps of a forecast, because a trap in it would kill the leader.

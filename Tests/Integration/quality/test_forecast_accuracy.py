@@ -8,7 +8,7 @@ import support
 
 pytestmark = pytest.mark.quality
 
-# The other cells have a busy master, whose decisions depend on its samples.
+# In the other cells, decisions depend on samples and on the times of the plans.
 SMALL_CELLS = range(1, 44)
 
 

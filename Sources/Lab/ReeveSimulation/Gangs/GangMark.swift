@@ -18,9 +18,6 @@ package enum GangMark: Int, Sendable, CaseIterable {
   case gangTakenOver
   case startedAsPlanned
   case startedAfterPreemption
-  // Turns of the master after a round that has reached one of its budgets.
-  case plansUsedUp
-  case revisionsUsedUp
 
   package var name: String { "\(self)" }
 }

@@ -91,8 +91,8 @@ package enum PlantedBug: String, Sendable, CaseIterable {
   case dropsGrants
   /// Offers show all nodes as on trial, so that the master reserves none.
   case preventsReservations
-  /// After one deep round, a master with a long queue examines only its first lanes.
-  case staysShallow
+  /// After one slice of planning, the master only runs short rounds.
+  case stopsPlanning
   /// The master gives a user a weight that no operator has set.
   case favoursUser
   /// An agent doesn't notice that its machine has lost power.
@@ -130,7 +130,7 @@ package enum PlantedBug: String, Sendable, CaseIterable {
     case .dropsWindows: WindowCheck.invariant
     case .hidesVictims: PreemptionCheck.victimInvariant
     case .dropsGrants: PreemptionCheck.startInvariant
-    case .staysShallow: IdleNodeCheck.invariant
+    case .stopsPlanning: PassingCheck.invariant
     case .preventsReservations: PassingCheck.invariant
     case .forgetsReceipts: SingleEffectCheck.invariant
     case .restartsSchedules: ScheduleCheck.invariant

@@ -44,12 +44,18 @@ package final class VirtualCluster {
   /// Starts a cluster and waits until it is ready.
   ///
   /// `linkDelay` is the time of a message between the master and a rack. Other messages take no time.
-  package init(_ nodes: [NodeBlueprint], policy: PolicySetting? = nil, linkDelay: TimeSpan = .zero) {
+  package init(
+    _ nodes: [NodeBlueprint],
+    policy: PolicySetting? = nil,
+    linkDelay: TimeSpan = .zero,
+    budgets: AllocationBudgets = AllocationBudgets()
+  ) {
     self.nodes = nodes
     let boot = Now(boot: Instant(microseconds: 0), wall: WallTime(microseconds: 1_700_000_000_000_000))
     var settings = MasterCore.Settings()
     settings.nodeTimeout = .never
     settings.finishedMax = .unlimited
+    settings.budgets = budgets
     loop = VirtualLoop(MasterCore(settings: settings), racks: (nodes.map(\.rack).max() ?? 0) + 1, at: boot)
     loop.linkDelay = linkDelay
     sendToMaster(.leading(Term(1)))

@@ -1,4 +1,4 @@
-import ReeveCore
+package import ReeveCore
 package import ReeveModel
 
 extension VirtualCluster {
@@ -13,6 +13,11 @@ extension VirtualCluster {
 
   package func startTiming(by clock: @escaping () -> Duration) {
     (loop.clock, loop.masterTime) = (clock, .zero)
+  }
+
+  /// Calls `body` after each timed turn of the master, with its time, its effects and the rounds so far.
+  package func observeTimedTurns(_ body: @escaping (Duration, [MasterEffect], RoundCounts) -> Void) {
+    loop.onMasterTurn = { [unowned loop] in body($0, $1, loop.master.roundCounts) }
   }
 
   /// The time of the master's turns since `startTiming`.

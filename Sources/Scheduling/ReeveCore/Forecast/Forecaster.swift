@@ -82,7 +82,7 @@ package final class Forecaster {
     return stop == .budget
   }
 
-  /// Makes the later steps cheaper and less exact: the copy chooses its holds like an overloaded master.
+  /// Makes the later steps cheaper and less exact: the copy plans less often.
   package func hurry() { loop.masters.cores[0].allocator.hurry() }
 
   package func hasStarted(_ task: TaskNumber) -> Bool { started[task] != nil }

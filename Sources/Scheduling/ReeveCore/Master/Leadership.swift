@@ -10,6 +10,8 @@ struct Leadership: Sendable {
   private(set) var clock = SuspensionDetector()
   /// The time of the last turn. Deadlines up to then don't cause another turn.
   private(set) var decidedAt = Instant(microseconds: 0)
+  /// The time that the machine's clock showed then.
+  private(set) var machineWall = WallTime.none
 
   mutating func begin(at wall: WallTime) { (isLeading, since) = (true, wall) }
 
@@ -17,9 +19,10 @@ struct Leadership: Sendable {
   /// - Parameters:
   ///   - now: the time of the turn.
   ///   - interval: the longest pause after which a suspension of this process must be detected.
-  mutating func endTurn(at now: Instant, every interval: TimeSpan) {
-    decidedAt = now
-    clock.tick(at: now, every: interval)
+  mutating func endTurn(at now: Now, every interval: TimeSpan) {
+    decidedAt = now.boot
+    machineWall = now.machineWall
+    clock.tick(at: now.boot, every: interval)
   }
 
   /// Sets the deadline of the next turn. Call this after `endTurn`.

@@ -112,6 +112,7 @@ package struct MasterCore: Core {
 
   /// Handles an event that needs no more jobs from the archive.
   mutating func dispatch(_ event: MasterEvent, at now: Now, into effects: inout [MasterEffect]) {
+    if !event.onlyReads { allocator.schedule.noteChange() }
     switch event {
     case .leading(let term): lead(term, at: now, into: &effects)
     case .rackConnected(let session, let hello): connect(hello, on: session, at: now, into: &effects)
@@ -184,6 +185,7 @@ package struct MasterCore: Core {
 
   package mutating func decide(at now: Now, into effects: inout [MasterEffect]) {
     guard leadership.isLeading else { return }
+    expireAllocationTimers(at: now.boot)
     extendDeadlinesIfLate(at: now.boot)
     reassignOrphanedRacks(at: now, into: &effects)
     answerPendingNodeLookups(at: now, into: &effects)
@@ -207,7 +209,7 @@ package struct MasterCore: Core {
     notifySubscribers(at: now, into: &effects)
     archiveSurplusJobs(at: now.boot, into: &effects)
     sweepShapes(at: now, into: &effects)
-    leadership.endTurn(at: now.boot, every: settings.lateTurn)
+    leadership.endTurn(at: now, every: settings.lateTurn)
     leadership.expectTurn(at: nextDeadline)
   }
 
@@ -224,13 +226,14 @@ package struct MasterCore: Core {
   package var nextDeadline: Instant? {
     let now = leadership.decidedAt
     guard queue.pending.isEmpty else { return now + .microseconds(1) }
+    if allocator.nextRound == now { return now }
     let deadlines = [
       subscriptions.nextDeadline, backlogDeadline, acknowledgeDeadline, queue.backoffs.nextDeadline,
       queue.beginTimes.nextDeadline, (nextReassignment?.due).map(leadership.clock.step), frameworkDeadline,
       allocator.nextDeadline, queue.powerCuts.nextDeadline, cluster.archive.nextDeadline,
       membership.nextEviction, membership.windows.nextDeadline, membership.nextLookupDeadline,
       timers.nextDeadline,
-      data.nextDeadline, membership.scaler.nextDeadline, composer.nextDeadline, deliveries.nextDeadline,
+      membership.scaler.nextDeadline, composer.nextDeadline, deliveries.nextDeadline,
     ]
     var earliest: Instant?
     for case let deadline? in deadlines where deadline > now {
@@ -248,6 +251,8 @@ package struct MasterCore: Core {
     usage.recordEntry(entry, before: cluster.state)
     cluster.apply(entry, queued: &queue.pending)
     noteUrgency(entry)
+    // A round sees its own assignments.
+    if allocator.round.phase == .ended { allocator.schedule.noteChange() }
     cluster.archive.needsReview = true
     frameworks.evictions.recordEntry(entry, in: cluster.state.registry)
     effects.append(.record(entry))

@@ -75,6 +75,20 @@ package enum MasterEvent: Sendable {
   case closed(RequestNumber)
 }
 
+extension MasterEvent {
+  /// Whether the event changes nothing for the allocator, unless it commits an entry.
+  var onlyReads: Bool {
+    switch self {
+    case .asked, .copiesWanted, .viewsWanted, .ownersWanted, .attemptOwnerWanted, .holdersSought, .callerSeen,
+      .receiptWanted, .watchOpened, .followOpened, .dataSetRequested, .accessRequested, .closed, .lookedUp:
+      true
+    // The inner event decides.
+    case .restricted, .once: true
+    default: false
+    }
+  }
+}
+
 /// An effect for the master's runtime. Effects wait until earlier entries are durable, except those of
 /// ``takeEarly()``.
 package enum MasterEffect: Equatable, Sendable {

@@ -43,14 +43,6 @@ struct NodeBitset: Sendable {
     return nodes
   }
 
-  /// The first nodes, up to a number.
-  func prefix(_ countMax: Int) -> NodeBitset {
-    guard count > countMax else { return self }
-    var nodes = NodeBitset()
-    for node in members().prefix(countMax) { nodes[node] = true }
-    return nodes
-  }
-
   func intersects(_ other: NodeBitset) -> Bool { zip(words, other.words).contains { $0 & $1 != 0 } }
 
   mutating func formUnion(_ other: NodeBitset) {

@@ -8,8 +8,13 @@ struct CoreGroup<Member: Core> {
   private var deadlines: [Instant?] = []
   private var inboxes: [[Member.Event]] = []
   private var isDue: [Bool] = []
+  /// The least time between a turn and its deadline.
+  private let turnTime: TimeSpan
 
-  init(_ cores: [Member]) { for core in cores { append(core) } }
+  init(_ cores: [Member], turnTime: TimeSpan = .microseconds(1)) {
+    self.turnTime = turnTime
+    for core in cores { append(core) }
+  }
 
   mutating func append(_ core: Member) {
     cores.append(core)
@@ -29,7 +34,12 @@ struct CoreGroup<Member: Core> {
   mutating func deliverEvents(at now: Instant) -> [Int] {
     var dueAgents: [Int] = []
     while let time = queue.nextTime, time <= now, let (index, event) = queue.popFirst()?.happening {
-      if let event { inboxes[index].append(event) } else if deadlines[index] != time { continue }
+      if let event {
+        inboxes[index].append(event)
+      } else {
+        guard deadlines[index] == time else { continue }
+        deadlines[index] = nil
+      }
       if !isDue[index] { dueAgents.append(index) }
       isDue[index] = true
     }
@@ -42,8 +52,7 @@ struct CoreGroup<Member: Core> {
     inboxes[index].removeAll(keepingCapacity: true)
     isDue[index] = false
     cores[index].decide(at: now, into: &effects)
-    // Time must pass before the next turn, as it does in a process.
-    let deadline = cores[index].nextDeadline.map { max($0, now.boot + .microseconds(1)) }
+    let deadline = cores[index].nextDeadline.map { max($0, now.boot + turnTime) }
     if let deadline, deadline != deadlines[index], deadline.microseconds < TimeSpan.never.microseconds {
       queue.schedule((index, nil), at: deadline)
     }

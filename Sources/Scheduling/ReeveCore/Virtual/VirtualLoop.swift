@@ -24,6 +24,8 @@ package final class VirtualLoop {
   package var clock: (() -> Duration)?
   /// The time that the master's turns took by `clock`.
   package var masterTime = Duration.zero
+  /// Gets the time and the effects of each of these turns.
+  package var onMasterTurn: ((Duration, [MasterEffect]) -> Void)?
 
   var masters: CoreGroup<MasterCore>
   private var rackSchedulers: CoreGroup<RackCore>
@@ -35,7 +37,8 @@ package final class VirtualLoop {
   package init(_ master: MasterCore, racks: Int, settings: RackSettings = RackSettings(), at time: Now) {
     var settings = settings
     (settings.nodeSuspectAfter, settings.lateTurn) = (.never, .never)
-    masters = CoreGroup([master])
+    // The slices of a planning pass share an instant, so that their starts do.
+    masters = CoreGroup([master], turnTime: .zero)
     rackSchedulers = CoreGroup(Array(repeating: RackCore(settings), count: racks))
     self.time = time
   }
@@ -119,7 +122,11 @@ package final class VirtualLoop {
   @discardableResult func runMasterTurn(for host: some VirtualHost) -> [MasterEffect] {
     let begin = clock?()
     let effects = masters.runTurn(of: 0, at: time)
-    if let begin, let clock { masterTime += clock() - begin }
+    if let begin, let clock {
+      let time = clock() - begin
+      masterTime += time
+      onMasterTurn?(time, effects)
+    }
     for effect in effects { perform(effect, host) }
     return effects
   }

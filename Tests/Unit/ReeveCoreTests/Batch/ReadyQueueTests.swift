@@ -49,7 +49,7 @@ import Testing
     var queue = ReadyQueue()
     var left = Self.fill(&queue, shapes: 20, &dice)
     for _ in 0..<200 where !left.isEmpty {
-      queue.beginRound()
+      queue.beginPass()
       var open = Set(left.map(\.shape))
       for shape in open { #expect(queue.readyCount(shape) == left.count { $0.shape == shape }) }
       while let run = queue.first {
@@ -93,7 +93,10 @@ import Testing
         limit: nil
       )
     }
-    queue.remove([TaskRange(first: TaskNumber(2), count: 2), TaskRange(first: TaskNumber(6), count: 1)])
+    queue.remove(
+      [TaskRange(first: TaskNumber(2), count: 2), TaskRange(first: TaskNumber(6), count: 1)],
+      of: [Self.user]
+    )
     #expect([0, 1].map { queue.readyCount(ShapeNumber($0)) } == [3, 0])
     #expect(queue.runs.map(\.shape) == [ShapeNumber(0)])
     let run = queue.first

@@ -2,40 +2,32 @@ package import ReeveModel
 
 /// The sizes that bound the work of the allocator. Each can change a decision once it is reached.
 ///
-/// The simulator draws tiny values, so that a few nodes follow the rules of a large cluster.
+/// A core has no clock for its own work, so it counts steps. A step examines one lane, node or account, and takes a
+/// few microseconds. The simulator draws tiny values, so that a few nodes reach each bound.
 package struct AllocationBudgets: Sendable {
-  /// Rounds are paced on more nodes than this. Smaller clusters have too few events to gain from that.
-  package var unpacedNodesMax = 100
-  /// The size of the pacer's bucket.
-  package var burstPrice = TimeSpan.milliseconds(500)
-  /// Cheaper rounds are free, so that a few large jobs never wait.
-  package var roundPriceMin = TimeSpan.milliseconds(2)
-  /// The price of the work after which events and queries get a turn.
-  package var turnMicrosMax = 40_000
-  /// The number of lanes that each round may pass over. Deeper rounds leave a pause in proportion to their
-  /// depth, so that many blocked shapes take only a part of the master's time.
-  package var shallowDepth = 128
-  package var pausePerLane = TimeSpan.microseconds(10)
-  /// A busy master examines each lane at least once in this many complete rounds.
-  package var skipPeriod = 16
-  /// A busy master packs tasks onto the best of this many nodes, so that larger clusters cost no more.
-  package var scoredNodesMax = 1_024
-  /// A round that has examined this many attempts has taken several milliseconds, and continues with samples.
-  package var thoroughAttemptsMax = 10_000
+  /// The steps after which a round yields to events and queries.
+  package var stepsPerRound = 6_000
+  /// The pause of planning that each step costs, so that it takes a few percent of the time.
+  package var pausePerStep = TimeSpan.microseconds(80)
+  /// The pauses that planning may put off, so that it is exact unless events follow each other closely.
+  package var planningBurst = TimeSpan.seconds(10)
+  /// The steps of a slice that cost no pause. A short round would take as long.
+  package var freeSteps = 256
+  /// The steps of a pass for choosing the nodes of claims. Each queue and each framework has an equal part.
+  package var searchStepsMax = 100_000
+  /// The steps that a short round spends in vain on one queue. Its other lanes wait for a later round.
+  package var vainStepsMax = 128
   /// A sample has this many nodes, and two more for each wanted one.
-  package var sampleSizeMin = 16
-  /// The number of examined nodes after which further claims and preemptions wait for the next round.
-  package var outlooksMax = 2_000
-  /// The numbers of plans that a round may make, and revise. Each examines all suitable nodes.
-  package var plansMax = 16
-  package var revisionsMax = 16
+  package var sampleSizeMin = 100
   /// The number of shapes that get room for GPUs. Each costs a pass over the nodes with idle GPUs.
   package var gpuShapesMax = 32
-  /// Each round examines this many lanes with GPUs, but a few of each queue.
+  /// Each planning pass examines this many lanes with GPUs, but a few of each queue.
   package var gpuLanesMax = 256
   package var gpuLanesPerQueueMin = 4
   /// The number of tasks of a lane that preempt others at the same time.
   package var preemptorsMax = 64
+  /// The number of requests that may wait for a reclaim. Each round serves them.
+  package var reclaimersMax = 128
   /// The number of tasks for which resources are reclaimed at a time.
   package var reclaimedMax = 16
   /// The number of tasks of a request whose victims are predicted. Each costs a search of a rack.

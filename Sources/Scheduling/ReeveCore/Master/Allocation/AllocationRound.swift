@@ -12,6 +12,9 @@ struct PredictedPlacement: Sendable {
 
 /// The state of one round of the allocator.
 struct AllocationRound: Sendable {
+  let kind: Kind
+  /// Counts all rounds, from 1.
+  let number: Int
   let clock: Now
   var now: Instant { clock.boot }
   var phase = Phase.granting
@@ -21,15 +24,7 @@ struct AllocationRound: Sendable {
   var grants: [ReservationID] = []
   /// The requests of each framework that weren't passed over yet.
   var frameworkRequests: [FrameworkNumber: ArraySlice<RequestKey>] = [:]
-  /// Why each lane was passed over.
-  var reasons: [(key: RequestKey, reason: WaitReason)] = []
-  /// The first request that waits for each limit. Later ones leave enough for it.
-  var keptLimits: [LimitOwner: KeptLimit] = [:]
-  /// The same from the round before.
-  var formerKeptLimits: [LimitOwner: KeptLimit] = [:]
   var frameworkGPURequests: [AllocationRequest] = []
-  /// The waiting tasks with GPUs, the most urgent first.
-  var gpuDemands: [IdleGPURule.Demand] = []
   /// Whether any rack has attempts that a preemption allows.
   var hasVictims: [ReservationRequest.Preemption: Bool] = [:]
   /// The slices to offer, with the number of their charges.
@@ -38,44 +33,38 @@ struct AllocationRound: Sendable {
   var launches: [(first: AttemptID, placement: PredictedPlacement)] = []
   /// The number of gangs that were assigned or offered.
   var gangCount = 0
-  /// The gangs whose plans had more nodes to choose from than they need.
-  var flexibleGangs: [RequestKey] = []
-  /// How many more plans may be made, and revised.
-  var plansLeft: Int
-  var revisionsLeft: Int
 
   /// Requests that fitted on no node, in fair order.
   private(set) var blocked: [AllocationRequest] = []
-  /// The frameworks of these requests.
-  private(set) var contenders: Set<FrameworkNumber> = []
   /// Indices in `blocked` of the requests that may need more claims.
   var unclaimed: [Int] = []
   /// Requests that wait for their inputs, or that a limit is held for. They keep their nodes.
   var postponed: Set<RequestKey> = []
+  /// Requests that have searched for nodes earlier, and have now got a task.
+  var grantedWaits: [RequestKey] = []
 
-  var equalLanes = EqualLanes()
-  /// The number of lanes that were examined in vain.
-  var passedLaneCount: Int { reasons.count - equalLanes.skipped.count }
-  /// The `releaseCount` of the claims when they first refused a request. `nil`: they haven't.
-  var releaseCountAtRefusal: Int?
-  /// Whether the round has ended before the last request.
-  var isCutShort = false
-  /// Whether it was cut short because it has granted so much. The next round then follows at once.
-  var isInterrupted = false
-  var granted = (quanta: 0, tasks: 0)
-  var accountCount = 0
-  var outlooksLeft: Int
-  /// Whether a claim, or a task, has had the choice among only a part of its nodes.
+  /// The steps of the round besides its grants, those among them that have chosen nodes, and those of the grants.
+  var steps = 0
+  var searchSteps = 0
+  var grantSteps = 0
+  /// Each round serves a request, however many steps its preparation takes.
+  var hasServed = false
+  /// Whether the round has ended before its last request.
+  var hasYielded = false
   var hasSampledNodes = false
-  var hasUnscoredNodes = false
-  /// The numbers of lanes that were examined for `gpuDemands`, and of attempts in new timelines.
-  var gpuLaneCount = 0
-  var examinedAttemptCount = 0
+
+  /// In a short round: the lanes that changed nodes admit, the queue of the last request, and each queue's vain steps.
+  var openings = Openings(on: [])
+  var servedQueue: Int?
+  var vainSteps: [Int: Int] = [:]
+
   /// Rounds inherit these, so their attempts and jobs may be gone.
   var timelines: [Int: (timeline: NodeTimeline, revision: UInt64)] = [:]
   /// The racks whose backlog was below its target, and that no long task waits for. `nil`: not needed yet.
   var racksWithBacklogRoom: [RackNumber]?
 
+  /// A step examines this many attempts of a node.
+  static let attemptsPerStep = 8
   /// Estimates and kills change a timeline without a new revision of its node.
   private static let timelineLifetime = TimeSpan.seconds(1)
 
@@ -88,17 +77,25 @@ struct AllocationRound: Sendable {
 
   enum Phase: Sendable { case granting, sharing, ended }
 
-  init(_ budgets: AllocationBudgets, at clock: Now = Now(boot: .distantPast, wall: .none)) {
-    self.clock = clock
-    outlooksLeft = budgets.outlooksMax
-    (plansLeft, revisionsLeft) = (budgets.plansMax, budgets.revisionsMax)
+  enum Kind: Sendable {
+    /// Serves only the requests that the latest changes can affect, and makes no claims.
+    case short
+    /// The rounds of a `PlanningPass`.
+    case firstSlice, laterSlice
   }
+
+  init(_ kind: Kind, number: Int, at clock: Now) {
+    self.kind = kind
+    self.number = number
+    self.clock = clock
+  }
+
+  var completesPass: Bool { kind != .short && !hasYielded }
 
   var placementCount: Int { launches.count + slices.count + gangCount }
 
   /// Notes that a request was next and fitted on no node.
   mutating func block(_ request: AllocationRequest) {
-    if blocked.last?.key.framework != request.key.framework { contenders.insert(request.key.framework) }
     unclaimed.append(blocked.count)
     blocked.append(request)
   }
@@ -117,7 +114,7 @@ struct AllocationRound: Sendable {
       at: now
     )
     timelines[node] = (timeline, revision)
-    examinedAttemptCount += timeline.occupants.count
+    steps += 1 + timeline.occupants.count / Self.attemptsPerStep
     return timeline
   }
 }

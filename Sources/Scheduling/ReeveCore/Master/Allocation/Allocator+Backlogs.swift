@@ -18,17 +18,19 @@ extension Allocator {
     _ data: inout DataLocality
   ) -> Bool {
     guard var choice = rackWithBacklog(for: run, cluster, data),
-      round.contenders.allSatisfy({ $0 == .batch }), contenders.allSatisfy({ $0 == .batch }),
       claims.nodes(of: request.key).count < waitingCount(of: request, cluster, queue, frameworks),
       preemption(for: run, cluster, queue) == nil
     else { return false }
-    guard cluster.isKnownAsShort(run.front.first, on: choice.rack) || !hasRival(request.account, queue) else {
+    guard
+      cluster.isKnownAsShort(run.front.first, on: choice.rack)
+        || !queue.ready.shares.hasRival(of: request.account)
+    else {
       // Later requests leave these backlogs alone. They then run empty, and the master hands out the free resources.
       let suitable = suitability.suitableNodes(for: run.shape, in: cluster)
       round.racksWithBacklogRoom?.removeAll { cluster.mayRun(run.shape, on: $0, among: suitable) }
       return false
     }
-    if !round.unclaimed.isEmpty {
+    if round.kind != .short, !round.unclaimed.isEmpty {
       claimNodes(before: request, cluster, queue, frameworks)
       guard let open = rackWithBacklog(for: run, cluster, data) else { return false }
       choice = open
@@ -59,32 +61,42 @@ extension Allocator {
     return true
   }
 
-  /// Whether another account is blocked in this round, or has yet to be served.
-  private func hasRival(_ account: Int, _ queue: SchedulingQueue) -> Bool {
-    round.blocked.contains { $0.account != account } || queue.ready.shares.hasRequest(besides: account)
+  mutating func mayJoinBacklog(_ shape: ShapeNumber, _ cluster: Cluster) -> Bool {
+    rackWithBacklog(for: shape, among: nil, cluster) != nil
+  }
+
+  /// The racks whose backlogs take further tasks in this round.
+  mutating func racksWithBacklogRoom(_ cluster: Cluster) -> [RackNumber] {
+    let racks =
+      round.racksWithBacklogRoom
+      ?? cluster.state.registry.rackList.filter { backlogRoom(on: $0, at: round.now, cluster) > 0 }
+    round.racksWithBacklogRoom = racks
+    return racks.isEmpty || contenders.allSatisfy { $0 == .batch } ? racks : []
+  }
+
+  private mutating func rackWithBacklog(for run: ReadyQueue.LaneRun, _ cluster: Cluster, _ data: DataLocality)
+    -> (rack: RackNumber, room: Int)?
+  {
+    guard !racksWithBacklogRoom(cluster).isEmpty else { return nil }
+    let nearRacks = run.hasAffinity ? data.racks(near: run, in: cluster, at: round.now) : nil
+    return rackWithBacklog(for: run.shape, among: nearRacks, cluster)
   }
 
   private mutating func rackWithBacklog(
-    for run: ReadyQueue.LaneRun,
-    _ cluster: Cluster,
-    _ data: DataLocality
-  ) -> (
-    rack: RackNumber, room: Int
-  )? {
+    for shape: ShapeNumber,
+    among nearRacks: Set<RackNumber>?,
+    _ cluster: Cluster
+  ) -> (rack: RackNumber, room: Int)? {
     let now = round.now
-    let racks =
-      round.racksWithBacklogRoom
-      ?? cluster.state.registry.rackList.filter { backlogRoom(on: $0, at: now, cluster) > 0 }
-    round.racksWithBacklogRoom = racks
+    let racks = racksWithBacklogRoom(cluster)
     guard !racks.isEmpty else { return nil }
-    let needs = cluster.shapes.needs(of: run.shape)
-    let nearRacks = run.hasAffinity ? data.racks(near: run, in: cluster, at: now) : nil
-    let open = suitability.suitableNodes(for: run.shape, in: cluster).subtracting(closedNodes)
+    let needs = cluster.shapes.needs(of: shape)
+    let open = suitability.suitableNodes(for: shape, in: cluster).subtracting(closedNodes)
     var best: (rack: RackNumber, room: Int)?
     for rack in racks where nearRacks?.contains(rack) ?? true {
       let room = backlogRoom(on: rack, at: now, cluster)
-      guard room > best?.room ?? 0, cluster.racks[rack].mayWait(run.shape, needs, at: now),
-        cluster.mayRun(run.shape, on: rack, among: open)
+      guard room > best?.room ?? 0, cluster.racks[rack].mayWait(shape, needs, at: now),
+        cluster.mayRun(shape, on: rack, among: open)
       else { continue }
       best = (rack, room)
     }

@@ -13,8 +13,6 @@ struct NodeSearch {
   fileprivate var candidates = Heap<ScoredNode>()
   /// Nodes that are worse than all `candidates`. Most searches need only the best node, and so no heap.
   fileprivate var laterCandidates: [ScoredNode] = []
-  /// Nodes that are only scored when all candidates are full.
-  fileprivate var unscored = NodeBitset()
   /// Number of tasks that the claims of each node still admit, and whether any of them limits that.
   ///
   /// Timelines lack the tasks of a quantum until their commit, so they would no longer know the start of a claim.
@@ -50,7 +48,7 @@ extension Allocator {
     reviseGangPlans(cluster)
     // A request that the present claims already stop passes no other.
     let nodes = try admittingNodes(among: allowed, for: request, cluster)
-    guard !round.unclaimed.isEmpty else { return nodes }
+    guard round.kind != .short, !round.unclaimed.isEmpty else { return nodes }
     // A task that uses its own claim passes only those that outrank it.
     let ownRanks = claims.ranks(openTo: request.key, on: nodes)
     claimNodes(before: request, cluster, queue, frameworks) { blocked in
@@ -69,13 +67,15 @@ extension Allocator {
     guard fitting.intersects(claims.nodes) else { return fitting }
     var nodes = fitting
     var reason: WaitReason?
-    for node in fitting.intersection(claims.nodes).members() {
+    let claimed = fitting.intersection(claims.nodes).members()
+    round.steps += claimed.count / Self.claimsPerStep
+    for node in claimed {
       guard case (0, let index?) = admission(of: request.task, on: node, cluster) else { continue }
       nodes[node] = false
       if reason == nil { reason = WaitReason(claims[node][index]) }
     }
     guard let reason, !suffice(nodes, for: request, cluster) else { return nodes }
-    round.releaseCountAtRefusal = round.releaseCountAtRefusal ?? claims.releaseCount
+    if round.kind != .short { pass.releaseCountAtRefusal = pass.releaseCountAtRefusal ?? claims.releaseCount }
     throw reason
   }
 
@@ -92,23 +92,6 @@ extension Allocator {
       preference: preference,
       nodes: nodes
     )
-    var scored = nodes
-    if isBusy, search.rule == .pack, preference == nil, !cluster.shapes.isGang(request.shape) {
-      scored = nodes.subtracting(claims.awaitedNodes).prefix(settings.budgets.scoredNodesMax)
-      scored.formUnion(nodes.intersection(claims.awaitedNodes))
-      search.unscored = nodes.subtracting(scored)
-      if !search.unscored.isEmpty { round.hasUnscoredNodes = true }
-    }
-    setCandidates(scored, of: &search, cluster)
-    return search
-  }
-
-  /// Scores nodes for a search that has no candidates.
-  private mutating func setCandidates(
-    _ nodes: NodeBitset,
-    of search: inout NodeSearch,
-    _ cluster: Cluster
-  ) {
     var candidates = suitability.scores(of: nodes, for: search.request.shape, by: search.rule, in: cluster)
     let awaited = claims.awaitedNodes
     for index in candidates.indices where search.preference != nil || awaited[candidates[index].index] {
@@ -118,6 +101,7 @@ extension Allocator {
       search.candidates.insert(candidates.remove(at: best))
       search.laterCandidates = candidates
     }
+    return search
   }
 
   @inline(__always) private mutating func biasedScore(
@@ -143,11 +127,6 @@ extension Allocator {
       }
       search.candidates.removeMin()
       search.completeHeap()
-      guard search.candidates.isEmpty, !search.unscored.isEmpty else { continue }
-      let fitting = suitability.fittingNodes(for: search.request.shape, in: cluster)
-      let rest = fitting.intersection(search.unscored)
-      search.unscored = NodeBitset()
-      setCandidates(rest, of: &search, cluster)
     }
     return nil
   }
@@ -213,7 +192,11 @@ extension Allocator {
     }
     reviseClaims(of: request, cluster, queue, frameworks)
     queue.ready.shares.noteWait(of: request.member)
-    renewKeptLimits(for: request, cluster)
+    if round.blocked.last?.key.framework != request.key.framework { contenders.insert(request.key.framework) }
     round.block(request)
+    guard round.kind != .short else { return }
+    renewKeptLimits(for: request, cluster)
+    pass.block(request)
+    claimNodes(forOvertaken: request, cluster, queue, frameworks)
   }
 }

@@ -15,7 +15,7 @@ extension Allocator {
     _ frameworks: inout FrameworkSessions
   ) {
     guard cluster.state.policy.preempts else { return }
-    var nodesLeft = settings.budgets.outlooksMax
+    var nodesLeft = settings.budgets.stepsPerRound
     for request in round.blocked {
       guard let run = request.run else { continue }
       if !cluster.shapes.isGang(run.shape), let preemption = preemption(for: run, cluster, queue),
@@ -36,6 +36,7 @@ extension Allocator {
           nodesLeft -= preempt(for: request, run, preemption, &cluster, &queue, &frameworks)
         } else {
           scheduleRound(at: dueAt)
+          queue.ready.wake(run.laneIndex)
         }
       }
     }
@@ -171,6 +172,7 @@ extension Allocator {
     _ cluster: Cluster,
     _ queue: SchedulingQueue
   ) -> PreemptionSite {
+    round.steps += 1
     let earlierRequests = pending.filter { $0.predictedNode == node }
     var (room, candidates) = (cluster.nodes.rooms[node], [VictimSelection.Preemptible]())
     for occupant in cluster.occupants(of: node, at: now) {

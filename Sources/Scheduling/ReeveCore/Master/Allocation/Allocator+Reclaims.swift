@@ -35,9 +35,8 @@ extension Allocator {
       reservations.pending.allSatisfy(\.reclaimLimits.isEmpty)
     else { return }
     var dueRequests: [(request: AllocationRequest, count: Int)] = []
-    var starving: Set<RequestKey> = []
-    for request in round.blocked.prefix(queue.ready.shares.hasGuarantees ? settings.budgets.shallowDepth : 0)
-    {
+    for request in queue.ready.shares.hasGuarantees ? round.blocked : []
+    where pass.reclaimers.count < settings.budgets.reclaimersMax || pass.reclaimers.contains(request.key) {
       // Others shouldn't lose their work for offers that are never answered.
       guard request.key.demandKey == nil || frameworks[request.key.framework].timer.silenceCount == 0 else {
         continue
@@ -48,7 +47,8 @@ extension Allocator {
       let count = min(countBelowGuarantee, waitingCount(of: request, cluster, queue, frameworks))
       guard count > 0, let starvingSince = starvation[request.key] else { continue }
       let time = max(starvingSince + settings.reclaimAfter, reclaims.next)
-      starving.insert(request.key)
+      pass.reclaimers.insert(request.key)
+      if let lane = request.key.lane { queue.ready.wake(lane) }
       // A gang reclaims resources when it gets the plan.
       let isGang = cluster.shapes.isGang(request.shape)
       // Resources that become free at once shouldn't cost a framework its workers.
@@ -69,7 +69,7 @@ extension Allocator {
       guard !isGang else { continue }
       if time <= round.now { dueRequests.append((request, count)) } else { scheduleRound(at: time) }
     }
-    withdrawReclaims(besides: starving, &frameworks)
+    if round.completesPass { withdrawReclaims(besides: pass.reclaimers, &frameworks) }
     guard !dueRequests.isEmpty else { return }
     reclaim(forOneOf: dueRequests, &cluster, &queue, &frameworks)
   }

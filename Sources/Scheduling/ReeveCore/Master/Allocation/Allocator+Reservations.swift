@@ -19,10 +19,7 @@ extension Allocator {
       stoppingMembers: row.isPending ? stoppingMembers(on: row.rack, cluster) : []
     )
     if row.key == nil {
-      queue.ready.shares.addCommitted(
-        cluster.shapes.amounts(of: row.shape),
-        to: queue.ready.shares.accounts[row.account].role
-      )
+      queue.ready.shares.addCommitted(cluster.shapes.amounts(of: row.shape), to: row.account)
     }
     cluster.define(row.shape, on: row.rack)
     cluster.racks.reserve(request, on: row.rack)

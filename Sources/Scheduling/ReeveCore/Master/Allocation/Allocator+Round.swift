@@ -16,29 +16,41 @@ enum AllocationDecision: Sendable {
 
 // The phases of a round.
 extension Allocator {
-  /// Whether the allocator waits for the last members of gangs that are ending, or after expensive rounds.
+  /// Whether the allocator waits for the last members of gangs that are ending.
   mutating func isPaused(at now: Instant, _ cluster: Cluster) -> Bool {
     gangs.pause.review(in: cluster.state, at: now)
-    return pacer.delaysRound(at: now) || gangs.pause.deadline != nil
+    return gangs.pause.deadline != nil
   }
 
   mutating func beginRound(
+    _ kind: AllocationRound.Kind,
     at now: Now,
     _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue,
     _ data: inout DataLocality
   ) {
-    if !round.isCutShort { earlierReasons = round.reasons }
-    let (keptLimits, timelines) = (round.keptLimits, round.timelines)
-    round = AllocationRound(settings.budgets, at: now)
-    round.formerKeptLimits = keptLimits
+    let timelines = round.timelines
+    round = AllocationRound(kind, number: round.number + 1, at: now)
     round.timelines = timelines
+    schedule.begin(kind, at: now.boot)
     refreshNodes(at: now.boot, &cluster)
+    changedNodes.formUnion(cluster.nodes.takeFreedNodes())
     cluster.nodes.rooms.computeBounds()
-    queue.ready.beginRound()
-    queue.ready.shares.roleTolerance = isLarge(cluster) ? ShareTree.quantumTolerance : 0
+    switch kind {
+    case .short: queue.ready.beginChoices()
+    case .firstSlice: beginPass(cluster, &queue)
+    case .laterSlice: queue.ready.continuePass()
+    }
     data.beginRound(queue.ready, cluster.racks, at: now.boot)
     round.grants = reservations.all { $0.key == nil && $0.node != nil }.reversed()
+  }
+
+  private mutating func beginPass(_ cluster: Cluster, _ queue: inout SchedulingQueue) {
+    let ownerCount = queue.ready.queues.count { !$0.isEmpty } + cluster.state.frameworks.live.count
+    pass = PlanningPass(overtakers: overtakers, formerKeptLimits: pass.keptLimits)
+    overtakers = Overtakers()
+    pass.searchStepsPerOwner = max(1, settings.budgets.searchStepsMax / max(1, ownerCount))
+    queue.ready.beginPass()
   }
 
   /// The next decision of the round. Commit it before the next call. `nil`: the round is over.
@@ -60,7 +72,7 @@ extension Allocator {
         if let (request, length) = nextRequest(cluster, &queue, frameworks) {
           serve(request, atMost: length, &cluster, &queue, &frameworks, &data)
         } else {
-          endRound(&cluster, &queue, &frameworks)
+          endRound(&cluster, &queue, &frameworks, data)
         }
       case .ended: return nil
       }
@@ -73,14 +85,22 @@ extension Allocator {
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
-    (nextRound, round.phase) = (nil, .sharing)
+    round.phase = .sharing
     queue.pacer.removePaidAccounts(at: round.now)
-    weighAccounts(cluster, &queue, frameworks)
+    if round.kind == .firstSlice {
+      weighAllAccounts(cluster, &queue, frameworks)
+    } else {
+      weighChangedAccounts(cluster, &queue, frameworks)
+    }
     enterFrameworks(cluster, &queue, frameworks)
-    round.accountCount = queue.ready.shares.accounts.count
     forgetEndedVictims(cluster)
-    makeStandingClaims(cluster, &queue, frameworks)
-    renewClaims(cluster, &queue, frameworks)
+    switch round.kind {
+    case .short: beginShortRound(cluster, &queue, frameworks)
+    case .firstSlice:
+      makeStandingClaims(cluster, &queue, frameworks)
+      renewClaims(cluster, &queue, frameworks)
+    case .laterSlice: suspendUnservedClaims(cluster, queue)
+    }
   }
 
   /// Gives a request its quantum. The first rule that allows it no task passes it over.
@@ -93,6 +113,8 @@ extension Allocator {
     _ data: inout DataLocality
   ) {
     var request = request
+    let place = queue.ready.shares.place(of: request.member)
+    let claimCount = claims.nodes(of: request.key).count
     do throws(WaitReason) {
       try findNodes(of: &request, cluster, queue, frameworks)
       rankAgainstGPUs(&request, cluster, queue, frameworks)
@@ -102,6 +124,11 @@ extension Allocator {
         try offerSlices(count, to: request, &cluster, &queue, &frameworks, &data)
       } else {
         try assignTasks(count, of: request, &cluster, &queue, &frameworks, &data)
+      }
+      // A task that uses its own claim passes no other.
+      let hasSeenBlocked = round.kind == .firstSlice && hasSearchStepsLeft
+      if !hasSeenBlocked, claims.nodes(of: request.key).count == claimCount {
+        overtakers.add(request, at: place)
       }
     } catch {
       claims.setRank(of: request.task, start: plan(of: request.key)?.backfillEnd)
@@ -129,44 +156,44 @@ extension Allocator {
   private mutating func endRound(
     _ cluster: inout Cluster,
     _ queue: inout SchedulingQueue,
-    _ frameworks: inout FrameworkSessions
+    _ frameworks: inout FrameworkSessions,
+    _ data: DataLocality
   ) {
     round.phase = .ended
+    if round.hasYielded { queue.ready.shares.yieldRound() }
     offer(round.slices, at: round.now, cluster)
     recordBlockedRequests(
       countsWaits: frameworks.hasOthers || queue.ready.shares.roles.count > 1
-        || cluster.state.policy.preempts,
-      queue
+        || cluster.state.policy.preempts
     )
     dropUnneededPreemptions(&cluster, &queue, &frameworks)
     preempt(&cluster, &queue, &frameworks)
     reclaim(&cluster, &queue, &frameworks)
-    settleClaims(cluster, &queue, frameworks)
-    announcePromisedMemory(&cluster)
+    let settledNodes = settleClaims(cluster, &queue, frameworks)
+    announcePromisedMemory(reviewing: settledNodes, &cluster)
     announceClosedNodes(&cluster)
-    if isLarge(cluster) { pacer.charge(round) } else { pacer = RoundPacer(settings.budgets) }
+    if let time = data.nextDeadline { scheduleRound(at: time) }
+    pass.placementCount += round.placementCount
+    if round.completesPass { pass.formerKeptLimits = [:] }
+    counts.add(round)
+    schedule.end(round)
+    guard !schedule.needsShortRound, round.kind == .short || round.completesPass else { return }
+    claims.forgetReleases(on: changedNodes)
+    changedNodes = NodeBitset()
   }
 
   /// Remembers the blocked requests of a round. `countsWaits`: whether anything depends on how long they wait.
-  private mutating func recordBlockedRequests(countsWaits: Bool, _ queue: SchedulingQueue) {
-    contenders = round.isCutShort ? contenders.union(round.contenders) : round.contenders
-    let stillWaiting = (round.equalLanes.skipped + round.postponed).filter { starvation[$0] != nil }
-    starvation.update(
-      blocked: countsWaits ? round.blocked.map(\.key) + stillWaiting : [],
-      isComplete: !round.isCutShort,
-      at: round.now
-    )
-    if !round.isCutShort { completeRoundCount += 1 }
-    failedPreemptions.expire(at: round.now, isAnyBlocked: !round.blocked.isEmpty)
-    if round.isCutShort { round.keptLimits.merge(round.formerKeptLimits) { present, _ in present } }
-    if round.isInterrupted {
-      scheduleRound(at: round.now + .microseconds(1))
-    } else if round.isCutShort {
-      scheduleRound(at: nextDeepRound)
-    } else if round.passedLaneCount > settings.budgets.shallowDepth {
-      let lanes = Int64(round.passedLaneCount * (1 + queue.ready.queues.count / Self.queuesPerPause))
-      nextDeepRound = round.now + .microseconds(settings.budgets.pausePerLane.microseconds * lanes)
+  private mutating func recordBlockedRequests(countsWaits: Bool) {
+    for request in round.blocked where countsWaits || waits[request.key] != nil {
+      pass.waiting.insert(request.key)
+      if countsWaits { starvation.add(request.key, at: round.now) }
     }
+    pass.waiting.formUnion(round.postponed)
+    failedPreemptions.expire(at: round.now, isAnyBlocked: !round.completesPass || !pass.blocked.isEmpty)
+    guard round.completesPass else { return }
+    starvation.keep(only: countsWaits ? pass.waiting : [])
+    contenders = pass.contenders
+    blocked = pass.blocked
   }
 
   mutating func decide(_ decision: AllocationDecision) { round.decisions.append(decision) }

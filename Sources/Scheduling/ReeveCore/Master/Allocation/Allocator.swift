@@ -10,7 +10,9 @@ struct Allocator: Sendable {
   var reservations = ReservationTable()
   var starvation = StarvationTable()
   var failedPreemptions = FailedPreemptions()
-  /// Frameworks with demand that fitted on no rack in the last allocation.
+  /// The requests that fitted on no node in the last complete pass.
+  var blocked: [(key: RequestKey, role: Int)] = []
+  /// Their frameworks, and those of the requests that were blocked since.
   var contenders: Set<FrameworkNumber> = []
   var suitability = SuitabilityCache()
   var roleNumbers = RoleNumbers()
@@ -18,25 +20,29 @@ struct Allocator: Sendable {
   var waits: [RequestKey: WaitingTask] = [:]
   /// The nodes that claims have lately barred a request from, and until when that closes them to their racks.
   var barred = (nodes: NodeBitset(), until: Instant.distantPast)
-  /// The closed nodes that racks know of, and whether any rack knows of promised memory.
+  /// The closed nodes and the promised memory that racks know of.
   var announcedNodes = NodeBitset()
-  var hasPromisedMemory = false
+  var promises: [Int: PromisedMemory] = [:]
   var gangs = GangTransitions()
-  var pacer: RoundPacer
-  /// The current round, or the last one.
-  var round: AllocationRound
+  var schedule: RoundSchedule
+  /// The time of the next round that earlier changes still need. `nil`: they are served.
+  var nextRound: Instant?
+  var counts = RoundCounts()
+  /// The current pass and round, or the last ones.
+  var pass = PlanningPass()
+  var round = AllocationRound(.short, number: 0, at: Now(boot: .distantPast, wall: .none))
+  /// The nodes with more room than the waiting requests have seen.
+  var changedNodes = NodeBitset()
+  /// The requests that have passed blocked ones unseen, since the pass began.
+  var overtakers = Overtakers()
+  /// The uses of each user's jobs at the last weighing.
+  var weighedUses: [[JobUse]] = []
   /// The part of each limit that endless attempts use.
   var endlessUse = (amounts: [LimitOwner: ResourceSet](), validUntil: Instant(microseconds: .min))
   /// The interval at which the endless attempts are summed up again. That examines all attempts.
   private(set) var endlessUseInterval = TimeSpan.seconds(10)
   /// Whether this is the copy for a forecast that runs short of time.
   private(set) var isHurried = false
-  /// The reasons of the last round that has reached all lanes.
-  var earlierReasons: [(key: RequestKey, reason: WaitReason)] = []
-  /// The number of such rounds.
-  var completeRoundCount = 0
-  /// The earliest time for a round that passes more than `shallowDepth` lanes.
-  var nextDeepRound = Instant(microseconds: .min)
   /// All nodes in the order of their racks, and the index at which the last sample has ended.
   var nodesByRack: [Int] = []
   var lastSampled = 0
@@ -44,29 +50,28 @@ struct Allocator: Sendable {
   var reclaims = (next: Instant(microseconds: .min), count: 0)
   /// The requests that are going to reclaim resources.
   var announcedReclaims: [RequestKey: AnnouncedReclaim] = [:]
-  /// The time at which the last round has left something to do.
-  var nextRound: Instant?
 
-  /// Each passed lane also costs a comparison of all queues. This many of them count like another lane.
-  static let queuesPerPause = 200
+  /// A hurried forecast pauses this many times as long after planning.
+  private static let hurriedSlowdown: Int64 = 200
 
   init(settings: MasterCore.Settings) {
     self.settings = settings
-    pacer = RoundPacer(settings.budgets)
-    round = AllocationRound(settings.budgets)
+    schedule = RoundSchedule(settings.budgets)
   }
 }
 
 extension Allocator {
-  mutating func scheduleRound(at time: Instant) { nextRound = min(nextRound ?? time, time) }
+  mutating func scheduleRound(at time: Instant) {
+    if round.now < time { schedule.setTimer(at: time) }
+  }
 
-  /// The end of the wait for a round that is due. `nil`: the last turn had its round.
-  var pauseEnd: Instant? { gangs.pause.deadline ?? pacer.deadline }
+  /// Whether all changes have had their rounds.
+  var isSettled: Bool { gangs.pause.deadline == nil && nextRound == nil }
 
   /// The next time at which a round is needed without an event.
   var nextDeadline: Instant? {
-    if let pauseEnd { return pauseEnd }
-    return [nextRound, failedPreemptions.nextDeadline].compactMap(\.self).min()
+    if let pauseEnd = gangs.pause.deadline { return pauseEnd }
+    return [nextRound, schedule.timer, failedPreemptions.nextDeadline].compactMap(\.self).min()
   }
 }
 
@@ -120,6 +125,13 @@ extension Allocator {
     }
   }
 
+  /// Forgets all that names a lane, because the queue was rebuilt.
+  mutating func abandonPass() {
+    pass = PlanningPass()
+    overtakers = Overtakers()
+    schedule.abandonPass()
+  }
+
   /// Drops the preemptions, reservations and claims on a rack whose session is over.
   mutating func forgetRack(
     _ rack: RackNumber,
@@ -139,6 +151,7 @@ extension Allocator {
     for node in cluster.nodes.nodes(of: rack) {
       claims.displaceAll(on: node)
       announcedNodes[node] = false
+      promises[node] = nil
     }
   }
 
@@ -147,11 +160,16 @@ extension Allocator {
     claims = live.claims
     waits = live.waits
     failedPreemptions = live.failedPreemptions
+    schedule = RoundSchedule(settings.budgets)
+    pass.keptLimits.merge(pass.formerKeptLimits) { present, _ in present }
     // Otherwise each day at a limit would take thousands of rounds.
     endlessUseInterval = .seconds(600)
   }
 
-  mutating func hurry() { isHurried = true }
+  mutating func hurry() {
+    isHurried = true
+    schedule.slowdown = Self.hurriedSlowdown
+  }
 
   /// The shapes that a later round may look up.
   func referencedShapes() -> [ShapeNumber] {
@@ -159,6 +177,7 @@ extension Allocator {
     shapes += reservations.rows.values.map { $0.shape }
     shapes += claims.standingShapes
     shapes += waits.keys.map { $0.shape }
+    shapes += pass.gpuDemands.map { $0.owner.shape }
     shapes += announcedReclaims.keys.map { $0.shape }
     return shapes
   }

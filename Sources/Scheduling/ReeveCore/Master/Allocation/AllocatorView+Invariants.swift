@@ -9,9 +9,8 @@ extension AllocatorView {
   /// Checks that each pending reservation of the queue has a ready task. Otherwise tasks that fit would wait
   /// for nothing.
   func reservationViolations() -> [String] {
-    // The allocator doesn't run in these cases.
-    guard leadership.isLeading, !leadership.isDiskLow, queue.pending.isEmpty,
-      allocator.pauseEnd == nil
+    // The allocator hasn't seen all tasks in these cases.
+    guard leadership.isLeading, !leadership.isDiskLow, queue.pending.isEmpty, allocator.isSettled
     else { return [] }
     let keys =
       Array(allocator.claims.nodesByRequest.keys)

@@ -16,19 +16,42 @@ extension MasterCore {
     allocation.plannedGangs
   }
 
-  /// Allocates the free resources of all racks, in fair order, until no request fits.
+  /// Runs the rounds that the changes so far need. They allocate the free resources of all racks in fair order.
   mutating func allocate(at now: Now, into effects: inout [MasterEffect]) {
     expireOffers(at: now.boot, into: &effects)
     rescindIncompleteOffers(into: &effects)
     guard !allocator.isPaused(at: now.boot, cluster) else { return }
-    runAllocationRound(at: now, into: &effects)
+    let hasChanged = allocator.schedule.needsShortRound
+    runDueRounds(at: now, into: &effects)
     // Rescinded offers have freed resources that others wait for.
-    if rescindHoarded(at: now.boot, into: &effects) { runAllocationRound(at: now, into: &effects) }
-    allocator.recallForIdleNodes(at: now.boot, &cluster, queue)
+    if rescindHoarded(at: now.boot, into: &effects) {
+      allocator.schedule.noteChange()
+      runDueRounds(at: now, into: &effects)
+    }
+    if hasChanged { allocator.recallForIdleNodes(at: now.boot, &cluster, queue) }
+    allocator.nextRound = allocator.schedule.nextRound(after: now.boot)
   }
 
-  private mutating func runAllocationRound(at now: Now, into effects: inout [MasterEffect]) {
-    allocator.beginRound(at: now, &cluster, &queue, &data)
+  /// Counts the deadlines since the last turn as a change, if they concern the allocator.
+  mutating func expireAllocationTimers(at now: Instant) {
+    allocator.nextRound = nil
+    allocator.schedule.expireTimer(at: now)
+    guard !allocator.schedule.needsShortRound else { return }
+    let deadlines = [backlogDeadline, frameworkDeadline, allocator.failedPreemptions.nextDeadline]
+    if deadlines.contains(where: { $0 ?? .distantFuture <= now }) { allocator.schedule.noteChange() }
+  }
+
+  private mutating func runDueRounds(at now: Now, into effects: inout [MasterEffect]) {
+    if allocator.schedule.isShortRoundDue(at: now.boot) { runRound(.short, at: now, into: &effects) }
+    if let slice = allocator.schedule.dueSlice(at: now.boot) { runRound(slice, at: now, into: &effects) }
+  }
+
+  private mutating func runRound(
+    _ kind: AllocationRound.Kind,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
+    allocator.beginRound(kind, at: now, &cluster, &queue, &data)
     while let decision = allocator.nextDecision(&cluster, &queue, &frameworks, &data) {
       let first = cluster.state.firstFreeAttempt
       switch decision {

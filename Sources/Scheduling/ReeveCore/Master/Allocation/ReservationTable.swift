@@ -90,14 +90,11 @@ struct StarvationTable: Sendable {
     starvingSince[name].map { $0 + span <= now } ?? false
   }
 
-  /// Adds the blocked requests of a round. If the round has seen all requests, the others are removed.
-  mutating func update(blocked: [RequestKey], isComplete: Bool, at now: Instant) {
-    guard !blocked.isEmpty || !starvingSince.isEmpty else { return }
-    if isComplete {
-      let names = Set(blocked)
-      let served: [RequestKey] = starvingSince.keys.filter { !names.contains($0) }
-      for name in served { starvingSince[name] = nil }
-    }
-    for name in blocked where starvingSince[name] == nil { starvingSince[name] = now }
+  mutating func add(_ name: RequestKey, at now: Instant) {
+    if starvingSince[name] == nil { starvingSince[name] = now }
+  }
+
+  mutating func keep(only names: Set<RequestKey>) {
+    for name in starvingSince.keys.filter({ !names.contains($0) }) { starvingSince[name] = nil }
   }
 }

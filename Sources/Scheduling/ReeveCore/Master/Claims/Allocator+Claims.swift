@@ -25,6 +25,30 @@ extension Allocator {
     _ frameworks: FrameworkSessions
   ) {
     if cluster.total.hasGPUs { findGPUDemands(cluster, &queue, frameworks) }
+    var inputs = claimInputs(cluster)
+    inputs.gpuDemands = pass.gpuDemands
+    claims.replaceStanding(by: standingRules.flatMap { $0.claims(in: inputs) }, inputs.rooms)
+    if barred.until <= round.now { barred.nodes = NodeBitset() }
+  }
+
+  /// Makes the standing claims of some nodes again, and all that have an end. The demands for GPUs stay.
+  mutating func renewStandingClaims(on changed: NodeBitset, _ cluster: Cluster, _ queue: SchedulingQueue) {
+    var nodes = changed
+    nodes.formUnion(claims.brieflyClaimedNodes)
+    guard !nodes.isEmpty else { return }
+    var inputs = claimInputs(cluster)
+    inputs.nodes = nodes.members()
+    for var demand in pass.gpuDemands {
+      demand.nodes = demand.nodes.intersection(nodes)
+      if demand.owner.lane != nil {
+        demand.count = min(demand.count, queue.ready.readyCount(demand.owner.shape))
+      }
+      inputs.gpuDemands.append(demand)
+    }
+    claims.replaceStanding(on: nodes, by: standingRules.flatMap { $0.claims(in: inputs) }, inputs.rooms)
+  }
+
+  private mutating func claimInputs(_ cluster: Cluster) -> ClaimInputs {
     var inputs = ClaimInputs(rooms: cluster.nodes.rooms, at: round.clock)
     inputs.racks = cluster.nodes.racks.map(\.nodes)
     inputs.windows = cluster.state.registry.windows
@@ -32,9 +56,7 @@ extension Allocator {
       OfferRule.Offer(to: $0.name, of: cluster.shapes.needs(of: $0.shape), on: $0.members)
     }
     inputs.returnedMembers = returnedMembers(cluster)
-    inputs.gpuDemands = round.gpuDemands
-    claims.replaceStanding(by: standingRules.flatMap { $0.claims(in: inputs) }, inputs.rooms)
-    if barred.until <= round.now { barred.nodes = NodeBitset() }
+    return inputs
   }
 
   /// Finds the nodes for which a request can wait. Without a time limit, it risks a stop only if no others suit it.
@@ -107,19 +129,44 @@ extension Allocator {
       claims.setRank(of: request.task, start: plan(of: key)?.backfillEnd, firmCount: isGang ? .max : 0)
       if !isGang { singles.append(request) }
     }
-    protectLongestWaits(among: singles)
+    round.steps += claims.nodesByRequest.count
+    for request in longestWaits(among: singles) { claims.setRank(of: request.task, start: nil, firmCount: 1) }
   }
 
-  /// Lets one claim bind all requests, so that no task starves: that of the longest wait for its node.
-  private mutating func protectLongestWaits(among requests: [AllocationRequest]) {
+  /// Lets the claims of the requests that a slice has yet to serve bind only later ones.
+  mutating func suspendUnservedClaims(_ cluster: Cluster, _ queue: SchedulingQueue) {
+    let longestWaits = longestWaits()
+    for key in claims.nodesByRequest.keys where !cluster.shapes.isGang(key.shape) {
+      guard !(key.lane.map(queue.ready.isPassedOver) ?? pass.passedFrameworkRequests.contains(key)) else {
+        continue
+      }
+      claims.suspend(key, firmCount: longestWaits.contains(key) ? 1 : 0) { _ in true }
+    }
+    round.steps += claims.nodesByRequest.count / Self.claimsPerStep
+  }
+
+  /// The requests whose first claim binds all others between the slices of a pass.
+  mutating func longestWaits() -> Set<RequestKey> {
+    if let known = pass.longestWaits { return known }
+    let singles = claims.nodesByRequest.keys.compactMap {
+      waits[$0].flatMap { $0.plan == nil ? $0.request : nil }
+    }
+    let keys = Set(longestWaits(among: singles).map(\.key))
+    pass.longestWaits = keys
+    return keys
+  }
+
+  /// One claim binds all requests, so that no task starves: that of the longest wait for its node.
+  private func longestWaits(among requests: [AllocationRequest]) -> [AllocationRequest] {
     let starts = requests.map { waits[$0.key]?.since ?? round.now }
     var contestedNodes = NodeBitset()
+    var longest: [AllocationRequest] = []
     for index in requests.indices.sorted(by: { starts[$0] < starts[$1] }) {
-      let request = requests[index]
-      guard let node = claims.nodes(of: request.key).first, !contestedNodes[node] else { continue }
-      claims.setRank(of: request.task, start: nil, firmCount: 1)
-      contestedNodes.formUnion(request.nodes)
+      guard let node = claims.nodes(of: requests[index].key).first, !contestedNodes[node] else { continue }
+      longest.append(requests[index])
+      contestedNodes.formUnion(requests[index].nodes)
     }
+    return longest
   }
 
   /// A request of an earlier round, as it is now. `nil`: it is gone, or has no nodes.
@@ -159,32 +206,37 @@ extension Allocator {
     }
   }
 
-  /// Releases the claims that no blocked task needs.
+  /// Releases the claims that the served requests no longer need, and after a pass those of all others.
+  /// - Returns: the nodes that these requests still claim.
   mutating func settleClaims(
     _ cluster: Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
-  ) {
-    guard !waits.isEmpty else { return }
+  ) -> NodeBitset {
+    var settledNodes = NodeBitset()
+    claims.confirmAll()
+    if round.kind != .short { pass.longestWaits = nil }
+    guard !waits.isEmpty else { return settledNodes }
     var neededCounts: [RequestKey: Int] = [:]
-    for key in round.postponed { neededCounts[key] = .max }
-    for key in round.equalLanes.skipped where waits[key] != nil { neededCounts[key] = .max }
+    for key in round.grantedWaits { neededCounts[key] = round.hasYielded ? .max : 0 }
+    for key in round.postponed where waits[key] != nil { neededCounts[key] = .max }
     for request in round.blocked where waits[request.key] != nil {
       neededCounts[request.key] =
         cluster.shapes.isGang(request.shape) ? .max : waitingCount(of: request, cluster, queue, frameworks)
     }
-    for key in waits.keys {
-      // A round that was cut short may not have reached the request.
-      var count = neededCounts[key] ?? (round.isCutShort ? .max : 0)
+    for key in round.completesPass ? Array(waits.keys) : Array(neededCounts.keys) {
+      var count = neededCounts[key] ?? (pass.waiting.contains(key) ? .max : 0)
       if let lane = key.lane, queue.firstReady(at: lane, in: cluster)?.shape != key.shape { count = 0 }
       claims.trim(key, to: count)
       if count == 0 { waits[key] = nil }
+      for node in claims.nodes(of: key) { settledNodes[node] = true }
       if !claims.nodes(of: key).isEmpty, let time = waits[key]?.reviewAt { scheduleReview(at: time) }
     }
     // A request that came earlier may be able to use a released node.
-    if let count = round.releaseCountAtRefusal, count < claims.releaseCount {
+    if round.completesPass, let count = pass.releaseCountAtRefusal, count < claims.releaseCount {
       scheduleRound(at: round.now + .microseconds(1))
     }
+    return settledNodes
   }
 
   /// The nodes on which racks start only the master's suggestions.

@@ -10,9 +10,9 @@ extension Allocator {
   ) {
     var demands: [IdleGPURule.Demand] = []
     var indices: [ShapeNumber: Int] = [:]
-    var planned = round.formerKeptLimits.mapValues { $0.amounts }
+    var planned = pass.formerKeptLimits.mapValues { $0.amounts }
     for var request in gpuRequests(cluster, &queue) where obstacle(to: request.key) == nil {
-      round.gpuLaneCount += 1
+      round.steps += 1
       do { try findNodes(of: &request, cluster, queue, frameworks) } catch { continue }
       let readyCount =
         request.key.lane.map(queue.ready.count)
@@ -50,7 +50,7 @@ extension Allocator {
       for index in demands.indices { demands[index].nodes[node] = false }
     }
     demands.sort { ($0.priority, $0.count) > ($1.priority, $1.count) }
-    round.gpuDemands = Array(demands.prefix(settings.budgets.gpuShapesMax))
+    pass.gpuDemands = Array(demands.prefix(settings.budgets.gpuShapesMax))
   }
 
   /// Whether a task with GPUs waits for a node behind a task without them.
@@ -95,7 +95,7 @@ extension Allocator {
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
-    guard !round.gpuDemands.isEmpty, request.task.needs.gpuMillis == 0 else { return }
+    guard !pass.gpuDemands.isEmpty, request.task.needs.gpuMillis == 0 else { return }
     // A task that may reclaim running work may also take idle room.
     if countWithinGuarantee(of: request, cluster, queue) > 0,
       starvation.hasWaited(request.key, for: settings.reclaimAfter, at: round.now)

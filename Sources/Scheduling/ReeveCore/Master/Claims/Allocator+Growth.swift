@@ -3,15 +3,18 @@ import ReeveModel
 // Growth follows the rule of backfilling: the attempt ends before a known start, or it fits next to that task.
 extension Allocator {
   /// Tells racks which memory the first waiting task of each node counts on.
-  mutating func announcePromisedMemory(_ cluster: inout Cluster) {
-    guard hasPromisedMemory || !claims.awaitedNodes.isEmpty else { return }
+  ///
+  /// The promises of other nodes than the `reviewed` ones stay, as long as a task waits for them.
+  mutating func announcePromisedMemory(reviewing reviewed: NodeBitset, _ cluster: inout Cluster) {
+    let hadPromises = !promises.isEmpty
+    for node in promises.keys where !claims.awaitedNodes[node] { promises[node] = nil }
+    for node in reviewed.members() { promises[node] = promisedMemory(on: node, cluster) }
+    guard hadPromises || !promises.isEmpty else { return }
     var byRack: [RackNumber: [PromisedMemory]] = [:]
-    for node in claims.awaitedNodes.members() {
-      guard let memory = promisedMemory(on: node, cluster) else { continue }
+    for (node, memory) in promises.sorted(by: { $0.key < $1.key }) {
       byRack[cluster.nodes.rows[node].rack, default: []].append(memory)
     }
     for rack in cluster.state.registry.rackList { cluster.racks.promise(byRack[rack] ?? [], on: rack) }
-    hasPromisedMemory = !byRack.isEmpty
   }
 
   /// `nil`: the start is unknown, or no attempt that can grow runs beyond it.

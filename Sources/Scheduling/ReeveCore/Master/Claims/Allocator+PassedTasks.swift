@@ -7,8 +7,6 @@ import ReeveModel
 extension Allocator {
   /// The shortest time between two reviews of a task's claims. It grows with the wait, so that they stay in the end.
   private static let reviewIntervalMin = TimeSpan.seconds(2)
-  /// A look at this many claims costs as much as the outlook for one node.
-  private static let claimsPerOutlook = 32
 
   /// Lets the blocked requests claim nodes that another one could take.
   ///
@@ -21,6 +19,7 @@ extension Allocator {
     passing passes: (AllocationRequest) -> Bool = { _ in true }
   ) {
     var keptCount = 0
+    round.steps += round.unclaimed.count / Self.claimsPerStep
     for position in round.unclaimed.indices {
       let index = round.unclaimed[position]
       if round.blocked[index].nodes.intersects(overtaker.nodes), passes(round.blocked[index]) {
@@ -35,6 +34,31 @@ extension Allocator {
       keptCount += 1
     }
     round.unclaimed.removeLast(round.unclaimed.count - keptCount)
+  }
+
+  /// Lets a blocked request claim nodes, if earlier rounds may have passed it unseen.
+  ///
+  /// A lane whose tasks keep starting needs none. They would only close nodes to the backlogs.
+  mutating func claimNodes(
+    forOvertaken request: AllocationRequest,
+    _ cluster: Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) {
+    guard pass.overtakers.count > 0, maySearchNodes(for: request.key) else { return }
+    if let lane = request.key.lane {
+      let since = queue.ready.wait(at: lane)?.since ?? round.now
+      guard since + settings.claimAfter <= round.now else { return }
+    }
+    round.steps += pass.overtakers.count / Self.claimsPerStep
+    guard
+      let overtaker = pass.overtakers.first(
+        passing: request,
+        at: queue.ready.shares.place(of: request.member)
+      ),
+      deservesClaim(request, before: overtaker, cluster)
+    else { return }
+    _ = claimNodes(for: request, before: overtaker, cluster, queue, frameworks)
   }
 
   /// The policy decides between the jobs of a role. Others get claims at the latest after `claimAfter`.
@@ -61,20 +85,17 @@ extension Allocator {
   ) -> Bool {
     let claimedCount = claims.nodes(of: blocked.key).count
     guard !cluster.shapes.isGang(blocked.shape) else {
-      guard claimedCount == 0 else { return false }
+      guard claimedCount == 0, maySearchNodes(for: blocked.key) else { return false }
       if queue.ready.distinguishesUsers, followsEqualGang(blocked) { return false }
       planGang(blocked, isPassed: true, cluster)
       return false
     }
-    guard round.outlooksLeft > 0, maySearchNodes(for: blocked) else { return false }
-    // Each later request can come here for each blocked one.
-    if isOverloaded { round.outlooksLeft -= 1 }
+    guard maySearchNodes(for: blocked.key) else { return false }
     let waitingCount = waitingCount(of: blocked, cluster, queue, frameworks)
     let wantedCount = min(waitingCount, count(of: blocked, before: overtaker, cluster, queue))
     var missingCount = min(wantedCount - claimedCount, claimsLeft(for: blocked.task, cluster))
     guard missingCount > 0 else { return claimedCount >= wantedCount && wantedCount < waitingCount }
     beginSearch(for: blocked)
-    round.outlooksLeft -= claims.awaitedNodes.count / Self.claimsPerOutlook
     let (unclaimed, awaited) = claimableNodes(for: blocked, cluster)
     var options = taskOptions(
       on: unclaimed,
@@ -136,13 +157,14 @@ extension Allocator {
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
-    guard let reviewAt = waits[request.key]?.reviewAt, reviewAt <= round.now else { return }
+    guard round.kind != .short, let reviewAt = waits[request.key]?.reviewAt, reviewAt <= round.now else {
+      return
+    }
     beginSearch(for: request)
     var own = NodeBitset()
     for node in claims.nodes(of: request.key) { own[node] = true }
     var nodes = own
-    // Half of the round's work is left for new claims.
-    if round.outlooksLeft > settings.budgets.outlooksMax / 2 {
+    if maySearchNodes(for: request.key) {
       let unclaimed = claimableNodes(for: request, cluster).unclaimed.subtracting(claims.awaitedNodes)
       nodes.formUnion(sample(of: unclaimed, toChoose: own.count, cluster))
     }
@@ -178,7 +200,6 @@ extension Allocator {
     let own = Set(claims.nodes(of: request.key))
     var options: [PassedTaskRule.Option] = []
     for node in sample(of: nodes, toChoose: count, cluster).members() where cluster.nodes.isDependable(node) {
-      round.outlooksLeft -= isOverloaded ? Self.sampledOutlookPrice : 1
       guard let (timeline, start) = outlook(of: request, on: node, cluster) else { continue }
       let wait = timeline.expectedWait(of: request.task.needs)
       guard round.now + wait <= deadline(for: request.task, on: node, cluster) else { continue }

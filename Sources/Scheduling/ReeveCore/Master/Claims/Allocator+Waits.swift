@@ -9,12 +9,11 @@ struct WaitingTask: Sendable {
   var since: Instant
   /// The search that has led to its present claims.
   var firstSearch: Instant
-  var lastSearch: Instant
   /// The next time at which its claims are reviewed without an event.
   var reviewAt = Instant.distantPast
   /// A node with an endless attempt that the last search has found.
   var obstacle: (node: Int, blocker: TaskNumber?)?
-  /// The last plan of a gang, and the round's `placementCount` at that time.
+  /// The last plan of a gang, and the `placementCount` of the pass at that time.
   var plan: GangPlan?
   var placementCount = 0
   /// The end of a gang's wait for fewer racks. `nil`: it hasn't fitted anywhere yet.
@@ -23,8 +22,8 @@ struct WaitingTask: Sendable {
 
 // The search for nodes that single tasks and gangs can claim.
 extension Allocator {
-  /// An overloaded allocator examines other nodes for a waiting task only at this interval.
-  private static let searchInterval = TimeSpan.seconds(1)
+  /// A step looks at this many claims.
+  static let claimsPerStep = 32
   /// Without this pause, most rounds of a hurried forecast would only review a claim.
   private static let hurriedReviewPause = TimeSpan.seconds(60)
 
@@ -33,18 +32,23 @@ extension Allocator {
     waits.isEmpty || !claims.nodes(of: request).isEmpty ? nil : waits[request]?.obstacle
   }
 
-  func hasSearchedLately(for request: RequestKey) -> Bool {
-    isOverloaded && waits[request].map { round.now < $0.lastSearch + Self.searchInterval } ?? false
+  var hasSearchStepsLeft: Bool { round.searchSteps < settings.budgets.stepsPerRound }
+
+  /// Whether a request may examine other nodes than its own now.
+  func maySearchNodes(for request: RequestKey) -> Bool {
+    round.kind != .short && hasSearchStepsLeft
+      && pass.searchSteps[request.owner] ?? 0 < pass.searchStepsPerOwner
   }
 
-  func maySearchNodes(for request: AllocationRequest) -> Bool {
-    obstacle(to: request.key) == nil || !hasSearchedLately(for: request.key)
+  mutating func spendSearchSteps(_ count: Int, for request: RequestKey) {
+    guard count > 0 else { return }
+    round.steps += count
+    round.searchSteps += count
+    if round.kind != .short { pass.searchSteps[request.owner, default: 0] += count }
   }
 
   mutating func beginSearch(for request: AllocationRequest) {
-    var wait =
-      waits[request.key]
-      ?? WaitingTask(request: request, since: round.now, firstSearch: round.now, lastSearch: round.now)
+    var wait = waits[request.key] ?? WaitingTask(request: request, since: round.now, firstSearch: round.now)
     if wait.request.run?.front.first != request.run?.front.first {
       wait.since = round.now
       wait.rackDeadline = nil
@@ -53,7 +57,6 @@ extension Allocator {
       wait.firstSearch = round.now
       wait.reviewAt = .distantPast
     }
-    if !hasSearchedLately(for: request.key) { wait.lastSearch = round.now }
     wait.request = request
     wait.obstacle = nil
     waits[request.key] = wait
@@ -65,9 +68,10 @@ extension Allocator {
   }
 
   /// The further nodes that a request can claim at once, and those that other waiting tasks get before it.
-  func claimableNodes(for request: AllocationRequest, _ cluster: Cluster) -> (
+  mutating func claimableNodes(for request: AllocationRequest, _ cluster: Cluster) -> (
     unclaimed: NodeBitset, awaited: NodeBitset
   ) {
+    spendSearchSteps(claims.awaitedNodes.count / Self.claimsPerStep, for: request.key)
     var nodes = cluster.allowedNodes(among: request.nodes, for: request.shape, within: request.scope)
     for node in claims.nodes(of: request.key) { nodes[node] = false }
     let awaited = claims.awaitedNodes(before: request.task).intersection(nodes)
@@ -91,7 +95,7 @@ extension Allocator {
       updateClaims(on: node, cluster)
       claims.addClaims(before: request.task, on: node, to: &timeline)
     }
-    round.examinedAttemptCount += 1
+    spendSearchSteps(1 + timeline.occupants.count / AllocationRound.attemptsPerStep, for: request.key)
     let start = timeline.start(of: request.task.needs, waitingSince: waits[request.key]?.since ?? round.now)
     guard let endless = start.endlessFrom, endless <= round.now else { return (timeline, start) }
     if waits[request.key]?.obstacle == nil { waits[request.key]?.obstacle = (node, start.blocker) }

@@ -90,6 +90,12 @@ package struct Claim: Equatable, Sendable {
     return isChanged
   }
 
+  mutating func setPending(_ isPending: Bool) {
+    guard var waiting = requestRank else { return }
+    waiting.isPending = isPending
+    rank = .request(waiting)
+  }
+
   /// Whether the owner of another claim on the node must respect this one, once its owner has been served.
   func precedes(_ other: Claim) -> Bool {
     guard let otherRank = other.requestRank else { return true }

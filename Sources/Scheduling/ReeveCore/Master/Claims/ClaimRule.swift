@@ -6,7 +6,7 @@ package protocol ClaimRule: Sendable {
   static func explain(_ conflict: ClaimConflict) -> (code: Explanation.ReasonCode, sentence: String)?
 }
 
-/// A rule whose claims follow from the state of the cluster. Each round makes them again.
+/// A rule whose claims follow from the state of the cluster. Each pass makes them again, and each short round those of changed nodes.
 package protocol StandingRule: ClaimRule {
   static func claims(in cluster: ClaimInputs) -> [Claim]
 }
@@ -23,6 +23,8 @@ let standingRules: [any StandingRule.Type] = [
 package struct ClaimInputs: Sendable {
   package var now: Now
   package var rooms: CapacityIndex
+  /// The nodes whose claims are needed. `nil`: all.
+  package var nodes: [Int]?
   /// The nodes of each rack, in the order of their first offers. They include those that are out of service.
   package var racks: [[Int]] = []
   package var windows: [NodeNumber: [MaintenanceWindow]] = [:]

@@ -9,15 +9,20 @@ package struct ClaimTable: Sendable {
     /// The window of each claim, and the revision of the node for which they hold.
     var windows: [BackfillWindow] = []
     var revision: UInt64?
+    var barriers: [Barrier] = []
 
     var standingCount: Int { claims.count { $0.requestRank == nil } }
   }
 
   /// By index in `OfferedNodes`.
   private var rows: [Row] = []
-  private var standing: [Claim] = []
-  /// Whether tasks have used a standing claim since its rule made it.
-  private var hasUsedStanding = false
+  /// The nodes with a standing claim, and those among them where it has an end.
+  private var standingNodes = NodeBitset()
+  private(set) var brieflyClaimedNodes = NodeBitset()
+  /// The nodes with claims that bind only some requests, until `confirmAll`.
+  private var suspendedNodes = NodeBitset()
+  /// The nodes whose claims may leave more room than at the last `takeReleasedNodes`.
+  private var releasedNodes = NodeBitset()
   private var barriers: [Barrier: NodeBitset] = [:]
   /// The nodes with any claim, and those with a claim of a waiting task.
   private(set) var nodes = NodeBitset()
@@ -40,6 +45,11 @@ package struct ClaimTable: Sendable {
   /// Whether a task of a request waits for a node.
   func awaits(_ request: RequestKey, on node: Int) -> Bool {
     awaitedNodes[node] && index(ofClaimAwaitedBy: request, on: node) != nil
+  }
+
+  /// The requests whose tasks wait for some nodes.
+  func owners(on nodes: NodeBitset) -> OrderedSet<RequestKey> {
+    OrderedSet(nodes.members().flatMap { self[$0].compactMap { $0.requestRank == nil ? nil : $0.owner } })
   }
 
   private func index(ofClaimAwaitedBy request: RequestKey, on node: Int) -> Int? {
@@ -164,32 +174,37 @@ package struct ClaimTable: Sendable {
 
   /// Replaces all claims that belong to no single waiting task.
   package mutating func replaceStanding(by claims: [Claim], _ rooms: CapacityIndex) {
-    guard hasUsedStanding || claims != standing else { return }
-    hasUsedStanding = false
-    let claimsByNode = Dictionary(grouping: claims, by: \.node)
-    barriers = [:]
-    for node in Set(standing.map(\.node)) where claimsByNode[node] == nil {
-      replaceStanding(on: node, by: [])
-    }
-    for (node, claims) in claimsByNode {
-      replaceStanding(on: node, by: claims)
-      for (barrier, _) in Barrier.all(of: claims, onNodeOfSize: rooms[node].total) {
-        barriers[barrier, default: NodeBitset()][node] = true
-      }
-    }
-    standing = claims
+    replaceStanding(on: standingNodes, by: claims, rooms)
   }
 
-  private mutating func replaceStanding(on node: Int, by claims: [Claim]) {
+  /// Replaces the standing claims of some nodes, and of all that get one.
+  mutating func replaceStanding(on nodes: NodeBitset, by claims: [Claim], _ rooms: CapacityIndex) {
+    guard !claims.isEmpty || nodes.intersects(standingNodes) else { return }
+    let claimsByNode = Dictionary(grouping: claims, by: \.node)
+    for node in nodes.members() where claimsByNode[node] == nil { replaceStanding(on: node, by: [], rooms) }
+    for (node, claims) in claimsByNode { replaceStanding(on: node, by: claims, rooms) }
+  }
+
+  private mutating func replaceStanding(on node: Int, by claims: [Claim], _ rooms: CapacityIndex) {
     let count = node < rows.count ? rows[node].standingCount : 0
     guard !self[node].prefix(count).elementsEqual(claims) else { return }
     change(node) { $0.replaceSubrange(..<count, with: claims) }
+    standingNodes[node] = !claims.isEmpty
+    brieflyClaimedNodes[node] = claims.contains { $0.end != .never }
+    if count > 0 { releasedNodes[node] = true }
+    for barrier in rows[node].barriers {
+      barriers[barrier]?[node] = false
+      if barriers[barrier]?.isEmpty == true { barriers[barrier] = nil }
+    }
+    rows[node].barriers = Barrier.all(of: claims, onNodeOfSize: rooms[node].total).map(\.barrier)
+    for barrier in rows[node].barriers { barriers[barrier, default: NodeBitset()][node] = true }
   }
 
   /// Adds a claim. A waiting task displaces those that it outranks, and stands in line behind the others.
   package mutating func add(_ claim: Claim) {
     guard let request = claim.owner, let rank = claim.requestRank else {
-      standing.append(claim)
+      standingNodes[claim.node] = true
+      brieflyClaimedNodes[claim.node] = true
       return change(claim.node) { $0.insert(claim, at: 0) }
     }
     displaceClaims(on: claim.node, outrankedBy: rank)
@@ -222,6 +237,7 @@ package struct ClaimTable: Sendable {
     for (number, node) in nodes(of: task.key).enumerated() {
       var rank = task.rank
       rank.isPending = number >= firmCount
+      if rank.isPending { suspendedNodes[node] = true }
       guard let index = index(ofClaimAwaitedBy: task.key, on: node) else { continue }
       if rows[node].claims[index].renew(rank: rank, start: start, bound: task.bound) {
         rows[node].revision = nil
@@ -233,11 +249,34 @@ package struct ClaimTable: Sendable {
     }
   }
 
+  /// Lets a request's claims on some nodes bind only the requests that come after it, except the first `firmCount`.
+  mutating func suspend(_ request: RequestKey, firmCount: Int, on isIncluded: (Int) -> Bool) {
+    for node in nodes(of: request).dropFirst(firmCount) where isIncluded(node) {
+      guard let index = index(ofClaimAwaitedBy: request, on: node) else { continue }
+      rows[node].claims[index].setPending(true)
+      suspendedNodes[node] = true
+    }
+  }
+
+  /// Lets all claims bind again. The next round may not serve their owners.
+  mutating func confirmAll() {
+    for node in suspendedNodes.members() {
+      for index in rows[node].claims.indices { rows[node].claims[index].setPending(false) }
+    }
+    suspendedNodes = NodeBitset()
+  }
+
+  mutating func takeReleasedNodes() -> NodeBitset {
+    defer { releasedNodes = NodeBitset() }
+    return releasedNodes
+  }
+
+  mutating func forgetReleases(on nodes: NodeBitset) { releasedNodes.subtract(nodes) }
+
   /// Takes tasks that start on a node out of the claim that is open to them.
   package mutating func use(on node: Int, by request: RequestKey, count: Int) {
     if awaits(request, on: node) { remove(node, of: request) }
     guard let index = self[node].firstIndex(where: { $0.isOpen(to: request) }) else { return }
-    hasUsedStanding = true
     change(node) { claims in
       let usedCount = min(count, claims[index].count)
       claims[index].count -= usedCount
@@ -247,6 +286,7 @@ package struct ClaimTable: Sendable {
 
   mutating func release(_ node: Int, of request: RequestKey) {
     releaseCount += 1
+    releasedNodes[node] = true
     remove(node, of: request)
   }
 
@@ -271,7 +311,9 @@ package struct ClaimTable: Sendable {
     ownedNodes[node] = rows[node].claims.contains { $0.owner != nil && $0.count > 0 }
   }
 
-  var standingShapes: [ShapeNumber] { standing.compactMap { $0.owner?.shape } }
+  var standingShapes: [ShapeNumber] {
+    standingNodes.members().flatMap { self[$0].compactMap { $0.owner?.shape } }
+  }
 }
 
 /// The effect of a claim without an end. Most nodes have equal ones, so each is examined once for all of them.

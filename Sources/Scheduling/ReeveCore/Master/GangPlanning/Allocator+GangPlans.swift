@@ -27,18 +27,18 @@ extension Allocator {
     let isDue =
       request.key.demandKey == nil
       || starvation.hasWaited(request.key, for: settings.claimAfter, at: round.now)
-    let isFirst = isDue && !round.blocked.contains { $0.nodes.intersects(request.nodes) }
+    let isFirst = isDue && !pass.blockedNodes.intersects(request.nodes)
     for rule in victimRules where mayPlan(request, cluster) {
       preempt(forGang: request, by: rule, cluster, queue, &frameworks)
     }
     let hasPlan = plan(of: request.key) != nil
     block(request, cluster, &queue, frameworks)
-    if !hasPlan, isFirst || !victimRules.isEmpty { planGang(request, cluster) }
+    if !hasPlan, plan(of: request.key) == nil, isFirst || !victimRules.isEmpty { planGang(request, cluster) }
   }
 
   private func mayPlan(_ request: AllocationRequest, _ cluster: Cluster) -> Bool {
     plan(of: request.key) != nil
-      || round.plansLeft > 0 && claimsLeft(for: request.task, cluster) > 0 && maySearchNodes(for: request)
+      || maySearchNodes(for: request.key) && claimsLeft(for: request.task, cluster) > 0
   }
 
   /// Chooses the nodes of a blocked gang, unless other waiting tasks get too many of them first.
@@ -46,22 +46,20 @@ extension Allocator {
   /// If it `isPassed` by a later request, it may stand in line for these.
   mutating func planGang(_ request: AllocationRequest, isPassed: Bool = false, _ cluster: Cluster) {
     guard mayPlan(request, cluster) else { return }
-    let isNew = plan(of: request.key) == nil
-    let keepsNodes = !isNew && hasSearchedLately(for: request.key) && !isPreempting(request.key)
+    let keepsNodes = !maySearchNodes(for: request.key) && !isPreempting(request.key)
     beginSearch(for: request)
     let rule = gangRule(for: request, cluster)
     let plan = choosePlan(by: rule, for: request, keepsNodes: keepsNodes, isPassed: isPassed, cluster)
-    if isNew, plan != nil || isOverloaded && obstacle(to: request.key) != nil { round.plansLeft -= 1 }
     guard let plan else { return claims.trim(request.key, to: 0) }
     replaceClaims(of: request.key, by: rule.claims(for: plan))
     claims.setRank(of: request.task, start: plan.backfillEnd)
     enforceClaimLimit(for: request.task, cluster)
     waits[request.key]?.plan = plan
-    waits[request.key]?.placementCount = round.placementCount
+    waits[request.key]?.placementCount = pass.placementCount + round.placementCount
     waits[request.key]?.reviewAt = plan.endlessFrom ?? .distantFuture
     waits[request.key]?.obstacle = nil
-    if plan.hasAlternatives, !round.flexibleGangs.contains(request.key) {
-      round.flexibleGangs.append(request.key)
+    if plan.hasAlternatives, !pass.flexibleGangs.contains(request.key) {
+      pass.flexibleGangs.append(request.key)
     }
   }
 
@@ -75,18 +73,10 @@ extension Allocator {
   ) -> GangPlan? {
     var nodes = NodeBitset()
     for node in claims.nodes(of: request.key) { nodes[node] = request.nodes[node] }
-    if keepsNodes, let plan = rule.plan(among: memberOptions(on: nodes, for: request, cluster)) {
-      return plan
-    }
+    guard !keepsNodes else { return rule.plan(among: memberOptions(on: nodes, for: request, cluster)) }
     let (unclaimed, awaited) = claimableNodes(for: request, cluster)
-    // The nodes of a gang's victims may be anywhere.
-    var additions =
-      isPreempting(request.key)
-      ? [unclaimed] : [sample(of: unclaimed, toChoose: rule.size, cluster), unclaimed]
-    if isPassed, mayStandInLine(request, on: awaited) {
-      additions += [sample(of: awaited, toChoose: rule.size, cluster), awaited]
-    }
-    for (index, addition) in additions.enumerated() where index == 0 || !addition.subtracting(nodes).isEmpty {
+    let additions = isPassed && mayStandInLine(request, on: awaited) ? [unclaimed, awaited] : [unclaimed]
+    for addition in additions {
       nodes.formUnion(addition)
       if let plan = rule.plan(among: memberOptions(on: nodes, for: request, cluster)) {
         return plan
@@ -97,9 +87,10 @@ extension Allocator {
 
   /// Makes the plans again that could avoid the tasks which have started since.
   mutating func reviseGangPlans(_ cluster: Cluster) {
-    for key in round.flexibleGangs where round.revisionsLeft > 0 && plan(of: key)?.hasAlternatives == true {
-      guard let wait = waits[key], wait.placementCount < round.placementCount else { continue }
-      round.revisionsLeft -= 1
+    guard round.kind != .short else { return }
+    let placementCount = pass.placementCount + round.placementCount
+    for key in pass.flexibleGangs where maySearchNodes(for: key) && plan(of: key)?.hasAlternatives == true {
+      guard let wait = waits[key], wait.placementCount < placementCount else { continue }
       planGang(wait.request, cluster)
     }
   }

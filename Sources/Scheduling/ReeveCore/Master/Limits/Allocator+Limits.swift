@@ -58,15 +58,54 @@ extension Allocator {
       guard quota.count(of: amounts, usage: .zero) > 0, !request.nodes.isEmpty
       else { throw .limit(owner) }
       if case .role = owner { queue.ready.shares.noteWaitWithinRole(of: request.account) }
-      if round.keptLimits[owner] == nil {
+      if round.kind == .short {
+        if keptLimit(of: owner)?.owner == request.key { round.postponed.insert(request.key) }
+      } else if pass.keptLimits[owner] == nil {
         keepLimit(quota, of: owner, amounts, for: request, cluster, queue)
       }
       throw .limit(owner)
     }
-    guard let kept = round.keptLimits[owner], kept.rank < request.run?.front.rank ?? 0 else { return count }
+    guard let kept = keptLimit(of: owner, from: request.key, rank: request.run?.front.rank ?? 0) else {
+      return count
+    }
     let restCount = quota.count(of: amounts, usage: used, besides: kept.amounts)
     guard restCount > 0 else { throw .keptLimit(owner, for: kept.owner) }
     return restCount
+  }
+
+  /// A short round lacks the earlier requests, so it also follows the pass before.
+  private func keptLimit(of owner: LimitOwner) -> KeptLimit? {
+    pass.keptLimits[owner] ?? (round.kind == .short ? pass.formerKeptLimits[owner] : nil)
+  }
+
+  /// The part of a limit that a request must leave.
+  private func keptLimit(of owner: LimitOwner, from request: RequestKey, rank: Double) -> KeptLimit? {
+    keptLimit(of: owner).flatMap { $0.owner != request && $0.rank < rank ? $0 : nil }
+  }
+
+  /// Whether the rest of a limit suffices for the first task of a lane.
+  @inline(never) func fitsLimit(
+    _ lane: ReadyQueue.LaneIndex,
+    of owner: LimitOwner,
+    _ cluster: Cluster,
+    _ queue: SchedulingQueue,
+    _ frameworks: FrameworkSessions
+  ) -> Bool {
+    guard let (quota, used) = limit(of: owner, cluster, queue, frameworks) else { return false }
+    let amounts = queue.ready.queues[lane.queue].lanes[lane.lane].resources
+    guard quota.count(of: amounts, usage: used) > 0 else { return false }
+    let head = queue.ready.head(at: lane)
+    let kept = keptLimit(of: owner, from: RequestKey(.lane(lane), head.shape), rank: head.position.rank)
+    return kept.map { quota.count(of: amounts, usage: used, besides: $0.amounts) > 0 } ?? true
+  }
+
+  /// Ends the keeping of limits for a request that has got a task.
+  mutating func releaseKeptLimits(of request: AllocationRequest, _ cluster: Cluster) {
+    guard !pass.keptLimits.isEmpty || !pass.formerKeptLimits.isEmpty else { return }
+    for owner in limitOwners(of: request, cluster) {
+      if pass.keptLimits[owner]?.owner == request.key { pass.keptLimits[owner] = nil }
+      if pass.formerKeptLimits[owner]?.owner == request.key { pass.formerKeptLimits[owner] = nil }
+    }
   }
 
   /// Keeps a part of a limit for the first request that exceeds the rest, unless endless attempts are in its way.
@@ -82,14 +121,14 @@ extension Allocator {
   ) {
     guard request.key.lane.map({ reservations.pendingCount(for: $0) }) ?? 0 == 0 else { return }
     if case .user = owner, let rank = request.run?.front.rank {
-      round.keptLimits[owner] = KeptLimit(owner: request.key, amounts: amounts, rank: rank)
+      pass.keptLimits[owner] = KeptLimit(owner: request.key, amounts: amounts, rank: rank)
     }
     guard cluster.state.policy.backfills else { return }
     if endlessUse.validUntil <= round.now {
       endlessUse = (sumEndlessAttempts(cluster, queue), round.now + endlessUseInterval)
     }
     guard quota.count(of: amounts, usage: endlessUse.amounts[owner] ?? .zero) > 0 else { return }
-    round.keptLimits[owner] = KeptLimit(owner: request.key, amounts: amounts, rank: -.infinity)
+    pass.keptLimits[owner] = KeptLimit(owner: request.key, amounts: amounts, rank: -.infinity)
     scheduleRound(at: endlessUse.validUntil)
     // The request keeps its nodes. Otherwise later tasks would take these and the limit in turn.
     round.postponed.insert(request.key)
@@ -99,22 +138,20 @@ extension Allocator {
   ///
   /// Otherwise later tasks would take the limit back each time, before the request gets a claim.
   mutating func renewKeptLimits(for request: AllocationRequest, _ cluster: Cluster) {
-    for owner in formerlyKeptLimits(of: request, cluster) where round.keptLimits[owner] == nil {
-      guard let kept = round.formerKeptLimits[owner], kept.rank == -.infinity else { continue }
+    guard !pass.formerKeptLimits.isEmpty else { return }
+    for owner in limitOwners(of: request, cluster) where pass.keptLimits[owner] == nil {
+      guard let kept = pass.formerKeptLimits[owner], kept.owner == request.key, kept.rank == -.infinity else {
+        continue
+      }
       guard obstacle(to: request.key) == nil,
         request.key.lane.map({ reservations.pendingCount(for: $0) }) ?? 0 == 0
       else { return }
-      round.keptLimits[owner] = kept
+      pass.keptLimits[owner] = kept
     }
   }
 
-  /// The limits of which the last round has kept a part for a request.
-  @inline(__always) func formerlyKeptLimits(of request: AllocationRequest, _ cluster: Cluster)
-    -> [LimitOwner]
-  {
-    guard !round.formerKeptLimits.isEmpty else { return [] }
-    let owners: [LimitOwner] = [.user(cluster.state.jobs.user(of: request.job)), .role(request.role)]
-    return owners.filter { [former = round.formerKeptLimits] in former[$0]?.owner == request.key }
+  private func limitOwners(of request: AllocationRequest, _ cluster: Cluster) -> [LimitOwner] {
+    [.user(cluster.state.jobs.user(of: request.job)), .role(request.role)]
   }
 
   private func sumEndlessAttempts(_ cluster: Cluster, _ queue: SchedulingQueue) -> [LimitOwner:
@@ -229,7 +266,7 @@ extension Allocator {
     var count = countMax
     for owner in owners {
       guard let (quota, used) = limit(of: owner, cluster, queue, frameworks) else { return 0 }
-      let others = round.formerKeptLimits[owner]?.owner == request.key ? nil : planned[owner]
+      let others = pass.formerKeptLimits[owner]?.owner == request.key ? nil : planned[owner]
       count = min(count, quota.count(of: amounts, usage: used, besides: others ?? .zero))
     }
     for owner in owners { planned[owner, default: .zero] += amounts * count }

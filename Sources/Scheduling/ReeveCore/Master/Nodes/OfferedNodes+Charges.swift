@@ -63,6 +63,10 @@ extension OfferedNodes {
   ) {
     guard rack.index <= racks.count, !racks[rack.index - 1].staleNodes.isEmpty else { return }
     let charges = racks[rack.index - 1].charges
+    let earlierRooms = racks[rack.index - 1].staleNodes.map { (node: $0, room: rooms[$0]) }
+    defer {
+      for (node, room) in earlierRooms where rooms[node].hasGained(since: room) { freedNodes[node] = true }
+    }
     for node in racks[rack.index - 1].staleNodes { resetRoom(of: node) }
     for case let node? in charges.lazy.map({ $0.node }) { resetRoom(of: node) }
     racks[rack.index - 1].staleNodes.removeAll(keepingCapacity: true)
@@ -137,6 +141,13 @@ extension OfferedNodes {
 }
 
 extension NodeCapacity {
+  /// Whether a task may fit that didn't fit earlier.
+  fileprivate func hasGained(since earlier: NodeCapacity) -> Bool {
+    guard isOpen else { return false }
+    return !earlier.isOpen || !free.fits(in: earlier.free) || occupants < earlier.occupants
+      || extras != earlier.extras
+  }
+
   /// Replaces the used resources with those of an offer.
   mutating func reset(to offer: NodeOffer, isInService: Bool) {
     free = offer.free

@@ -17,6 +17,8 @@ struct OfferedNodes: Sendable {
   /// Grows when a node is added, or changes its size or its lasting attributes.
   private(set) var profileVersion: UInt64 = 0
   private(set) var changes = SuitabilityCache.Changes()
+  /// The nodes that may take a task which they didn't take at the last `takeFreedNodes`.
+  var freedNodes = NodeBitset()
 
   struct OfferedNode: Sendable {
     let rack: RackNumber
@@ -90,6 +92,12 @@ struct OfferedNodes: Sendable {
     rooms[node].resize(to: profile.total, units: profile.units)
     rows[node].revision += 1
     changes.add(node)
+    freedNodes[node] = true
+  }
+
+  mutating func takeFreedNodes() -> NodeBitset {
+    defer { freedNodes = NodeBitset() }
+    return freedNodes
   }
 
   /// Opens or closes all nodes of a rack.

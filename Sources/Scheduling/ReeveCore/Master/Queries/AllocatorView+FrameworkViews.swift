@@ -164,14 +164,14 @@ extension AllocatorView {
     }
   }
 
-  /// The smallest shape of a role for which the last round had no room.
+  /// The smallest shape of a role for which the last planning pass had no room.
   private func smallestBlocked(inRole name: String) -> BlockedShape? {
-    let blocked = allocator.round.blocked.filter {
-      queue.ready.shares.roles[$0.role].role.name == name && cluster.shapes.has($0.shape)
+    let blocked = allocator.blocked.filter {
+      queue.ready.shares.roles[$0.role].role.name == name && cluster.shapes.has($0.key.shape)
         && cluster.state.frameworks.rows.has($0.key.framework.index)
     }
     let sizes = blocked.map {
-      (key: $0.key, share: cluster.shapes.amounts(of: $0.shape).dominantShare(of: cluster.total))
+      (key: $0.key, share: cluster.shapes.amounts(of: $0.key.shape).dominantShare(of: cluster.total))
     }
     return sizes.min { $0.share < $1.share }.map {
       BlockedShape(

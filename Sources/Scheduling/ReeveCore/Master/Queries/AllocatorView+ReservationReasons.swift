@@ -58,9 +58,7 @@ extension AllocatorView {
         in: index
       )
     else { return nil }
-    let key = RequestKey(.lane(lane), shape)
-    let reasons = allocator.round.reasons + (allocator.round.isCutShort ? allocator.earlierReasons : [])
-    return reasons.first { $0.key == key }?.reason
+    return queue.ready.wait(at: lane)?.reason
   }
 
   /// Explains why a task in a backlog doesn't get a node on which it fits. No round sees such a task.
@@ -122,7 +120,7 @@ extension AllocatorView {
   /// Names the current or next maintenance window of a node. `nil`: it has none.
   func sentence(aboutWindowOf node: NodeNumber) -> String? {
     guard let window = cluster.state.registry.windows[node]?.first else { return nil }
-    let (now, period) = (allocator.round.clock.machineWall, window.period)
+    let (now, period) = (leadership.machineWall, window.period)
     func wait(_ time: WallTime) -> String {
       Amounts.span(.microseconds(time.microseconds - now.microseconds))
     }
@@ -132,12 +130,14 @@ extension AllocatorView {
       + "\(start)ends in \(wait(period.upperBound))."
   }
 
-  /// Whether the last round has passed over such tasks because of a maintenance window.
+  /// Whether such tasks were last passed over because of a maintenance window.
   func awaitsMaintenance(_ shape: Shape, _ need: TimeNeed) -> Bool {
     let number = cluster.shapes.existingNumber(shape)
-    return allocator.round.reasons.contains { key, reason in
-      guard key.shape == number, case .claimed(_, let rule, _) = reason else { return false }
-      return rule.type == MaintenanceRule.self && key.lane.flatMap(queue.ready.timeNeed) == need
+    return queue.ready.queues.lazy.flatMap(\.lanes).contains { lane in
+      guard lane.kind.shape == number, case .claimed(_, let rule, _)? = lane.wait?.reason else {
+        return false
+      }
+      return rule.type == MaintenanceRule.self && lane.kind.timeNeed == need
     }
   }
 

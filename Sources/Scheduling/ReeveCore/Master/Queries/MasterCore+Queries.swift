@@ -8,7 +8,7 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     enqueueReadyTasks(at: now)
-    if leadership.isLeading, query.needsShares { allocator.weighAccounts(cluster, &queue, frameworks) }
+    if leadership.isLeading, query.needsShares { allocator.weighAllAccounts(cluster, &queue, frameworks) }
     effects.append(.answered(request, answer(query, at: now)))
   }
 

@@ -9,6 +9,7 @@ extension MasterCore {
     if !queue.readersByProducer.isEmpty { releaseReaders() }
     for task in queue.retryDue(at: now.boot) { markChanged(task) }
     queue.beginDue(atMost: settings.piecesMax, in: cluster.state, at: now)
+    if !queue.pending.isEmpty { allocator.schedule.noteChange() }
     for tasks in queue.enqueuePending(atMost: settings.piecesMax, in: &cluster, at: now) {
       frameworks[tasks.framework].returned.add(tasks.run, shape: tasks.shape)
     }
@@ -19,7 +20,7 @@ extension MasterCore {
   /// Otherwise they would be counted, and racks would keep room for them.
   mutating func dequeue(_ runs: [TaskRange]) {
     let removedRanges = runs.sorted { $0.first < $1.first }
-    queue.ready.remove(removedRanges)
+    queue.ready.remove(removedRanges, of: cluster.state.jobs.owners(of: removedRanges))
     frameworks.removeReturned(removedRanges)
   }
 
@@ -30,5 +31,21 @@ extension MasterCore {
     frameworks.clearReturned()
     data.windows = [:]
     allocator.releaseClaims { _ in true }
+    allocator.abandonPass()
+  }
+}
+
+extension JobTable {
+  /// A range may span several jobs.
+  fileprivate func owners(of runs: [TaskRange]) -> Set<UserNumber> {
+    var owners: Set<UserNumber> = []
+    for run in runs {
+      var next = run.first
+      while next < run.end, let job = number(of: next) {
+        owners.insert(user(of: job))
+        next = self[job].task(self[job].count)
+      }
+    }
+    return owners
   }
 }

@@ -55,6 +55,18 @@ extension ReadyQueue {
     count(at: laneIndex) > 0 ? queues[laneIndex.queue].lanes[laneIndex.lane].kind.timeNeed : nil
   }
 
+  func head(at laneIndex: LaneIndex) -> LaneHead { queues[laneIndex.queue].heads[laneIndex.lane] }
+
+  /// Why the first task of a lane waits, and since when. `nil`: no round has reached it.
+  func wait(at laneIndex: LaneIndex) -> (reason: WaitReason, since: Instant)? {
+    count(at: laneIndex) > 0 ? queues[laneIndex.queue].lanes[laneIndex.lane].wait : nil
+  }
+
+  /// Whether the planning pass is done with a lane.
+  func isPassedOver(_ laneIndex: LaneIndex) -> Bool {
+    count(at: laneIndex) > 0 && queues[laneIndex.queue].lanes[laneIndex.lane].isSetAside
+  }
+
   /// All tasks of a lane.
   func tasks(at laneIndex: LaneIndex) -> ReadyTasks { queues[laneIndex.queue].lanes[laneIndex.lane].ready }
 

@@ -15,8 +15,10 @@ package struct ReadyQueue: Sendable {
   private(set) var queues: [UserQueue] = []
   /// By account.
   private(set) var queueOf: [Int: Int] = [:]
-  /// Lanes that were passed over since `beginRound`.
+  /// Lanes that were passed over since `beginPass`.
   private var skippedLanes: [LaneIndex] = []
+  /// Whether each queue competes with its `choice`, rather than with the next lane of the planning pass.
+  private var followsChoices = false
 
   package struct LaneIndex: Hashable, Sendable {
     var queue: Int
@@ -111,12 +113,18 @@ package struct ReadyQueue: Sendable {
   }
 
   private mutating func refresh(_ queue: Int) {
-    let (member, front) = (queues[queue].member, queues[queue].front)
-    shares[member].rank = front?.rank ?? 0
-    shares.setNextTask(front.map { queues[queue].lanes[$0.lane].resources }, of: member)
+    let member = queues[queue].member
+    guard let lane = nextLane(of: queue) else { return shares.withdraw(member) }
+    let rank = queues[queue].rank(of: lane)
+    shares.setNextTask(queues[queue].lanes[lane].resources, rank: rank, of: member)
   }
 
-  /// Sets the use of all accounts to zero, in a cluster with these resources.
+  /// The lane with which a queue competes. `nil`: it has none left in this round.
+  func nextLane(of queue: Int) -> Int? {
+    followsChoices ? queues[queue].choice?.lane : queues[queue].fronts.winner
+  }
+
+  /// Sets the use of all accounts to zero, in a cluster with these resources. They become stale.
   package mutating func resetShares(
     in total: ResourceSet,
     roles: (String) -> Role = { Role(name: $0) },
@@ -130,6 +138,15 @@ package struct ReadyQueue: Sendable {
     }
   }
 
+  /// Sets the share with which the jobs of an account compete against its frameworks. A common queue sums them up.
+  mutating func setOwnShare(_ share: Double, ofJobsIn account: Int) {
+    let role = shares.roles[shares.accounts[account].role].role.name
+    guard let member = queue(of: shares.accounts[account].user, in: role).map({ queues[$0].member }) else {
+      return
+    }
+    shares[member].ownShare = distinguishesUsers ? share : shares[member].ownShare + share
+  }
+
   func hasOwnQueue(_ user: UserNumber) -> Bool {
     shares.accounts(of: user).contains { account in queueOf[account].map { !queues[$0].isEmpty } ?? false }
   }
@@ -138,10 +155,10 @@ package struct ReadyQueue: Sendable {
   package var first: LaneRun? { mutating get { shares.nextQuantum().flatMap { run(in: $0) } } }
 
   func run(in quantum: ShareTree.Quantum) -> LaneRun? {
-    guard case .queue(let queue) = shares[quantum.index].source, let lane = queues[queue].fronts.winner,
+    guard case .queue(let queue) = shares[quantum.index].source, let lane = nextLane(of: queue),
       var run = run(at: LaneIndex(queue: queue, lane: lane))
     else { return nil }
-    run.endPosition = queues[queue].fronts.runnerUp
+    run.endPosition = followsChoices ? queues[queue].choice?.end : queues[queue].fronts.runnerUp
     (run.nextRank, run.tasksMax) = (run.endPosition?.rank, quantum.length)
     if let rivalRank = quantum.rivalRank {
       run.endPosition = min(run.endPosition ?? .last, run.front.position.endOfRank)
@@ -151,48 +168,6 @@ package struct ReadyQueue: Sendable {
     // A task whose shape has changed can be the first of two lanes.
     if run.endPosition == run.front.position { run.endPosition = run.front.position.next }
     return run
-  }
-
-  /// Includes all lanes again that were passed over.
-  package mutating func beginRound() {
-    for (index, laneIndex) in skippedLanes.enumerated() {
-      queues[laneIndex.queue].refresh(laneIndex.lane)
-      if index + 1 == skippedLanes.count || skippedLanes[index + 1].queue != laneIndex.queue {
-        refresh(laneIndex.queue)
-      }
-    }
-    skippedLanes.removeAll(keepingCapacity: true)
-    shares.beginRound()
-  }
-
-  /// Excludes a lane whose tasks can't be placed now, until the next `beginRound`.
-  package mutating func passOver(_ run: LaneRun) {
-    queues[run.laneIndex.queue].setAside(run.laneIndex.lane)
-    skippedLanes.append(run.laneIndex)
-    refresh(run.laneIndex.queue)
-  }
-
-  /// Excludes the first lanes of a queue until the next `beginRound`.
-  mutating func passOverLanes(of queue: Int, while isBlocked: (LaneIndex, UserQueue.LaneKey) -> Bool) {
-    while let lane = queues[queue].fronts.winner {
-      let laneIndex = LaneIndex(queue: queue, lane: lane)
-      guard isBlocked(laneIndex, queues[queue].lanes[lane].kind) else { break }
-      queues[queue].setAside(lane)
-      skippedLanes.append(laneIndex)
-    }
-    refresh(queue)
-  }
-
-  /// Excludes all lanes until the next `beginRound`.
-  mutating func passOverAll() {
-    for queue in queues {
-      guard let lane = queue.fronts.winner, case .queue(let index) = shares[queue.member].source else {
-        continue
-      }
-      skippedLanes.append(LaneIndex(queue: index, lane: lane))
-      shares[queue.member].step = nil
-      shares.noteWait(of: queue.member)
-    }
   }
 
   /// Removes the first tasks of a run, because they are no longer ready.
@@ -205,11 +180,15 @@ package struct ReadyQueue: Sendable {
   }
 
   /// Removes tasks that are no longer ready, or that will be added again with another rank.
-  /// - Parameter removedRanges: The tasks, in ascending order.
-  package mutating func remove(_ removedRanges: [TaskRange]) {
-    for queue in queues.indices {
-      for (shape, count) in queues[queue].remove(removedRanges) { readyCountsByShape[shape.index] -= count }
-      refresh(queue)
+  /// - Parameters:
+  ///   - removedRanges: The tasks, in ascending order.
+  ///   - users: Their owners.
+  package mutating func remove(_ removedRanges: [TaskRange], of users: Set<UserNumber>) {
+    for user in distinguishesUsers ? users : [UserNumber(0)] {
+      for queue in shares.accounts(of: user).compactMap({ queueOf[$0] }) {
+        for (shape, count) in queues[queue].remove(removedRanges) { readyCountsByShape[shape.index] -= count }
+        refresh(queue)
+      }
     }
   }
 
@@ -261,6 +240,52 @@ package struct ReadyQueue: Sendable {
     shares.charge(resources * count, to: member)
     refresh(laneIndex.queue)
   }
+}
+
+// The lanes that take part in a round.
+extension ReadyQueue {
+  /// Includes all lanes again that the last planning pass has passed over.
+  package mutating func beginPass() {
+    for laneIndex in skippedLanes { queues[laneIndex.queue].setAside(laneIndex.lane, false) }
+    skippedLanes.removeAll(keepingCapacity: true)
+    shares.forgetWaits()
+    continuePass()
+  }
+
+  /// Lets the lanes compete that the planning pass hasn't passed over yet.
+  mutating func continuePass() {
+    followsChoices = false
+    for queue in queues.indices { refresh(queue) }
+  }
+
+  /// Excludes a lane whose tasks can't be placed now, until the next `beginPass`.
+  package mutating func passOver(_ run: LaneRun) {
+    queues[run.laneIndex.queue].setAside(run.laneIndex.lane, true)
+    skippedLanes.append(run.laneIndex)
+    refresh(run.laneIndex.queue)
+  }
+
+  /// Lets only chosen lanes compete, until the planning pass continues. At first there are none.
+  mutating func beginChoices() {
+    let wasFollowingChoices = followsChoices
+    followsChoices = true
+    for queue in queues.indices where !wasFollowingChoices || queues[queue].choice != nil {
+      choose(nil, in: queue)
+    }
+  }
+
+  mutating func choose(_ choice: UserQueue.Choice?, in queue: Int) {
+    queues[queue].choice = choice
+    refresh(queue)
+  }
+
+  mutating func noteWait(of laneIndex: LaneIndex, for reason: WaitReason, inRound round: Int, at now: Instant)
+  {
+    queues[laneIndex.queue].noteWait(of: laneIndex.lane, for: reason, inRound: round, at: now)
+  }
+
+  /// Lets the next short round serve a lane, whatever has changed.
+  mutating func wake(_ laneIndex: LaneIndex) { queues[laneIndex.queue].wake(laneIndex.lane) }
 }
 
 // The window of a lane: its first tasks, which may pass each other to start near their inputs.

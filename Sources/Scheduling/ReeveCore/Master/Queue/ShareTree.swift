@@ -28,6 +28,10 @@ struct ShareTree: Sendable {
     /// Whether it holds resources now. Its standing can also count past usage.
     var hasUse = false
     var standing = Standing()
+    /// The part of the role's use that belongs to the account.
+    fileprivate var part = RoleUse()
+    /// Whether the use must be computed again.
+    var isStale = true
   }
 
   /// A queue of ready tasks, or a framework.
@@ -69,10 +73,10 @@ struct ShareTree: Sendable {
   private(set) var total = ResourceSet.zero
   /// Rank penalty for a user with 100 % share. 0: shares only decide between equal ranks.
   var fullSharePenalty = 0.0
-  /// The part of the cluster that a quantum may take, although another role would be next.
-  var roleTolerance = 0.0
+  /// The part of the cluster that a quantum may take, although a rival would be next.
+  ///
   /// Level rivals would otherwise take turns with single tasks, each with its own search and journal entry.
-  static let quantumTolerance = 0.002
+  private static let quantumTolerance = 0.002
   /// By user number.
   private var accountsByUser: [[Int]] = []
   private var servedUntil: Instant?
@@ -81,7 +85,10 @@ struct ShareTree: Sendable {
 
   subscript(index: MemberIndex) -> Member {
     get { roles[index.role].members[index.member] }
-    set { (roles[index.role].members[index.member], roles[index.role].isStale) = (newValue, true) }
+    _modify {
+      roles[index.role].isStale = true
+      yield &roles[index.role].members[index.member]
+    }
   }
 
   func accounts(of user: UserNumber) -> [Int] {
@@ -117,12 +124,20 @@ struct ShareTree: Sendable {
     return index
   }
 
-  /// Sets the resources of a member's next task. `nil`: no request is left in this round.
-  mutating func setNextTask(_ amounts: ResourceSet?, of index: MemberIndex) {
-    (self[index].step, self[index].needsGPUs) = (amounts?.dominantShare(of: total), amounts?.hasGPUs ?? false)
-    guard let amounts, let guarantee = roles[index.role].role.guarantee else { return }
-    self[index].needsGuaranteed = amounts.dominantShare(of: guarantee.finite) > 0
+  /// Sets the resources of a member's next task, and its rank if the member is a queue.
+  mutating func setNextTask(_ amounts: borrowing ResourceSet, rank: Double? = nil, of index: MemberIndex) {
+    var member = self[index]
+    member.rank = rank
+    member.step = amounts.dominantShare(of: total)
+    member.needsGPUs = amounts.hasGPUs
+    if let guarantee = roles[index.role].role.guarantee {
+      member.needsGuaranteed = amounts.dominantShare(of: guarantee.finite) > 0
+    }
+    self[index] = member
   }
+
+  /// Notes that a member has no request left in this round.
+  mutating func withdraw(_ index: MemberIndex) { self[index].step = nil }
 
   mutating func removeMembers() {
     for role in roles.indices { (roles[role].members, roles[role].next) = ([], nil) }
@@ -130,31 +145,59 @@ struct ShareTree: Sendable {
 
   // MARK: Use
 
-  /// Sets all use to zero, and reads the weights again.
+  /// Sets all use to zero, and reads the roles and weights again.
   /// - Returns: whether the next tasks must be set again.
   mutating func reset(to total: ResourceSet, roles named: (String) -> Role, weight: (UserNumber) -> Double)
     -> Bool
   {
-    var hasChanged = total != self.total
+    let hasChanged = !matches(total, roles: named)
     self.total = total
     for i in roles.indices {
-      let role = named(roles[i].role.name)
-      if role != roles[i].role { (roles[i].role, hasChanged) = (role, true) }
-      roles[i].standing.changeBoth { $0.reset(weight: role.weight) }
+      if hasChanged { roles[i].role = named(roles[i].role.name) }
+      let roleWeight = roles[i].role.weight
+      roles[i].standing.changeBoth { $0.reset(weight: roleWeight) }
       roles[i].committed = .zero
-      (roles[i].isBelowGuarantee, roles[i].isStale) = (roles[i].role.isBelowGuarantee(.zero), true)
+      roles[i].isBelowGuarantee = roles[i].role.isBelowGuarantee(.zero)
     }
     for i in accounts.indices {
-      accounts[i].hasUse = false
-      accounts[i].standing.reset(weight: weight(accounts[i].user))
+      accounts[i].part = RoleUse()
+      reset(i, weight: weight(accounts[i].user))
+      markStale(i)
     }
     return hasChanged
   }
 
-  /// Counts attempts, offers or reservations for the limit and the guarantee of a role.
-  mutating func addCommitted(_ resources: ResourceSet, to role: Int) {
+  /// Whether the size of the cluster and the roles are those of the last `reset`.
+  func matches(_ total: ResourceSet, roles named: (String) -> Role) -> Bool {
+    total == self.total && roles.allSatisfy { $0.role == named($0.role.name) }
+  }
+
+  mutating func markStale(_ account: Int) { accounts[account].isStale = true }
+
+  /// Sets the use of one account to zero.
+  mutating func reset(_ account: Int, weight: Double) {
+    let role = accounts[account].role
+    if accounts[account].part.committed != .zero || accounts[account].part.all != .zero {
+      roles[role].standing.subtract(accounts[account].part, of: total)
+      roles[role].committed -= accounts[account].part.committed
+      roles[role].isBelowGuarantee = roles[role].role.isBelowGuarantee(roles[role].committed)
+      accounts[account].part = RoleUse()
+    }
+    accounts[account].hasUse = false
+    accounts[account].standing.reset(weight: weight)
+    roles[role].isStale = true
+  }
+
+  /// Notes that the use of an account is complete.
+  mutating func markWeighed(_ account: Int) { accounts[account].isStale = false }
+
+  /// Counts attempts, offers or reservations for the limit and the guarantee of an account's role.
+  mutating func addCommitted(_ resources: ResourceSet, to account: Int) {
+    let role = accounts[account].role
     roles[role].committed += resources
     roles[role].isBelowGuarantee = roles[role].role.isBelowGuarantee(roles[role].committed)
+    accounts[account].part.committed += resources
+    accounts[account].isStale = true
   }
 
   mutating func charge(_ resources: ResourceSet, to member: MemberIndex) {
@@ -164,7 +207,8 @@ struct ShareTree: Sendable {
 
   /// Counts resources for the order. Either all of their tasks have GPUs, or none.
   mutating func charge(_ resources: ResourceSet, to account: Int) {
-    roles[accounts[account].role].standing.add(resources, of: total)
+    roles[accounts[account].role].standing.add(resources, of: total, to: &accounts[account].part)
+    accounts[account].isStale = true
     if resources != .zero { accounts[account].hasUse = true }
     chargeWithinRole(resources, to: account)
   }
@@ -178,7 +222,7 @@ struct ShareTree: Sendable {
     guard accounts[account].hasShortTasks else { return }
     let (share, role) = (resources.dominantShare(of: total), accounts[account].role)
     accounts[account].standing.backlog += share / accounts[account].standing.weight
-    roles[role].standing.addBacklog(share, hasGPUs: resources.hasGPUs)
+    roles[role].standing.addBacklog(share, hasGPUs: resources.hasGPUs, to: &accounts[account].part)
   }
 
   mutating func chargeWithinRole(_ resources: ResourceSet, to account: Int) {
@@ -188,15 +232,26 @@ struct ShareTree: Sendable {
 
   // MARK: Service
 
-  mutating func beginRound() {
+  mutating func forgetWaits() {
     for i in roles.indices { roles[i].standing.changeBoth { $0.isWaiting = false } }
     for i in accounts.indices { accounts[i].standing.isWaiting = false }
   }
 
-  /// Notes that the next task of a member waits for resources until the next round.
+  /// Notes that the next task of a member waits for resources until the next planning pass.
   mutating func noteWait(of member: MemberIndex) {
     noteWaitWithinRole(of: self[member].account)
     roles[member.role].standing[forGPUs: self[member].needsGPUs].isWaiting = true
+  }
+
+  /// Ends a round that hasn't reached all requests. These count as waiting.
+  mutating func yieldRound() {
+    for role in roles.indices {
+      for member in roles[role].members.indices where roles[role].members[member].step != nil {
+        let index = MemberIndex(role: role, member: member)
+        noteWait(of: index)
+        withdraw(index)
+      }
+    }
   }
 
   mutating func noteWaitWithinRole(of account: Int) { accounts[account].standing.isWaiting = true }
@@ -257,14 +312,15 @@ struct ShareTree: Sendable {
     guard let (winner, length) = choice.takeWinner(), var quantum = roles[winner.index].next else {
       return nil
     }
-    let toleratedCount = roleTolerance > 0 ? Int(steps: self[quantum.index].step ?? 0, in: roleTolerance) : 0
+    let toleratedCount = Int(steps: self[quantum.index].step ?? 0, in: Self.quantumTolerance)
     quantum.length = min(quantum.length, max(length, toleratedCount))
     return quantum
   }
 
-  /// Whether any other account has a request left in this round.
-  func hasRequest(besides account: Int) -> Bool {
-    roles.contains { $0.members.contains { $0.step != nil && $0.account != account } }
+  /// Whether any other account waits, or has a request left in this round.
+  func hasRival(of account: Int) -> Bool {
+    accounts.indices.contains { $0 != account && accounts[$0].standing.isWaiting }
+      || roles.contains { $0.members.contains { $0.step != nil && $0.account != account } }
   }
 
   /// Whether the next task of a role is covered by its guarantee, at least in part.

@@ -23,6 +23,12 @@ struct Standing: Sendable {
     share = used.dominantShare(of: total) / weight
   }
 
+  fileprivate mutating func subtract(_ resources: ResourceSet, backlog part: Double, of total: ResourceSet) {
+    used -= resources
+    share = used.dominantShare(of: total) / weight
+    backlog = max(0, backlog - part)
+  }
+
   mutating func addService(for seconds: Double) {
     service = (service + max(0, share - backlog) * seconds) / (1 + seconds / Self.memorySeconds)
   }
@@ -58,17 +64,39 @@ struct RoleStanding: Sendable {
   /// Counts tasks of which either all have GPUs, or none.
   ///
   /// GPUs cover at most the same part of the other resources. Otherwise a tiny fraction of one would hide any task.
-  mutating func add(_ resources: ResourceSet, of total: ResourceSet) {
+  mutating func add(_ resources: ResourceSet, of total: ResourceSet, to part: inout RoleUse) {
+    var uncovered = resources
+    if resources.hasGPUs, total.hasGPUs {
+      let gpus = Double(resources[CustomResourceAmount.gpuName]) / Double(total[CustomResourceAmount.gpuName])
+      uncovered = ResourceSet((resources.standard - total.standard.scaled(by: gpus)).orZero)
+    }
     all.add(resources, of: total)
-    guard resources.hasGPUs, total.hasGPUs else { return withoutGPUs.add(resources, of: total) }
-    let part = Double(resources[CustomResourceAmount.gpuName]) / Double(total[CustomResourceAmount.gpuName])
-    withoutGPUs.add(ResourceSet((resources.standard - total.standard.scaled(by: part)).orZero), of: total)
+    withoutGPUs.add(uncovered, of: total)
+    part.all += resources
+    part.withoutGPUs += uncovered
   }
 
-  mutating func addBacklog(_ share: Double, hasGPUs: Bool) {
-    all.backlog += share / all.weight
-    if !hasGPUs { withoutGPUs.backlog += share / all.weight }
+  mutating func addBacklog(_ share: Double, hasGPUs: Bool, to part: inout RoleUse) {
+    let backlog = share / all.weight
+    all.backlog += backlog
+    part.backlog.all += backlog
+    guard !hasGPUs else { return }
+    withoutGPUs.backlog += backlog
+    part.backlog.withoutGPUs += backlog
   }
+
+  mutating func subtract(_ part: RoleUse, of total: ResourceSet) {
+    all.subtract(part.all, backlog: part.backlog.all, of: total)
+    withoutGPUs.subtract(part.withoutGPUs, backlog: part.backlog.withoutGPUs, of: total)
+  }
+}
+
+/// The amounts that one account has added to its role, so that it can be weighed again alone.
+struct RoleUse: Sendable {
+  var committed = ResourceSet.zero
+  fileprivate(set) var all = ResourceSet.zero
+  fileprivate var withoutGPUs = ResourceSet.zero
+  fileprivate var backlog = (all: 0.0, withoutGPUs: 0.0)
 }
 
 extension ResourceSet {

@@ -23,15 +23,28 @@ struct UserQueue: Sendable {
     /// Resources of each task.
     var resources: ResourceSet
     var ready = ReadyTasks()
+    /// Why the first task was last passed over, and when that first happened. `nil`: no round has reached it.
+    var wait: (reason: WaitReason, since: Instant)?
+    /// Whether the planning pass is done with the lane.
+    var isSetAside = false
   }
+
+  /// The lane that is next, and the position at which another one comes first.
+  typealias Choice = (lane: Int, end: QueuePosition?)
 
   /// Lanes by index. Empty lanes are reused.
   private(set) var lanes: [Lane] = []
+  private(set) var heads: [LaneHead] = []
+  /// The number of lanes with tasks that don't only wait for room.
+  private(set) var awakeCount = 0
   private(set) var laneIndexByKey: [LaneKey: Int] = [:]
   /// The lanes with tasks that need GPUs, the oldest first.
   private(set) var gpuLanes: [Int] = []
   private var vacantLanes: [Int] = []
+  /// The lanes that the planning pass has yet to serve.
   private(set) var fronts = WinnerTree()
+  /// The choice of a short round. `nil`: no lane can start.
+  var choice: Choice?
   /// The owner, or user 0 of the role if the policy doesn't distinguish users.
   let account: Int
   let member: ShareTree.MemberIndex
@@ -46,11 +59,10 @@ struct UserQueue: Sendable {
 
   var isEmpty: Bool { laneIndexByKey.isEmpty }
 
-  /// The first lane that isn't set aside, with its rank against other users.
-  var front: (lane: Int, rank: Double)? {
-    guard let lane = fronts.winner else { return nil }
-    if hasExcessPriorities { return lanes[lane].ready.front.map { (lane, cappedRank(of: $0)) } }
-    return fronts[lane].map { (lane, $0.rank) }
+  /// The rank of a lane's first task against other users.
+  func rank(of lane: Int) -> Double {
+    guard hasExcessPriorities, let front = lanes[lane].ready.front else { return heads[lane].position.rank }
+    return cappedRank(of: front)
   }
 
   /// The rank with which tasks compete against other users.
@@ -75,7 +87,11 @@ struct UserQueue: Sendable {
   private mutating func number(of kind: LaneKey, _ resources: ResourceSet) -> Int {
     if let existingNumber = laneIndexByKey[kind] { return existingNumber }
     let lane = vacantLanes.popLast() ?? lanes.count
-    if lane == lanes.count { lanes.append(Lane(kind: kind, resources: resources)) }
+    if lane == lanes.count {
+      lanes.append(Lane(kind: kind, resources: resources))
+      heads.append(LaneHead(of: kind))
+    }
+    heads[lane] = LaneHead(of: kind)
     lanes[lane].kind = kind
     lanes[lane].resources = resources
     laneIndexByKey[kind] = lane
@@ -112,11 +128,42 @@ struct UserQueue: Sendable {
     if !lanes[lane].resources.custom.isEmpty, let index = gpuLanes.firstIndex(of: lane) {
       gpuLanes.remove(at: index)
     }
+    if choice?.lane == lane { choice = nil }
     vacantLanes.append(lane)
   }
 
-  /// Excludes a lane until the next `refresh`.
-  mutating func setAside(_ lane: Int) { fronts[lane] = nil }
+  /// Excludes a lane from the planning pass, or includes it again.
+  mutating func setAside(_ lane: Int, _ isSetAside: Bool) {
+    lanes[lane].isSetAside = isSetAside
+    fronts[lane] = isSetAside ? nil : heads[lane].position
+  }
 
-  mutating func refresh(_ lane: Int) { fronts[lane] = lanes[lane].ready.front?.position }
+  /// Notes why a round has passed over a lane.
+  mutating func noteWait(of lane: Int, for reason: WaitReason, inRound round: Int, at now: Instant) {
+    lanes[lane].wait = (reason, lanes[lane].wait?.since ?? now)
+    changeHead(of: lane) { head in
+      head.trigger = LaneHead.Trigger(reason)
+      head.lastRound = round
+    }
+  }
+
+  /// Lets the next short round serve a lane, whatever has changed.
+  mutating func wake(_ lane: Int) { changeHead(of: lane) { $0.trigger = .always } }
+
+  private mutating func refresh(_ lane: Int) {
+    let position = lanes[lane].ready.front?.position ?? .last
+    guard position != heads[lane].position else { return }
+    lanes[lane].wait = nil
+    changeHead(of: lane) { head in
+      head.position = position
+      head.trigger = .always
+    }
+    if !lanes[lane].isSetAside { fronts[lane] = position }
+  }
+
+  private mutating func changeHead(of lane: Int, _ body: (inout LaneHead) -> Void) {
+    if heads[lane].isAwake { awakeCount -= 1 }
+    body(&heads[lane])
+    if heads[lane].isAwake { awakeCount += 1 }
+  }
 }

@@ -69,6 +69,18 @@ struct UserTable: Equatable, Sendable {
     }
   }
 
+  /// Updates a copy of each user's `jobUses`.
+  /// - Returns: the users whose uses have changed.
+  func update(_ copy: inout [[JobUse]]) -> [UserNumber] {
+    while copy.count < users.count { copy.append([]) }
+    var changed: [UserNumber] = []
+    for index in users.indices where users[index].jobUses != copy[index] {
+      copy[index] = users[index].jobUses
+      changed.append(UserNumber(UInt32(index) + 1))
+    }
+    return changed
+  }
+
   var countWithJobs: Int { users.count { !$0.name.isEmpty && $0.stored.total > 0 } }
 
   subscript(number: UserNumber) -> RegisteredUser {

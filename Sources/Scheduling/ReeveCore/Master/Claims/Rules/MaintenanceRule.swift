@@ -4,7 +4,7 @@ package import ReeveModel
 package enum MaintenanceRule: StandingRule {
   package static func claims(in cluster: ClaimInputs) -> [Claim] {
     guard !cluster.windows.isEmpty else { return [] }
-    return cluster.rooms.indices.compactMap { node in
+    return (cluster.nodes ?? Array(cluster.rooms.indices)).compactMap { node in
       guard let window = cluster.windows[cluster.rooms[node].number]?.first else { return nil }
       var claim = Claim(by: Self.self, on: node, for: .wholeNode)
       // Agents demand that a task ends before the window, and not at its start.

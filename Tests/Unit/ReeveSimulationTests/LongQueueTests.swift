@@ -1,0 +1,136 @@
+import ReeveCore
+import ReeveModel
+import ReeveSimulation
+import ReeveTestSupport
+import Testing
+
+@Suite("Short rounds and planning passes") struct LongQueueTests {
+  /// Creates a cluster in which each step of planning costs a pause, as if the queue were long.
+  private func cluster(
+    _ nodes: [NodeBlueprint],
+    racks: Int,
+    pausePerStep: TimeSpan = .seconds(3_600),
+    stepsPerRound: Int = 1_000
+  ) throws -> VirtualCluster {
+    var budgets = AllocationBudgets()
+    budgets.freeSteps = 0
+    budgets.planningBurst = .zero
+    budgets.pausePerStep = pausePerStep
+    budgets.stepsPerRound = stepsPerRound
+    return VirtualCluster(try nodes.inRacks(racks), linkDelay: .milliseconds(1), budgets: budgets)
+  }
+
+  /// Submits tasks that fit on no free node, each in a lane of its own.
+  private func submitBlockedLanes(_ count: Int, cpus: Int, to cluster: VirtualCluster) {
+    for index in 0..<count {
+      var template = TaskTemplate.sleeping(.seconds(5), cpus: cpus)
+      template.timeLimit = .seconds(Int64(100 + index))
+      cluster.submit(JobSpec("blocked\(index)", user: "blocked", of: template))
+    }
+  }
+
+  @Test func `no round runs while nothing changes, whatever users ask`() {
+    let cluster = VirtualCluster(NodeBlueprint(cpus: 2) * 2)
+    cluster.start("a", count: 9, seconds: 9_999)
+    let rounds = cluster.master.roundCounts
+    for _ in 0..<10 {
+      #expect(cluster.explanation(of: "a", 8) != nil && cluster.ask(.roles) != nil)
+      cluster.run(for: .seconds(60))
+    }
+    #expect(cluster.master.roundCounts == rounds)
+  }
+
+  @Test func `a small cluster plans after each change`() throws {
+    let cluster = VirtualCluster(NodeBlueprint(cpus: 2) * 2, linkDelay: .milliseconds(1))
+    cluster.start("a", count: 20, seconds: 1)
+    cluster.start("b", count: 5, cpus: 2, seconds: 1)
+    try cluster.finish()
+    let rounds = cluster.master.roundCounts
+    #expect(rounds.shortRounds == 0 && rounds.slices == rounds.passes)
+  }
+
+  @Test(arguments: [1, 2]) func `short rounds give freed room to the smallest share`(racks: Int) throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 4) * 2, racks: racks)
+    cluster.start("a", count: 99)
+    let slices = cluster.master.roundCounts.slices
+    cluster.start("b", count: 99)
+    cluster.run(for: .seconds(9))
+    #expect(cluster.count("a") == 4 && cluster.count("b") == 4)
+    #expect(cluster.master.roundCounts.slices == slices)
+  }
+
+  @Test func `a short round finds the one lane that fits behind many others`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 4) * 1, racks: 1)
+    cluster.start("long", count: 3, seconds: 999)
+    cluster.start("short")
+    submitBlockedLanes(50, cpus: 2, to: cluster)
+    cluster.submit(JobSpec("last", user: "blocked", of: .sleeping(.seconds(99))))
+    cluster.run(for: .seconds(10))
+    #expect(cluster.running.last?.spawn.job == "last")
+  }
+
+  @Test func `a short round starts a task on an idle node when its limit allows it`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 1) * 1 + NodeBlueprint(cpus: 4) * 1, racks: 1)
+    cluster.start("other", cpus: 4, seconds: 2)
+    cluster.limit("a", to: Resources(cpuMillis: 2_000, memory: .max, disk: .max))
+    cluster.start("a")
+    cluster.submit(JobSpec("large", user: "a", of: .sleeping(.seconds(99), cpus: 2)))
+    cluster.run(for: .seconds(10))
+    #expect(cluster.running.map(\.spawn.job) == ["large"])
+  }
+
+  @Test(arguments: [1, 2]) func `a task that short rounds pass gets a node from the next pass`(racks: Int)
+    throws
+  {
+    let cluster = try cluster(NodeBlueprint(cpus: 4) * 2, racks: racks, pausePerStep: .milliseconds(200))
+    cluster.drawRunTimes(from: .recorded((3...9).map { .seconds($0) }))
+    cluster.start("small", count: 999)
+    cluster.start("large", cpus: 4)
+    cluster.run(for: .seconds(60))
+    #expect(cluster.attempts.contains { $0.spawn.job == "large" })
+    #expect(cluster.master.roundCounts.shortRounds > cluster.master.roundCounts.passes)
+  }
+
+  @Test func `a pass continues at its cursor, and claims for the last lane`() throws {
+    let nodes = NodeBlueprint(cpus: 8) * 1 + NodeBlueprint(cpus: 4) * 1
+    let cluster = try cluster(nodes, racks: 1, pausePerStep: .milliseconds(10), stepsPerRound: 5)
+    cluster.start("service", cpus: 8, seconds: 999)
+    cluster.drawRunTimes(from: .recorded((3...9).map { .seconds($0) }))
+    cluster.start("small", count: 999)
+    submitBlockedLanes(40, cpus: 8, to: cluster)
+    cluster.submit(JobSpec("last", user: "blocked", of: .sleeping(.seconds(5), cpus: 4)))
+    cluster.run(for: .seconds(60))
+    #expect(cluster.attempts.contains { $0.spawn.job == "last" })
+    #expect(cluster.master.roundCounts.slices > 4 * cluster.master.roundCounts.passes)
+  }
+
+  @Test func `a user's many new lanes don't delay the start of another user`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 4) * 1, racks: 1, stepsPerRound: 200)
+    cluster.start("b", count: 3, seconds: 999)
+    submitBlockedLanes(600, cpus: 2, to: cluster)
+    cluster.submit(JobSpec("late", user: "b", of: .sleeping(.seconds(99))))
+    cluster.run(for: .milliseconds(5))
+    #expect(cluster.count("b") == 4)
+  }
+
+  @Test func `the CPUs beside a freed GPU wait for its next task in a short round`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 4, gpus: 2) * 1, racks: 1, pausePerStep: .milliseconds(500))
+    cluster.start("train", count: 99, gpuMillis: 1_000, seconds: 7)
+    cluster.start("a", count: 99, seconds: 5)
+    cluster.run(for: .seconds(60))
+    let start = cluster.attempts.count
+    cluster.run(for: .seconds(28))
+    #expect(cluster.attempts[start...].count { $0.spawn.job == "train" } == 8)
+  }
+
+  @Test func `a refusal holds for longer tasks, and an admission for shorter ones until room is taken`() {
+    var openings = Openings(on: [0])
+    let shape = ShapeNumber(1)
+    openings.record(shape, for: .seconds(10), isAdmitted: true)
+    openings.record(shape, for: .seconds(30), isAdmitted: false)
+    #expect([5, 20, 40].map { openings.admits(shape, for: .seconds($0)) } == [true, nil, false])
+    #expect(openings.admits(ShapeNumber(0), for: .zero) == nil)
+    openings.forgetAdmissions()
+    #expect([5, 20, 40].map { openings.admits(shape, for: .seconds($0)) } == [nil, nil, false])
+  }
+}
