@@ -122,3 +122,14 @@ prepare_build() {
 build() {
   python3 -B Scripts/runners/build.py "$@"
 }
+
+# Builds the programs for a benchmark, unless REEVE_PROGRAMS names finished ones. Installs the marked packages in both cases.
+prepare_programs() {
+  if [ -n "${REEVE_PROGRAMS-}" ]; then
+    need python3 python3
+    install_missing
+  else
+    prepare_build
+    build reeve "${node_programs[@]}" reeve-lab
+  fi
+}

@@ -1,4 +1,4 @@
-"""Scripts on unsuitable machines, the clean-up after an interrupted run, and the comparison of builds."""
+"""Scripts on unsuitable machines, the clean-up after an interrupted run, the comparison of builds, and a plot."""
 
 import os
 import select
@@ -7,6 +7,7 @@ import signal
 import subprocess
 import sys
 from pathlib import Path
+from xml.etree import ElementTree
 
 import pytest
 import support
@@ -88,3 +89,15 @@ def test_a_comparison_fails_with_the_reason(tmp_path):
     for other, word, reason in (tmp_path, "chain", "lacks reeve"), (PROGRAMS, "chains", "unknown scenario"):
         ended = compare_builds(other, word)
         assert ended.returncode and reason in ended.stderr and not ended.stdout
+
+
+@pytest.mark.needs("gnuplot")
+def test_the_cost_per_end_is_plotted_against_users_and_lanes(monkeypatch, capsys):
+    monkeypatch.syspath_prepend(REPOSITORY / "Scripts/runners")
+    from growth import plot_queue
+
+    picture = plot_queue(PROGRAMS / "reeve", (3, 7, 11), (13, 17, 19), ["--virtual=10", "--jobs=50"])
+    sizes = [line.partition(":")[0] for line in capsys.readouterr().out.splitlines()]
+    assert sizes == [f"{users} users, {lanes} lanes" for users, lanes in [(3, 17), (7, 17), (11, 17), (7, 13), (7, 19)]]
+    texts = {text.strip() for text in ElementTree.fromstring(picture).itertext()}
+    assert texts >= {"17 lanes", "3", "7", "11", "7 users", "13", "17", "19"}
