@@ -10,7 +10,8 @@ import tempfile
 from statistics import median
 from typing import NamedTuple
 
-ROUNDS = 5
+from peers.long_queue import QUEUE_SIZE
+
 PATIENCE = 600  # seconds; a driver normally takes 10 to 60, and that of Nomad 250
 
 NAMES = {
@@ -24,7 +25,7 @@ NAMES = {
     "parallel": "GNU parallel",
 }
 # The unit and the table row of each figure, in the order of the table.
-FIGURES = {
+TASK_FIGURES = {
     "true_per_second": ("tasks/s", "`/bin/true` as a process, thousands at once: tasks/s"),
     "unlimited_true_per_second": ("tasks/s", "the same, with `--limits none`"),
     "latency_p50": ("ms", "one `/bin/true`, from submission to known end: ms, median"),
@@ -34,6 +35,16 @@ FIGURES = {
     "accept_100k": ("s", "100,000 different tasks taken on in one submission: s"),
     "accept_million": ("s", "1,000,000 of them: s"),
 }
+QUEUE_FIGURES = {
+    "sbatch_per_second": ("jobs/s", "`sbatch`, four at once, until the queue is full: jobs/s"),
+    "squeue": ("ms", "`squeue` with all jobs: ms, median"),
+    "controller_cpu": ("%", "the controller, while jobs end and arrive: % of one CPU"),
+    "ends_per_second": ("jobs/s", "ends in that time: jobs/s"),
+    "starts_per_second": ("jobs/s", "starts in that time: jobs/s"),
+    "cpus_busy": ("%", "CPUs of the nodes that were busy in that time: %"),
+}
+# These figures only show whether the schedulers did the same work.
+WITHOUT_RATIO = {"ends_per_second", "starts_per_second", "cpus_busy"}
 
 # Each driver gets its own network and PID namespaces, so that no port is exposed and no process outlives it.
 ALONE = ["unshare", "--net", "--uts", "--pid", "--mount-proc", "--kill-child"]
@@ -50,7 +61,24 @@ class Figure(NamedTuple):
     highest: float
 
 
-def sample(peer):
+class Comparison(NamedTuple):
+    """One kind of work. A scheduler's driver is the module with its name and `suffix`, and gets `arguments`."""
+
+    figures: dict
+    rounds: int
+    # The columns before those of the peers.
+    baselines: tuple
+    suffix: str = ""
+    arguments: tuple = ()
+
+
+COMPARISONS = {
+    "tasks": Comparison(TASK_FIGURES, rounds=5, baselines=("floor", "reeve")),
+    "queue": Comparison(QUEUE_FIGURES, rounds=1, baselines=("reeve",), suffix="_queue", arguments=QUEUE_SIZE),
+}
+
+
+def sample(comparison, peer):
     """Runs a driver once. Each result has the scheduler, the name of the figure and its value."""
     # These variables would lead to your own cluster.
     variables = {name: value for name, value in os.environ.items() if not name.startswith(("REEVE_", "XDG_"))}
@@ -59,7 +87,7 @@ def sample(peer):
         tempfile.TemporaryFile("w+") as log,
     ):
         driver = subprocess.Popen(
-            [*ALONE, sys.executable, "-m", f"peers.{peer}"],
+            [*ALONE, sys.executable, "-m", f"peers.{peer}{comparison.suffix}", *map(str, comparison.arguments)],
             cwd=directory,
             env=variables | {"HOME": directory, "TMPDIR": directory, "REEVE_DATA": f"{directory}/reeve"},
             stdout=subprocess.PIPE,
@@ -85,13 +113,13 @@ def sample(peer):
         return [line.split() for line in lines.splitlines()]
 
 
-def measure(peers):
+def measure(comparison, peers):
     """Returns the samples of each round by scheduler and figure, and the versions. Peers that fail are removed from the list."""
     samples, versions = {}, {}
-    for number in range(ROUNDS):
+    for number in range(comparison.rounds):
         for peer in ["reeve", *peers]:
             try:
-                lines = sample(peer)
+                lines = sample(comparison, peer)
             except RuntimeError as error:
                 if peer == "reeve":
                     sys.exit(f"bench-peers: {error}")
@@ -126,43 +154,48 @@ def rounded(value):
     return round(value) if value >= 100 else float(f"{value:.3g}")
 
 
-def compared(figures, peers):
+def compared(comparison, figures, peers):
     """Name, value and unit of each figure, and then of each ratio."""
-    for who in ["floor", "reeve", *peers]:
-        for what, (unit, _) in FIGURES.items():
+    columns = [*comparison.baselines, *peers]
+    suffixes = ["", ".lowest", ".highest"] if comparison.rounds > 1 else [""]
+    for who in columns:
+        for what, (unit, _) in comparison.figures.items():
             if (who, what) in figures:
-                for suffix, value in zip(["", ".lowest", ".highest"], figures[who, what]):
+                for suffix, value in zip(suffixes, figures[who, what]):
                     yield f"peers.{who}.{what}{suffix}", rounded(value), unit
-    for who in ["floor", *peers]:
-        for what, (unit, _) in FIGURES.items():
+    columns.remove("reeve")
+    for who in columns:
+        for what, (unit, _) in comparison.figures.items():
             # The other schedulers don't limit their tasks here.
             other = figures.get((who, what.removeprefix("unlimited_").removeprefix("swift_")))
-            if other and ("reeve", what) in figures:
+            if other and ("reeve", what) in figures and what not in WITHOUT_RATIO:
                 reeve, other = figures["reeve", what].value, other.value
-                better = reeve / other if unit == "tasks/s" else other / reeve
+                better = reeve / other if unit.endswith("/s") else other / reeve
                 yield f"peers.reeve_to_{who}.{what.removesuffix('_per_second')}", rounded(better), "ratio"
 
 
-def table(figures, versions, peers):
-    columns = ["floor", "reeve", *peers]
+def table(comparison, figures, versions, peers):
+    columns = [*comparison.baselines, *peers]
+    pattern = "{:,} ({:,}–{:,})" if comparison.rounds > 1 else "{:,}"
     yield ["", *(f"{NAMES[who]} {versions.get(who, '')}".strip() for who in columns)]
     yield ["---"] * (len(columns) + 1)
-    for what, (_, row) in FIGURES.items():
+    for what, (_, row) in comparison.figures.items():
         cells = [figures.get((who, what)) for who in columns]
-        yield [row, *("" if cell is None else "{:,} ({:,}–{:,})".format(*map(rounded, cell)) for cell in cells)]
+        yield [row, *("" if cell is None else pattern.format(*map(rounded, cell)) for cell in cells)]
 
 
-def main(form, *peers):
+def main(work, form, *peers):
+    comparison = COMPARISONS[work]
     peers = list(peers)
     for number in signal.SIGINT, signal.SIGTERM:
         signal.signal(number, lambda number, _: sys.exit(128 + number))
-    samples, versions = measure(peers)
+    samples, versions = measure(comparison, peers)
     figures = summarised(samples)
     if form == "markdown":
-        for cells in table(figures, versions, peers):
+        for cells in table(comparison, figures, versions, peers):
             print(f"| {' | '.join(cells)} |".replace("  ", " "))
         return
-    for name, value, unit in compared(figures, peers):
+    for name, value, unit in compared(comparison, figures, peers):
         if form == "json":
             print(json.dumps({"name": name, "value": value, "unit": unit}, separators=(",", ":")))
         else:
