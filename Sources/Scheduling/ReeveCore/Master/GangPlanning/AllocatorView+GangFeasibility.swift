@@ -48,11 +48,9 @@ extension AllocatorView {
     return (namesByDomain.values.map(\.count) + withPools).max() ?? 0
   }
 
-  /// Whether a gang would start if the cluster were idle, or a pool could add the missing nodes.
-  func canStart(gang shape: Shape) -> Bool {
-    let counts = cluster.state.registry.rackList.map { funnel(of: $0, for: shape) }.filter(\.isConnected)
-    return shape.usableCount(of: counts.map(\.largeEnough)) >= shape.nodes
-      || cluster.state.pools.table.canRun(shape) && attainableNodeCount(for: shape) >= shape.nodes
+  /// Whether a pool could add the nodes that a gang lacks.
+  func hasPool(forGang shape: Shape) -> Bool {
+    cluster.state.pools.table.canRun(shape) && attainableNodeCount(for: shape) >= shape.nodes
   }
 }
 

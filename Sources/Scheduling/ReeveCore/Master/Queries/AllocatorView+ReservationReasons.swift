@@ -132,13 +132,17 @@ extension AllocatorView {
       + "\(start)ends in \(wait(period.upperBound))."
   }
 
-  /// Whether the last round has passed over such tasks because of a maintenance window.
-  func awaitsMaintenance(_ shape: Shape, _ need: TimeNeed) -> Bool {
-    let number = cluster.shapes.existingNumber(shape)
-    return allocator.round.reasons.contains { key, reason in
-      guard key.shape == number, case .claimed(_, let rule, _) = reason else { return false }
-      return rule.type == MaintenanceRule.self && key.lane.flatMap(queue.ready.timeNeed) == need
+  /// The requests that the last round has passed over because of a maintenance window.
+  var requestsAwaitingMaintenance: [ShapeNumber: Set<TimeNeed>] {
+    guard !cluster.state.registry.windows.isEmpty else { return [:] }
+    var requests: [ShapeNumber: Set<TimeNeed>] = [:]
+    for (key, reason) in allocator.round.reasons {
+      guard case .claimed(_, let rule, _) = reason, rule.type == MaintenanceRule.self,
+        let need = key.lane.flatMap(queue.ready.timeNeed)
+      else { continue }
+      requests[key.shape, default: []].insert(need)
     }
+    return requests
   }
 
   private func conflict(of view: TaskView, with owner: RequestKey?, on node: Int) -> ClaimConflict {

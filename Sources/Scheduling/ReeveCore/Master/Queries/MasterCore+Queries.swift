@@ -306,7 +306,7 @@ extension Query {
   /// Whether the answer may depend on the current shares. Their computation visits all users.
   var needsShares: Bool {
     switch self {
-    case .jobs, .overview, .nodes, .racks, .policy, .fileNeeds, .sharingNodes: false
+    case .jobs, .tasks, .spans, .waitingJobs, .overview, .nodes, .racks, .policy, .fileNeeds, .sharingNodes: false
     default: true
     }
   }

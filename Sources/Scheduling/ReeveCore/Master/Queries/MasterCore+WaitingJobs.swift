@@ -2,8 +2,10 @@ import ReeveModel
 
 // Finds the jobs with pending tasks. Each is explained by a further query, because that takes milliseconds.
 extension MasterCore {
-  /// The ranges of one lane in which stuck jobs are searched.
-  private static let stuckRangesMax = 1_000
+  // The limits of a search for stuck jobs. Each keeps its part of the search at some milliseconds.
+  private static let examinedLanesMax = 5_000
+  private static let examinedNodesMax = 50_000
+  private static let examinedRangesMax = 5_000
 
   func waitingJobs(_ id: JobID?, limit: Int, onlyStuck: Bool, at now: Now) -> Answer {
     let stuck = stuckTasks(at: now)
@@ -59,30 +61,30 @@ extension MasterCore {
   }
 
   func spans(for query: SpanQuery, at now: Now) -> SpanPage {
-    SpanScan.page(for: query, in: cluster.state, queue: queue, at: (now.wall, now.machineWall)) {
-      awaitsRacks(at: now) || canStart($0, at: now) && !allocation.awaitsMaintenance($0, $1)
-    }
+    SpanScan.page(
+      for: query,
+      in: cluster.state,
+      queue: queue,
+      at: (now.wall, now.machineWall),
+      feasibility: startFeasibility(at: now)
+    )
   }
 
-  /// A new leader doesn't know the nodes until their racks have connected.
-  private func awaitsRacks(at now: Now) -> Bool {
-    now.wall.microseconds - leadership.since.microseconds < settings.takeOverGrace.microseconds
+  /// `nil`: a new leader doesn't know the nodes yet, because their racks haven't connected.
+  private func startFeasibility(at now: Now) -> StartFeasibility? {
+    let awaitsRacks =
+      now.wall.microseconds - leadership.since.microseconds < settings.takeOverGrace.microseconds
       && cluster.state.registry.rackList.contains { !cluster.racks[$0].isSynchronized }
+    return awaitsRacks ? nil : StartFeasibility(allocation, scaler: membership.scaler, at: now)
   }
 
   /// One queued task of each job that can't start even in an idle cluster.
   private func stuckTasks(at now: Now) -> [JobNumber: TaskNumber] {
-    if awaitsRacks(at: now) { return [:] }
-    let shapes = Set(queue.ready.readyShapes.filter { !canStart(cluster.shapes[$0], at: now) })
+    let lanes = stuckLanes(at: now)
     var tasks: [JobNumber: TaskNumber] = [:]
-    for lane in queue.ready.runs {
-      let role = cluster.state.frameworks.role(named: cluster.state.role(ofJob: lane.front.job))
-      let exceedsRole = !role.allows(.zero, and: cluster.shapes.amounts(of: lane.shape))
-      guard shapes.contains(lane.shape) || exceedsRole || cluster.isStuckAtLimit(lane.front.first) else {
-        continue
-      }
+    for lane in lanes {
       let readiness = queue.readiness(as: lane.shape, in: cluster)
-      for range in queue.ready.tasks(at: lane.laneIndex).someRanges(Self.stuckRangesMax) {
+      for range in queue.ready.tasks(at: lane.laneIndex).someRanges(Self.examinedRangesMax / lanes.count) {
         let head = cluster.state.jobs[range.job].head
         if tasks[head] == nil, readiness.isReady(range.first, range) { tasks[head] = range.first }
       }
@@ -90,17 +92,23 @@ extension MasterCore {
     return tasks
   }
 
-  private func canStart(_ shape: Shape, at now: Now) -> Bool {
-    guard shape.nodes == 1 else { return allocation.canStart(gang: shape) }
-    let registry = cluster.state.registry
-    for rack in registry.rackList where cluster.racks[rack].isSynchronized {
-      for node in cluster.racks[rack].nodes.values
-      where node.state == .up && node.isLargeEnough(for: shape) && node.health.isHealthy
-        && registry.drains[node.number] == nil
-      {
-        if shape.constraints.areMet(by: node.attributes(in: registry[rack].name)) { return true }
-      }
+  private func stuckLanes(at now: Now) -> [ReadyQueue.LaneRun] {
+    guard var feasibility = startFeasibility(at: now) else { return [] }
+    var shapes: Set<ShapeNumber> = []
+    for shape in queue.ready.readyShapes.prefix(Self.examinedLanesMax)
+    where feasibility.examinedNodeCount < Self.examinedNodesMax {
+      if !feasibility.canStart(cluster.shapes[shape]) { shapes.insert(shape) }
     }
-    return !membership.scaler.sentences(for: shape, at: now).isEmpty
+    let mayHaveLimits = cluster.state.limits.hasQuotas || !cluster.state.frameworks.roles.isEmpty
+    guard mayHaveLimits || !shapes.isEmpty else { return [] }
+    return queue.ready.runs.prefix(Self.examinedLanesMax).filter {
+      shapes.contains($0.shape) || mayHaveLimits && exceedsLimit($0)
+    }
+  }
+
+  private func exceedsLimit(_ lane: ReadyQueue.LaneRun) -> Bool {
+    let role = cluster.state.frameworks.role(named: cluster.state.role(ofJob: lane.front.job))
+    return !role.allows(.zero, and: cluster.shapes.amounts(of: lane.shape))
+      || cluster.isStuckAtLimit(lane.front.first)
   }
 }

@@ -5,27 +5,30 @@ struct SpanScan {
   /// Work is counted like bytes of the response, so that one limit keeps the turn short and the message small.
   private enum Cost {
     static let page = 2 << 20
-    static let (skip, result, span, shape) = (100, 400, 2_000, page / 32)
+    static let span = 2_000
+    static let result = 400
+    static let skip = 100
+    static let node = 50
   }
   private static let dependenciesMax = 100
 
   private let state: ClusterState
   private let queue: SchedulingQueue?
   private let now: (wall: WallTime, machine: WallTime)
-  private let canStart: (Shape, TimeNeed) -> Bool
+  /// `nil`: all tasks can start.
+  private var feasibility: StartFeasibility?
   private var query: SpanQuery
   private var page = SpanPage()
   private var room = Cost.page
-  private var startableShapes: [TimeNeed: [Shape: Bool]] = [:]
 
   static func page(
     for query: SpanQuery,
     in state: ClusterState,
     queue: SchedulingQueue?,
     at now: (wall: WallTime, machine: WallTime),
-    canStart: @escaping (Shape, TimeNeed) -> Bool
+    feasibility: StartFeasibility?
   ) -> SpanPage {
-    var scan = SpanScan(state: state, queue: queue, now: now, canStart: canStart, query: query)
+    var scan = SpanScan(state: state, queue: queue, now: now, feasibility: feasibility, query: query)
     let isComplete = query.keys == nil ? scan.addAllJobs() : scan.addNamedJobs()
     if !isComplete { scan.page.next = scan.query }
     return scan.page
@@ -168,12 +171,13 @@ struct SpanScan {
     }
     let shape = state.shape(of: job.template(at: index))
     let need = state.templates[job.template(at: index).submitted.index].timeNeed
-    if let isStartable = startableShapes[need]?[shape] { return isStartable ? .queued : .unschedulable }
-    let isStartable = canStart(shape, need)
-    startableShapes[need, default: [:]][shape] = isStartable
-    room -= Cost.shape
-    return isStartable ? .queued : .unschedulable
+    let earlierNodeCount = examinedNodeCount
+    let canStart = feasibility?.canStart(shape, needing: need) ?? true
+    room -= Cost.node * (examinedNodeCount - earlierNodeCount)
+    return canStart ? .queued : .unschedulable
   }
+
+  private var examinedNodeCount: Int { feasibility?.examinedNodeCount ?? 0 }
 
   private mutating func entry(at index: Int, of job: Job) -> TaskSpan.Entry {
     let template = state.templates[job.template(at: index).index]
@@ -229,6 +233,6 @@ package struct ArchivedSpans: Sendable {
   package init(_ job: ArchivedJob) { state.insert(job) }
 
   package func page(for query: SpanQuery) -> SpanPage {
-    SpanScan.page(for: query, in: state, queue: nil, at: (.none, .none)) { _, _ in true }
+    SpanScan.page(for: query, in: state, queue: nil, at: (.none, .none), feasibility: nil)
   }
 }

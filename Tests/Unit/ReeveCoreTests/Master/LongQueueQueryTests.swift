@@ -1,0 +1,63 @@
+import ReeveCore
+import ReeveModel
+import ReeveTestSupport
+import Testing
+
+@Suite("Master: queries about a long queue") struct LongQueueQueryTests {
+  private var master = MasterStory()
+
+  /// Connects two nodes with four CPUs each, which offer nothing.
+  init() {
+    master.connect()
+    for name in ["n1", "n2"] {
+      let node = master.place(name)
+      master.report { $0.nodes = [NodeStatus(number: node, name: name, state: .up, total: .cores(4))] }
+    }
+  }
+
+  /// Submits jobs with one task each, named `j0`, `j1` and so on.
+  private mutating func submit(_ count: Int, change: (Int, inout JobSpec) -> Void = { _, _ in }) {
+    let events: [MasterEvent] = (0..<count).map { index in
+      var spec = JobSpec.of(1, id: "j\(index)")
+      spec.mayWaitForNodes = true
+      change(index, &spec)
+      return .submitted(master.request(), spec)
+    }
+    master.turn(events)
+  }
+
+  private mutating func ask(_ query: Query) -> Answer? {
+    master.turn(.asked(master.request(), query))
+    guard case .answered(_, let answer)? = master.sent.first else { return nil }
+    return answer
+  }
+
+  private mutating func firstSpans() -> SpanPage {
+    guard case .spans(let page)? = ask(.spans(SpanQuery())) else { return SpanPage() }
+    return page
+  }
+
+  @Test mutating func `different requests don't shorten a page of spans`() {
+    submit(200) { index, spec in
+      spec.templates[0].resources.cpuMillis = 1_000 + Int64(index)
+      spec.templates[0].timeLimit = .seconds(60 + Int64(index))
+    }
+    let page = firstSpans()
+    #expect(page.spans.map(\.phase) == Array(repeating: .queued, count: 200))
+    #expect(page.next == nil)
+  }
+
+  @Test mutating func `jobs are stuck if they need larger or more nodes`() {
+    let requests: [(cpus: Int, nodes: Int)] = [(4, 1), (5, 1), (4, 2), (4, 3)]
+    submit(requests.count) { index, spec in
+      spec.templates[0].resources = Resources(cpuMillis: 1_000 * Int64(requests[index].cpus))
+      spec.templates[0].nodes = requests[index].nodes
+    }
+    #expect(firstSpans().spans.map(\.phase) == [.queued, .unschedulable, .queued, .unschedulable])
+    guard case .waitingJobs(let jobs, _)? = ask(.waitingJobs(nil, limit: 9, onlyStuck: true)) else {
+      Issue.record("\(master.sent)")
+      return
+    }
+    #expect(jobs.map(\.job.id.text) == ["j1", "j3"])
+  }
+}
