@@ -37,6 +37,37 @@ import Testing
     return page
   }
 
+  /// The IDs on each page of a list.
+  private mutating func pages(of state: String, limit: Int) -> [[String]] {
+    var filter = Query.JobFilter(state: state, all: true, limit: limit)
+    var pages: [[String]] = []
+    while case .jobs(let jobs, let next)? = ask(.jobs(filter)) {
+      pages.append(jobs.map(\.id.text))
+      guard next > 0 else { break }
+      filter.before = next
+    }
+    return pages
+  }
+
+  @Test mutating func `a list of ended jobs examines no pending ones`() {
+    submit(200)
+    master.order(.cancel, "j62", "j63", "j64", "j130")
+    // A third page would show that older jobs were left to examine.
+    #expect(pages(of: "cancelled", limit: 2) == [["j130", "j64"], ["j63", "j62"]])
+    master.order(.retry(alsoCancelled: true, alsoCompleted: false), "j62")
+    #expect(pages(of: "cancelled", limit: 3) == [["j130", "j64", "j63"]])
+    #expect(pages(of: "pending", limit: 200).map(\.count) == [197])
+  }
+
+  @Test mutating func `a job is listed as running from its first start on`() {
+    submit(3)
+    master.offer(.cores(1))
+    #expect(pages(of: "running", limit: 9) == [[]])
+    let start = master.start(1)
+    master.report { $0.started = [start] }
+    #expect(pages(of: "running", limit: 9) == [["j0"]])
+  }
+
   @Test mutating func `different requests don't shorten a page of spans`() {
     submit(200) { index, spec in
       spec.templates[0].resources.cpuMillis = 1_000 + Int64(index)

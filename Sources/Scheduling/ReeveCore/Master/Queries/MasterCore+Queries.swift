@@ -51,6 +51,9 @@ extension MasterCore {
 
   // Limits for one page, so that a single query doesn't delay others. A page takes at most 2 ms.
   private static let examinedMax = 100_000
+  /// The work of a list of jobs. Passing over a job is one step.
+  private static let jobStepsMax = 50_000
+  private static let progressSteps = 10
   private static let jobsMax = 5_000
   private static let tasksMax = 5_000
   private static let detailedMax = 500
@@ -60,30 +63,47 @@ extension MasterCore {
       guard let number = cluster.state.jobs[id] else { return .refused(cluster.state.noJob(id.text)) }
       return .jobs([progress(of: number)], next: 0)
     }
-    let since = now.wall.microseconds - settings.recent.microseconds
     let limit = min(max(1, filter.limit), Self.jobsMax)
+    var budget = WorkBudget(steps: Self.jobStepsMax)
     var matchingJobs: [JobProgress] = []
-    let last = cluster.state.jobs.jobs.partitioningIndex {
-      filter.before > 0 && $0.number.rawValue >= filter.before
-    }
-    for i in stride(from: last - 1, through: 0, by: -1) {
-      if last - i > Self.examinedMax || matchingJobs.count == limit {
-        return .jobs(matchingJobs, next: UInt64(cluster.state.jobs.jobs[i + 1].number.rawValue))
+    var last = JobNumber(0)
+    for number in candidates(for: filter) {
+      guard matchingJobs.count < limit, budget.spend(steps: 1) else {
+        return .jobs(matchingJobs, next: UInt64(last.rawValue))
       }
-      guard filter.period.contains(cluster.state.jobs.jobs[i].submitted) else { continue }
-      let number = cluster.state.jobs.jobs[i].number
-      // The counts of a job include its later parts.
-      guard cluster.state.jobs.jobs[i].head == number else { continue }
-      if let user = filter.user, user != cluster.state.jobs.jobs[i].spec.user { continue }
-      let endedAt = cluster.state.jobs.ended(number)
-      if !filter.all, endedAt != .none, endedAt.microseconds < since { continue }
-      if let label = filter.label, !cluster.state.jobs.jobs[i].spec.labels.contains(label) { continue }
-      if !filter.reasons.isEmpty, filter.reasons.isDisjoint(with: reasons(of: number)) { continue }
+      last = number
+      guard mayMatch(number, filter, at: now.wall) else { continue }
+      budget.spend(steps: Self.progressSteps)
       let progress = progress(of: number)
-      if let state = filter.state, state != progress.shown { continue }
-      matchingJobs.append(progress)
+      if filter.state == nil || filter.state == progress.shown { matchingJobs.append(progress) }
     }
     return .jobs(matchingJobs, next: 0)
+  }
+
+  /// The jobs to examine for a page, the newest first.
+  private func candidates(for filter: Query.JobFilter) -> AnySequence<JobNumber> {
+    let table = cluster.state.jobs
+    let end = filter.before > 0 ? JobNumber(UInt32(clamping: filter.before)) : table.next
+    if let state = filter.state, state != TaskState.queued.shown {
+      return AnySequence(table.begun.members(before: end))
+    }
+    let count = table.jobs.partitioningIndex { $0.number >= end }
+    return AnySequence((0..<count).reversed().lazy.map { table.jobs[$0].number })
+  }
+
+  /// Applies all filters but the state.
+  private func mayMatch(_ number: JobNumber, _ filter: Query.JobFilter, at now: WallTime) -> Bool {
+    // The counts of a job include its later parts.
+    guard state.jobs[number].head == number, filter.period.contains(state.jobs[number].submitted) else {
+      return false
+    }
+    if let user = filter.user, user != state.jobs[number].spec.user { return false }
+    let ended = state.jobs.ended(number)
+    if !filter.all, ended != .none, ended.microseconds < now.microseconds - settings.recent.microseconds {
+      return false
+    }
+    if let label = filter.label, !state.jobs[number].spec.labels.contains(label) { return false }
+    return filter.reasons.isEmpty || !filter.reasons.isDisjoint(with: reasons(of: number))
   }
 
   private func reasons(of head: JobNumber) -> FailureReasons {

@@ -20,6 +20,8 @@ package struct JobTable: Equatable, Sendable {
   var unsuccessful: [FailureReason: Int] = [:]
   /// Number of unfinished jobs that were never open.
   private(set) var unfinishedCount = 0
+  /// The first parts of all jobs that aren't pending, and of open ones. Their lists needn't pass over the queue.
+  private(set) var begun = JobSet()
   private(set) var users = UserTable()
   /// User of each job.
   private var owners = SparseArray<UserNumber>(from: 1)
@@ -64,6 +66,7 @@ package struct JobTable: Equatable, Sendable {
       openJobs[head]?.counts += newCounts
     } else {
       unfinishedCount += (newCounts.unfinished > 0 ? 1 : 0) - (previousCounts.unfinished > 0 ? 1 : 0)
+      begun.set(part, isMember: newCounts.hasBegun)
     }
     countUnfinished(newCounts.unfinished - previousCounts.unfinished, of: part)
   }
@@ -112,10 +115,11 @@ package struct JobTable: Equatable, Sendable {
       let head = self[job].head
       openJobs[head]?.counts[previousState] -= 1
       openJobs[head]?.counts[next] += 1
-    } else if previousState.isTerminal != next.isTerminal {
-      let unfinished = rows[job.index].counts.unfinished
-      if next.isTerminal, unfinished == 0 { unfinishedCount -= 1 }
-      if previousState.isTerminal, unfinished == 1 { unfinishedCount += 1 }
+    } else {
+      let newCounts = rows[job.index].counts
+      if newCounts.running + newCounts.ended <= 1 { begun.set(job, isMember: newCounts.hasBegun) }
+      if !previousState.isTerminal, next.isTerminal, newCounts.unfinished == 0 { unfinishedCount -= 1 }
+      if previousState.isTerminal, !next.isTerminal, newCounts.unfinished == 1 { unfinishedCount += 1 }
     }
     if previousState.isTerminal != next.isTerminal { countUnfinished(next.isTerminal ? -1 : 1, of: job) }
   }
@@ -231,6 +235,7 @@ package struct JobTable: Equatable, Sendable {
     }
     addBytes(job.definitionBytes, to: job.number)
     guard job.head == job.number else { return true }
+    begun.set(job.number, isMember: job.isOfOpenJob || job.counts.hasBegun)
     let other = self[job.spec.id, of: job.spec.user]
     if let other, other != job.number, self[other].spec.id == job.spec.id { return false }
     ids.append(job.spec, job.number)
@@ -356,6 +361,7 @@ extension JobTable {
         successors[relative] = others.isEmpty ? nil : others
       }
       ids.remove(rows[head.index].spec, head)
+      begun.set(head, isMember: false)
       addBytes(-storedBytes(of: head), to: head)
       (openJobs[head], successors[head]) = (nil, nil)
     }
