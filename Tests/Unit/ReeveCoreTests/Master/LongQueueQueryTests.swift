@@ -68,6 +68,15 @@ import Testing
     #expect(pages(of: "running", limit: 9) == [["j0"]])
   }
 
+  @Test mutating func `the first tasks of the queue come from all lanes, in their order`() {
+    submit(30) { index, spec in spec.templates[0].resources.cpuMillis = 1_000 * Int64(1 + index % 3) }
+    guard case .tasks(let views, _)? = ask(.queue(limit: 5)) else {
+      Issue.record("\(master.sent)")
+      return
+    }
+    #expect(views.map(\.job.text) == ["j0", "j1", "j2", "j3", "j4"])
+  }
+
   @Test mutating func `different requests don't shorten a page of spans`() {
     submit(200) { index, spec in
       spec.templates[0].resources.cpuMillis = 1_000 + Int64(index)

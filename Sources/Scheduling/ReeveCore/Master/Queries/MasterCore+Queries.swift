@@ -193,7 +193,8 @@ extension MasterCore {
     var scanBudget = Self.examinedMax
     // A task whose priority was changed and restored is in the queue twice.
     var seenTasks: Set<TaskNumber> = []
-    for (run, shape) in queue.ready.first(limit) where scanBudget > 0 && !shownTasks.isFull {
+    for (run, shape) in queue.ready.first(limit) {
+      guard scanBudget > 0, shownTasks.views.count < limit, !shownTasks.isFull else { break }
       let readiness = queue.readiness(as: shape, in: cluster)
       var ready: [TaskNumber] = []
       for number in run.first.rawValue..<run.first.rawValue + UInt64(run.count) {
@@ -326,7 +327,8 @@ extension Query {
   /// Whether the answer may depend on the current shares. Their computation visits all users.
   var needsShares: Bool {
     switch self {
-    case .jobs, .tasks, .spans, .waitingJobs, .overview, .nodes, .racks, .policy, .fileNeeds, .sharingNodes: false
+    case .jobs, .tasks, .spans, .waitingJobs, .overview, .nodes, .racks, .policy, .fileNeeds, .sharingNodes:
+      false
     default: true
     }
   }

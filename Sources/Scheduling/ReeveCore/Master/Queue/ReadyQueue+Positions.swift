@@ -4,66 +4,72 @@ import ReeveModel
 // The order of the whole queue, as users see it: the order of the starts if all tasks fitted and none ended.
 extension ReadyQueue {
   private typealias ShapedRange = (run: ReadyTaskRange, shape: ShapeNumber, step: Double, rank: Double)
+  private typealias Competitor = (standing: Standing, ranges: AnyIterator<ShapedRange>)
 
-  /// The sorted tasks of a role or a user, with the share that the earlier ones give it.
+  /// The next tasks of a role or a user, with the share that the earlier ones give it.
   private struct Cursor: Comparable {
     var position: (rank: Double, share: Double, service: Double, index: Int)
-    var next = (range: 0, offset: UInt64(0))
+    var range: ShapedRange
 
     static func < (a: Cursor, b: Cursor) -> Bool { a.position < b.position }
     static func == (a: Cursor, b: Cursor) -> Bool { a.position == b.position }
   }
 
-  /// Runs with the first `countMax` tasks of the queue.
-  func first(_ countMax: Int) -> [(run: ReadyTaskRange, shape: ShapeNumber)] {
+  /// The runs of the queue, computed as far as the caller reads. The first `countMax` tasks are in exact order.
+  func first(_ countMax: Int) -> some Sequence<(run: ReadyTaskRange, shape: ShapeNumber)> {
     let byRole = Dictionary(grouping: queues.filter { !$0.isEmpty }) { $0.member.role }.sorted {
       $0.key < $1.key
     }
-    let roles = byRole.map { role, queues in
-      let users = queues.map { (shares.accounts[$0.account].standing, firstRanges(countMax, of: $0)) }
+    let roles = byRole.map { role, queues -> Competitor in
+      let users: [Competitor] = queues.map { (shares.accounts[$0.account].standing, sortedRanges(of: $0)) }
       let needsGPUs = queues.allSatisfy { !$0.gpuLanes.isEmpty }
       return (shares.roles[role].standing[forGPUs: needsGPUs], interleave(users, byRank: true, countMax))
     }
-    return interleave(roles, byRank: false, countMax).map { ($0.run, $0.shape) }
+    return interleave(roles, byRank: false, countMax).lazy.map { (run: $0.run, shape: $0.shape) }
   }
 
-  private func firstRanges(_ countMax: Int, of queue: UserQueue) -> [ShapedRange] {
-    let ranges: [ShapedRange] = queue.lanes.flatMap { lane in
-      lane.ready.first(countMax).map { ($0, lane.kind.shape, step(of: lane), queue.cappedRank(of: $0)) }
+  /// Merges the lanes of a queue.
+  private func sortedRanges(of queue: UserQueue) -> AnyIterator<ShapedRange> {
+    var lanes = queue.lanes
+    var fronts = WinnerTree()
+    for lane in lanes.indices { fronts[lane] = lanes[lane].ready.front?.position }
+    return AnyIterator {
+      guard let lane = fronts.winner, let run = lanes[lane].ready.pop(.max, before: nil) else { return nil }
+      fronts[lane] = lanes[lane].ready.front?.position
+      return (run, lanes[lane].kind.shape, step(of: lanes[lane]), queue.cappedRank(of: run))
     }
-    return ranges.sorted { $0.run < $1.run }
   }
 
   private func step(of lane: UserQueue.Lane) -> Double { lane.resources.dominantShare(of: shares.total) }
 
-  /// Lets competitors take turns for `countMax` tasks. Their other tasks follow, because some may be stale.
-  private func interleave(
-    _ lists: [(standing: Standing, ranges: [ShapedRange])],
-    byRank: Bool,
-    _ countMax: Int
-  ) -> [ShapedRange] {
-    var (cursors, merged) = (Heap<Cursor>(), [ShapedRange]())
-    func insert(_ index: Int, share: Double, at next: (range: Int, offset: UInt64)) {
-      guard next.range < lists[index].ranges.count else { return }
-      let rank = byRank ? lists[index].ranges[next.range].rank + shares.fullSharePenalty * share : 0
-      cursors.insert(Cursor(position: (rank, share, lists[index].standing.service, index), next: next))
+  /// Lets competitors take turns for `countMax` tasks, and then for whole ranges.
+  private func interleave(_ competitors: [Competitor], byRank: Bool, _ countMax: Int)
+    -> AnyIterator<ShapedRange>
+  {
+    var cursors = Heap<Cursor>()
+    func insert(_ range: ShapedRange?, of index: Int, share: Double) {
+      guard let range else { return }
+      let rank = byRank ? range.rank + shares.fullSharePenalty * share : 0
+      let service = competitors[index].standing.service
+      cursors.insert(Cursor(position: (rank, share, service, index), range: range))
     }
-    for index in lists.indices { insert(index, share: lists[index].standing.share, at: (0, 0)) }
-    while let cursor = cursors.popMin() {
+    for (index, competitor) in competitors.enumerated() {
+      insert(competitor.ranges.next(), of: index, share: competitor.standing.share)
+    }
+    var turnCount = 0
+    return AnyIterator {
+      guard let cursor = cursors.popMin() else { return nil }
       let index = cursor.position.index
-      var range = lists[index].ranges[cursor.next.range]
-      let restCount = range.run.count - UInt32(cursor.next.offset)
-      range.run.first = TaskNumber(range.run.first.rawValue + cursor.next.offset)
-      range.run.count = cursors.isEmpty || merged.count >= countMax ? restCount : 1
-      merged.append(range)
-      insert(
-        index,
-        share: cursor.position.share + range.step / lists[index].standing.weight,
-        at: range.run.count == restCount
-          ? (cursor.next.range + 1, 0) : (cursor.next.range, cursor.next.offset + 1)
-      )
+      var range = cursor.range
+      if !cursors.isEmpty, turnCount < countMax { range.run.count = 1 }
+      turnCount += 1
+      var rest = cursor.range
+      rest.run.first = TaskNumber(rest.run.first.rawValue + UInt64(range.run.count))
+      rest.run.count -= range.run.count
+      let share = cursor.position.share + range.step / competitors[index].standing.weight
+      insert(rest.run.count > 0 ? rest : competitors[index].ranges.next(), of: index, share: share)
+      return range
     }
-    return merged
   }
 
   /// A number of tasks, with the sum of their dominant shares.
