@@ -23,9 +23,9 @@ extension MasterRuntime {
   ) -> Promise<Value> { ask(waiting, event) { loop.ask([$0], by: ConnectionBudget.current?.worker) } }
 
   /// Sends several queries together, so that they share a turn of the core.
-  func queryCore(_ queries: [Query]) -> [Promise<Answer>] {
+  func queryCore(_ queries: [(RequestNumber) -> MasterEvent]) -> [Promise<Answer>] {
     var events: [MasterEvent] = []
-    let replies = queries.map { query in ask(answers, { .asked($0, query) }, post: { events.append($0) }) }
+    let replies = queries.map { query in ask(answers, query, post: { events.append($0) }) }
     loop.ask(events, by: ConnectionBudget.current?.worker)
     return replies
   }

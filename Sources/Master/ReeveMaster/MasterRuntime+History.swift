@@ -82,6 +82,18 @@ extension MasterRuntime {
     }
   }
 
+  /// Adds the owners of archived jobs to the core's answer to `ownersWanted`.
+  func owners(of jobs: [JobID], inCore answer: Answer) -> [JobID: [String]] {
+    guard case .jobs(let found, _) = answer else { return [:] }
+    var owners = Dictionary(found.map { ($0.id, [$0.user]) }, uniquingKeysWith: +)
+    for id in jobs where !id.isNumber || owners[id] == nil {
+      for user in (try? archive.owners(of: id)) ?? [] where owners[id]?.contains(user) != true {
+        owners[id, default: []].append(user)
+      }
+    }
+    return owners
+  }
+
   /// Whether a node is lost or was removed, so that it doesn't help to wait for it.
   func isGone(node name: String) async -> Bool {
     guard !name.isEmpty, case .nodes(let nodes) = await queryCore(answers, { .asked($0, .nodes) }).value

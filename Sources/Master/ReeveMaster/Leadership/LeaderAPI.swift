@@ -25,14 +25,7 @@ struct LeaderAPI: ClusterAPI {
 
   func owners(of jobs: [JobID]) async -> [JobID: [String]] {
     let answer = await runtime.queryCore(runtime.answers) { .ownersWanted($0, jobs) }.value
-    guard case .jobs(let found, _) = answer else { return [:] }
-    var owners = Dictionary(found.map { ($0.id, [$0.user]) }, uniquingKeysWith: +)
-    for id in jobs where !id.isNumber || owners[id] == nil {
-      for user in (try? runtime.archive.owners(of: id)) ?? [] where owners[id]?.contains(user) != true {
-        owners[id, default: []].append(user)
-      }
-    }
-    return owners
+    return runtime.owners(of: jobs, inCore: answer)
   }
 
   func execute(_ command: OperatorCommand, _ selectors: [TaskSelector], by user: String, as id: CommandID?)

@@ -39,7 +39,7 @@ enum BatchJobMethods {
     -> Reeve_Api_V1_BatchGetJobsResponse
   {
     // Jobs have no private data.
-    let answers = call.runtime.queryCore(ids.map { Query.jobs(Query.JobFilter(job: $0)) })
+    let answers = call.runtime.queryCore(ids.map { id in { .asked($0, .jobs(Query.JobFilter(job: id))) } })
     var found: [JobProgress] = []
     for answer in answers {
       switch await answer.value {

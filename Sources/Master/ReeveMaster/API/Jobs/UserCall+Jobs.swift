@@ -7,7 +7,22 @@ import ReeveRuntime
 extension UserCall {
   func job(_ id: String) async throws(Refusal) -> JobProgress {
     guard !id.isEmpty else { throw .missing("job_id") }
+    if let job = await unambiguousJob(JobID(id)) { return job }
     return try await tryOwnJobsFirst([JobID(id)]) { ids async throws(Refusal) in try await findJob(ids[0]) }
+  }
+
+  /// Finds the oldest job with an ID, if it is the caller's or no other user has that ID. Jobs have no private data.
+  ///
+  /// The job and its owners come from one turn, because each further query would wait for the journal of later changes.
+  private func unambiguousJob(_ id: JobID) async -> JobProgress? {
+    let query = Query.jobs(Query.JobFilter(job: id))
+    guard !id.isAbsolute, (try? query.validate()) != nil else { return nil }
+    let ids = TaskSelector(job: id).possibleJobs
+    let answers = runtime.queryCore([{ .asked($0, query) }, { .ownersWanted($0, ids) }])
+    guard case .jobs(let jobs, _) = await answers[0].value, let job = jobs.first else { return nil }
+    if job.user == caller.user { return job }
+    let owners = runtime.owners(of: ids, inCore: await answers[1].value)
+    return Set(owners.values.joined()) == [job.user] ? job : nil
   }
 
   /// Calls `body` with the caller's own jobs of these IDs. If one isn't found, calls it with the IDs as they are.
