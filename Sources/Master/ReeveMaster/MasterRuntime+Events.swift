@@ -16,6 +16,12 @@ extension MasterRuntime {
     }
   }
 
+  /// Posts the events of a submission. It shares a turn with the user's other submissions that wait.
+  func postSubmission(_ events: [MasterEvent], bytes: Int) {
+    guard let worker = ConnectionBudget.current?.worker else { return loop.post(events) }
+    loop.post(events, bytes: bytes, toBatchOf: worker)
+  }
+
   /// Sends a query to the core. It is answered before the waiting events of others.
   func queryCore<Value: Sendable>(
     _ waiting: LockedDictionary<RequestNumber, Promise<Value>>,

@@ -233,10 +233,8 @@ final class MasterRuntime: Sendable {
     let hasRoom = room.promise(bytes)
     submission.room = hasRoom ? bytes : 0
     submissions.insert(submission, for: number)
-    post([
-      .callerSeen(permit.caller),
-      MasterEvent.submitted(number, spec, hasRoom: hasRoom).limited(to: permit.caller),
-    ])
+    let event = MasterEvent.submitted(number, spec, hasRoom: hasRoom).limited(to: permit.caller)
+    postSubmission([.callerSeen(permit.caller), event], bytes: bytes)
     return submission.reply
   }
 

@@ -18,6 +18,8 @@ public import Synchronization
   /// At most one step of each user is in one of these two queues.
   @usableFromInline let steps = Mutex<ArraySlice<UserStep>>([])
   @usableFromInline let querySteps = Mutex<ArraySlice<UserStep>>([])
+  /// The events of each worker's waiting batch.
+  private let batches = Mutex<[ObjectIdentifier: [C.Event]]>([:])
   @usableFromInline let stopping = Atomic<Bool>(false)
   @usableFromInline let turns = Atomic<Int>(0)
   @usableFromInline let clock: BootClock
@@ -59,17 +61,28 @@ public import Synchronization
 
   /// Posts the events of a user, in their order and at the pace of the user's worker.
   package func post(_ events: [C.Event], by worker: UserWorker) {
-    if let step = step(with: events[...], of: worker, isQuery: false) { worker.add(step) }
+    if !events.isEmpty { worker.add(step(with: events[...], of: worker, isQuery: false)) }
   }
 
-  private func step(with events: ArraySlice<C.Event>, of worker: UserWorker, isQuery: Bool) -> UserWorker
-    .Step?
+  /// Adds events to the user's waiting batch, whose events share a turn. They may overtake the user's other events.
+  package func post(_ events: [C.Event], bytes: Int, toBatchOf worker: UserWorker) {
+    batches.withLock { $0[ObjectIdentifier(worker), default: []] += events }
+    worker.addToBatch(bytes: bytes) { [self] in
+      let batch = batches.withLock { $0.removeValue(forKey: ObjectIdentifier(worker)) } ?? []
+      step(with: batch[...], of: worker, isQuery: false)()
+    }
+  }
+
+  private func step(with events: ArraySlice<C.Event>, of worker: UserWorker, isQuery: Bool) -> UserWorker.Step
   {
-    guard !events.isEmpty else { return nil }
-    return { [self] in
-      let next: UserStep = (
-        events, { worker.finishStep(after: $1, rest: self.step(with: $0, of: worker, isQuery: isQuery)) }
+    let finish: @Sendable (ArraySlice<C.Event>, TimeSpan) -> Void = { [self] rest, time in
+      worker.finishStep(
+        after: time,
+        rest: rest.isEmpty ? nil : step(with: rest, of: worker, isQuery: isQuery)
       )
+    }
+    return { [self] in
+      let next: UserStep = (events, finish)
       if isQuery { querySteps.withLock { $0.append(next) } } else { steps.withLock { $0.append(next) } }
       mailbox.wake()
     }
@@ -77,7 +90,7 @@ public import Synchronization
 
   /// Posts queries, which change nothing. They overtake all events, except those of the same `worker`.
   package func ask(_ queries: [C.Event], by worker: UserWorker?) {
-    if let worker, let step = step(with: queries[...], of: worker, isQuery: true) { return worker.add(step) }
+    if let worker { return worker.add(step(with: queries[...], of: worker, isQuery: true)) }
     let wasEmpty = questions.withLock { questions in
       questions.events += queries
       return questions.events.count == queries.count
