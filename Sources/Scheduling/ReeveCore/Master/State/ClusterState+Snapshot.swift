@@ -106,9 +106,9 @@ extension ClusterState {
   }
 
   private static func forEachPart(
-    of jobs: [Job],
+    of jobs: ChunkedArray<Job>,
     _ bytesMax: Int,
-    _ body: (ArraySlice<Job>) throws -> Void
+    _ body: (Slice<ChunkedArray<Job>>) throws -> Void
   ) rethrows {
     var (start, bytes) = (0, 0)
     for i in jobs.indices {

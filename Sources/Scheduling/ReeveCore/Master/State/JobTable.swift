@@ -34,7 +34,7 @@ package struct JobTable: Equatable, Sendable {
   package private(set) var nextTask = TaskNumber(1)
 
   /// In the order of their numbers.
-  package var jobs: [Job] { @inline(__always) _read { yield rows.values } }
+  package var jobs: ChunkedArray<Job> { @inline(__always) _read { yield rows.values } }
   package var next: JobNumber { JobNumber(UInt32(rows.end)) }
   /// Whether jobs were removed, or lost by a restore.
   package var hasGaps: Bool { removed.jobs > 0 || nextTask.index != taskCount + 1 }
@@ -271,11 +271,8 @@ package struct JobTable: Equatable, Sendable {
     return role.isEmpty ? Role.batchName : role
   }
 
-  /// Allocates memory for `count` jobs in total.
-  mutating func reserveCapacity(_ count: Int) {
-    rows.reserveCapacity(count)
-    ids.reserveCapacity(count)
-  }
+  /// Allocates memory for the IDs of `count` jobs in total.
+  mutating func reserveCapacity(_ count: Int) { ids.reserveCapacity(count) }
 
   /// Numbers new jobs after the last ID that a snapshot says was assigned.
   mutating func resumeIDs(after last: UInt64) { ids.resume(after: last) }

@@ -185,7 +185,6 @@ package struct Restoration: Sendable {
     jobs.removed = head.removed
     jobs.unsuccessful = head.unsuccessful
     jobs.reserveCapacity(min(head.jobCount, Self.reservedMax))
-    templates.reserveCapacity(min(head.jobCount, Self.reservedMax))
     active.reserveCapacity(min(head.activeCount, Self.reservedMax))
   }
 

@@ -11,7 +11,7 @@ package struct SparseArray<Element: Sendable>: Sendable {
   }
 
   /// In the order of their numbers.
-  package private(set) var values: [Element] = []
+  package private(set) var values = ChunkedArray<Element>()
   /// The runs before the last gap.
   private var runs: [Run] = []
   /// The first number after the last gap, and its offset.
@@ -19,8 +19,8 @@ package struct SparseArray<Element: Sendable>: Sendable {
   private var lastOffset: Int
 
   init(_ values: [Element] = [], from first: Int = 0) {
-    self.values = values
     (lastStart, lastOffset) = (first, first)
+    append(contentsOf: values)
   }
 
   /// The next number. It never falls.
@@ -30,8 +30,7 @@ package struct SparseArray<Element: Sendable>: Sendable {
 
   /// The value of an existing number.
   package subscript(number: Int) -> Element {
-    // The span avoids a copy.
-    @inline(__always) _read { yield values.span[position(of: number)] }
+    @inline(__always) _read { yield values[position(of: number)] }
     @inline(__always) _modify {
       let i = position(of: number)
       yield &values[i]
@@ -57,9 +56,8 @@ package struct SparseArray<Element: Sendable>: Sendable {
     return max(number, runs[i].numbers.lowerBound) - runs[i].offset
   }
 
-  mutating func reserveCapacity(_ count: Int) { values.reserveCapacity(count) }
   mutating func append(_ value: Element) { values.append(value) }
-  mutating func append(contentsOf newValues: [Element]) { values.append(contentsOf: newValues) }
+  mutating func append(contentsOf newValues: [Element]) { for value in newValues { values.append(value) } }
 
   /// Leaves a gap, so that the next number is at least this one.
   mutating func skip(to number: Int) { place(number, at: values.count) }
@@ -79,27 +77,26 @@ package struct SparseArray<Element: Sendable>: Sendable {
       if removed.first == number {
         removed.removeFirst()
       } else {
-        // A buffer moves its values. An array would copy them.
-        values.withUnsafeMutableBufferPointer { $0.swapAt(keptNumbers.count, i) }
+        if keptNumbers.count < i { values.swapAt(keptNumbers.count, i) }
         keptNumbers.append(number)
       }
     }
     renumber(keptNumbers + [end])
     values.removeLast(values.count - keptNumbers.count)
-    if values.count < values.capacity / 8 { values = values.map { $0 } }
   }
 
   /// Adds values with unused, ascending numbers.
-  /// - Complexity: O(*n*) for each gap that gets values.
+  /// - Complexity: O(*n*).
   mutating func insert(_ newValues: [Element], at newNumbers: [Int]) {
     guard let last = newNumbers.last else { return }
     let positions = newNumbers.map { count(below: $0) }
     renumber((numbers + newNumbers).sorted() + [max(end, last + 1)])
-    var remaining = positions[...]
-    while let position = remaining.last {
-      let start = remaining.partitioningIndex { $0 == position }
-      values.insert(contentsOf: newValues[start..<remaining.endIndex], at: position)
-      remaining = remaining[..<start]
+    var unmovedCount = values.count
+    append(contentsOf: newValues)
+    for i in newValues.indices.reversed() {
+      for position in (positions[i]..<unmovedCount).reversed() { values.swapAt(position, position + i + 1) }
+      values[positions[i] + i] = newValues[i]
+      unmovedCount = positions[i]
     }
   }
 
