@@ -47,14 +47,30 @@ package struct Bench: ParsableCommand, Sendable {
   @Option(help: ArgumentHelp("Number of tasks in the large scenarios, a multiple of 10000", valueName: "n"))
   package var tasks =
     1_000_000
-  @Option(help: ArgumentHelp("Number of users, for site-queue", valueName: "n")) package var users = 200
-  @Option(help: ArgumentHelp("Number of different requests, for site-queue", valueName: "n"))
-  package var lanes = 3_000
-  @Option(help: ArgumentHelp("Number of waiting jobs, for site-queue", valueName: "n"))
-  package var jobs = 100_000
+  @Option(help: ArgumentHelp("Number of users, for site-queue (default: \(defaultUsers))", valueName: "n"))
+  private var users: Int?
+  @Option(
+    help: ArgumentHelp(
+      "Number of different requests, for site-queue (default: \(defaultLanes))",
+      valueName: "n"
+    )
+  )
+  private var lanes: Int?
+  @Option(
+    help: ArgumentHelp("Number of waiting jobs, for site-queue (default: \(defaultJobs))", valueName: "n")
+  )
+  private var jobs: Int?
   @Flag(help: "Print each result as a line of JSON") package var json = false
 
+  private static let defaultUsers = 200
+  private static let defaultLanes = 3_000
+  private static let defaultJobs = 100_000
+
   package init() {}
+
+  package var userCount: Int { users ?? Self.defaultUsers }
+  package var laneCount: Int { lanes ?? Self.defaultLanes }
+  package var jobCount: Int { jobs ?? Self.defaultJobs }
 
   package func validate() throws {
     if let bucket { try BucketOptions.check(bucket, as: "--bucket") }
@@ -84,17 +100,37 @@ package struct Bench: ParsableCommand, Sendable {
     guard (1...VirtualOptions.nodesMax).contains(virtual) else {
       throw UsageError.outOfRange("--virtual", virtual, use: "1 to \(VirtualOptions.nodesMax)")
     }
-    guard (1...10_000).contains(users) else {
-      throw UsageError.outOfRange("--users", users, use: "1 to 10000")
-    }
-    guard (users...100_000).contains(lanes) else {
-      throw UsageError.outOfRange("--lanes", lanes, use: "\(users) to 100000, at least as many as --users")
-    }
-    guard (lanes...1_000_000).contains(jobs) else {
-      throw UsageError.outOfRange("--jobs", jobs, use: "\(lanes) to 1000000, at least as many as --lanes")
-    }
+    try validateQueue()
     guard (1...1_000).contains(tasks / 10_000), tasks % 10_000 == 0 else {
       throw UsageError.outOfRange("--tasks", tasks, use: "a multiple of 10000, up to 10000000")
+    }
+  }
+
+  private func validateQueue() throws {
+    let hasQueue = scenario.isEmpty || scenario.contains(where: ["site", "site-queue", "site-ends"].contains)
+    for (name, value) in [("--users", users), ("--lanes", lanes), ("--jobs", jobs)]
+    where value != nil && !hasQueue {
+      throw UsageError(
+        "\(name) needs the scenario site-queue or site-ends",
+        hint: "add one, or leave out the option"
+      )
+    }
+    guard (1...10_000).contains(userCount) else {
+      throw UsageError.outOfRange("--users", userCount, use: "1 to 10000")
+    }
+    guard (userCount...100_000).contains(laneCount) else {
+      throw UsageError.outOfRange(
+        "--lanes",
+        laneCount,
+        use: "\(userCount) to 100000, at least as many as --users"
+      )
+    }
+    guard (laneCount...1_000_000).contains(jobCount) else {
+      throw UsageError.outOfRange(
+        "--jobs",
+        jobCount,
+        use: "\(laneCount) to 1000000, at least as many as --lanes"
+      )
     }
   }
 }

@@ -143,6 +143,19 @@ struct FragileCluster: Sendable {
     return (ClusterProcess(name: "leader", role: "master", pid: masters[index].pid), address)
   }
 
+  /// Runs a measurement of the leader, and throws if another master leads afterwards.
+  func measureLeader<Result>(_ client: ClusterClient, _ body: (ClusterProcess) async throws -> Result)
+    async throws
+    -> Result
+  {
+    let leader = try await leadingMaster(client).process
+    let result = try await body(leader)
+    guard try await leadingMaster(client).process == leader else {
+      throw Refusal(.unavailable, "the leader has changed during the run")
+    }
+    return result
+  }
+
   /// The masters that could lead at once, because they have read the whole journal.
   var successors: [RoleProcess] {
     let ready = StandbyRecord.all(in: "\(directory)/data/master").filter { $0.count > 0 }.map(\.process.pid)

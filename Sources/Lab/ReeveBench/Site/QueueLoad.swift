@@ -78,7 +78,12 @@ final class QueueLoad: Sendable {
 
   /// Keeps the overview page open, and runs the commands that show the queue.
   func runViewers(_ scenario: String, for time: Duration) async throws -> [Figure] {
-    async let pages = Self.repeating(every: .seconds(5), for: time) { try await self.refreshOverview() }
+    // The calls and the intervals of the page are those of overview.js and attention.js.
+    let watch = Task { try await cluster.client.watchCluster { _ in } }
+    defer { watch.cancel() }
+    async let plots = Self.repeating(every: .seconds(10), for: time) { try await self.refreshPlots() }
+    async let jobs = Self.repeating(every: .seconds(3), for: time) { try await self.refreshRunningJobs() }
+    async let problems = Self.repeating(every: .seconds(5), for: time) { try await self.refreshProblems() }
     async let squeues = Self.repeating(every: .seconds(10), for: time) {
       try await self.run(["\(self.slurmDirectory)/squeue"], as: "squeue").end
     }
@@ -89,28 +94,59 @@ final class QueueLoad: Sendable {
       try await self.run([self.cluster.executable, "explain", self.waitingJob], as: "explain").firstOutput
     }
     let times = try await [
-      ("overview", pages), ("squeue", squeues), ("ps", lists), ("explain_first_line", reasons),
+      ("overview.plots", plots), ("overview.running_jobs", jobs), ("overview.problems", problems),
+      ("squeue", squeues), ("ps", lists), ("explain_first_line", reasons),
     ]
     return times.map { name, times in Figure("\(scenario).\(name)", Samples(times).median, "ms") }
   }
 
-  /// Whether the forecast has a time for the waiting job at a position, in the order of submission.
-  func hasForecast(atPosition position: Int) async throws -> Bool {
-    let pending = Reeve_Api_V1_ListJobsRequest.with { $0.states = [.pending] }
-    guard let job = try await cluster.client.jobs(pending, limit: position).last else { return false }
-    return try await cluster.client.forecast(of: job.jobID).start.hasLikelyTime
+  /// Whether the forecast has a time for the job at a position of the queue.
+  func hasForecast(atPosition position: Int32) async throws -> Bool {
+    let queue = try await cluster.client.call {
+      try await $0.cluster.getQueue(.with { $0.limit = position }, options: $0.options)
+    }
+    guard let task = queue.tasks.last else { return false }
+    return try await cluster.client.forecast(of: task.jobID).start.hasLikelyTime
   }
 
-  /// The calls of the overview page that concern jobs.
-  private func refreshOverview() async throws -> ContinuousClock.Instant {
-    _ = try await cluster.client.overview()
-    let running = Reeve_Api_V1_ListJobsRequest.with { $0.states = [.running] }
-    _ = try await cluster.client.jobs(running, limit: 8)
+  private func refreshPlots() async throws -> ContinuousClock.Instant {
+    _ = try await cluster.client.call { try await $0.cluster.getUsageHistory(.init(), options: $0.options) }
+    return .now
+  }
+
+  private func refreshRunningJobs() async throws -> ContinuousClock.Instant {
+    let request = Reeve_Api_V1_ListJobsRequest.with {
+      $0.pageSize = 8
+      $0.states = [.running]
+      $0.recent = true
+    }
+    _ = try await cluster.client.call { try await $0.jobs.listJobs(request, options: $0.options) }
+    return .now
+  }
+
+  /// The page lists further jobs only if a task has failed, and none does here.
+  private func refreshProblems() async throws -> ContinuousClock.Instant {
+    let client = cluster.client
+    let broken = Reeve_Api_V1_ListNodesRequest.with { $0.states = [.lost, .suspect, .unhealthy, .failing] }
+    let outdated = Reeve_Api_V1_ListNodesRequest.with { $0.outdatedOnly = true }
     let stuck = Reeve_Api_V1_ExplainJobsRequest.with {
       $0.stuckOnly = true
       $0.limit = 20
     }
-    _ = try await cluster.client.call { try await $0.jobs.explainJobs(stuck, options: $0.options) }
+    _ = try await client.overview()
+    try await withThrowingDiscardingTaskGroup { group in
+      group.addTask { _ = try await client.masters() }
+      group.addTask { _ = try await client.racks() }
+      group.addTask { _ = try await client.frameworks() }
+      group.addTask {
+        _ = try await client.call { try await $0.jobs.explainJobs(stuck, options: $0.options) }
+      }
+      for request in [broken, outdated] {
+        group.addTask {
+          _ = try await client.call { try await $0.nodes.listNodes(request, options: $0.options) }
+        }
+      }
+    }
     return .now
   }
 

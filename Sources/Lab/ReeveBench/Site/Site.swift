@@ -42,11 +42,17 @@ struct SiteScenario: Scenario {
     } body: { cluster, roles in
       let load = try await SiteLoad(site, jobs: jobs, on: cluster)
       defer { load.close() }
-      try await measure(load, on: cluster, roles, report)
+      try await roles.measureLeader(cluster.client) {
+        try await measure(load, on: cluster, leader: $0, report)
+      }
+      try await cluster.cancelRemainingJobs()
     } review: { journal in
-      var record = SiteRecord(site.nodes, names: agents.nodeNames)
-      try journal.read { for entry in $0 { record.add(entry) } }
-      try record.checkResults(tasks: isBusy ? nil : tasks)
+      let record = try SiteRecord(
+        site.nodes,
+        names: agents.nodeNames,
+        checking: journal,
+        tasks: isBusy ? nil : tasks
+      )
       for figure in try record.figures(name, period: isBusy ? Self.busyPeriod : nil) { report(figure) }
     }
   }
@@ -54,22 +60,18 @@ struct SiteScenario: Scenario {
   private func measure(
     _ load: SiteLoad,
     on cluster: BenchCluster,
-    _ roles: FragileCluster,
+    leader: ClusterProcess,
     _ report: @Sendable (Figure) -> Void
   ) async throws {
-    let (leader, costs) = (try await roles.leadingMaster(cluster.client), ProcessCosts(cluster))
+    let costs = ProcessCosts(cluster)
     let earlierTurns = try await TurnCounts(of: cluster)
     let figures = try await costs.during {
       try await load.run(name, for: isBusy ? .seconds(Self.busyPeriod.upperBound.seconds) : nil)
     }
-    guard try await roles.leadingMaster(cluster.client).process == leader.process else {
-      throw Refusal(.unavailable, "the leader has changed during the run")
-    }
     for figure in figures { report(figure) }
     for figure in try await TurnCounts(of: cluster, since: earlierTurns).figures(name) { report(figure) }
-    report(Figure("\(name).memory.leader", Double(leader.process.memoryPeak) / 1_024, "MiB"))
+    report(Figure("\(name).memory.leader", Double(leader.memoryPeak) / 1_024, "MiB"))
     let completed = Int(try await cluster.client.overview().taskCounts.completed)
     costs.reportFigures(name, tasks: isBusy ? completed : load.site.tasks, report)
-    try await cluster.cancelRemainingJobs()
   }
 }

@@ -25,13 +25,13 @@ struct SiteQueueScenario: Scenario {
     } body: { cluster, roles in
       let load = try await QueueLoad(workload, on: cluster)
       defer { load.close() }
-      let measured = try await measure(load, on: cluster, roles, report)
+      let measured = try await roles.measureLeader(cluster.client) {
+        try await measure(load, on: cluster, leader: $0, report)
+      }
       period.withLock { $0 = measured }
       try await cluster.cancelRemainingJobs()
     } review: { journal in
-      var record = SiteRecord(workload.nodes, names: agents.nodeNames)
-      try journal.read { for entry in $0 { record.add(entry) } }
-      try record.checkResults(tasks: nil)
+      let record = try SiteRecord(workload.nodes, names: agents.nodeNames, checking: journal, tasks: nil)
       for figure in try record.figures(name, period: period.withLock { $0 }) { report(figure) }
     }
   }
@@ -40,34 +40,45 @@ struct SiteQueueScenario: Scenario {
   private func measure(
     _ load: QueueLoad,
     on cluster: BenchCluster,
-    _ roles: FragileCluster,
+    leader: ClusterProcess,
     _ report: @Sendable (Figure) -> Void
   ) async throws -> Range<TimeSpan> {
-    let leader = try await roles.leadingMaster(cluster.client).process
     let origin = ContinuousClock.now
     try await load.fillQueue()
     let fillTime = ContinuousClock.now - origin
     report(Figure("\(name).submissions", Double(load.workload.initialCount) / fillTime.seconds, "jobs/s"))
     async let arrivals: Void = load.submitArrivals()
-    try await measureLeader(leader, of: cluster, load, report)
-    for figure in try await load.runViewers(name, for: Self.phase) { report(figure) }
+    try await measureScheduling(load, on: cluster, leader: leader, report)
+    try await measureViewers(load, on: cluster, report)
     report(
       Figure("\(name).forecast_has_time", try await load.hasForecast(atPosition: 1_000) ? 1 : 0, "answers")
     )
     report(Figure("\(name).memory.leader", Double(leader.memoryPeak) / 1_024, "MiB"))
-    guard try await roles.leadingMaster(cluster.client).process == leader else {
-      throw Refusal(.unavailable, "the leader has changed during the run")
-    }
     load.endArrivals()
     try await arrivals
     let start = TimeSpan.milliseconds(Int64(fillTime.milliseconds))
     return start..<start + .milliseconds(Int64(Self.phase.milliseconds))
   }
 
-  private func measureLeader(
-    _ leader: ClusterProcess,
-    of cluster: BenchCluster,
+  private func measureViewers(
     _ load: QueueLoad,
+    on cluster: BenchCluster,
+    _ report: @Sendable (Figure) -> Void
+  )
+    async throws
+  {
+    let earlierTurns = try await TurnCounts(of: cluster)
+    async let times = load.askForStatus(for: Self.phase)
+    var figures = try await load.runViewers(name, for: Self.phase)
+    figures += try await Figure.percentiles("\(name).with_viewers.status", ofMillis: times)
+    figures += try await TurnCounts(of: cluster, since: earlierTurns).figures("\(name).with_viewers")
+    for figure in figures { report(figure) }
+  }
+
+  private func measureScheduling(
+    _ load: QueueLoad,
+    on cluster: BenchCluster,
+    leader: ClusterProcess,
     _ report: @Sendable (Figure) -> Void
   ) async throws {
     let earlierTurns = try await TurnCounts(of: cluster)

@@ -29,6 +29,13 @@ struct SiteRecord: Sendable {
     capacities = Dictionary(uniqueKeysWithValues: zip(names, nodes.map { [$0].total }))
   }
 
+  /// Reads a journal, and checks its results as `checkResults` does.
+  init(_ nodes: [NodeBlueprint], names: [String], checking journal: JournalArchive, tasks: Int?) throws {
+    self.init(nodes, names: names)
+    try journal.read { for entry in $0 { add(entry) } }
+    try checkResults(tasks: tasks)
+  }
+
   var completed: Int { results[FailureReason.none] ?? 0 }
 
   mutating func add(_ entry: JournalEntry) {
