@@ -64,51 +64,21 @@ extension MasterCore {
       return .jobs([progress(of: number)], next: 0)
     }
     let limit = min(max(1, filter.limit), Self.jobsMax)
+    let recentSince = WallTime(microseconds: now.wall.microseconds - settings.recent.microseconds)
     var budget = WorkBudget(steps: Self.jobStepsMax)
     var matchingJobs: [JobProgress] = []
     var last = JobNumber(0)
-    for number in candidates(for: filter) {
+    for number in state.jobs.candidates(for: filter) {
       guard matchingJobs.count < limit, budget.spend(steps: 1) else {
         return .jobs(matchingJobs, next: UInt64(last.rawValue))
       }
       last = number
-      guard mayMatch(number, filter, at: now.wall) else { continue }
+      guard state.jobs.mayMatch(number, filter, recentSince: recentSince) else { continue }
       budget.spend(steps: Self.progressSteps)
       let progress = progress(of: number)
       if filter.state == nil || filter.state == progress.shown { matchingJobs.append(progress) }
     }
     return .jobs(matchingJobs, next: 0)
-  }
-
-  /// The jobs to examine for a page, the newest first.
-  private func candidates(for filter: Query.JobFilter) -> AnySequence<JobNumber> {
-    let table = cluster.state.jobs
-    let end = filter.before > 0 ? JobNumber(UInt32(clamping: filter.before)) : table.next
-    if let state = filter.state, state != TaskState.queued.shown {
-      return AnySequence(table.begun.members(before: end))
-    }
-    let count = table.jobs.partitioningIndex { $0.number >= end }
-    return AnySequence((0..<count).reversed().lazy.map { table.jobs[$0].number })
-  }
-
-  /// Applies all filters but the state.
-  private func mayMatch(_ number: JobNumber, _ filter: Query.JobFilter, at now: WallTime) -> Bool {
-    // The counts of a job include its later parts.
-    guard state.jobs[number].head == number, filter.period.contains(state.jobs[number].submitted) else {
-      return false
-    }
-    if let user = filter.user, user != state.jobs[number].spec.user { return false }
-    let ended = state.jobs.ended(number)
-    if !filter.all, ended != .none, ended.microseconds < now.microseconds - settings.recent.microseconds {
-      return false
-    }
-    if let label = filter.label, !state.jobs[number].spec.labels.contains(label) { return false }
-    return filter.reasons.isEmpty || !filter.reasons.isDisjoint(with: reasons(of: number))
-  }
-
-  private func reasons(of head: JobNumber) -> FailureReasons {
-    guard let parts = cluster.state.jobs.open(head)?.parts else { return cluster.state.jobs[head].reasons }
-    return parts.reduce(into: FailureReasons()) { $0.formUnion(cluster.state.jobs[$1].reasons) }
   }
 
   func progress(of number: JobNumber) -> JobProgress {
@@ -123,7 +93,7 @@ extension MasterCore {
       counts: cluster.state.jobs.counts(of: number)
     )
     if progress.ended != .none {
-      progress.reasons = reasons(of: number)
+      progress.reasons = cluster.state.jobs.reasons(of: number)
       progress.reuser = cluster.state.jobs.reusers(of: number).last.map { cluster.state.jobs[$0].spec.id }
       let until = progress.ended.microseconds + settings.keepFinished.microseconds
       if !job.spec.files.isDeleted { progress.keptUntil = WallTime(microseconds: min(until, Limits.bytes)) }

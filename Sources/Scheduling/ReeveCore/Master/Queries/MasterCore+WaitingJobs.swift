@@ -2,13 +2,8 @@ import ReeveModel
 
 // Finds the jobs with pending tasks. Each is explained by a further query, because that takes milliseconds.
 extension MasterCore {
-  // The limits of a search for stuck jobs. Each keeps its part of the search at some milliseconds.
-  private static let examinedLanesMax = 5_000
-  private static let examinedNodesMax = 50_000
-  private static let examinedRangesMax = 5_000
-
   func waitingJobs(_ id: JobID?, limit: Int, onlyStuck: Bool, at now: Now) -> Answer {
-    let stuck = stuckTasks(at: now)
+    let stuck = startFeasibility(at: now).map(allocation.stuckTasks) ?? [:]
     var heads = stuck.keys.sorted()
     if let id {
       guard let head = cluster.state.jobs[id] else { return .refused(cluster.state.noJob(id.text)) }
@@ -76,39 +71,5 @@ extension MasterCore {
       now.wall.microseconds - leadership.since.microseconds < settings.takeOverGrace.microseconds
       && cluster.state.registry.rackList.contains { !cluster.racks[$0].isSynchronized }
     return awaitsRacks ? nil : StartFeasibility(allocation, scaler: membership.scaler, at: now)
-  }
-
-  /// One queued task of each job that can't start even in an idle cluster.
-  private func stuckTasks(at now: Now) -> [JobNumber: TaskNumber] {
-    let lanes = stuckLanes(at: now)
-    var tasks: [JobNumber: TaskNumber] = [:]
-    for lane in lanes {
-      let readiness = queue.readiness(as: lane.shape, in: cluster)
-      for range in queue.ready.tasks(at: lane.laneIndex).someRanges(Self.examinedRangesMax / lanes.count) {
-        let head = cluster.state.jobs[range.job].head
-        if tasks[head] == nil, readiness.isReady(range.first, range) { tasks[head] = range.first }
-      }
-    }
-    return tasks
-  }
-
-  private func stuckLanes(at now: Now) -> [ReadyQueue.LaneRun] {
-    guard var feasibility = startFeasibility(at: now) else { return [] }
-    var shapes: Set<ShapeNumber> = []
-    for shape in queue.ready.readyShapes.prefix(Self.examinedLanesMax)
-    where feasibility.examinedNodeCount < Self.examinedNodesMax {
-      if !feasibility.canStart(cluster.shapes[shape]) { shapes.insert(shape) }
-    }
-    let mayHaveLimits = cluster.state.limits.hasQuotas || !cluster.state.frameworks.roles.isEmpty
-    guard mayHaveLimits || !shapes.isEmpty else { return [] }
-    return queue.ready.runs.prefix(Self.examinedLanesMax).filter {
-      shapes.contains($0.shape) || mayHaveLimits && exceedsLimit($0)
-    }
-  }
-
-  private func exceedsLimit(_ lane: ReadyQueue.LaneRun) -> Bool {
-    let role = cluster.state.frameworks.role(named: cluster.state.role(ofJob: lane.front.job))
-    return !role.allows(.zero, and: cluster.shapes.amounts(of: lane.shape))
-      || cluster.isStuckAtLimit(lane.front.first)
   }
 }
