@@ -16,6 +16,12 @@ extension MasterRuntime {
     }
   }
 
+  /// Posts the events of a submission. It shares a turn with the user's other submissions that wait.
+  func postSubmission(_ events: [MasterEvent], bytes: Int) {
+    guard let worker = ConnectionBudget.current?.worker else { return loop.post(events) }
+    loop.post(events, bytes: bytes, toBatchOf: worker)
+  }
+
   /// Sends a query to the core. It is answered before the waiting events of others.
   func queryCore<Value: Sendable>(
     _ waiting: LockedDictionary<RequestNumber, Promise<Value>>,
@@ -23,9 +29,9 @@ extension MasterRuntime {
   ) -> Promise<Value> { ask(waiting, event) { loop.ask([$0], by: ConnectionBudget.current?.worker) } }
 
   /// Sends several queries together, so that they share a turn of the core.
-  func queryCore(_ queries: [Query]) -> [Promise<Answer>] {
+  func queryCore(_ queries: [(RequestNumber) -> MasterEvent]) -> [Promise<Answer>] {
     var events: [MasterEvent] = []
-    let replies = queries.map { query in ask(answers, { .asked($0, query) }, post: { events.append($0) }) }
+    let replies = queries.map { query in ask(answers, query, post: { events.append($0) }) }
     loop.ask(events, by: ConnectionBudget.current?.worker)
     return replies
   }

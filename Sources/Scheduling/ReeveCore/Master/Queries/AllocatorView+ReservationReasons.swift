@@ -130,15 +130,17 @@ extension AllocatorView {
       + "\(start)ends in \(wait(period.upperBound))."
   }
 
-  /// Whether such tasks were last passed over because of a maintenance window.
-  func awaitsMaintenance(_ shape: Shape, _ need: TimeNeed) -> Bool {
-    let number = cluster.shapes.existingNumber(shape)
-    return queue.ready.queues.lazy.flatMap(\.lanes).contains { lane in
-      guard lane.kind.shape == number, case .claimed(_, let rule, _)? = lane.wait?.reason else {
-        return false
-      }
-      return rule.type == MaintenanceRule.self && lane.kind.timeNeed == need
+  /// The requests that were last passed over because of a maintenance window.
+  var requestsAwaitingMaintenance: [ShapeNumber: Set<TimeNeed>] {
+    guard !cluster.state.registry.windows.isEmpty else { return [:] }
+    var requests: [ShapeNumber: Set<TimeNeed>] = [:]
+    for lane in queue.ready.queues.lazy.flatMap(\.lanes) {
+      guard case .claimed(_, let rule, _)? = lane.wait?.reason, rule.type == MaintenanceRule.self,
+        let need = lane.kind.timeNeed
+      else { continue }
+      requests[lane.kind.shape, default: []].insert(need)
     }
+    return requests
   }
 
   private func conflict(of view: TaskView, with owner: RequestKey?, on node: Int) -> ClaimConflict {

@@ -51,6 +51,9 @@ extension MasterCore {
 
   // Limits for one page, so that a single query doesn't delay others. A page takes at most 2 ms.
   private static let examinedMax = 100_000
+  /// The work of a list of jobs. Passing over a job is one step.
+  private static let jobStepsMax = 50_000
+  private static let progressSteps = 10
   private static let jobsMax = 5_000
   private static let tasksMax = 5_000
   private static let detailedMax = 500
@@ -60,35 +63,22 @@ extension MasterCore {
       guard let number = cluster.state.jobs[id] else { return .refused(cluster.state.noJob(id.text)) }
       return .jobs([progress(of: number)], next: 0)
     }
-    let since = now.wall.microseconds - settings.recent.microseconds
     let limit = min(max(1, filter.limit), Self.jobsMax)
+    let recentSince = WallTime(microseconds: now.wall.microseconds - settings.recent.microseconds)
+    var budget = WorkBudget(steps: Self.jobStepsMax)
     var matchingJobs: [JobProgress] = []
-    let last = cluster.state.jobs.jobs.partitioningIndex {
-      filter.before > 0 && $0.number.rawValue >= filter.before
-    }
-    for i in stride(from: last - 1, through: 0, by: -1) {
-      if last - i > Self.examinedMax || matchingJobs.count == limit {
-        return .jobs(matchingJobs, next: UInt64(cluster.state.jobs.jobs[i + 1].number.rawValue))
+    var last = JobNumber(0)
+    for number in state.jobs.candidates(for: filter) {
+      guard matchingJobs.count < limit, budget.spend(steps: 1) else {
+        return .jobs(matchingJobs, next: UInt64(last.rawValue))
       }
-      guard filter.period.contains(cluster.state.jobs.jobs[i].submitted) else { continue }
-      let number = cluster.state.jobs.jobs[i].number
-      // The counts of a job include its later parts.
-      guard cluster.state.jobs.jobs[i].head == number else { continue }
-      if let user = filter.user, user != cluster.state.jobs.jobs[i].spec.user { continue }
-      let endedAt = cluster.state.jobs.ended(number)
-      if !filter.all, endedAt != .none, endedAt.microseconds < since { continue }
-      if let label = filter.label, !cluster.state.jobs.jobs[i].spec.labels.contains(label) { continue }
-      if !filter.reasons.isEmpty, filter.reasons.isDisjoint(with: reasons(of: number)) { continue }
+      last = number
+      guard state.jobs.mayMatch(number, filter, recentSince: recentSince) else { continue }
+      budget.spend(steps: Self.progressSteps)
       let progress = progress(of: number)
-      if let state = filter.state, state != progress.shown { continue }
-      matchingJobs.append(progress)
+      if filter.state == nil || filter.state == progress.shown { matchingJobs.append(progress) }
     }
     return .jobs(matchingJobs, next: 0)
-  }
-
-  private func reasons(of head: JobNumber) -> FailureReasons {
-    guard let parts = cluster.state.jobs.open(head)?.parts else { return cluster.state.jobs[head].reasons }
-    return parts.reduce(into: FailureReasons()) { $0.formUnion(cluster.state.jobs[$1].reasons) }
   }
 
   func progress(of number: JobNumber) -> JobProgress {
@@ -103,7 +93,7 @@ extension MasterCore {
       counts: cluster.state.jobs.counts(of: number)
     )
     if progress.ended != .none {
-      progress.reasons = reasons(of: number)
+      progress.reasons = cluster.state.jobs.reasons(of: number)
       progress.reuser = cluster.state.jobs.reusers(of: number).last.map { cluster.state.jobs[$0].spec.id }
       let until = progress.ended.microseconds + settings.keepFinished.microseconds
       if !job.spec.files.isDeleted { progress.keptUntil = WallTime(microseconds: min(until, Limits.bytes)) }
@@ -173,7 +163,8 @@ extension MasterCore {
     var scanBudget = Self.examinedMax
     // A task whose priority was changed and restored is in the queue twice.
     var seenTasks: Set<TaskNumber> = []
-    for (run, shape) in queue.ready.first(limit) where scanBudget > 0 && !shownTasks.isFull {
+    for (run, shape) in queue.ready.first(limit) {
+      guard scanBudget > 0, shownTasks.views.count < limit, !shownTasks.isFull else { break }
       let readiness = queue.readiness(as: shape, in: cluster)
       var ready: [TaskNumber] = []
       for number in run.first.rawValue..<run.first.rawValue + UInt64(run.count) {
@@ -306,7 +297,8 @@ extension Query {
   /// Whether the answer may depend on the current shares. Their computation visits all users.
   var needsShares: Bool {
     switch self {
-    case .jobs, .overview, .nodes, .racks, .policy, .fileNeeds, .sharingNodes: false
+    case .jobs, .tasks, .spans, .waitingJobs, .overview, .nodes, .racks, .policy, .fileNeeds, .sharingNodes:
+      false
     default: true
     }
   }

@@ -2,11 +2,8 @@ import ReeveModel
 
 // Finds the jobs with pending tasks. Each is explained by a further query, because that takes milliseconds.
 extension MasterCore {
-  /// The ranges of one lane in which stuck jobs are searched.
-  private static let stuckRangesMax = 1_000
-
   func waitingJobs(_ id: JobID?, limit: Int, onlyStuck: Bool, at now: Now) -> Answer {
-    let stuck = stuckTasks(at: now)
+    let stuck = startFeasibility(at: now).map(allocation.stuckTasks) ?? [:]
     var heads = stuck.keys.sorted()
     if let id {
       guard let head = cluster.state.jobs[id] else { return .refused(cluster.state.noJob(id.text)) }
@@ -59,48 +56,20 @@ extension MasterCore {
   }
 
   func spans(for query: SpanQuery, at now: Now) -> SpanPage {
-    SpanScan.page(for: query, in: cluster.state, queue: queue, at: (now.wall, now.machineWall)) {
-      awaitsRacks(at: now) || canStart($0, at: now) && !allocation.awaitsMaintenance($0, $1)
-    }
+    SpanScan.page(
+      for: query,
+      in: cluster.state,
+      queue: queue,
+      at: (now.wall, now.machineWall),
+      feasibility: startFeasibility(at: now)
+    )
   }
 
-  /// A new leader doesn't know the nodes until their racks have connected.
-  private func awaitsRacks(at now: Now) -> Bool {
-    now.wall.microseconds - leadership.since.microseconds < settings.takeOverGrace.microseconds
+  /// `nil`: a new leader doesn't know the nodes yet, because their racks haven't connected.
+  private func startFeasibility(at now: Now) -> StartFeasibility? {
+    let awaitsRacks =
+      now.wall.microseconds - leadership.since.microseconds < settings.takeOverGrace.microseconds
       && cluster.state.registry.rackList.contains { !cluster.racks[$0].isSynchronized }
-  }
-
-  /// One queued task of each job that can't start even in an idle cluster.
-  private func stuckTasks(at now: Now) -> [JobNumber: TaskNumber] {
-    if awaitsRacks(at: now) { return [:] }
-    let shapes = Set(queue.ready.readyShapes.filter { !canStart(cluster.shapes[$0], at: now) })
-    var tasks: [JobNumber: TaskNumber] = [:]
-    for lane in queue.ready.runs {
-      let role = cluster.state.frameworks.role(named: cluster.state.role(ofJob: lane.front.job))
-      let exceedsRole = !role.allows(.zero, and: cluster.shapes.amounts(of: lane.shape))
-      guard shapes.contains(lane.shape) || exceedsRole || cluster.isStuckAtLimit(lane.front.first) else {
-        continue
-      }
-      let readiness = queue.readiness(as: lane.shape, in: cluster)
-      for range in queue.ready.tasks(at: lane.laneIndex).someRanges(Self.stuckRangesMax) {
-        let head = cluster.state.jobs[range.job].head
-        if tasks[head] == nil, readiness.isReady(range.first, range) { tasks[head] = range.first }
-      }
-    }
-    return tasks
-  }
-
-  private func canStart(_ shape: Shape, at now: Now) -> Bool {
-    guard shape.nodes == 1 else { return allocation.canStart(gang: shape) }
-    let registry = cluster.state.registry
-    for rack in registry.rackList where cluster.racks[rack].isSynchronized {
-      for node in cluster.racks[rack].nodes.values
-      where node.state == .up && node.isLargeEnough(for: shape) && node.health.isHealthy
-        && registry.drains[node.number] == nil
-      {
-        if shape.constraints.areMet(by: node.attributes(in: registry[rack].name)) { return true }
-      }
-    }
-    return !membership.scaler.sentences(for: shape, at: now).isEmpty
+    return awaitsRacks ? nil : StartFeasibility(allocation, scaler: membership.scaler, at: now)
   }
 }
