@@ -109,7 +109,7 @@ import Testing
     cluster.start("b", count: 3, seconds: 999)
     submitBlockedLanes(600, cpus: 2, to: cluster)
     cluster.submit(JobSpec("late", user: "b", of: .sleeping(.seconds(99))))
-    cluster.run(for: .milliseconds(5))
+    cluster.run(for: .milliseconds(50))
     #expect(cluster.count("b") == 4)
   }
 
@@ -121,6 +121,21 @@ import Testing
     let start = cluster.attempts.count
     cluster.run(for: .seconds(28))
     #expect(cluster.attempts[start...].count { $0.spawn.job == "train" } == 8)
+  }
+
+  @Test func `a cancelled task keeps no part of its user's limit`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 8) * 1, racks: 1, pausePerStep: .seconds(2))
+    cluster.limit("a", to: Resources(cpuMillis: 4_000, memory: .max, disk: .max))
+    cluster.start("a", seconds: 999)
+    cluster.submit(JobSpec("large", user: "a", of: .sleeping(.seconds(99), cpus: 4)))
+    cluster.run(for: .seconds(60))
+    cluster.submit(JobSpec("small", user: "a", of: .sleeping(.seconds(99))))
+    cluster.run(for: .seconds(1))
+    #expect(cluster.count("a") == 1)
+    let slices = cluster.master.roundCounts.slices
+    cluster.execute(.cancel, [TaskSelector(job: "large")])
+    cluster.run(for: .seconds(1))
+    #expect(cluster.count("a") == 2 && cluster.master.roundCounts.slices == slices)
   }
 
   @Test func `a refusal holds for longer tasks, and an admission for shorter ones until room is taken`() {

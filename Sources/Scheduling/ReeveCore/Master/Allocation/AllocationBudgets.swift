@@ -7,7 +7,7 @@ package import ReeveModel
 package struct AllocationBudgets: Sendable {
   /// The steps after which a round yields to events and queries.
   package var stepsPerRound = 6_000
-  /// The pause of planning that each step costs, so that it takes a few percent of the time.
+  /// The pause that each step costs, so that planning takes a few percent of the time.
   package var pausePerStep = TimeSpan.microseconds(80)
   /// The pauses that planning may put off, so that it is exact unless events follow each other closely.
   package var planningBurst = TimeSpan.seconds(10)

@@ -57,6 +57,8 @@ struct AllocationRound: Sendable {
   var openings = Openings(on: [])
   var servedQueue: Int?
   var vainSteps: [Int: Int] = [:]
+  /// The limit that a short round has last looked up, until the next request. Neighbouring lanes mostly share it.
+  var lastLimit: (owner: LimitOwner, limit: (quota: ResourceQuota, used: ResourceSet)?)?
 
   /// Rounds inherit these, so their attempts and jobs may be gone.
   var timelines: [Int: (timeline: NodeTimeline, revision: UInt64)] = [:]

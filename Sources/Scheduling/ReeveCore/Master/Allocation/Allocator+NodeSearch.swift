@@ -43,7 +43,9 @@ extension Allocator {
   ) throws(WaitReason) -> NodeBitset {
     let fitting = suitability.fittingNodes(for: request.shape, in: cluster)
     guard !fitting.isEmpty else { throw .noRoom }
-    let allowed = cluster.allowedNodes(among: fitting, for: request.shape, within: request.scope)
+    let untried =
+      round.kind == .short ? try untriedNodes(among: fitting, for: request, cluster, queue) : fitting
+    let allowed = cluster.allowedNodes(among: untried, for: request.shape, within: request.scope)
     guard suffice(allowed, for: request, cluster) else { throw .noRoom }
     reviseGangPlans(cluster)
     // A request that the present claims already stop passes no other.

@@ -36,6 +36,11 @@ extension Allocator {
           nodesLeft -= preempt(for: request, run, preemption, &cluster, &queue, &frameworks)
         } else {
           scheduleRound(at: dueAt)
+        }
+        // Short rounds continue the preemption, also after a rack has refused it.
+        if round.now < dueAt || reservations.pendingCount(for: run.laneIndex) > 0
+          || failedPreemptions.nextDeadline != nil
+        {
           queue.ready.wake(run.laneIndex)
         }
       }

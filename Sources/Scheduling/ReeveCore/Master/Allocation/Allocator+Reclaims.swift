@@ -30,10 +30,15 @@ extension Allocator {
     _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) {
+    guard queue.ready.shares.roles.count > 1 else { return }
     // One reclaim runs at a time. Otherwise the same surplus could be taken twice.
-    guard queue.ready.shares.roles.count > 1,
-      reservations.pending.allSatisfy(\.reclaimLimits.isEmpty)
-    else { return }
+    let isReclaiming = reservations.pending.contains { !$0.reclaimLimits.isEmpty }
+    if isReclaiming {
+      for request in round.blocked where announcedReclaims[request.key] != nil {
+        noteReclaimer(request.key, &queue)
+      }
+      return
+    }
     var dueRequests: [(request: AllocationRequest, count: Int)] = []
     for request in queue.ready.shares.hasGuarantees ? round.blocked : []
     where pass.reclaimers.count < settings.budgets.reclaimersMax || pass.reclaimers.contains(request.key) {
@@ -47,8 +52,7 @@ extension Allocator {
       let count = min(countBelowGuarantee, waitingCount(of: request, cluster, queue, frameworks))
       guard count > 0, let starvingSince = starvation[request.key] else { continue }
       let time = max(starvingSince + settings.reclaimAfter, reclaims.next)
-      pass.reclaimers.insert(request.key)
-      if let lane = request.key.lane { queue.ready.wake(lane) }
+      noteReclaimer(request.key, &queue)
       // A gang reclaims resources when it gets the plan.
       let isGang = cluster.shapes.isGang(request.shape)
       // Resources that become free at once shouldn't cost a framework its workers.
@@ -72,6 +76,12 @@ extension Allocator {
     if round.completesPass { withdrawReclaims(besides: pass.reclaimers, &frameworks) }
     guard !dueRequests.isEmpty else { return }
     reclaim(forOneOf: dueRequests, &cluster, &queue, &frameworks)
+  }
+
+  /// Lets short rounds continue the reclaim for a request.
+  private mutating func noteReclaimer(_ request: RequestKey, _ queue: inout SchedulingQueue) {
+    pass.reclaimers.insert(request)
+    if let lane = request.lane { queue.ready.wake(lane) }
   }
 
   /// Asks one rack to stop attempts for some tasks of one request.

@@ -114,6 +114,10 @@ extension Allocator {
   ) {
     var request = request
     let place = queue.ready.shares.place(of: request.member)
+    // The lane may have had equal tasks earlier in the pass.
+    if let lane = request.key.lane, queue.ready.head(at: lane).lastRound == 0 {
+      starvation.remove(request.key)
+    }
     let claimCount = claims.nodes(of: request.key).count
     do throws(WaitReason) {
       try findNodes(of: &request, cluster, queue, frameworks)
@@ -132,7 +136,11 @@ extension Allocator {
       }
     } catch {
       claims.setRank(of: request.task, start: plan(of: request.key)?.backfillEnd)
-      if round.postponed.contains(request.key) { reviseClaims(of: request, cluster, queue, frameworks) }
+      if round.postponed.contains(request.key) {
+        reviseClaims(of: request, cluster, queue, frameworks)
+      } else if round.blocked.last?.key != request.key {
+        starvation.remove(request.key)
+      }
       passOver(request, because: error, cluster, &queue)
     }
   }

@@ -51,6 +51,7 @@ extension Allocator {
     _ frameworks: FrameworkSessions
   ) {
     round.openings.forgetAdmissions()
+    round.lastLimit = nil
     queue.ready.choose(firstLanes(of: index, cluster, queue, frameworks), in: index)
   }
 
@@ -69,6 +70,26 @@ extension Allocator {
       queue.ready.choose(firstLanes(of: index, cluster, queue, frameworks), in: index)
     }
     return false
+  }
+
+  /// Leaves out the unchanged nodes that have most likely refused a lane before. A gang needs them all.
+  /// - Throws: if none is left.
+  func untriedNodes(
+    among fitting: NodeBitset,
+    for request: AllocationRequest,
+    _ cluster: Cluster,
+    _ queue: SchedulingQueue
+  ) throws(WaitReason) -> NodeBitset {
+    guard let lane = request.key.lane, let reason = queue.ready.wait(at: lane)?.reason,
+      !cluster.shapes.isGang(request.shape)
+    else { return fitting }
+    let hasLackedRoom = LaneHead.Trigger(reason) == .room
+    var tried = (hasLackedRoom ? claims.nodes : claims.awaitedNodes).subtracting(changedNodes)
+    for node in claims.nodes(of: request.key) { tried[node] = false }
+    let untried = fitting.subtracting(tried)
+    guard untried.isEmpty else { return untried }
+    if case .claimed(let node, _, _) = reason, fitting[node] { throw reason }
+    throw fitting.first.flatMap { claims[$0].last }.map(WaitReason.init) ?? .noRoom
   }
 
   /// Notes that a lane was served in vain. If it has only lacked room, later ones with its shape would, too.
@@ -133,20 +154,13 @@ extension Allocator {
     _ cluster: Cluster,
     _ queue: SchedulingQueue
   ) -> Bool {
-    var task = Applicant(
-      key: RequestKey(.lane(lane), head.shape),
-      needs: cluster.shapes.needs(of: head.shape),
-      rank: RequestRank(role: 0, place: nil),
-      bound: queue.ready.queues[lane.queue].lanes[lane.lane].kind.limit
-    )
-    task.boundWithStop = queue.ready.timeNeed(at: lane)?.span
-    if task.needs.gpuMillis == 0 { task.rank.priorityAgainstGPUs = .min }
+    let needs = cluster.shapes.needs(of: head.shape)
     var fitsAnywhere = false
     var isAdmitted = mayJoinBacklog(head.shape, cluster)
-    for node in round.openings.nodes where !isAdmitted && cluster.nodes.rooms[node].fits(task.needs) {
+    for node in round.openings.nodes where !isAdmitted && cluster.nodes.rooms[node].fits(needs) {
       guard suitability.suitableNodes(for: head.shape, in: cluster)[node] else { continue }
       fitsAnywhere = true
-      isAdmitted = admission(of: task, on: node, cluster).count > 0
+      isAdmitted = admission(of: lastApplicant(at: lane, needing: needs, queue), on: node, cluster).count > 0
     }
     round.steps += round.openings.nodes.count / Self.comparisonsPerStep
     round.openings.record(
@@ -155,5 +169,24 @@ extension Allocator {
       isAdmitted: isAdmitted
     )
     return isAdmitted
+  }
+
+  /// The first task of a lane, as if it had the worst rank.
+  private func lastApplicant(
+    at lane: ReadyQueue.LaneIndex,
+    needing needs: TaskNeeds,
+    _ queue: SchedulingQueue
+  ) -> Applicant {
+    let kind = queue.ready.queues[lane.queue].lanes[lane.lane].kind
+    var rank = RequestRank(role: 0, place: nil)
+    if needs.gpuMillis == 0 { rank.priorityAgainstGPUs = .min }
+    var task = Applicant(
+      key: RequestKey(.lane(lane), kind.shape),
+      needs: needs,
+      rank: rank,
+      bound: kind.limit
+    )
+    task.boundWithStop = kind.timeNeed?.span
+    return task
   }
 }

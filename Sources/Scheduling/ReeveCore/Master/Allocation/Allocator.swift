@@ -31,7 +31,7 @@ struct Allocator: Sendable {
   /// The current pass and round, or the last ones.
   var pass = PlanningPass()
   var round = AllocationRound(.short, number: 0, at: Now(boot: .distantPast, wall: .none))
-  /// The nodes with more room than the waiting requests have seen.
+  /// The nodes with more room or other windows than the waiting requests have seen.
   var changedNodes = NodeBitset()
   /// The requests that have passed blocked ones unseen, since the pass began.
   var overtakers = Overtakers()
@@ -52,7 +52,7 @@ struct Allocator: Sendable {
   var announcedReclaims: [RequestKey: AnnouncedReclaim] = [:]
 
   /// A hurried forecast pauses this many times as long after planning.
-  private static let hurriedSlowdown: Int64 = 200
+  private static let hurriedSlowdown = 200
 
   init(settings: MasterCore.Settings) {
     self.settings = settings

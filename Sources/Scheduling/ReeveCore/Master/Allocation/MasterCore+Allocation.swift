@@ -21,14 +21,14 @@ extension MasterCore {
     expireOffers(at: now.boot, into: &effects)
     rescindIncompleteOffers(into: &effects)
     guard !allocator.isPaused(at: now.boot, cluster) else { return }
-    let hasChanged = allocator.schedule.needsShortRound
+    let earlierRounds = allocator.counts
     runDueRounds(at: now, into: &effects)
     // Rescinded offers have freed resources that others wait for.
     if rescindHoarded(at: now.boot, into: &effects) {
       allocator.schedule.noteChange()
       runDueRounds(at: now, into: &effects)
     }
-    if hasChanged { allocator.recallForIdleNodes(at: now.boot, &cluster, queue) }
+    if allocator.counts != earlierRounds { allocator.recallForIdleNodes(at: now.boot, &cluster, queue) }
     allocator.nextRound = allocator.schedule.nextRound(after: now.boot)
   }
 

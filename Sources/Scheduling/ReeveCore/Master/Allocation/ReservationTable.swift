@@ -94,6 +94,8 @@ struct StarvationTable: Sendable {
     if starvingSince[name] == nil { starvingSince[name] = now }
   }
 
+  mutating func remove(_ name: RequestKey) { if !starvingSince.isEmpty { starvingSince[name] = nil } }
+
   mutating func keep(only names: Set<RequestKey>) {
     for name in starvingSince.keys.filter({ !names.contains($0) }) { starvingSince[name] = nil }
   }

@@ -12,12 +12,15 @@ struct RoundSchedule: Sendable {
   /// The start of the pass that isn't complete yet. `nil`: there is none.
   private var passStart: Instant?
   private var planning: RateLimit
+  private var shortRounds = RateLimit(burst: .milliseconds(100))
   /// Multiplies the pauses of planning.
-  var slowdown: Int64 = 1
+  var slowdown = 1
   private(set) var timer: Instant?
 
   /// Bounds the pause after one slice, so that sums don't overflow.
   private static let pauseMax = TimeSpan.seconds(86_400)
+  /// Short rounds pause, too, so that one serves many changes under load. Freed room waits meanwhile.
+  private static let shortPauseMax = TimeSpan.milliseconds(25)
 
   init(_ budgets: AllocationBudgets) {
     self.budgets = budgets
@@ -51,15 +54,17 @@ struct RoundSchedule: Sendable {
     return isPassRunning ? .laterSlice : needsPass ? .firstSlice : nil
   }
 
-  /// A pass that begins at this instant serves the changes itself.
+  /// A pass that begins at this instant serves the changes itself. An older one lacks the requests before its cursor.
   func isShortRoundDue(at now: Instant) -> Bool {
-    needsShortRound && (dueSlice(at: now) == nil || passStart ?? now < now)
+    guard needsShortRound else { return false }
+    return dueSlice(at: now) == nil ? shortRounds.debtEnd <= now : passStart ?? now < now
   }
 
   /// The earliest time for the rounds that are still needed, apart from the timer. `nil`: there are none.
   func nextRound(after now: Instant) -> Instant? {
-    if needsShortRound { return now }
-    return needsPass || isPassRunning ? max(now, planning.debtEnd) : nil
+    let slice = needsPass || isPassRunning ? planning.debtEnd : nil
+    let shortRound = needsShortRound ? shortRounds.debtEnd : nil
+    return [slice, shortRound].compactMap(\.self).min().map { max($0, now) }
   }
 
   mutating func begin(_ kind: AllocationRound.Kind, at now: Instant) {
@@ -73,13 +78,18 @@ struct RoundSchedule: Sendable {
     guard round.kind != .short else {
       // Without a grant, the next round would spend its steps on the same requests.
       needsShortRound = round.hasYielded && round.grantSteps > 0
+      guard !needsShortRound else { return }
+      _ = shortRounds.charge(pause(for: round.steps), at: round.now, longest: Self.shortPauseMax)
       return
     }
-    let steps = Int64(max(0, round.steps - budgets.freeSteps))
-    let pause = TimeSpan.microseconds(steps * slowdown * budgets.pausePerStep.microseconds)
+    let pause = pause(for: slowdown * max(0, round.steps - budgets.freeSteps))
     _ = planning.charge(pause, at: round.now, longest: Self.pauseMax)
     guard round.completesPass else { return }
     if passStart == round.now, !needsPass { needsShortRound = false }
     passStart = nil
+  }
+
+  private func pause(for steps: Int) -> TimeSpan {
+    .microseconds(Int64(steps) * budgets.pausePerStep.microseconds)
   }
 }

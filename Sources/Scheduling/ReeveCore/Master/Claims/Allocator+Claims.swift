@@ -40,9 +40,13 @@ extension Allocator {
     inputs.nodes = nodes.members()
     for var demand in pass.gpuDemands {
       demand.nodes = demand.nodes.intersection(nodes)
+      guard !demand.nodes.isEmpty else { continue }
       if demand.owner.lane != nil {
         demand.count = min(demand.count, queue.ready.readyCount(demand.owner.shape))
       }
+      let keptCount = claims.standingTaskCount(of: demand.owner.shape, besides: nodes) / demand.nodesPerTask
+      demand.limitedCount = max(0, demand.limitedCount - max(0, keptCount - demand.count))
+      demand.count = max(0, demand.count - keptCount)
       inputs.gpuDemands.append(demand)
     }
     claims.replaceStanding(on: nodes, by: standingRules.flatMap { $0.claims(in: inputs) }, inputs.rooms)
@@ -218,7 +222,9 @@ extension Allocator {
     if round.kind != .short { pass.longestWaits = nil }
     guard !waits.isEmpty else { return settledNodes }
     var neededCounts: [RequestKey: Int] = [:]
-    for key in round.grantedWaits { neededCounts[key] = round.hasYielded ? .max : 0 }
+    for key in round.grantedWaits {
+      neededCounts[key] = round.completesPass ? 0 : key.lane.map(queue.ready.count) ?? .max
+    }
     for key in round.postponed where waits[key] != nil { neededCounts[key] = .max }
     for request in round.blocked where waits[request.key] != nil {
       neededCounts[request.key] =

@@ -170,6 +170,22 @@ package struct ClaimTable: Sendable {
     return kept.reduce(.zero) { $0 + $1.amounts }
   }
 
+  /// The number of tasks of a shape for which standing claims keep room, on all but some nodes.
+  func standingTaskCount(of shape: ShapeNumber, besides nodes: NodeBitset) -> Int {
+    var count = 0
+    for node in standingNodes.members(besides: nodes) {
+      let claims = rows[node].claims
+      for index in claims.indices
+      where claims[index].requestRank == nil && claims[index].owner?.shape == shape {
+        count += claims[index].count
+        if claims[index].inherited != .zero {
+          count += claims[index].needs.resources.count(in: claims[index].inherited)
+        }
+      }
+    }
+    return count
+  }
+
   // MARK: Changes
 
   /// Replaces all claims that belong to no single waiting task.

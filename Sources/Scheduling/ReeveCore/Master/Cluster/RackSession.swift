@@ -125,7 +125,7 @@ struct RackSession: Sendable {
   ///
   /// With this backlog, freed resources are reused without a round trip to the master. The target is the
   /// number of short tasks that end at the rack in 0.1 s plus two round trips.
-  func backlogTarget(at now: Instant) -> Int {
+  @inline(__always) func backlogTarget(at now: Instant) -> Int {
     let (trips, span) = (2 * roundTrip.seconds, Self.shortWindowSeconds)
     let shortAttemptEnds = Double(shortTermEndRate.current(at: now)) * (span + trips) / span
     let longAttemptEnds =

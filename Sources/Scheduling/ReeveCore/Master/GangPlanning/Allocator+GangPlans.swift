@@ -1,7 +1,7 @@
 import OrderedCollections
 import ReeveModel
 
-// Gives blocked gangs their plans. A plan is made again whenever its gang is served, and after each start that can change it.
+// Gives blocked gangs their plans. A plan is made again whenever its gang is served, and after each start in a pass that can change it.
 extension Allocator {
   /// The plan of a gang that has claims.
   func plan(of request: RequestKey) -> GangPlan? {

@@ -84,19 +84,29 @@ extension Allocator {
   }
 
   /// Whether the rest of a limit suffices for the first task of a lane.
-  @inline(never) func fitsLimit(
+  @inline(never) mutating func fitsLimit(
     _ lane: ReadyQueue.LaneIndex,
     of owner: LimitOwner,
     _ cluster: Cluster,
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) -> Bool {
-    guard let (quota, used) = limit(of: owner, cluster, queue, frameworks) else { return false }
+    if round.lastLimit?.owner != owner {
+      round.lastLimit = (owner, limit(of: owner, cluster, queue, frameworks))
+    }
+    guard let (quota, used) = round.lastLimit?.limit else { return false }
     let amounts = queue.ready.queues[lane.queue].lanes[lane.lane].resources
     guard quota.count(of: amounts, usage: used) > 0 else { return false }
     let head = queue.ready.head(at: lane)
     let kept = keptLimit(of: owner, from: RequestKey(.lane(lane), head.shape), rank: head.position.rank)
     return kept.map { quota.count(of: amounts, usage: used, besides: $0.amounts) > 0 } ?? true
+  }
+
+  /// Ends the keeping of limits for the lanes that have lost their tasks.
+  mutating func releaseUnneededLimits(_ ready: ReadyQueue) {
+    func isNeeded(_ kept: KeptLimit) -> Bool { kept.owner.lane.map { ready.count(at: $0) > 0 } ?? true }
+    for (owner, kept) in pass.keptLimits where !isNeeded(kept) { pass.keptLimits[owner] = nil }
+    for (owner, kept) in pass.formerKeptLimits where !isNeeded(kept) { pass.formerKeptLimits[owner] = nil }
   }
 
   /// Ends the keeping of limits for a request that has got a task.

@@ -26,7 +26,7 @@ struct LaneHead: Sendable {
   /// `.last`: the lane is empty.
   var position = QueuePosition.last
   var trigger = Trigger.always
-  /// The number of the last round that has passed over the lane.
+  /// The number of the last round that has passed over the lane. 0: none has, since it was empty.
   var lastRound = 0
 
   init(of kind: UserQueue.LaneKey) {

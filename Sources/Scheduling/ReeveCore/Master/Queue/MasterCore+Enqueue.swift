@@ -21,6 +21,7 @@ extension MasterCore {
   mutating func dequeue(_ runs: [TaskRange]) {
     let removedRanges = runs.sorted { $0.first < $1.first }
     queue.ready.remove(removedRanges, of: cluster.state.jobs.owners(of: removedRanges))
+    allocator.releaseUnneededLimits(queue.ready)
     frameworks.removeReturned(removedRanges)
   }
 

@@ -58,7 +58,7 @@ extension ReadyQueue {
   func head(at laneIndex: LaneIndex) -> LaneHead { queues[laneIndex.queue].heads[laneIndex.lane] }
 
   /// Why the first task of a lane waits, and since when. `nil`: no round has reached it.
-  func wait(at laneIndex: LaneIndex) -> (reason: WaitReason, since: Instant)? {
+  func wait(at laneIndex: LaneIndex) -> (reason: WaitReason, since: Instant?)? {
     count(at: laneIndex) > 0 ? queues[laneIndex.queue].lanes[laneIndex.lane].wait : nil
   }
 

@@ -23,8 +23,8 @@ struct UserQueue: Sendable {
     /// Resources of each task.
     var resources: ResourceSet
     var ready = ReadyTasks()
-    /// Why the first task was last passed over, and when that first happened. `nil`: no round has reached it.
-    var wait: (reason: WaitReason, since: Instant)?
+    /// Why the lane was last passed over, and when that first happened to its first task. `nil`: it hasn't.
+    var wait: (reason: WaitReason, since: Instant?)?
     /// Whether the planning pass is done with the lane.
     var isSetAside = false
   }
@@ -92,6 +92,7 @@ struct UserQueue: Sendable {
       heads.append(LaneHead(of: kind))
     }
     heads[lane] = LaneHead(of: kind)
+    lanes[lane].isSetAside = false
     lanes[lane].kind = kind
     lanes[lane].resources = resources
     laneIndexByKey[kind] = lane
@@ -153,10 +154,12 @@ struct UserQueue: Sendable {
   private mutating func refresh(_ lane: Int) {
     let position = lanes[lane].ready.front?.position ?? .last
     guard position != heads[lane].position else { return }
-    lanes[lane].wait = nil
+    // A later task of the lane finds no more room than the one before it.
+    let keepsWaiting = heads[lane].trigger == .room && heads[lane].position < position && position != .last
+    if keepsWaiting { lanes[lane].wait?.since = nil } else { lanes[lane].wait = nil }
     changeHead(of: lane) { head in
       head.position = position
-      head.trigger = .always
+      if !keepsWaiting { head.trigger = .always }
     }
     if !lanes[lane].isSetAside { fronts[lane] = position }
   }

@@ -73,6 +73,9 @@ extension MasterCore {
     guard !entries.isEmpty else { return }
     for entry in entries { commit(entry, into: &effects) }
     membership.forgetEviction(of: node)
+    if let index = cluster.nodes.index(of: node, in: cluster.state.registry[node].rack) {
+      allocator.changedNodes[index] = true
+    }
     sendService(of: node)
   }
 
