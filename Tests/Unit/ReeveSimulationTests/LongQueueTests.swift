@@ -59,6 +59,16 @@ import Testing
     #expect(cluster.master.roundCounts.slices == slices)
   }
 
+  @Test func `under load, one short round serves many ends`() throws {
+    let cluster = try cluster(NodeBlueprint(cpus: 50) * 2, racks: 2)
+    cluster.drawRunTimes(from: .recorded((600...900).map { .milliseconds($0) }))
+    cluster.submit(JobSpec("a", user: "a", count: 100, of: .sleeping(nil)))
+    cluster.run(for: .milliseconds(600))
+    let rounds = cluster.master.roundCounts.shortRounds
+    try cluster.finish()
+    #expect(cluster.master.roundCounts.shortRounds - rounds <= 14)
+  }
+
   @Test func `a short round finds the one lane that fits behind many others`() throws {
     let cluster = try cluster(NodeBlueprint(cpus: 4) * 1, racks: 1)
     cluster.start("long", count: 3, seconds: 999)

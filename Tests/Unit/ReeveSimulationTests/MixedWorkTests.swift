@@ -36,22 +36,18 @@ import Testing
     #expect(cluster.count("train") == 2 && cluster.running.count == 16)
   }
 
-  @Test(.slow) func `a busy master collects events, and still plans gangs`() throws {
+  @Test(.slow) func `a busy master spaces out its passes, and still plans gangs`() throws {
     let cluster = try cluster(NodeBlueprint(cpus: 2) * 104, racks: 4)
     let small = TaskTemplate.sleeping(.milliseconds(200), cpus: 1)
     for user in 0..<120 { cluster.submit(JobSpec("u\(user)", user: "u\(user)", count: 15, of: small)) }
     var wide = TaskTemplate.sleeping(.milliseconds(200), cpus: 2)
     wide.nodes = 4
     cluster.submit(JobSpec("wide", user: "wide", of: wide), at: .milliseconds(700))
-    var rounds: Set<Int64> = []
-    cluster.onMasterEffect = { [unowned cluster] effect in
-      if case .record(.assigned) = effect { rounds.insert(cluster.now.microseconds) }
-    }
     try cluster.finish()
     let members = cluster.attempts.filter { $0.amounts.standard.cpuMillis > 1_000 }
     let start = try #require(members.first).start
     #expect(start < .milliseconds(1_500))
-    #expect(rounds.count < 500)
+    #expect(cluster.master.roundCounts.shortRounds > 0)
     #expect(cluster.now < .milliseconds(2_500))
   }
 
@@ -62,13 +58,11 @@ import Testing
       template.timeLimit = .seconds(Int64(10 + index / 200))
       cluster.submit(JobSpec("j\(index)", user: "u\(index % 200)", count: 2, of: template))
     }
-    var entriesByTurn: [Int64: Int] = [:]
-    cluster.onMasterEffect = { [unowned cluster] effect in
-      if case .record(.assigned) = effect { entriesByTurn[cluster.now.microseconds, default: 0] += 1 }
-    }
+    let earlierRounds = cluster.master.roundCounts
+    cluster.run(for: .zero)
+    #expect(cluster.master.roundCounts.slices > earlierRounds.slices + 1)
+    #expect(cluster.master.roundCounts.passes == earlierRounds.passes + 1)
     try cluster.finish()
-    let firstTurn = try #require(entriesByTurn.keys.min())
-    #expect(entriesByTurn[firstTurn + 1] != nil)
     #expect(cluster.attempts.count == 2_400)
     #expect(cluster.now < .seconds(2))
   }
@@ -83,9 +77,10 @@ import Testing
       job.mayWaitForNodes = true
       cluster.submit(job)
     }
-    cluster.run(for: .zero)
+    cluster.start("earlier", count: 2, cpus: 8, seconds: 6)
     cluster.submit(JobSpec("a", user: "a", count: 99, of: task))
-    cluster.start("b", count: 99, role: Role.batchName, asFramework: true)
+    cluster.start("b", count: 99, seconds: 99, role: Role.batchName, asFramework: true)
+    cluster.run(for: .seconds(10))
     #expect(cluster.refusals.isEmpty)
     #expect(["a", "b"].map(cluster.count) == [8, 8])
   }

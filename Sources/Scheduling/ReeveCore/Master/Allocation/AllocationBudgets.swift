@@ -12,7 +12,7 @@ package struct AllocationBudgets: Sendable {
   /// The pauses that planning may put off, so that it is exact unless events follow each other closely.
   package var planningBurst = TimeSpan.seconds(10)
   /// The steps of a slice that cost no pause. A short round would take as long.
-  package var freeSteps = 256
+  package var freeSteps = 64
   /// The steps of a pass for choosing the nodes of claims. Each queue and each framework has an equal part.
   package var searchStepsMax = 100_000
   /// The steps that a short round spends in vain on one queue. Its other lanes wait for a later round.
