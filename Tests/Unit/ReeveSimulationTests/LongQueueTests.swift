@@ -148,6 +148,22 @@ import Testing
     #expect(cluster.count("a") == 2 && cluster.master.roundCounts.slices == slices)
   }
 
+  @Test(.slow) func `a task for one node keeps it, although others have waited longer for any node`() throws {
+    let cluster = VirtualCluster(try (NodeBlueprint(cpus: 8) * 8).inRacks(2), linkDelay: .milliseconds(1))
+    cluster.drawRunTimes(from: .recorded((5...30).map { .seconds($0) }))
+    let limit = Resources(cpuMillis: 16_000, memory: .max, disk: .max)
+    cluster.execute(.role(RoleChange(name: "lab", limit: .amounts(limit))))
+    for cpus in [1, 2, 4] { cluster.start("lab\(cpus)", count: 999, cpus: cpus, seconds: 16, role: "lab") }
+    for cpus in [1, 2, 4, 8] { cluster.start("any\(cpus)", count: 999, cpus: cpus, seconds: 16) }
+    for node in 0..<4 {
+      var job = JobSpec("pinned\(node)", user: "pinned\(node)", of: .sleeping(nil, cpus: 8))
+      job.templates[0].constraints = [AttributeConstraint("node", in: ["node-\(node)"])]
+      cluster.submit(job)
+      cluster.run(for: .seconds(35))
+      #expect(cluster.attempts.contains { $0.spawn.job == job.id })
+    }
+  }
+
   @Test func `a refusal holds for longer tasks, and an admission for shorter ones until room is taken`() {
     var openings = Openings(on: [0])
     let shape = ShapeNumber(1)

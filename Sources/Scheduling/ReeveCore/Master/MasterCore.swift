@@ -112,7 +112,7 @@ package struct MasterCore: Core {
 
   /// Handles an event that needs no more jobs from the archive.
   mutating func dispatch(_ event: MasterEvent, at now: Now, into effects: inout [MasterEffect]) {
-    if !event.onlyReads { allocator.schedule.noteChange() }
+    if !event.onlyReads { allocator.noteChange() }
     switch event {
     case .leading(let term): lead(term, at: now, into: &effects)
     case .rackConnected(let session, let hello): connect(hello, on: session, at: now, into: &effects)
@@ -120,9 +120,7 @@ package struct MasterCore: Core {
       handle(registration: report, on: session, at: now, into: &effects)
     case .rackReported(let session, let report): handle(report, on: session, at: now, into: &effects)
     case .rackDisconnected(let session, let silence):
-      if let rack = cluster.racks.rack(of: session) { voidOffers(of: rack, at: now.boot, into: &effects) }
-      cluster.racks.close(session, disconnectedSince: now.boot - silence)
-      queue.powerCuts.needsReview = true
+      disconnectRack(session, silentFor: silence, at: now.boot, into: &effects)
     case .rackUnreachable(let node, let address, let reached):
       noteUnreachable(address, from: node, reached: reached, at: now, into: &effects)
     case .nodeLocated(let request, let node, let rack, let credential, let isVirtual):
@@ -185,7 +183,7 @@ package struct MasterCore: Core {
 
   package mutating func decide(at now: Now, into effects: inout [MasterEffect]) {
     guard leadership.isLeading else { return }
-    expireAllocationTimers(at: now.boot)
+    allocator.beginTurn(at: now.boot, otherDeadlines: [backlogDeadline, frameworkDeadline])
     extendDeadlinesIfLate(at: now.boot)
     reassignOrphanedRacks(at: now, into: &effects)
     answerPendingNodeLookups(at: now, into: &effects)
@@ -251,8 +249,7 @@ package struct MasterCore: Core {
     usage.recordEntry(entry, before: cluster.state)
     cluster.apply(entry, queued: &queue.pending)
     noteUrgency(entry)
-    // A round sees its own assignments.
-    if allocator.round.phase == .ended { allocator.schedule.noteChange() }
+    allocator.noteChange()
     cluster.archive.needsReview = true
     frameworks.evictions.recordEntry(entry, in: cluster.state.registry)
     effects.append(.record(entry))

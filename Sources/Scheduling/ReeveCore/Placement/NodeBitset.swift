@@ -1,5 +1,5 @@
 /// A set of indices in a `CapacityIndex`, with one bit per node.
-struct NodeBitset: Sendable {
+struct NodeBitset: Hashable, Sendable {
   private var words: [UInt64] = []
 
   static let wordSize = 64

@@ -101,6 +101,8 @@ import Testing
     begin(job(array: 1_000, ("part", [], []), ("all", keys.map { "%{part.\($0)}" }, [0])))
     let values = keys.map { TaskTemplate.Variable(name: $0, value: String(repeating: "x", count: 100)) }
     master.offer(.cores(1_000, memory: 64))
+    // So many launches take several turns.
+    while master.core.nextDeadline == master.now.boot { master.turn() }
     let ends = (1...1_000).map { task in
       var end = master.end(task)
       end.detail = (try? TaskOutputs(values)).map { TaskEnd.Detail(outputs: $0) }

@@ -158,6 +158,14 @@ extension Allocator {
 }
 
 extension Cluster {
+  /// Recalls the backlogs of all racks, including tasks that are on their way there.
+  mutating func recallAll() {
+    for rack in state.registry.rackList
+    where racks[rack].isSynchronized && state.registry[rack].waitingCount > 0 {
+      racks.recallAll(of: .any, on: rack)
+    }
+  }
+
   /// Whether a task is expected to be short enough for a rack's backlog.
   fileprivate func isKnownAsShort(_ task: TaskNumber, on rack: RackNumber) -> Bool {
     guard let runTime = state.duration(of: state.template(of: task)).expected() else { return false }

@@ -60,21 +60,6 @@ struct Allocator: Sendable {
   }
 }
 
-extension Allocator {
-  mutating func scheduleRound(at time: Instant) {
-    if round.now < time { schedule.setTimer(at: time) }
-  }
-
-  /// Whether all changes have had their rounds.
-  var isSettled: Bool { gangs.pause.deadline == nil && nextRound == nil }
-
-  /// The next time at which a round is needed without an event.
-  var nextDeadline: Instant? {
-    if let pauseEnd = gangs.pause.deadline { return pauseEnd }
-    return [nextRound, schedule.timer, failedPreemptions.nextDeadline].compactMap(\.self).min()
-  }
-}
-
 // Look-ups of offers.
 extension Allocator {
   /// Offers that weren't answered within `offerExpiry`.

@@ -25,25 +25,16 @@ extension MasterCore {
     runDueRounds(at: now, into: &effects)
     // Rescinded offers have freed resources that others wait for.
     if rescindHoarded(at: now.boot, into: &effects) {
-      allocator.schedule.noteChange()
+      allocator.noteChange()
       runDueRounds(at: now, into: &effects)
     }
     if allocator.counts != earlierRounds { allocator.recallForIdleNodes(at: now.boot, &cluster, queue) }
-    allocator.nextRound = allocator.schedule.nextRound(after: now.boot)
-  }
-
-  /// Counts the deadlines since the last turn as a change, if they concern the allocator.
-  mutating func expireAllocationTimers(at now: Instant) {
-    allocator.nextRound = nil
-    allocator.schedule.expireTimer(at: now)
-    guard !allocator.schedule.needsShortRound else { return }
-    let deadlines = [backlogDeadline, frameworkDeadline, allocator.failedPreemptions.nextDeadline]
-    if deadlines.contains(where: { $0 ?? .distantFuture <= now }) { allocator.schedule.noteChange() }
+    allocator.endTurn(at: now.boot)
   }
 
   private mutating func runDueRounds(at now: Now, into effects: inout [MasterEffect]) {
-    if allocator.schedule.isShortRoundDue(at: now.boot) { runRound(.short, at: now, into: &effects) }
-    if let slice = allocator.schedule.dueSlice(at: now.boot) { runRound(slice, at: now, into: &effects) }
+    if allocator.isShortRoundDue(at: now.boot) { runRound(.short, at: now, into: &effects) }
+    if let slice = allocator.dueSlice(at: now.boot) { runRound(slice, at: now, into: &effects) }
   }
 
   private mutating func runRound(
@@ -115,14 +106,6 @@ extension MasterCore {
         let task = allocator.recordVictims(victims.map(\.attempt), of: id, on: rack, cluster, &frameworks)
       else { continue }
       for victim in victims { usage.notePreemption(of: victim.attempt, for: task) }
-    }
-  }
-
-  /// Recalls the backlogs of all racks, including tasks that are on their way there.
-  mutating func recallAll() {
-    for rack in cluster.state.registry.rackList
-    where cluster.racks[rack].isSynchronized && cluster.state.registry[rack].waitingCount > 0 {
-      cluster.racks.recallAll(of: .any, on: rack)
     }
   }
 

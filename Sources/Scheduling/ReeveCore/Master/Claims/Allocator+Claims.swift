@@ -160,15 +160,21 @@ extension Allocator {
     return keys
   }
 
-  /// One claim binds all requests, so that no task starves: that of the longest wait for its node.
+  /// One claim binds all requests, so that no task starves: that of the longest wait for a set of nodes.
+  ///
+  /// A queue gets one for each part of the cluster. Otherwise constraints could buy a user any number of them.
   private func longestWaits(among requests: [AllocationRequest]) -> [AllocationRequest] {
     let starts = requests.map { waits[$0.key]?.since ?? round.now }
-    var contestedNodes = NodeBitset()
+    var nodeSets: Set<NodeBitset> = []
+    var nodesByOwner: [ShareTree.Member.Source: NodeBitset] = [:]
     var longest: [AllocationRequest] = []
     for index in requests.indices.sorted(by: { starts[$0] < starts[$1] }) {
-      guard let node = claims.nodes(of: requests[index].key).first, !contestedNodes[node] else { continue }
+      let key = requests[index].key
+      guard let node = claims.nodes(of: key).first, nodesByOwner[key.owner]?[node] != true,
+        nodeSets.insert(requests[index].nodes).inserted
+      else { continue }
       longest.append(requests[index])
-      contestedNodes.formUnion(requests[index].nodes)
+      nodesByOwner[key.owner, default: NodeBitset()].formUnion(requests[index].nodes)
     }
     return longest
   }

@@ -55,7 +55,7 @@ extension MasterCore {
     guard isDefault || hasUnfinishedTasks(record.name) else { return }
     limitUnfinishedTasks(into: &effects)
     rebuildQueue(at: now)
-    recallAll()
+    cluster.recallAll()
     let attempts = cluster.state.active.filter {
       isDefault || cluster.state.jobs[$0.value.job].spec.user == record.name
     }

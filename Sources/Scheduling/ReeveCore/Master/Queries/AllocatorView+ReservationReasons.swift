@@ -33,11 +33,11 @@ extension AllocatorView {
     }
     for (key, nodes) in allocator.claims.nodesByRequest where key.shape == shape {
       guard let index = key.lane.flatMap({ position(of: view, in: $0, among: nodes.count) }) else { continue }
+      let end = view.placement.isExclusive ? "it is empty" : "\(view.shape.amounts.words) are free there"
       return Explanation(
         task: view,
         code: .gathering,
-        sentence:
-          "\(next)Node \(name(of: nodes[index])) is reserved for this task, until \(view.shape.amounts.words) are free there."
+        sentence: "\(next)Node \(name(of: nodes[index])) is reserved for this task, until \(end)."
       )
     }
     return nil

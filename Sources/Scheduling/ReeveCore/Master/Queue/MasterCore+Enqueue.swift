@@ -9,7 +9,7 @@ extension MasterCore {
     if !queue.readersByProducer.isEmpty { releaseReaders() }
     for task in queue.retryDue(at: now.boot) { markChanged(task) }
     queue.beginDue(atMost: settings.piecesMax, in: cluster.state, at: now)
-    if !queue.pending.isEmpty { allocator.schedule.noteChange() }
+    if !queue.pending.isEmpty { allocator.noteChange() }
     for tasks in queue.enqueuePending(atMost: settings.piecesMax, in: &cluster, at: now) {
       frameworks[tasks.framework].returned.add(tasks.run, shape: tasks.shape)
     }
@@ -33,20 +33,5 @@ extension MasterCore {
     data.windows = [:]
     allocator.releaseClaims { _ in true }
     allocator.abandonPass()
-  }
-}
-
-extension JobTable {
-  /// A range may span several jobs.
-  fileprivate func owners(of runs: [TaskRange]) -> Set<UserNumber> {
-    var owners: Set<UserNumber> = []
-    for run in runs {
-      var next = run.first
-      while next < run.end, let job = number(of: next) {
-        owners.insert(user(of: job))
-        next = self[job].task(self[job].count)
-      }
-    }
-    return owners
   }
 }

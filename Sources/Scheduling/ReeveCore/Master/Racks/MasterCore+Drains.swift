@@ -61,7 +61,7 @@ extension MasterCore {
     let rows = try cluster.state.registry.windows(of: nodes, after: change, by: user, at: now.machineWall)
     for (node, windows) in rows { serve(node, [.windowsSet(node, windows)], into: &effects) }
     guard case .plan = change else { return rows.count }
-    recallAll()
+    cluster.recallAll()
     return cluster.state.taskCount(on: Set(nodes))
   }
 
@@ -73,9 +73,7 @@ extension MasterCore {
     guard !entries.isEmpty else { return }
     for entry in entries { commit(entry, into: &effects) }
     membership.forgetEviction(of: node)
-    if let index = cluster.nodes.index(of: node, in: cluster.state.registry[node].rack) {
-      allocator.changedNodes[index] = true
-    }
+    allocator.noteChange(of: node, cluster)
     sendService(of: node)
   }
 

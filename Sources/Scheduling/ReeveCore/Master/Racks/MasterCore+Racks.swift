@@ -24,6 +24,17 @@ extension MasterCore {
     }
   }
 
+  mutating func disconnectRack(
+    _ session: SessionNumber,
+    silentFor silence: TimeSpan,
+    at now: Instant,
+    into effects: inout [MasterEffect]
+  ) {
+    if let rack = cluster.racks.rack(of: session) { voidOffers(of: rack, at: now, into: &effects) }
+    cluster.racks.close(session, disconnectedSince: now - silence)
+    queue.powerCuts.needsReview = true
+  }
+
   /// The reason to refuse a rack scheduler that claims a rack by name. `nil`: none.
   ///
   /// The first one with a name keeps the rack. Otherwise two of them would replace each other forever.

@@ -322,7 +322,7 @@ extension MasterCore {
       }
     }
     // Racks start their waiting tasks in the old order.
-    if cluster.state.policy.order == .priority { recallAll() }
+    if cluster.state.policy.order == .priority { cluster.recallAll() }
     return affectedRanges.taskCount
   }
 
@@ -334,7 +334,7 @@ extension MasterCore {
     sendPlacement()
     rebuildQueue(at: now)
     // Racks start their waiting tasks in the old order. Running attempts may now be preempted.
-    recallAll()
+    cluster.recallAll()
     if policy.preempts { sendPriorities() }
     return cluster.state.jobs.jobs.reduce(0) { $0 + $1.counts[.queued] }
   }

@@ -18,7 +18,7 @@ extension MasterCore {
     try admit(pending, by: change)
     resize(pending, by: change, into: &effects)
     // Racks have the old request.
-    if !runs(pending, where: { state, _ in state == .assigned }).isEmpty { recallAll() }
+    if !runs(pending, where: { state, _ in state == .assigned }).isEmpty { cluster.recallAll() }
     return pending.taskCount
   }
 

@@ -43,3 +43,18 @@ extension ClusterState {
     CommandReceipt(id: id, outcome: outcome, issued: wall, nextAttempt: firstFreeAttempt)
   }
 }
+
+extension JobTable {
+  /// The users of some tasks. A range may span several jobs.
+  func owners(of runs: [TaskRange]) -> Set<UserNumber> {
+    var owners: Set<UserNumber> = []
+    for run in runs {
+      var next = run.first
+      while next < run.end, let job = number(of: next) {
+        owners.insert(user(of: job))
+        next = self[job].task(self[job].count)
+      }
+    }
+    return owners
+  }
+}
