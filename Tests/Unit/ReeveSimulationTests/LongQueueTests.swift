@@ -153,14 +153,24 @@ import Testing
     cluster.drawRunTimes(from: .recorded((5...30).map { .seconds($0) }))
     let limit = Resources(cpuMillis: 16_000, memory: .max, disk: .max)
     cluster.execute(.role(RoleChange(name: "lab", limit: .amounts(limit))))
-    for cpus in [1, 2, 4] { cluster.start("lab\(cpus)", count: 999, cpus: cpus, seconds: 16, role: "lab") }
-    for cpus in [1, 2, 4, 8] { cluster.start("any\(cpus)", count: 999, cpus: cpus, seconds: 16) }
+    for user in 0..<6 {
+      for cpus in user < 2 ? [1, 2, 4] : [1, 2, 4, 8] {
+        var job = JobSpec("\(user)-\(cpus)", user: "u\(user)", count: 3_000, of: .sleeping(nil, cpus: cpus))
+        job.templates[0].timeLimit = .seconds(31)
+        job.role = user < 2 ? "lab" : ""
+        cluster.submit(job)
+      }
+    }
+    cluster.run(for: .seconds(60))
     for node in 0..<4 {
       var job = JobSpec("pinned\(node)", user: "pinned\(node)", of: .sleeping(nil, cpus: 8))
       job.templates[0].constraints = [AttributeConstraint("node", in: ["node-\(node)"])]
       cluster.submit(job)
-      cluster.run(for: .seconds(35))
-      #expect(cluster.attempts.contains { $0.spawn.job == job.id })
+      let deadline = cluster.now + .seconds(32)
+      while !cluster.running.contains(where: { $0.spawn.job == job.id }) {
+        try #require(cluster.now < deadline)
+        cluster.run(for: .seconds(1))
+      }
     }
   }
 

@@ -81,6 +81,8 @@ struct PassingCheck: Sendable {
   /// Whether a task is within its limits, and has its nodes once all processes but the endless ones have ended.
   private func canStartInTheEnd(_ index: Int, in cluster: SettledCluster) -> Bool {
     let task = cluster.ledger.tasks[index]
+    // A launch may be on a silent node. It returns to the queue only when that node is lost.
+    guard task.state != .assigned || !cluster.hasUnsettledNode else { return false }
     return !task.state.isTerminal
       && cluster.ledger.users[task.user]?.allows(cluster.ledger.usage(of: task.user) + task.amounts) != false
       && cluster.queueRoles.allSatisfy {
