@@ -19,7 +19,7 @@ def busy_nodes(site):
     wait_for("the nodes", lambda: len(site.json("nodes")) == 3)
     job = site.eve.submit("--array=1-2", "--cpus=0.5", "--resource=licence=1", "--time=1h", "--", "sleep", "3000")
     wait_for("both tasks", lambda: Client().GetJob(job_id=job)["task_counts"].get("running") == 2)
-    site.reeve("users", "set", site.eve.name, "--max-requests=none")
+    site.reeve("users", "set", site.eve.name, "--max-requests=none", "--max-stored=1GiB")
 
 
 def submit_different(site, count, **keys):
