@@ -65,7 +65,7 @@ extension Reeve_Api_V1_ForecastTime {
       case .unknownRunTime:
         "\(blockingTask.isEmpty ? "a task" : blockingTask) has no time limit"
       case .needsChange: "waiting isn't enough"
-      default: "the forecast doesn't reach that far"
+      default: "the latest forecast doesn't cover it"
       }
     return "\(event) unknown: \(reason)."
   }

@@ -25,5 +25,5 @@ function sentenceOf(event, { likelyTime, lateTime, notBeforeTime, obstacle, bloc
     'unknown-run-time': `${blockingTask || 'a task'} has no time limit`,
     'needs-change': "waiting isn't enough",
   };
-  return `${event} unknown: ${reasons[obstacle] ?? "the forecast doesn't reach that far"}.`;
+  return `${event} unknown: ${reasons[obstacle] ?? "the latest forecast doesn't cover it"}.`;
 }

@@ -174,6 +174,23 @@ def test_constant_questions_stay_within_the_budgets(cluster):
     cancel(cluster, job)
 
 
+@pytest.mark.optimised
+def test_an_old_forecast_gives_no_start_that_has_passed(cluster):
+    job = submit(cluster, "--array 1-1000000 --time 1s --cpus 0.5")
+    api = Client().login("carol", "USER")
+
+    def forecast_of(*jobs):
+        return api.ForecastJobs(job_ids=jobs)["forecasts"][0]
+
+    first = forecast_of(job, "busy")
+    assert "likely_time" in first["start"]
+    # Lists use a costly forecast again for a long time. A single job gets a new one.
+    wait_for("the start to become unknown", lambda: "likely_time" not in forecast_of(job, "busy")["start"])
+    api = Client().login("dave", "USER")
+    assert "likely_time" in forecast_of(job)["start"]
+    cancel(cluster, job)
+
+
 @pytest.mark.long
 def test_a_million_tasks_and_a_fail_over_get_a_bounded_answer(cluster):
     submit(cluster, "--array 1-1000000 --time 1h --id many")

@@ -10,6 +10,11 @@ struct ClusterForecast: Sendable {
   private let likely: Forecast
   /// `nil`: the first run has used up the budget.
   private let late: Forecast?
+  /// The time since the snapshot, if the forecast is used again.
+  var age = Duration.zero
+
+  /// A likely time counts as "now" for this long after it has passed.
+  private static let overdueMax = Duration.seconds(2)
 
   /// `prepare` changes the copy before each run. If it returns a job, the run ends with that job.
   init(
@@ -72,6 +77,10 @@ struct ClusterForecast: Sendable {
   private func time(_ estimate: Forecast.Estimate, late: Forecast.Estimate?) -> Reeve_Api_V1_ForecastTime {
     var message = Reeve_Api_V1_ForecastTime()
     switch estimate {
+    case .at(let time)
+    where .microseconds(time.microseconds - likely.made.microseconds) + Self.overdueMax < age:
+      // The event may have happened, or the forecast was wrong. It can't tell.
+      return self.time(.notBefore(likely.made), late: nil)
     case .at(let time):
       message.likelyTime = Google_Protobuf_Timestamp(time)
       // Longer run times can open a gap for a task, so the second run may be the earlier one.

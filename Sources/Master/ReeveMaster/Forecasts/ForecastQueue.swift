@@ -82,6 +82,14 @@ final class ForecastQueue: Sendable {
     }
   }
 
+  /// Whether a user could pay for a new shared forecast, and then for as much again.
+  func hasSpareCredit(_ user: String) -> Bool {
+    state.withLock { state in
+      guard let cost = state.shared?.cost, state.accounts[user]?.delay ?? .zero == .zero else { return false }
+      return state.credit(of: user) >= max(cost, Self.runTimes.lowerBound) * 2
+    }
+  }
+
   /// Runs forecasts that only this user needs.
   func run<Value: Sendable>(
     for user: String,
@@ -93,13 +101,15 @@ final class ForecastQueue: Sendable {
 
   private func reusable(by user: String, after earliest: ContinuousClock.Instant?) -> ClusterForecast? {
     state.withLock { state in
-      guard let (forecast, begin, cost) = state.shared else { return nil }
+      guard let (shared, begin, cost) = state.shared else { return nil }
+      var forecast = shared
+      forecast.age = begin.duration(to: .now)
       if let earliest { return begin < earliest ? nil : forecast }
       let (account, credit) = (state.accounts[user], state.credit(of: user))
       if credit < Self.runTimes.lowerBound || account?.delay ?? .zero > .zero { return forecast }
       if let command = account?.lastCommand, begin < command { return nil }
       // At this pace, a user who keeps asking still saves credit.
-      let isRecent = begin.duration(to: .now) < max(.seconds(2), cost * 25)
+      let isRecent = forecast.age < max(.seconds(2), cost * 25)
       return isRecent || credit < cost ? forecast : nil
     }
   }

@@ -30,6 +30,12 @@ extension UserCall {
       withSteps: request.includeSteps,
       after: nil
     )
+    // A list of a busy cluster always has overdue starts, so only a single one is worth a new forecast.
+    if selectors.count == 1, found[selectors[0]]?.isOverdue == true,
+      runtime.forecasts.hasSpareCredit(caller.user)
+    {
+      found = [:]
+    }
     // The other jobs are unknown, archived or new.
     for selector in selectors where found[selector] == nil {
       if selector.task != nil { _ = try await tasks(Query.TaskFilter(selector: selector, limit: 1)) }
@@ -148,4 +154,9 @@ extension UserCall {
     }
     return effects
   }
+}
+
+extension Reeve_Api_V1_Forecast {
+  /// Whether an old forecast has no start, because its likely time has passed.
+  fileprivate var isOverdue: Bool { start.hasNotBeforeTime && start.notBeforeTime == createTime }
 }
