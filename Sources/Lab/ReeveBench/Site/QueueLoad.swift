@@ -100,13 +100,16 @@ final class QueueLoad: Sendable {
     return times.map { name, times in Figure("\(scenario).\(name)", Samples(times).median, "ms") }
   }
 
-  /// Whether the forecast has a time for the job at a position of the queue.
-  func hasForecast(atPosition position: Int32) async throws -> Bool {
+  /// Whether the forecast has a time for each of the first jobs of the queue.
+  func hasForecasts(forFirst count: Int32) async throws -> [Bool] {
     let queue = try await cluster.client.call {
-      try await $0.cluster.getQueue(.with { $0.limit = position }, options: $0.options)
+      try await $0.cluster.getQueue(.with { $0.limit = count }, options: $0.options)
     }
-    guard let task = queue.tasks.last else { return false }
-    return try await cluster.client.forecast(of: task.jobID).start.hasLikelyTime
+    let request = Reeve_Api_V1_ForecastJobsRequest.with { $0.jobIds = queue.tasks.map(\.jobID) }
+    let response = try await cluster.client.call {
+      try await $0.jobs.forecastJobs(request, options: $0.options)
+    }
+    return response.forecasts.map(\.start.hasLikelyTime)
   }
 
   private func refreshPlots() async throws -> ContinuousClock.Instant {

@@ -11,7 +11,7 @@ struct SiteQueueScenario: Scenario {
   let name = "site-queue"
   let summary = "Leader's CPU and answers with --jobs waiting in --lanes (needs etcd)"
 
-  /// The length of each of the two phases: without and with lists and forecasts.
+  /// The length of each phase: the warm-up, and then without and with lists and forecasts.
   private static let phase = Duration.seconds(30)
 
   @concurrent func run(_ setting: BenchSetting, report: @escaping @Sendable (Figure) -> Void) async throws {
@@ -36,7 +36,7 @@ struct SiteQueueScenario: Scenario {
     }
   }
 
-  /// - Returns: the time of the first phase, since the first submission.
+  /// - Returns: the time of the phase without viewers, since the first submission.
   private func measure(
     _ load: QueueLoad,
     on cluster: BenchCluster,
@@ -48,15 +48,17 @@ struct SiteQueueScenario: Scenario {
     let fillTime = ContinuousClock.now - origin
     report(Figure("\(name).submissions", Double(load.workload.initialCount) / fillTime.seconds, "jobs/s"))
     async let arrivals: Void = load.submitArrivals()
+    // The fill causes a snapshot of the whole queue. At the steady rate, that is due once in about an hour.
+    try await Task.sleep(for: Self.phase)
+    let start = TimeSpan.milliseconds(Int64((ContinuousClock.now - origin).milliseconds))
     try await measureScheduling(load, on: cluster, leader: leader, report)
     try await measureViewers(load, on: cluster, report)
-    report(
-      Figure("\(name).forecast_has_time", try await load.hasForecast(atPosition: 1_000) ? 1 : 0, "answers")
-    )
+    let forecasts = try await load.hasForecasts(forFirst: 1_000)
+    report(Figure("\(name).forecast_has_time", forecasts.last == true ? 1 : 0, "answers"))
+    report(Figure("\(name).forecasts_of_1000", Double(forecasts.count { $0 }), "answers"))
     report(Figure("\(name).memory.leader", Double(leader.memoryPeak) / 1_024, "MiB"))
     load.endArrivals()
     try await arrivals
-    let start = TimeSpan.milliseconds(Int64(fillTime.milliseconds))
     return start..<start + .milliseconds(Int64(Self.phase.milliseconds))
   }
 
