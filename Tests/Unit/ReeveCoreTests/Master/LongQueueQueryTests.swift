@@ -87,6 +87,25 @@ import Testing
     #expect(page.next == nil)
   }
 
+  @Test(.slow) mutating func `one user's many requests don't hide the stuck job of another`() {
+    var spec = JobSpec(id: "many")
+    spec.user = "eve"
+    for index in 0..<6_000 {
+      var template = TaskTemplate(command: ["true"])
+      template.resources = Resources(cpuMillis: 1_000, memory: Int64(index))
+      spec.templates.append(template)
+      spec.append(name: "t\(index)", template: index, arguments: [], after: [])
+    }
+    spec.mayWaitForNodes = true
+    master.turn(.submitted(master.request(), spec))
+    submit(1) { _, spec in spec.templates[0].resources.cpuMillis = 9_000 }
+    guard case .waitingJobs(let jobs, _)? = ask(.waitingJobs(nil, limit: 9, onlyStuck: true)) else {
+      Issue.record("\(master.sent)")
+      return
+    }
+    #expect(jobs.contains { $0.job.id == "j0" })
+  }
+
   @Test mutating func `jobs are stuck if they need larger or more nodes`() {
     let requests: [(cpus: Int, nodes: Int)] = [(4, 1), (5, 1), (4, 2), (4, 3)]
     submit(requests.count) { index, spec in

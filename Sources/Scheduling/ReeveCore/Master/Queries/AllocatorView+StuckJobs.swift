@@ -22,15 +22,13 @@ extension AllocatorView {
 
   private func stuckLanes(_ feasibility: StartFeasibility) -> [ReadyQueue.LaneRun] {
     var feasibility = feasibility
-    var shapes: Set<ShapeNumber> = []
-    for shape in queue.ready.readyShapes.prefix(Self.examinedLanesMax)
-    where feasibility.examinedNodeCount < Self.examinedNodesMax {
-      if !feasibility.canStart(cluster.shapes[shape]) { shapes.insert(shape) }
-    }
+    var fittingShapes: [ShapeNumber: Bool] = [:]
     let mayHaveLimits = cluster.state.limits.hasQuotas || !cluster.state.frameworks.roles.isEmpty
-    guard mayHaveLimits || !shapes.isEmpty else { return [] }
-    return queue.ready.runs.prefix(Self.examinedLanesMax).filter {
-      shapes.contains($0.shape) || mayHaveLimits && exceedsLimit($0)
+    return queue.ready.interleavedRuns(atMost: Self.examinedLanesMax).filter { lane in
+      if fittingShapes[lane.shape] == nil, feasibility.examinedNodeCount < Self.examinedNodesMax {
+        fittingShapes[lane.shape] = feasibility.canStart(cluster.shapes[lane.shape])
+      }
+      return fittingShapes[lane.shape] == false || mayHaveLimits && exceedsLimit(lane)
     }
   }
 

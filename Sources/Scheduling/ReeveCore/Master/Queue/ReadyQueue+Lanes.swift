@@ -70,6 +70,19 @@ extension ReadyQueue {
   /// All tasks of a lane.
   func tasks(at laneIndex: LaneIndex) -> ReadyTasks { queues[laneIndex.queue].lanes[laneIndex.lane].ready }
 
+  /// First ready tasks of some lanes. The queues take turns, so that one user's lanes don't hide those of others.
+  func interleavedRuns(atMost countMax: Int) -> [LaneRun] {
+    var runs: [LaneRun] = []
+    var remaining = queues.indices.filter { !queues[$0].isEmpty }
+    var lane = 0
+    while !remaining.isEmpty, runs.count < countMax {
+      runs += remaining.compactMap { run(at: LaneIndex(queue: $0, lane: lane)) }
+      lane += 1
+      remaining.removeAll { queues[$0].lanes.count <= lane }
+    }
+    return Array(runs.prefix(countMax))
+  }
+
   /// First ready tasks of each lane.
   package var runs: [LaneRun] {
     queues.indices.flatMap { queue in
