@@ -173,9 +173,9 @@ extension JobSpec {
 
   /// Size of inherited variables that a template shares with the previous one. They are sent only once.
   private var sharedEnvironmentBytes: Int {
-    zip(templates, templates.dropFirst()).reduce(0) { sum, pair in
-      let inherited = pair.1.inheritedEnvironment
-      return inherited == pair.0.inheritedEnvironment ? sum + Self.bytesMax(of: inherited) : sum
+    templates.indices.dropFirst().reduce(0) { sum, index in
+      let inherited = templates[index].inheritedEnvironment
+      return inherited == templates[index - 1].inheritedEnvironment ? sum + Self.bytesMax(of: inherited) : sum
     }
   }
 
