@@ -79,6 +79,28 @@ import Testing
     #expect(cluster.running.last?.spawn.job == "last")
   }
 
+  @Test func `a short round gives up on a queue with many shapes`() throws {
+    var budgets = AllocationBudgets()
+    budgets.freeSteps = 0
+    budgets.planningBurst = .zero
+    budgets.pausePerStep = .seconds(3_600)
+    budgets.vainStepsMax = 1
+    let cluster = VirtualCluster(NodeBlueprint(cpus: 1) * 1, linkDelay: .milliseconds(1), budgets: budgets)
+    cluster.start("first", seconds: 100)
+    for index in 1...20 {
+      var job = JobSpec("absent\(index)", user: "many", of: .sleeping(.seconds(5)))
+      job.templates[0].constraints = [AttributeConstraint("node", in: ["absent\(index)"])]
+      job.mayWaitForNodes = true
+      cluster.submit(job)
+      cluster.run(for: .seconds(1))
+    }
+    cluster.submit(JobSpec("last", user: "many", of: .sleeping(.seconds(99))))
+    cluster.run(for: .seconds(1))
+    cluster.start("other", seconds: 99)
+    cluster.run(for: .seconds(90))
+    #expect(cluster.running.map(\.spawn.job) == ["other"])
+  }
+
   @Test func `a short round starts a task on an idle node when its limit allows it`() throws {
     let cluster = try cluster(NodeBlueprint(cpus: 1) * 1 + NodeBlueprint(cpus: 4) * 1, racks: 1)
     cluster.start("other", cpus: 4, seconds: 2)
@@ -172,6 +194,45 @@ import Testing
         cluster.run(for: .seconds(1))
       }
     }
+  }
+
+  @Test func `lanes that search in vain leave their steps to later ones`() throws {
+    var budgets = AllocationBudgets()
+    budgets.searchStepsMax = 4
+    let nodes = try (NodeBlueprint(cpus: 8) * 1 + NodeBlueprint(cpus: 4) * 1).inRacks(1)
+    let cluster = VirtualCluster(nodes, linkDelay: .milliseconds(1), budgets: budgets)
+    cluster.start("service", cpus: 7, seconds: 99_999, hasLimit: false)
+    cluster.run(for: .seconds(9_999))
+    cluster.drawRunTimes(from: .recorded((3...9).map { .seconds($0) }))
+    cluster.start("small", count: 9_999)
+    submitBlockedLanes(10, cpus: 8, to: cluster)
+    cluster.submit(JobSpec("last", user: "blocked", of: .sleeping(.seconds(5), cpus: 4)))
+    cluster.run(for: .seconds(60))
+    #expect(cluster.attempts.contains { $0.spawn.job == "last" })
+  }
+
+  @Test(arguments: [1, 2]) func `a large task claims the gap before a distant plan, if it ends in time`(
+    racks: Int
+  )
+    throws
+  {
+    let cluster = VirtualCluster(try (NodeBlueprint(cpus: 4) * 2).inRacks(racks), linkDelay: .milliseconds(1))
+    cluster.start("long", cpus: 4, seconds: 999)
+    cluster.start("gang", cpus: 4, nodes: 2)
+    cluster.drawRunTimes(from: .recorded((3...9).map { .seconds($0) }))
+    var small = TaskTemplate.sleeping(nil)
+    small.timeLimit = .seconds(10)
+    cluster.submit(JobSpec("small", user: "small", count: 9_999, of: small))
+    cluster.run(for: .seconds(20))
+    for (id, seconds) in [("large", 10), ("lengthy", 5_000)] {
+      var large = TaskTemplate.sleeping(nil, cpus: 4)
+      large.timeLimit = .seconds(Int64(seconds))
+      cluster.submit(JobSpec(id, user: id, of: large))
+      cluster.run(for: .seconds(20))
+    }
+    #expect(cluster.attempts.contains { $0.spawn.job == "large" })
+    let sentence = try #require(cluster.explanation(of: "lengthy", 0)).sentence
+    #expect(sentence.contains("is reserved for gang") && sentence.hasSuffix("and then for this task."))
   }
 
   @Test func `a refusal holds for longer tasks, and an admission for shorter ones until room is taken`() {

@@ -57,6 +57,8 @@ struct AllocationRound: Sendable {
   var openings = Openings(on: [])
   var servedQueue: Int?
   var vainSteps: [Int: Int] = [:]
+  /// The number of times that the openings have refused a new shape or time limit of each queue.
+  var refusedShapeCounts: [Int: Int] = [:]
   /// The limit that a short round has last looked up, until the next request. Neighbouring lanes mostly share it.
   var lastLimit: (owner: LimitOwner, limit: (quota: ResourceQuota, used: ResourceSet)?)?
 

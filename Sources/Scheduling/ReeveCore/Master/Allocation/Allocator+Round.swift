@@ -47,7 +47,8 @@ extension Allocator {
 
   private mutating func beginPass(_ cluster: Cluster, _ queue: inout SchedulingQueue) {
     let ownerCount = queue.ready.queues.count { !$0.isEmpty } + cluster.state.frameworks.live.count
-    pass = PlanningPass(overtakers: overtakers, formerKeptLimits: pass.keptLimits)
+    let resting = pass.nextRestingSearchers(claims).filter { waits[$0] != nil }
+    pass = PlanningPass(overtakers: overtakers, formerKeptLimits: pass.keptLimits, restingSearchers: resting)
     overtakers = Overtakers()
     pass.searchStepsPerOwner = max(1, settings.budgets.searchStepsMax / max(1, ownerCount))
     queue.ready.beginPass()
@@ -87,11 +88,7 @@ extension Allocator {
   ) {
     round.phase = .sharing
     queue.pacer.removePaidAccounts(at: round.now)
-    if round.kind == .firstSlice {
-      weighAllAccounts(cluster, &queue, frameworks)
-    } else {
-      weighChangedAccounts(cluster, &queue, frameworks)
-    }
+    weighAccounts(includesAll: round.kind == .firstSlice, cluster, &queue, frameworks)
     enterFrameworks(cluster, &queue, frameworks)
     forgetEndedVictims(cluster)
     switch round.kind {
@@ -200,7 +197,7 @@ extension Allocator {
     failedPreemptions.expire(at: round.now, isAnyBlocked: !round.completesPass || !pass.blocked.isEmpty)
     guard round.completesPass else { return }
     starvation.keep(only: countsWaits ? pass.waiting : [])
-    contenders = pass.contenders
+    contenders = Set(pass.blocked.lazy.map(\.key.framework))
     blocked = pass.blocked
   }
 

@@ -2,28 +2,21 @@ import ReeveModel
 
 // Fills the accounts of the share tree.
 extension Allocator {
-  /// Computes the use of all accounts again.
-  mutating func weighAllAccounts(
-    _ cluster: Cluster,
-    _ queue: inout SchedulingQueue,
-    _ frameworks: FrameworkSessions
-  ) {
-    let owners = markChangedAccounts(cluster, &queue)
-    queue.ready.resetShares(in: cluster.total, roles: cluster.role(named:), weight: cluster.weight(of:))
-    weighStaleAccounts(with: owners, cluster, &queue, frameworks)
-  }
-
   /// Computes the use of the accounts again whose attempts, offers or reservations may have changed.
-  mutating func weighChangedAccounts(
+  ///
+  /// With `includesAll`, it computes the others, too.
+  mutating func weighAccounts(
+    includesAll: Bool,
     _ cluster: Cluster,
     _ queue: inout SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) {
     let owners = markChangedAccounts(cluster, &queue)
+    let roles = { cluster.state.frameworks.role(named: $0) }
     // A queue that users share competes against frameworks with the use of all of them.
-    let needsAllUsers = !owners.isEmpty && !queue.ready.distinguishesUsers
-    if needsAllUsers || !queue.ready.shares.matches(cluster.total, roles: cluster.role(named:)) {
-      queue.ready.resetShares(in: cluster.total, roles: cluster.role(named:), weight: cluster.weight(of:))
+    let needsAll = includesAll || !owners.isEmpty && !queue.ready.distinguishesUsers
+    if needsAll || !queue.ready.shares.matches(cluster.total, roles: roles) {
+      queue.ready.resetShares(in: cluster.total, roles: roles, weight: cluster.weight(of:))
     }
     weighStaleAccounts(with: owners, cluster, &queue, frameworks)
   }
@@ -127,8 +120,6 @@ extension Allocator {
 }
 
 extension Cluster {
-  fileprivate func role(named name: String) -> Role { state.frameworks.roles[name] ?? Role(name: name) }
-
   fileprivate func weight(of user: UserNumber) -> Double {
     guard !state.policy.criteria.shares.isEmpty, user != UserNumber(0) else { return 1 }
     return state.policy.criteria.entitledShare(of: state.jobs.users[user].name)

@@ -8,6 +8,8 @@ import ReeveModel
 extension Allocator {
   /// A step reads this many lanes, or compares this many changed nodes with a shape.
   private static let comparisonsPerStep = 512
+  /// A step examines this many shapes.
+  private static let shapesPerStep = 8
 
   mutating func beginShortRound(
     _ cluster: Cluster,
@@ -18,8 +20,11 @@ extension Allocator {
     renewStandingClaims(on: changedNodes, cluster, queue)
     wakeOwners(on: changedNodes.intersection(claims.awaitedNodes), cluster, &queue)
     changedNodes.formUnion(claims.takeReleasedNodes())
-    round.openings = Openings(on: changedNodes.members().filter { cluster.nodes.rooms[$0].isOpen })
-    let hasRoom = !round.openings.nodes.isEmpty || !racksWithBacklogRoom(cluster).isEmpty
+    let nodes = changedNodes.members().filter { cluster.nodes.rooms[$0].isOpen }
+    let hasBacklogRoom = !racksWithBacklogRoom(cluster).isEmpty
+    let largestRoom = nodes.reduce(Resources.zero) { $0.maximum(cluster.nodes.rooms[$1].free) }
+    round.openings = Openings(on: nodes, largestRoom: hasBacklogRoom ? .unlimited : largestRoom)
+    let hasRoom = !nodes.isEmpty || hasBacklogRoom
     for index in queue.ready.queues.indices where hasRoom || queue.ready.queues[index].awakeCount > 0 {
       guard let choice = firstLanes(of: index, cluster, queue, frameworks) else { continue }
       queue.ready.choose(choice, in: index)
@@ -143,17 +148,24 @@ extension Allocator {
     case .limit(let owner): return fitsLimit(lane, of: owner, cluster, queue, frameworks)
     case .room:
       if let isAdmitted = round.openings.admits(head.shape, for: head.span) { return isAdmitted }
+      guard cluster.shapes.resources(of: head.shape).fits(in: round.openings.largestRoom) else {
+        return false
+      }
       return findOpening(for: head, at: lane, cluster, queue)
     }
   }
 
   /// Whether a changed node or a backlog admits the first task of a lane, if that outranks no claim.
+  ///
+  /// After many refused shapes, all other lanes of the queue count as admitted. It then soon gives up, in their order.
   @inline(never) private mutating func findOpening(
     for head: LaneHead,
     at lane: ReadyQueue.LaneIndex,
     _ cluster: Cluster,
     _ queue: SchedulingQueue
   ) -> Bool {
+    let refusedCount = round.refusedShapeCounts[lane.queue] ?? 0
+    guard refusedCount / Self.shapesPerStep < settings.budgets.vainStepsMax else { return true }
     let needs = cluster.shapes.needs(of: head.shape)
     var fitsAnywhere = false
     var isAdmitted = mayJoinBacklog(head.shape, cluster)
@@ -163,6 +175,10 @@ extension Allocator {
       isAdmitted = admission(of: lastApplicant(at: lane, needing: needs, queue), on: node, cluster).count > 0
     }
     round.steps += round.openings.nodes.count / Self.comparisonsPerStep
+    if !isAdmitted {
+      round.refusedShapeCounts[lane.queue] = refusedCount + 1
+      if (refusedCount + 1).isMultiple(of: Self.shapesPerStep) { round.steps += 1 }
+    }
     round.openings.record(
       head.shape,
       for: isAdmitted || fitsAnywhere ? head.span : .zero,

@@ -14,10 +14,15 @@ package struct Openings: Sendable {
 
   /// Indices in `OfferedNodes`.
   let nodes: [Int]
+  /// No task with more resources is admitted. Most shapes in a full cluster fail this cheap test.
+  let largestRoom: Resources
   private var byShape: [Bounds] = []
   private var version = 1
 
-  package init(on nodes: [Int]) { self.nodes = nodes }
+  package init(on nodes: [Int], largestRoom: Resources = .zero) {
+    self.nodes = nodes
+    self.largestRoom = largestRoom
+  }
 
   /// Whether a task is admitted that needs its room for some time. `nil`: unknown.
   @inline(__always) package func admits(_ shape: ShapeNumber, for span: TimeSpan) -> Bool? {

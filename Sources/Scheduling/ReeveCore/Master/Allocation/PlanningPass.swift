@@ -19,10 +19,14 @@ struct PlanningPass: Sendable {
   /// The steps that each queue or framework may spend on choosing nodes, and those that it has spent.
   var searchStepsPerOwner = 0
   var searchSteps: [ShareTree.Member.Source: Int] = [:]
+  /// The requests that have searched in this pass, and those that leave their owner's steps to later ones.
+  var searchers: Set<RequestKey> = []
+  var restingSearchers: Set<RequestKey> = []
+  /// The owners of the resting requests that would have searched.
+  var deferredOwners: Set<ShareTree.Member.Source> = []
   var passedFrameworkRequests: Set<RequestKey> = []
-  /// The requests that fitted on no node, their frameworks, and the nodes for which they wait.
+  /// The requests that fitted on no node, and the nodes for which they wait.
   var blocked: [(key: RequestKey, role: Int)] = []
-  var contenders: Set<FrameworkNumber> = []
   var blockedNodes = NodeBitset()
   /// The requests that keep their claims, and the start of their wait.
   var waiting: Set<RequestKey> = []
@@ -33,8 +37,26 @@ struct PlanningPass: Sendable {
   /// The `releaseCount` of the claims when they first refused a request. `nil`: they haven't.
   var releaseCountAtRefusal: Int?
 
+  private func hasSearchStepsLeft(for owner: ShareTree.Member.Source) -> Bool {
+    searchSteps[owner] ?? 0 < searchStepsPerOwner
+  }
+
+  mutating func allowsSearch(for request: RequestKey) -> Bool {
+    guard restingSearchers.contains(request) else { return hasSearchStepsLeft(for: request.owner) }
+    deferredOwners.insert(request.owner)
+    return false
+  }
+
+  /// The requests that don't search in the next pass, because they have used up their owner's steps in vain.
+  ///
+  /// They search again when they have left their turn to later ones, and none of these has done the same.
+  func nextRestingSearchers(_ claims: ClaimTable) -> Set<RequestKey> {
+    let failed = searchers.filter { !hasSearchStepsLeft(for: $0.owner) && claims.nodes(of: $0).isEmpty }
+    let finishedOwners = deferredOwners.subtracting(failed.lazy.map(\.owner))
+    return failed.union(restingSearchers.lazy.filter { !finishedOwners.contains($0.owner) })
+  }
+
   mutating func block(_ request: AllocationRequest) {
-    if blocked.last?.key.framework != request.key.framework { contenders.insert(request.key.framework) }
     blocked.append((request.key, request.role))
     blockedNodes.formUnion(request.nodes)
   }

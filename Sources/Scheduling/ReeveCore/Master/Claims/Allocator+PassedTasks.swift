@@ -97,14 +97,9 @@ extension Allocator {
     guard missingCount > 0 else { return claimedCount >= wantedCount && wantedCount < waitingCount }
     beginSearch(for: blocked)
     let (unclaimed, awaited) = claimableNodes(for: blocked, cluster)
-    var options = taskOptions(
-      on: unclaimed,
-      toChoose: missingCount,
-      for: blocked,
-      cluster,
-      queue,
-      frameworks
-    )
+    var nodes = nodesWithGap(among: awaited, for: blocked, cluster)
+    nodes.formUnion(unclaimed)
+    var options = taskOptions(on: nodes, toChoose: missingCount, for: blocked, cluster, queue, frameworks)
     if options.isEmpty, mayStandInLine(blocked, on: awaited) {
       missingCount = 1
       options = taskOptions(on: awaited, toChoose: 1, for: blocked, cluster, queue, frameworks)
@@ -115,6 +110,25 @@ extension Allocator {
     enforceClaimLimit(for: blocked.task, cluster)
     planReview(of: blocked.key, among: options)
     return options.count >= missingCount && wantedCount < waitingCount
+  }
+
+  /// The nodes on which a task would end before the plan that has them starts.
+  private mutating func nodesWithGap(
+    among awaited: NodeBitset,
+    for request: AllocationRequest,
+    _ cluster: Cluster
+  )
+    -> NodeBitset
+  {
+    var nodes = NodeBitset()
+    guard let limit = request.task.bound else { return nodes }
+    for node in awaited.members() {
+      guard let end = claims[node].last?.gapEnd, round.now + limit <= end,
+        let start = outlook(of: request, on: node, cluster)?.start.time
+      else { continue }
+      nodes[node] = start + limit <= end
+    }
+    return nodes
   }
 
   /// Whether an earlier gang of the same owner and shape has a plan. A plan for each time limit would exceed a user's share.

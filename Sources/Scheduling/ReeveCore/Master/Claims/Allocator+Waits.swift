@@ -35,9 +35,8 @@ extension Allocator {
   var hasSearchStepsLeft: Bool { round.searchSteps < settings.budgets.stepsPerRound }
 
   /// Whether a request may examine other nodes than its own now.
-  func maySearchNodes(for request: RequestKey) -> Bool {
-    round.kind != .short && hasSearchStepsLeft
-      && pass.searchSteps[request.owner] ?? 0 < pass.searchStepsPerOwner
+  mutating func maySearchNodes(for request: RequestKey) -> Bool {
+    round.kind != .short && hasSearchStepsLeft && pass.allowsSearch(for: request)
   }
 
   mutating func spendSearchSteps(_ count: Int, for request: RequestKey) {
@@ -71,6 +70,7 @@ extension Allocator {
   mutating func claimableNodes(for request: AllocationRequest, _ cluster: Cluster) -> (
     unclaimed: NodeBitset, awaited: NodeBitset
   ) {
+    pass.searchers.insert(request.key)
     spendSearchSteps(claims.awaitedNodes.count / Self.claimsPerStep, for: request.key)
     var nodes = cluster.allowedNodes(among: request.nodes, for: request.shape, within: request.scope)
     for node in claims.nodes(of: request.key) { nodes[node] = false }
@@ -93,7 +93,8 @@ extension Allocator {
     var timeline = timeline(of: node, cluster)
     if claims.nodes[node] {
       updateClaims(on: node, cluster)
-      claims.addClaims(before: request.task, on: node, to: &timeline)
+      let gapLength = cluster.shapes.isGang(request.shape) ? nil : request.task.bound
+      claims.addClaims(before: request.task, gapLength: gapLength, on: node, to: &timeline)
     }
     spendSearchSteps(1 + timeline.occupants.count / AllocationRound.attemptsPerStep, for: request.key)
     let start = timeline.start(of: request.task.needs, waitingSince: waits[request.key]?.since ?? round.now)

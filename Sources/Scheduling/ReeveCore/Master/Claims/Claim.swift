@@ -68,6 +68,12 @@ package struct Claim: Equatable, Sendable {
     if case .request = rank { owner == request } else { false }
   }
 
+  /// The planned start of a waiting task. Later tasks may claim the room until then. `nil`: there is none.
+  var gapEnd: Instant? { requestRank == nil || start == .distantFuture ? nil : start }
+
+  /// The time limit of a task that may use a gap. A gang can't, because its members start together.
+  var gapLength: TimeSpan? { if case .after(let limit) = end, !isIndispensable { limit } else { nil } }
+
   var amounts: Resources { needs.resources * count }
 
   func isOpen(to request: RequestKey) -> Bool {

@@ -68,7 +68,9 @@ package struct ClaimTable: Sendable {
     for (index, claim) in rows[node].claims.enumerated() {
       var timeline = timeline
       for earlier in 0..<index where rows[node].claims[earlier].precedes(claim) {
-        timeline.add(rows[node].claims[earlier], startingAt: rows[node].windows[earlier].start)
+        let rival = rows[node].claims[earlier]
+        guard !timeline.hasGap(before: rival, for: claim.needs, lasting: claim.gapLength) else { continue }
+        timeline.add(rival, startingAt: rows[node].windows[earlier].start)
       }
       rows[node].windows.append(timeline.window(for: claim))
     }
@@ -101,13 +103,27 @@ package struct ClaimTable: Sendable {
     index < rows[node].windows.count ? rows[node].windows[index].start : nil
   }
 
+  /// The waiting request that gets a node before another one, as of the last `update`.
+  func predecessor(of request: RequestKey, on node: Int) -> RequestKey? {
+    guard let own = index(ofClaimAwaitedBy: request, on: node) else { return nil }
+    let ownStart = start(ofClaim: own, on: node) ?? .distantFuture
+    let earlier = self[node].prefix(own)
+    return earlier.last { $0.requestRank != nil && $0.gapEnd ?? .distantPast <= ownStart }?.owner
+  }
+
   // MARK: Planning
 
-  /// Adds the claims that a task must wait for to the timeline of a node.
-  package func addClaims(before task: Applicant, on node: Int, to timeline: inout NodeTimeline) {
+  /// Adds the claims that a task must wait for to the timeline of a node. With a `gapLength`, it may end before a plan.
+  package func addClaims(
+    before task: Applicant,
+    gapLength: TimeSpan? = nil,
+    on node: Int,
+    to timeline: inout NodeTimeline
+  ) {
     for (index, claim) in self[node].enumerated() {
       if claim.isAwaited(by: task.key) { return }
       guard claim.rank.isBetter(than: task.rank) else { continue }
+      guard !timeline.hasGap(before: claim, for: task.needs, lasting: gapLength) else { continue }
       timeline.add(claim, startingAt: rows[node].windows[index].start)
     }
   }

@@ -60,6 +60,12 @@ package struct NodeTimeline: Sendable {
     occupants.insert(contentsOf: repeatElement(occupant, count: claim.count), at: index)
   }
 
+  /// Whether a task that starts as soon as it fits is certain to end before a claim's planned start.
+  func hasGap(before claim: Claim, for needs: TaskNeeds, lasting limit: TimeSpan?) -> Bool {
+    guard let limit, let end = claim.gapEnd, now + limit <= end else { return false }
+    return room(fitting: needs, notBefore: nil).start.map { $0 + limit <= end } ?? false
+  }
+
   /// Lets the attempts with GPUs free less.
   private mutating func withhold(_ amounts: Resources) {
     var rest = amounts

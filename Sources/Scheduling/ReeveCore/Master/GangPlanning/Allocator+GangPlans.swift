@@ -36,7 +36,7 @@ extension Allocator {
     if !hasPlan, plan(of: request.key) == nil, isFirst || !victimRules.isEmpty { planGang(request, cluster) }
   }
 
-  private func mayPlan(_ request: AllocationRequest, _ cluster: Cluster) -> Bool {
+  private mutating func mayPlan(_ request: AllocationRequest, _ cluster: Cluster) -> Bool {
     plan(of: request.key) != nil
       || maySearchNodes(for: request.key) && claimsLeft(for: request.task, cluster) > 0
   }

@@ -34,11 +34,14 @@ extension AllocatorView {
     for (key, nodes) in allocator.claims.nodesByRequest where key.shape == shape {
       guard let index = key.lane.flatMap({ position(of: view, in: $0, among: nodes.count) }) else { continue }
       let end = view.placement.isExclusive ? "it is empty" : "\(view.shape.amounts.words) are free there"
-      return Explanation(
-        task: view,
-        code: .gathering,
-        sentence: "\(next)Node \(name(of: nodes[index])) is reserved for this task, until \(end)."
-      )
+      let node = name(of: nodes[index])
+      let sentence =
+        if let earlier = allocator.claims.predecessor(of: key, on: nodes[index]) {
+          "Node \(node) is reserved for \(ownerName(of: earlier)), and then for this task."
+        } else {
+          "Node \(node) is reserved for this task, until \(end)."
+        }
+      return Explanation(task: view, code: .gathering, sentence: next + sentence)
     }
     return nil
   }

@@ -8,7 +8,9 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     enqueueReadyTasks(at: now)
-    if leadership.isLeading, query.needsShares { allocator.weighAllAccounts(cluster, &queue, frameworks) }
+    if leadership.isLeading, query.needsShares {
+      allocator.weighAccounts(includesAll: true, cluster, &queue, frameworks)
+    }
     effects.append(.answered(request, answer(query, at: now)))
   }
 
