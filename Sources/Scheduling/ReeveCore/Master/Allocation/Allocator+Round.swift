@@ -47,7 +47,7 @@ extension Allocator {
 
   private mutating func beginPass(_ cluster: Cluster, _ queue: inout SchedulingQueue) {
     let ownerCount = queue.ready.queues.count { !$0.isEmpty } + cluster.state.frameworks.live.count
-    let resting = pass.nextRestingSearchers(claims).filter { waits[$0] != nil }
+    let resting = pass.nextRestingSearchers { obstacle(to: $0) != nil }
     pass = PlanningPass(overtakers: overtakers, formerKeptLimits: pass.keptLimits, restingSearchers: resting)
     overtakers = Overtakers()
     pass.searchStepsPerOwner = max(1, settings.budgets.searchStepsMax / max(1, ownerCount))

@@ -37,23 +37,24 @@ struct PlanningPass: Sendable {
   /// The `releaseCount` of the claims when they first refused a request. `nil`: they haven't.
   var releaseCountAtRefusal: Int?
 
-  private func hasSearchStepsLeft(for owner: ShareTree.Member.Source) -> Bool {
+  func hasSearchStepsLeft(for owner: ShareTree.Member.Source) -> Bool {
     searchSteps[owner] ?? 0 < searchStepsPerOwner
   }
 
-  mutating func allowsSearch(for request: RequestKey) -> Bool {
-    guard restingSearchers.contains(request) else { return hasSearchStepsLeft(for: request.owner) }
+  /// Lets a resting request skip its search for claims. Preemption doesn't rest, because no later pass may follow.
+  mutating func defersSearch(for request: RequestKey) -> Bool {
+    guard restingSearchers.contains(request) else { return false }
     deferredOwners.insert(request.owner)
-    return false
+    return true
   }
 
-  /// The requests that don't search in the next pass, because they have used up their owner's steps in vain.
+  /// The requests that don't search in the next pass, because endless attempts have used up their owner's steps.
   ///
   /// They search again when they have left their turn to later ones, and none of these has done the same.
-  func nextRestingSearchers(_ claims: ClaimTable) -> Set<RequestKey> {
-    let failed = searchers.filter { !hasSearchStepsLeft(for: $0.owner) && claims.nodes(of: $0).isEmpty }
+  func nextRestingSearchers(hasObstacle: (RequestKey) -> Bool) -> Set<RequestKey> {
+    let failed = searchers.filter { !hasSearchStepsLeft(for: $0.owner) && hasObstacle($0) }
     let finishedOwners = deferredOwners.subtracting(failed.lazy.map(\.owner))
-    return failed.union(restingSearchers.lazy.filter { !finishedOwners.contains($0.owner) })
+    return failed.union(restingSearchers.filter { !finishedOwners.contains($0.owner) && hasObstacle($0) })
   }
 
   mutating func block(_ request: AllocationRequest) {

@@ -83,6 +83,7 @@ extension Allocator {
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) -> Bool {
+    guard !pass.defersSearch(for: blocked.key) else { return false }
     let claimedCount = claims.nodes(of: blocked.key).count
     guard !cluster.shapes.isGang(blocked.shape) else {
       guard claimedCount == 0, maySearchNodes(for: blocked.key) else { return false }
@@ -123,10 +124,12 @@ extension Allocator {
     var nodes = NodeBitset()
     guard let limit = request.task.bound else { return nodes }
     for node in awaited.members() {
-      guard let end = claims[node].last?.gapEnd, round.now + limit <= end,
-        let start = outlook(of: request, on: node, cluster)?.start.time
-      else { continue }
-      nodes[node] = start + limit <= end
+      nodes[node] = round.now + limit <= claims[node].last?.gapEnd ?? round.now
+    }
+    nodes = sample(of: nodes, toChoose: 1, cluster)
+    for node in nodes.members() {
+      let start = outlook(of: request, on: node, cluster)?.start.time ?? .distantFuture
+      nodes[node] = start + limit <= claims[node].last?.gapEnd ?? round.now
     }
     return nodes
   }

@@ -35,8 +35,8 @@ extension Allocator {
   var hasSearchStepsLeft: Bool { round.searchSteps < settings.budgets.stepsPerRound }
 
   /// Whether a request may examine other nodes than its own now.
-  mutating func maySearchNodes(for request: RequestKey) -> Bool {
-    round.kind != .short && hasSearchStepsLeft && pass.allowsSearch(for: request)
+  func maySearchNodes(for request: RequestKey) -> Bool {
+    round.kind != .short && hasSearchStepsLeft && pass.hasSearchStepsLeft(for: request.owner)
   }
 
   mutating func spendSearchSteps(_ count: Int, for request: RequestKey) {

@@ -33,10 +33,11 @@ extension Allocator {
     }
     let hasPlan = plan(of: request.key) != nil
     block(request, cluster, &queue, frameworks)
-    if !hasPlan, plan(of: request.key) == nil, isFirst || !victimRules.isEmpty { planGang(request, cluster) }
+    guard !hasPlan, plan(of: request.key) == nil else { return }
+    if !victimRules.isEmpty || isFirst && !pass.defersSearch(for: request.key) { planGang(request, cluster) }
   }
 
-  private mutating func mayPlan(_ request: AllocationRequest, _ cluster: Cluster) -> Bool {
+  private func mayPlan(_ request: AllocationRequest, _ cluster: Cluster) -> Bool {
     plan(of: request.key) != nil
       || maySearchNodes(for: request.key) && claimsLeft(for: request.task, cluster) > 0
   }
