@@ -70,7 +70,7 @@ package struct AnswerTimeout: Sendable {
   var backoff = Backoff()
   var timeout = AnswerTimeout(first)
   var lastDenial: Refusal?
-  // A new leader waits ten seconds for the former rack schedulers, so a rack may lack one after a normal start.
+  // A new leader waits for the former rack schedulers, so a rack may lack one after a normal start.
   let waitDeadline = BootClock.boot() + .seconds(20)
   while !Task.isCancelled {
     let started = BootClock.boot()

@@ -42,8 +42,8 @@ package struct MasterCore: Core {
     /// The longest wait of a node lookup for a rack scheduler. It must be shorter than the timeout of the
     /// request.
     package var placeWait = TimeSpan.seconds(4)
-    /// The extra time for racks and frameworks to reconnect after a take-over. They may have failed to reach
-    /// the master and need it for their next try.
+    /// The extra time for racks and frameworks to notice a take-over, because the former leader may have
+    /// fallen silent. For racks, it ends when the first standby rack scheduler connects.
     package var takeOverGrace = TimeSpan.seconds(7)
     /// A turn with a longer delay shows that the master itself was suspended.
     package var lateTurn = TimeSpan.seconds(1)

@@ -139,20 +139,21 @@ import Testing
     )
   }
 
-  /// Racks may take longer to reconnect if they tried before the new master was ready.
-  @Test mutating func `after a fail-over, racks have more time to connect`() {
+  /// Rack schedulers notice a dead leader at once, and a silent one only after seconds.
+  @Test(arguments: [0, 5_000])
+  mutating func `after a fail-over, a rack has 3 s from the arrival of the first rack scheduler`(
+    arrival: Int64
+  ) {
     beginWithNode()
-    var next = MasterStory(after: master.entries)
-    next.time = master.time
-    next.turn(.rackConnected(Self.standby, standby(9)))
-    for _ in 0..<9 {
-      next.time += 1_000
-      next.turn()
-    }
-    #expect(next.newEntries == [])
-    next.time += 1_000
-    next.turn()
-    #expect(next.core.state.registry[RackNumber(1)].generation == Generation(term: 2, number: 1))
+    master = MasterStory(after: master.entries)
+    wait(arrival)
+    master.turn(.rackConnected(Self.standby, standby(9)))
+    wait(2_000)
+    master.turn(.rackConnected(SessionNumber(3), standby(10, at: "c")))
+    wait(999)
+    #expect(master.core.state.registry[RackNumber(1)].generation.term == 1)
+    wait(1)
+    #expect(assigned == [Self.standby: "r"])
   }
 
   /// Messages from racks wait in sockets meanwhile, so the racks can't be blamed for the silence.

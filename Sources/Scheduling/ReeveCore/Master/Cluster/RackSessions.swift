@@ -34,7 +34,10 @@ struct RackSessions: Sendable {
   }
 
   /// Adds a standby scheduler. A newer session of the same process replaces the older one.
-  mutating func offer(_ standby: StandbyScheduler) {
+  ///
+  /// It ends the grace after a take-over, because it shows that rack schedulers have found this leader.
+  mutating func offer(_ standby: StandbyScheduler, at now: Instant) {
+    for i in rows.indices { rows[i].disconnectedSince = rows[i].disconnectedSince.map { min($0, now) } }
     standbys.removeAll { $0.hello.incarnation == standby.hello.incarnation }
     standbys.append(standby)
     mayBeUneven = true

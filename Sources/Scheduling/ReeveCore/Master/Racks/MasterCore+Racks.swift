@@ -11,7 +11,7 @@ extension MasterCore {
     case .own:
       if let reason = ownershipConflict(hello) { return effects.append(.refuseRack(session, reason)) }
       serve(hello.rack, hello, on: session, at: now, into: &effects)
-    case .standby: cluster.racks.offer(RackSessions.StandbyScheduler(session: session, hello: hello))
+    case .standby: cluster.racks.offer(.init(session: session, hello: hello), at: now.boot)
     case .adopted:
       guard let rack = cluster.state.registry.rack(named: hello.rack),
         cluster.state.registry[rack].incarnation == hello.incarnation
