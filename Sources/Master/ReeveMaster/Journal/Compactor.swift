@@ -168,20 +168,28 @@ struct Compaction: Sendable {
   }
 
   /// Makes the snapshot of a durable position, and trims the journal that the older snapshot doesn't need.
-  func run(through position: UInt64, warn: (String) -> Void) throws -> SnapshotManifest {
+  func run(
+    through position: UInt64,
+    unless cancellation: SnapshotCancellation = SnapshotCancellation(),
+    warn: (String) -> Void
+  ) throws -> SnapshotManifest {
     var restored = try RestoredState(from: snapshots, isUrgent: false, warn: warn)
     let base = restored.position
     try restored.advance(through: position, of: journal) { position, entries in
+      try cancellation.check()
       guard position <= inherited else { return }
       for case .ended(let ends) in entries { history.complete(ends) }
       for case .jobsForgotten(let jobs) in entries { archive.enqueue(.jobsForgotten(jobs)) }
     }
+    cancellation.beginWriting()
+    defer { cancellation.endWriting() }
+    try cancellation.check()
     // Damaged snapshots are renamed only after the journal was found to continue from the older one.
     try setAside(restored.damaged, warn: warn)
     // Entries before the snapshot aren't replayed. Their results must therefore be in the history.
     try history.sync()
     if archive.hasUnwritten { try archive.flush() }
-    let newSnapshot = try restored.write(to: snapshots)
+    let newSnapshot = try restored.write(to: snapshots, beforeEachPart: cancellation.check)
     try terms.reached(position)
     archive.markReached(position)
     try history.removeSegments(keeping: restored.state.jobs.taskRanges, before: restored.state.jobs.nextTask)

@@ -126,14 +126,22 @@ package struct RestoredState: Sendable {
     return Term.skipped(forAge: TimeSpan(microseconds: age))
   }
 
-  @discardableResult func write(to snapshots: FileSnapshots) throws -> SnapshotManifest {
+  @discardableResult func write(to snapshots: FileSnapshots, beforeEachPart: () throws -> Void = {}) throws
+    -> SnapshotManifest
+  {
     try snapshots.write(position: position, version: state.version) { add in
-      try state.forEachPart(at: wall) { try add(encodeSnapshotPart($0)) }
+      try state.forEachPart(at: wall) { part in
+        try beforeEachPart()
+        try add(encodeSnapshotPart(part))
+      }
     }
   }
 
-  /// Notes that a snapshot of this state was made.
-  mutating func noteSnapshot(bytes: Int) { (self.bytes, journalBytes) = (bytes, 0) }
+  /// Notes a new snapshot, which includes the first `includedBytes` of `journalBytes`.
+  mutating func noteSnapshot(bytes: Int, includedBytes: Int) {
+    self.bytes = bytes
+    journalBytes -= includedBytes
+  }
 
   /// Applies the entries of the next position. `prepare` gets each entry with the state before it.
   mutating func apply(

@@ -55,9 +55,7 @@ final class EtcdStandby: Sendable {
     var hasNoClusterID = try ClusterID.read(in: files.directory) == nil
     let cluster = try await cluster(of: files.directory)
     log.info("running as standby", metadata: ["address": "\(ownAddress)", "cluster": "\(cluster)"])
-    let journal = EtcdLog(store, cluster: cluster.value) { [log] in
-      log.error("etcd request failed", metadata: ["reason": "\($0)"])
-    }
+    let journal = journal(of: cluster)
     var (copy, lastLease): (JournalCopy?, EtcdLease?) = (nil, nil)
     var (keptAlive, leaderSeen) = (ContinuousClock.now, ContinuousClock.now)
     while isEnding.value != true {
@@ -79,9 +77,10 @@ final class EtcdStandby: Sendable {
           hasNoClusterID = false
           copy = try await JournalCopy(files, options, log, of: journal)
         }
+        try copy?.compactIfDue(hasLeader: leader.value != nil)
         // Only a master with the complete journal tries to lead.
         if try await copy?.catchUp(with: journal) ?? true { continue }
-        // The lease may have expired while a snapshot was read or written.
+        // The lease may have expired while a snapshot was read.
         guard lease.isHeld else { continue }
         let (faults, position) = (copy?.checkHealth() ?? .journal, copy?.restored.position ?? 0)
         try await lease.publish(faults, position: position)
@@ -112,6 +111,12 @@ final class EtcdStandby: Sendable {
     }
     await lastLease?.end()
     return nil
+  }
+
+  private func journal(of cluster: ClusterID) -> EtcdLog {
+    EtcdLog(store, cluster: cluster.value) { [log] in
+      log.error("etcd request failed", metadata: ["reason": "\($0)"])
+    }
   }
 
   private func campaigns(

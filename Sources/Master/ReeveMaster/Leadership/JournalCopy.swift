@@ -15,6 +15,7 @@ struct JournalCopy {
   private let directory: String
   private let options: MasterOptions
   private var faults = MasterFaults()
+  private var snapshot: StandbySnapshot?
   private var healthDue = ContinuousClock.now
   private var historyDue = ContinuousClock.now
   /// The term of the last copy. A second copy from an incomplete leader would add nothing.
@@ -97,7 +98,7 @@ struct JournalCopy {
   /// Copies the results and the archive that this master lacks.
   /// - Returns: Whether it has tried.
   mutating func completeHistory(from record: MasterRecord?, of store: EtcdStore, token: Token) async -> Bool {
-    guard !files.archive.file.isDamaged, historyDue <= .now, let record,
+    guard snapshot == nil, !files.archive.file.isDamaged, historyDue <= .now, let record,
       !record.address.isEmpty, faults == .archive || faults.isEmpty && hasDamagedResults,
       !record.faults.contains(.archive) || copiedTerm != restored.state.term
     else { return false }
@@ -155,14 +156,27 @@ struct JournalCopy {
     // A master that was away for long passes through versions that it can only read.
     if hasMore, !restored.state.version.isWritable { return true }
     try restored.state.checkVersion()
-    if restored.journalBytes > Compactor.limit(options.snapshotBytes, snapshotBytes: restored.bytes) {
+    return hasMore
+  }
+
+  /// Starts a snapshot if one is due, or takes the result of the last one.
+  ///
+  /// Without a leader, it gives the snapshot up, because this master may take over at any moment.
+  mutating func compactIfDue(hasLeader: Bool) throws {
+    if !hasLeader {
+      snapshot = nil
+    } else if let running = snapshot {
+      guard let result = running.result else { return }
+      snapshot = nil
+      restored.noteSnapshot(bytes: try result.get().unpackedBytes, includedBytes: running.journalBytes)
+    } else if restored.state.version.isWritable,
+      restored.journalBytes > Compactor.limit(options.snapshotBytes, snapshotBytes: restored.bytes)
+    {
       try Self.orReopen {
         try files.archive.reconcile(with: restored.state)
         try files.archive.expire(after: options.keepHistory)
       }
-      let newSnapshot = try files.compact { log.warning("snapshot problem", metadata: ["reason": "\($0)"]) }
-      restored.noteSnapshot(bytes: newSnapshot.unpackedBytes)
+      snapshot = StandbySnapshot(of: restored, by: files.compaction, log: log)
     }
-    return hasMore
   }
 }

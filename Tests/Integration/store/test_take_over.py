@@ -1,0 +1,41 @@
+"""Standbys and agents continue the work of a leader that is gone."""
+
+import os
+from pathlib import Path
+
+import pytest
+
+from servers import Servers, start_etcd
+from support import wait_for
+
+pytestmark = pytest.mark.etcd
+
+
+@pytest.mark.needs("etcd", "etcdctl")
+def test_a_standby_takes_over_while_its_snapshot_hangs():
+    cluster = Servers()
+    options = [start_etcd(cluster), "--snapshot-every=64KiB"]
+    leader = cluster.start_master(*options)
+    standby = cluster.start_master(*options, name="b")
+    wait_for("the standby", lambda: cluster.reeve("masters").count("healthy") == 2)
+
+    def make_snapshot_due(job):
+        cluster.do("submit", "--id", job, "--allow-pending", "--", "echo", os.urandom(40_000).hex())
+
+    def manifests():
+        return list(cluster.directory.glob("b/masters/*/snapshots/0*/manifest"))
+
+    make_snapshot_due("first")
+    (manifest,) = wait_for("the snapshot", manifests)
+    # The next snapshot starts from this one. Opening a pipe without a writer never returns.
+    manifest.with_name("part-0").unlink()
+    os.mkfifo(manifest.with_name("part-0"))
+    make_snapshot_due("second")
+    threads = Path(f"/proc/{standby.pid}/task")
+    wait_for("the next snapshot", lambda: "wait_for_partner" in cluster.run("sh", "-c", f"cat {threads}/*/wchan").stdout)
+    leader.terminate()
+    wait_for("the take-over", lambda: "became leader" in cluster.log("b"))
+    wait_for("the jobs", lambda: "second" in cluster.ask("b", "ps").stdout)
+    assert manifests() == [manifest]
+    standby.kill()
+    cluster.close()
