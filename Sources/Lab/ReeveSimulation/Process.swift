@@ -171,6 +171,7 @@ struct SimulatedMachine: Sendable {
   /// The number of agents that have started with this incarnation.
   var starts: UInt32 = 0
   var obeyed = Generation.none
+  var windows: [Range<WallTime>] = []
   var running: [Process] = []
   /// Results that aren't acknowledged yet.
   var ends: [TaskEnd] = []

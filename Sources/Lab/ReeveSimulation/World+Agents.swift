@@ -30,12 +30,14 @@ extension World {
       attributes: agents[agentIndex].attributes,
       units: agents[agentIndex].units,
       obeyed: isPlanted(.forgetsGeneration) ? .none : machine.obeyed,
+      windows: machine.windows,
       running: machine.running.map(recovered),
       ends: options.hasPowerCuts || options.hasHooks ? [] : machine.ends,
       data: machine.data.values.sorted { $0.item.name < $1.item.name },
       settings: settings,
       at: clock(of: .agent(agentIndex))
     )
+    noteRestart(of: agentIndex)
     if options.hasHooks { recoverHooks(of: agentIndex) }
     if options.hasPowerCuts { recoverWrites(of: agentIndex) }
     if options.hasPowerCuts || options.hasHooks { recoverEnds(of: agentIndex) }
@@ -349,6 +351,7 @@ extension World {
       observe(.obeyed(agent: agentIndex, generation))
       if agents[agentIndex].machine.obeyed != .none { invariants.tally[.movedOver] += 1 }
       agents[agentIndex].machine.obeyed = generation
+    case .storeWindows(let windows): agents[agentIndex].machine.windows = windows
     case .state(let session, let registration):
       observe(.stated(agent: agentIndex, registration))
       sendToRack(session, .nodeRegistration(registration, to: agents[agentIndex].dialled), agentIndex)

@@ -5,7 +5,6 @@ import ReeveModel
 struct WindowCheck: Sendable {
   static let invariant = "no task runs inside a window"
 
-  fileprivate var life = 0
   /// For each window, the number of successive ticks with the same path from the leader to the agent.
   fileprivate var ticks: [Range<WallTime>: Int] = [:]
   fileprivate var path: [ConnectionID] = []
@@ -62,10 +61,16 @@ extension World {
     agents[agentIndex].windows.ticks = windows.reduce(into: [:]) { $0[$1] = .max / 2 }
   }
 
+  /// The windows on a node's disk bind each new agent.
+  mutating func noteRestart(of agentIndex: Int) {
+    agents[agentIndex].windows = WindowCheck()
+    noteArrival(of: agents[agentIndex].machine.windows, at: agentIndex)
+  }
+
   /// Runs at each tick of an agent. A window binds it once the news has had time to arrive.
   mutating func checkWindows(of agentIndex: Int) {
     let agent = agents[agentIndex]
-    var check = agent.windows.life == agent.lifecycle.number ? agent.windows : WindowCheck()
+    var check = agent.windows
     var periods: [Range<WallTime>] = []
     for entry in master.disk.durable {
       if case .windowsSet(let node, let windows) = entry, node == agent.location?.node {
@@ -80,7 +85,7 @@ extension World {
       let count = check.ticks[period, default: 0]
       ticks[period] = count >= enough || !path.isEmpty && path == check.path ? count + 1 : 0
     }
-    (check.life, check.path) = (agent.lifecycle.number, path)
+    check.path = path
     let isInside = check.ticks.contains { $0.value >= enough && $0.key.contains(wall) }
     if isInside { invariants.tally[.insideWindow] += 1 }
     check.insideSince = isInside ? check.insideSince ?? now : nil

@@ -21,6 +21,8 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
   /// `nil`: the node has no files to lose.
   private let writeSyncer: WriteSyncer?
   private let hooks: HookRunner?
+  /// `nil`: the node ends with this process.
+  private let windows: WindowRecord?
   private let launches = Metric.launches.counter
   private let refusalCounter = Metric.refused.counter
   private let usageMeters = (
@@ -36,6 +38,7 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     acceptor: ConnectionAcceptor,
     writes: WriteSyncer? = nil,
     hooks: HookRunner? = nil,
+    windows: WindowRecord? = nil,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) {
@@ -46,6 +49,7 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     tunnel = MasterTunnel(membership.dialer, servedBy: acceptor, log: log)
     self.writeSyncer = writes
     self.hooks = hooks
+    self.windows = windows
     self.log = log
     self.post = post
   }
@@ -75,6 +79,7 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
         )
         exit(1)
       }
+    case .storeWindows(let periods): windows?.write(periods)
     case .state(let session, var registration):
       for part in registration.removeParts() { racks[session]?.post(.part(part)) }
       racks[session]?.post(.statement(registration))

@@ -42,6 +42,7 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
     acceptor: opened.acceptor,
     writes: opened.writes,
     hooks: opened.hooks,
+    windows: opened.windows,
     log: log,
     post: post
   )
@@ -91,6 +92,7 @@ private struct OpenedNode {
   let gpuFilter: GPUFilter?
   let attributes: [TaskTemplate.Variable]
   let fence: FencingRecord
+  let windows: WindowRecord
   let sandboxes: Sandboxes
   let data: TaskData
   let live: RunningTasks
@@ -115,6 +117,7 @@ private struct OpenedNode {
     attributes = try options.attributes(with: supervisorState.controls, gpuFilter, log: log)
     let store = try DataStore(directory: options.data)
     fence = try FencingRecord(directory: options.data)
+    windows = WindowRecord(directory: options.data, log: log)
     let saver = try FileSaver(options, fence: fence, log: log)
     sandboxes = try Sandboxes(
       directory: options.data,
@@ -246,6 +249,7 @@ extension AgentOptions {
       attributes: node.attributes,
       units: membership.units,
       obeyed: node.fence.obeyed,
+      windows: node.windows.read(),
       running: node.recovered.running,
       ends: [],
       data: node.data.store.held,

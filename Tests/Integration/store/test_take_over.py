@@ -1,12 +1,13 @@
 """Standbys and agents continue the work of a leader that is gone."""
 
 import os
+import struct
 from pathlib import Path
 
 import pytest
 
 from servers import Servers, start_etcd
-from support import wait_for
+from support import PATIENCE_SECONDS, processes, wait_for
 
 pytestmark = pytest.mark.etcd
 
@@ -38,4 +39,26 @@ def test_a_standby_takes_over_while_its_snapshot_hangs():
     wait_for("the jobs", lambda: "second" in cluster.ask("b", "ps").stdout)
     assert manifests() == [manifest]
     standby.kill()
+    cluster.close()
+
+
+@pytest.mark.needs("cc")
+def test_an_agent_that_starts_without_a_leader_knows_its_window():
+    cluster = Servers()
+    leader = cluster.start_master()
+    cluster.start_node()
+    cluster.do("submit", "--id", "long", "--", "sh", "-c", "sleep 3000; : $0", cluster.directory / "task")
+    wait_for("the task", lambda: processes(cluster.directory / "task"))
+    cluster.reeve("nodes", "drain", "n1", "--at", "now+1h", "--for", "2h")
+    cluster.do("run", "--time", "1m", "--", "true")  # The rack has passed the window on.
+    for daemon in leader, cluster.agent:
+        daemon.kill()
+        daemon.wait(PATIENCE_SECONDS)
+    assert processes(cluster.directory / "task")
+
+    library, offset = cluster.directory / "clock.so", cluster.directory / "offset"
+    cluster.output("cc", "-shared", "-fPIC", "-o", library, Path(__file__).parents[1] / "clock_offset.c")
+    offset.write_bytes(struct.pack("l", 7200))
+    cluster.start("agent", *cluster.agent.args, LD_PRELOAD=library, CLOCK_OFFSET_FILE=offset)
+    wait_for("the stop of the task", lambda: not processes(cluster.directory / "task"))
     cluster.close()

@@ -135,6 +135,7 @@ extension AgentCore: Narrated {
     case .findShared(let spawn, let names): "find \(names) for \(spawn.attempt)"
     case .findObjects(let attempt, let names): "find \(names) for \(attempt)"
     case .handOver: "hand over"
+    case .storeWindows(let windows): "store \(windows.count) windows"
     case .hook: "hook"
     case .sync: "sync"
     case .searchStorage(let names): "search\(names.map { " \($0)" }.joined())"

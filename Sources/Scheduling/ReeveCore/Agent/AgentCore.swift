@@ -41,6 +41,7 @@ package struct AgentCore: Core {
     attributes: [TaskTemplate.Variable] = [],
     units: [CustomResourceAmount] = [],
     obeyed: Generation = .none,
+    windows: [Range<WallTime>] = [],
     running: [RecoveredAttempt] = [],
     ends: [TaskEnd] = [],
     data: [HeldData] = [],
@@ -59,6 +60,7 @@ package struct AgentCore: Core {
       timeLeft: settings.workEnd.map { TimeLeftReporter(workEnd: $0, at: now.boot) }
     )
     rack = RackSchedulerSession(obeyed: obeyed)
+    record.maintenance.windows = windows
     attempts = AttemptTable(total: total, units: units)
     outbox = StatusUpdateQueue(ends)
     files = AgentFiles(DataCache(data, cacheBytes: settings.cacheBytes), ImageCache(images))
@@ -90,6 +92,7 @@ package struct AgentCore: Core {
       if session == rack.session { handleWelcome(session, generation, into: &effects) }
     case .rackOrdered(let session, let commands):
       guard session == rack.session, rack.isWelcomed else { return }
+      if let windows = commands.windows { adopt(windows, into: &effects) }
       apply(commands, at: now)
       for sent in commands.signals where attempts[sent.attempt] != nil {
         effects.append(.signal(sent.attempt, sent.signal))
@@ -249,7 +252,6 @@ extension AgentCore {
   }
 
   private mutating func apply(_ commands: NodeCommands, at now: Now) {
-    if let windows = commands.windows { record.maintenance.windows = windows }
     if let promises = commands.promisedMemory { rack.promisedMemory = promises }
     if !commands.data.isEmpty { apply(commands.data, at: now) }
     if commands.recordedPowerCut != .none { acknowledgePowerCut(commands.recordedPowerCut) }

@@ -69,6 +69,8 @@ package enum AgentEvent: Sendable {
 package enum AgentEffect: Equatable, Sendable {
   /// Stores the highest generation on disk, before any later effect.
   case obey(Generation)
+  /// Stores the node's maintenance windows on disk, for the next agent.
+  case storeWindows([Range<WallTime>])
   case state(SessionNumber, NodeRegistration)
   case report(SessionNumber, NodeReport)
   /// Starts attempts under the supervisor.

@@ -49,6 +49,8 @@ import Testing
     var commands = NodeCommands()
     commands.windows = [WallTime.ms(50_000)..<WallTime.ms(60_000)]
     story.at(11_999, .rackOrdered(1, commands), .checked(.probe, problem: nil))
+    #expect(actions == [.storeWindows(commands.windows ?? [])])
+    story.at(11_999, .rackOrdered(1, commands))
     #expect(actions == [])
     story.at(12_000)
     #expect(actions == [.warn(1, signal: 10)])

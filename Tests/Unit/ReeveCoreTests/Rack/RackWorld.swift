@@ -259,7 +259,7 @@ struct RackWorld {
     case .forget, .obey, .notify, .warn, .signal, .save, .resize, .answer, .fetch,
       .findObjects, .findShared,
       .searchStorage,
-      .dropData, .driver, .hook, .handOver, .sync:
+      .dropData, .driver, .hook, .handOver, .sync, .storeWindows:
       break
     case .disconnect(let session, _):
       if let i = pipes.firstIndex(where: { $0.session == session }) { cut(i) }

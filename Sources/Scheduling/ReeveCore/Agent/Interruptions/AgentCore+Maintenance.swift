@@ -18,6 +18,12 @@ struct MaintenanceSchedule: Sendable {
 
 // The node empties itself for its maintenance windows. This needs neither a rack scheduler nor a leader.
 extension AgentCore {
+  mutating func adopt(_ windows: [Range<WallTime>], into effects: inout [AgentEffect]) {
+    guard windows != record.maintenance.windows else { return }
+    record.maintenance.windows = windows
+    effects.append(.storeWindows(windows))
+  }
+
   mutating func followMaintenance(at now: Now, into effects: inout [AgentEffect]) {
     let window = record.maintenance.window(at: now)
     guard window != nil || record.maintenance.start != nil else { return }
