@@ -74,7 +74,7 @@ extension World {
     var periods: [Range<WallTime>] = []
     for entry in master.disk.durable {
       if case .windowsSet(let node, let windows) = entry, node == agent.location?.node {
-        periods = windows.map(\.period)
+        periods = windows.filter { !$0.isOver }.map(\.period)
       }
       if case .nodeForgotten(let node) = entry, node == agent.location?.node { periods = [] }
     }

@@ -35,6 +35,8 @@ package struct DrainRecord: Hashable, Sendable {
 package struct MaintenanceWindow: Hashable, Sendable {
   package var period: Range<WallTime>
   package var record: DrainRecord
+  /// Whether the leader's clock is past its end. The window is kept, because that clock may be wrong.
+  package var isOver = false
 
   /// The most windows of a node. Each change journals all of them.
   package static let countMax = 16

@@ -19,10 +19,12 @@ extension RandomValues {
 
   mutating func window() -> MaintenanceWindow {
     let times = [wall(), wall()].sorted()
-    return MaintenanceWindow(
+    var window = MaintenanceWindow(
       period: times[0]..<times[1],
       record: DrainRecord(reason: word(), author: word(), time: wall())
     )
+    window.isOver = bool()
+    return window
   }
 
   mutating func serviceChange() -> ServiceChange {

@@ -153,8 +153,9 @@ struct ReferenceLedger: Sendable {
     case .frameworkSubscribed(let framework):
       guard frameworkJobs.insert(framework.jobID).inserted else { return }
       add(framework.openJob(before: TaskNumber(UInt64(tasks.count)), TemplateNumber(0)))
-    case .windowsSet(let node, []), .nodeForgotten(let node): nodesWithWindows.remove(node)
-    case .windowsSet(let node, _): nodesWithWindows.insert(node)
+    case .windowsSet(let node, let windows) where windows.contains { !$0.isOver }:
+      nodesWithWindows.insert(node)
+    case .windowsSet(let node, _), .nodeForgotten(let node): nodesWithWindows.remove(node)
     case .nodeMarked, .nodeReset, .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted,
       .filesRecorded, .dataSetsPinned, .dataSetRecorded, .jobsArchived, .jobUnarchived, .jobsForgotten,
       .nodeKept, .versionSet, .frameworkRemoved, .endsAcknowledged, .roleSet, .roleForgotten, .accessChanged,

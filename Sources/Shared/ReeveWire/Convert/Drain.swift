@@ -63,11 +63,13 @@ extension Reeve_V1_MaintenanceWindow {
   init(_ window: MaintenanceWindow) {
     self.init()
     (period, record) = (Reeve_V1_WallPeriod(window.period), Reeve_V1_DrainRecord(window.record))
+    over = window.isOver
   }
 }
 
 extension MaintenanceWindow {
   init(wire: Reeve_V1_MaintenanceWindow) throws(WireError) {
     self.init(period: try Range(period: wire.period), record: try DrainRecord(wire: wire.record))
+    isOver = wire.over
   }
 }

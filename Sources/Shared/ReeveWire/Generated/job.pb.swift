@@ -164,6 +164,9 @@ package nonisolated struct Reeve_V1_MaintenanceWindow: Sendable {
   /// Clears the value of `record`. Subsequent reads from it will return its default value.
   package mutating func clearRecord() {self._record = nil}
 
+  /// by the leader's clock
+  package var over: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1486,7 +1489,7 @@ nonisolated extension Reeve_V1_WallPeriod: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_MaintenanceWindow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".MaintenanceWindow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}period\0\u{1}record\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}period\0\u{1}record\0\u{1}over\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1496,6 +1499,7 @@ nonisolated extension Reeve_V1_MaintenanceWindow: SwiftProtobuf.Message, SwiftPr
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._period) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._record) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.over) }()
       default: break
       }
     }
@@ -1512,12 +1516,16 @@ nonisolated extension Reeve_V1_MaintenanceWindow: SwiftProtobuf.Message, SwiftPr
     try { if let v = self._record {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
+    if self.over != false {
+      try visitor.visitSingularBoolField(value: self.over, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_MaintenanceWindow, rhs: Reeve_V1_MaintenanceWindow) -> Bool {
     if lhs._period != rhs._period {return false}
     if lhs._record != rhs._record {return false}
+    if lhs.over != rhs.over {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -34,6 +34,39 @@ import Testing
     master.sent.lazy.compactMap { if case .obeyed(_, let result) = $0 { result } else { nil } }.first
   }
 
+  /// Plans a window of one minute, and returns its period.
+  @discardableResult private mutating func planWindow(inMinutes minutes: Int64) -> Range<WallTime> {
+    let start = WallTime(microseconds: master.now.machineWall.microseconds + minutes * 60_000_000)
+    master.order(.windows(["n1"], .plan(start: start, duration: .seconds(60), reason: "")))
+    return start..<WallTime(microseconds: start.microseconds + 60_000_000)
+  }
+
+  /// A new leader's story starts at the first time again.
+  @Test mutating func `a window that a wrong clock has passed returns with the right time`() {
+    let period = planWindow(inMinutes: 10)
+    master.time += 3_600_000
+    master.turn()
+    #expect(services == [ServiceChange(node: 1, isDrained: false)])
+    #expect(master.core.state.registry.windows.isEmpty)
+    master = MasterStory(after: master.entries)
+    #expect(master.core.state.registry.windows[1]?.map { $0.period } == [period])
+    master.time += 600_000
+    master.turn()
+    #expect(master.core.state.registry.drains[1]?.isMaintenance == true)
+  }
+
+  @Test mutating func `past windows make room for new ones, and stay away once they are cancelled`() {
+    for _ in 0...MaintenanceWindow.countMax {
+      planWindow(inMinutes: 1)
+      #expect((try? obeyed?.get()) != nil)
+      master.time += 120_000
+      master.turn()
+    }
+    master.order(.windows(["n1"], .cancel(at: nil)))
+    #expect(obeyed == .success(0))
+    #expect(MasterStory(after: master.entries).core.state.registry.windows.isEmpty)
+  }
+
   @Test mutating func `draining a node is journaled, and its rack is informed`() {
     master.order(.drain(["n1"], within: nil))
     #expect(master.newEntries == [.nodeDrained(1, master.core.state.registry.drains[1] ?? Drain())])

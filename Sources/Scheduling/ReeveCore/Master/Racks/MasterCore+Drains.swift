@@ -59,8 +59,9 @@ extension MasterCore {
   ) throws(Refusal) -> Int {
     let nodes = try cluster.state.registry.numbers(of: names)
     let rows = try cluster.state.registry.windows(of: nodes, after: change, by: user, at: now.machineWall)
+    let count = rows.count { cluster.state.registry.windows[$0.node] != nil }
     for (node, windows) in rows { serve(node, [.windowsSet(node, windows)], into: &effects) }
-    guard case .plan = change else { return rows.count }
+    guard case .plan = change else { return count }
     cluster.recallAll()
     return cluster.state.taskCount(on: Set(nodes))
   }

@@ -39,8 +39,12 @@ extension NodeRegistry {
   }
 
   func entries(resuming node: NodeNumber, endingWindowsAt time: WallTime) -> [JournalEntry] {
-    let rest = windows[node]?.filter { !$0.period.contains(time) }
-    return (rest == windows[node] ? [] : [.windowsSet(node, rest ?? [])]) + [.nodeResumed(node)]
+    entries(setting: allWindows(of: node).filter { !$0.period.contains(time) }, of: node)
+      + [.nodeResumed(node)]
+  }
+
+  private func entries(setting windows: [MaintenanceWindow], of node: NodeNumber) -> [JournalEntry] {
+    windows == allWindows(of: node) ? [] : [.windowsSet(node, windows)]
   }
 
   /// The new windows of the nodes that a change affects.
@@ -48,7 +52,7 @@ extension NodeRegistry {
     throws(Refusal) -> [(node: NodeNumber, windows: [MaintenanceWindow])]
   {
     let hint = "list the windows with `reeve nodes show NODE`"
-    var rows = nodes.map { (node: $0, windows: windows[$0] ?? []) }
+    var rows = nodes.map { (node: $0, windows: allWindows(of: $0)) }
     for i in rows.indices {
       switch change {
       case .cancel(let time): rows[i].windows.removeAll { time.map($0.period.contains) ?? true }
@@ -61,11 +65,15 @@ extension NodeRegistry {
         rows[i].windows.append(MaintenanceWindow(period: period, record: record))
         rows[i].windows.sort { $0.period.lowerBound < $1.period.lowerBound }
         guard rows[i].windows.count > MaintenanceWindow.countMax else { continue }
+        if let oldest = rows[i].windows.firstIndex(where: { $0.isOver }) {
+          rows[i].windows.remove(at: oldest)
+          continue
+        }
         let message = "node \(self[nodes[i]].name.quoted) already has \(MaintenanceWindow.countMax) windows"
         throw Refusal(.conflict, field: "start_time", message, hint: hint + ", and cancel one")
       }
     }
-    rows.removeAll { $0.windows == windows[$0.node] ?? [] }
+    rows.removeAll { $0.windows == allWindows(of: $0.node) }
     guard rows.isEmpty, case .cancel(.some) = change else { return rows }
     throw Refusal(.notFound, field: "window_time", "these nodes have no window at that time", hint: hint)
   }
@@ -83,9 +91,10 @@ extension NodeRegistry {
 
   /// Begins and ends the windows of a node. A drain for another reason stays as it is.
   fileprivate func dueEntries(of node: NodeNumber, at now: WallTime) -> [JournalEntry] {
-    let rest = windows[node]?.filter { now < $0.period.upperBound }
-    let entries: [JournalEntry] = rest == windows[node] ? [] : [.windowsSet(node, rest ?? [])]
-    let drain = rest?.first { $0.period.contains(now) }.map {
+    var windows = allWindows(of: node)
+    for i in windows.indices { windows[i].isOver = windows[i].period.upperBound <= now }
+    let entries = entries(setting: windows, of: node)
+    let drain = windows.first { $0.period.contains(now) }.map {
       Drain(endsAt: $0.period.lowerBound, record: $0.record, isMaintenance: true)
     }
     guard drains[node]?.isMaintenance ?? true, drains[node] != drain else { return entries }
@@ -99,15 +108,18 @@ struct WindowTimer: Sendable {
   private var quiet: Range<WallTime>?
   private(set) var nextDeadline: Instant?
 
+  private static let never = WallTime(microseconds: .max / 2)
+
   mutating func takeDueEntries(in registry: NodeRegistry, at now: Now) -> [(NodeNumber, [JournalEntry])] {
     let time = now.machineWall
-    defer { nextDeadline = registry.windows.isEmpty ? nil : quiet.map { now.nextCheck(for: $0.upperBound) } }
-    guard quiet?.contains(time) != true else { return [] }
-    let edges = registry.windows.values.joined().flatMap { [$0.period.lowerBound, $0.period.upperBound] }
-    quiet = time..<(edges.filter { time < $0 }.min() ?? WallTime(microseconds: .max / 2))
-    return Set(registry.windows.keys).union(registry.drains.keys).sorted().map {
-      ($0, registry.dueEntries(of: $0, at: time))
+    defer {
+      nextDeadline = quiet.flatMap { $0.upperBound == Self.never ? nil : now.nextCheck(for: $0.upperBound) }
     }
+    guard quiet?.contains(time) != true else { return [] }
+    let nodes = Set(registry.windows.keys).union(registry.pastWindows.keys).union(registry.drains.keys)
+    let edges = nodes.flatMap(registry.allWindows).flatMap { [$0.period.lowerBound, $0.period.upperBound] }
+    quiet = time..<(edges.filter { time < $0 }.min() ?? Self.never)
+    return nodes.sorted().map { ($0, registry.dueEntries(of: $0, at: time)) }
   }
 
   mutating func noteChange() { quiet = nil }

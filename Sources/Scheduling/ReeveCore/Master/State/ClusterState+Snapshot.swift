@@ -91,7 +91,7 @@ extension ClusterState {
           isReturning: node.isReturning,
           isForgotten: node.isForgotten,
           drain: registry.drains[NodeNumber(UInt32(i) + 1)],
-          windows: registry.windows[NodeNumber(UInt32(i) + 1)] ?? [],
+          windows: registry.allWindows(of: NodeNumber(UInt32(i) + 1)),
           isKept: node.isKept
         )
       },

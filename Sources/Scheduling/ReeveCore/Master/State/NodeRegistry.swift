@@ -91,8 +91,10 @@ package struct NodeRegistry: Equatable, Sendable {
   package private(set) var nodes: [NodeEntry] = []
   /// Drained nodes. They are a table of their own because each turn reads them, and mostly it is empty.
   package private(set) var drains: [NodeNumber: Drain] = [:]
-  /// The maintenance windows of the nodes that have any, sorted by start.
+  /// The current and future maintenance windows of the nodes that have any, sorted by start.
   package private(set) var windows: [NodeNumber: [MaintenanceWindow]] = [:]
+  /// The windows that are over. They return if the leader's clock is set back.
+  private(set) var pastWindows: [NodeNumber: [MaintenanceWindow]] = [:]
   private var rackNumbers: [String: RackNumber] = [:]
   private var nodeNumbers: [String: NodeNumber] = [:]
 
@@ -184,14 +186,22 @@ package struct NodeRegistry: Equatable, Sendable {
     let i = node.index - 1
     nodes[i].isForgotten = true
     nodeNumbers[nodes[i].name] = nil
-    (drains[node], windows[node]) = (nil, nil)
+    drains[node] = nil
+    setWindows([], of: node)
     self[nodes[i].rack].nodeCount -= 1
   }
 
   package mutating func drain(_ node: NodeNumber, _ drain: Drain?) { drains[node] = drain }
 
   mutating func setWindows(_ all: [MaintenanceWindow], of node: NodeNumber) {
-    windows[node] = all.isEmpty ? nil : all
+    let past = all.filter { $0.isOver }
+    pastWindows[node] = past.isEmpty ? nil : past
+    windows[node] = past.count == all.count ? nil : all.filter { !$0.isOver }
+  }
+
+  /// The windows of a node with the past ones, sorted by start.
+  func allWindows(of node: NodeNumber) -> [MaintenanceWindow] {
+    ((pastWindows[node] ?? []) + (windows[node] ?? [])).sorted { $0.period.lowerBound < $1.period.lowerBound }
   }
 
   package mutating func setKept(_ node: NodeNumber, _ isKept: Bool) { nodes[node.index - 1].isKept = isKept }
