@@ -166,6 +166,7 @@ private struct MasterEnding {
 private func startMaintenance(of runtime: MasterRuntime, _ options: MasterOptions) {
   runtime.compareStorage(in: options.data)
   runtime.maintainStorage(keptFor: options.keepFinished)
+  Task.detached { await runtime.maintainUploads() }
   runtime.maintainArchive(keptFor: options.keepHistory)
 }
 

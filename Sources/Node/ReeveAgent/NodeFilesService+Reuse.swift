@@ -16,7 +16,7 @@ extension NodeFilesService {
     context: ServerContext
   ) async throws {
     let names = try request.names.map { try DataName(parsing: $0) }
-    let files = await onThread { store.intactFiles(of: JobID(request.job), and: names) }
+    let files = await onThread { store.intactFiles(named: names, and: request.condition) }
     for start in stride(from: 0, to: files.count, by: Self.listedMax) {
       let batch = files[start...].prefix(Self.listedMax)
       var reply = Reeve_V1_ListDataReply()
@@ -47,5 +47,16 @@ extension NodeFilesService {
       post(.stored(links))
     } catch let error as DataError { throw RPCError(error) }
     return Reeve_V1_LinkDataReply()
+  }
+}
+
+extension Reeve_V1_ListDataRequest {
+  /// Selects the files besides the named ones. `nil`: none, which saves a pass over the store.
+  fileprivate var condition: ((HeldData) -> Bool)? {
+    guard !job.isEmpty || originals || uploads else { return nil }
+    return { held in
+      let name = held.item.name
+      return name.set == job && name.isWritten || originals && !held.isCopy || uploads && name.isUpload
+    }
   }
 }

@@ -17,21 +17,35 @@ extension NodeFilesService {
     // Slow disks must not block the few threads that serve streams.
     try await withTaskExecutorPreference(FileThreads.shared) {
       do {
-        let sandbox = try sandboxes.reader(of: AttemptID(request.attempt), name: request.keptAs)
-        if sandbox == nil, let reason = sandboxes.absence(of: request.source) {
-          throw DataError(.missing, "the sandbox no longer exists: \(reason)")
-        }
-        if request.files.content {
-          for path in request.files.paths { try await send(path, of: sandbox, to: response) }
-        } else {
-          try await list(request.files.paths, of: sandbox, to: response)
-          // The list is incomplete if the files were removed meanwhile.
-          if !sandboxes.hasFiles(of: request.source), let reason = sandboxes.absence(of: request.source) {
-            throw DataError(.missing, "the sandbox no longer exists: \(reason)")
+        let outputs = try request.files.outputs.map { try DataName(parsing: $0) }
+        guard outputs.isEmpty else {
+          return try await store.withSandbox(of: outputs) {
+            try await answer(request.files, from: $0, to: response)
           }
+        }
+        let sandbox = try sandboxes.reader(of: AttemptID(request.attempt), name: request.keptAs)
+        if sandbox == nil { try checkNotRemoved(request.source) }
+        try await answer(request.files, from: sandbox, to: response)
+        // A list is incomplete if the files were removed meanwhile.
+        if !request.files.content, !sandboxes.hasFiles(of: request.source) {
+          try checkNotRemoved(request.source)
         }
       } catch let error as DataError { throw RPCError(error) }
     }
+  }
+
+  private func checkNotRemoved(_ source: AttemptStream) throws(DataError) {
+    guard let reason = sandboxes.absence(of: source) else { return }
+    throw DataError(.missing, "the sandbox no longer exists: \(reason)")
+  }
+
+  private func answer(
+    _ request: Reeve_V1_FilesRequest,
+    from sandbox: SandboxReader?,
+    to response: RPCWriter<Reeve_V1_LogChunk>
+  ) async throws {
+    guard request.content else { return try await list(request.paths, of: sandbox, to: response) }
+    for path in request.paths { try await send(path, of: sandbox, to: response) }
   }
 
   private func list(

@@ -168,7 +168,7 @@ class Recording(Roles):
         wait_for("the node", lambda: self.reeve("nodes").count(" up ") == 4)
         self.do("nodes drain n4", "nodes resume n4", "nodes drain n4 --at now+9h --for 1h", "nodes move n4 --rack east")
         last.kill()
-        self.do("nodes remove n4", "nodes forget n4")
+        self.do("nodes remove n4 --discard-files", "nodes forget n4")
         first.terminate()
         first.wait(PATIENCE_SECONDS)
         self.stop()

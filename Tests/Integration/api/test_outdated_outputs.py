@@ -35,7 +35,7 @@ def test_returning_node_reads_the_new_files(api_cluster):
         agent.terminate()
         agent.wait(PATIENCE_SECONDS)
     # A resume in a later test would wait for it.
-    cluster.reeve("nodes", "remove", "away")
+    cluster.reeve("nodes", "remove", "away", "--discard-files")
 
 
 @pytest.mark.parametrize(("content", "continues"), [("same", True), ("%{attempt}", False)])

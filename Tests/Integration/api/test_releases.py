@@ -67,7 +67,7 @@ def test_a_recorded_cluster_gives_the_same_answers_and_continues(version, source
             daemon.wait(PATIENCE_SECONDS)
     else:
         for node in Client().ListNodes()["nodes"]:
-            Client().RemoveNode(node=node["name"])
+            Client().RemoveNode(node=node["name"], discard_files=True)
         for other in "0.0", f"{current_version()}.99", "99.0":
             assert f"{other}, because the leader runs" in cluster.try_reeve("masters", "confirm", other).stderr
         assert cluster.json("masters", "confirm", current_version())["clusterVersion"] == current_version()

@@ -80,7 +80,7 @@ def test_outputs_of_a_removed_node(api_cluster):
         make = {"id": "make", "array": "0-1", "command": "touch made.%{index}", "outputs": ["made.*"], "onNodeLoss": choice}
         submit(api_cluster, choice, make, gate, use)
         wait_for("the outputs", lambda: all(task(choice, f"make.{i}")["state"] == "TASK_STATE_COMPLETED" for i in "01"))
-    api_cluster.reeve("nodes", "remove", "node-0")
+    api_cluster.reeve("nodes", "remove", "node-0", "--discard-files")
     api_cluster.reeve("nodes", "resume", "node-1")
     api_cluster.reeve("wait", "requeue")
     assert 'ran again because its output "made.1" was lost' in api_cluster.reeve("show", "requeue/make.1")

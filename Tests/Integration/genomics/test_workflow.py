@@ -77,7 +77,7 @@ def test_after_the_death_of_a_node_only_its_needed_outputs_are_made_again():
     lab.complete("align.2")
     for process in processes(f"{lab.directory}/second"):
         send_signal(process.pid, signal.SIGKILL)
-    lab.reeve("nodes", "remove", "second")
+    lab.reeve("nodes", "remove", "second", "--discard-files")
     lab.reeve("nodes", "resume", "first")
     lab.reeve("release", "variants")
     lab.check(repeated=["align.2"])

@@ -346,7 +346,7 @@ def test_task_says_why_it_ran_twice(browser, api_cluster):
     submit("twice", FLOW[0], use)
     browser.open("/jobs/twice/tasks/fetch")
     browser.see("completed", ".title")
-    api_cluster.reeve("nodes", "remove", "node-0")
+    api_cluster.reeve("nodes", "remove", "node-0", "--discard-files")
     api_cluster.reeve("nodes", "resume", "node-1")
     browser.see('The task ran again because its output "out/reads" was lost.')
 

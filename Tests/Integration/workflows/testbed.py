@@ -95,7 +95,7 @@ class Testbed(support.Cluster):
             support.wait_for("a new master", lambda: set(self.masters()) - {master})
             self.wait_for_nodes()
         self.kill_doomed_node()
-        self.reeve("nodes", "remove", self.doomed)
+        self.reeve("nodes", "remove", self.doomed, "--discard-files")
         self.lost_nodes.append(self.doomed)
         self.start_doomed_node()
 

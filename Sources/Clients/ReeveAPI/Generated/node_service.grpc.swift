@@ -455,9 +455,11 @@ extension Reeve_Api_V1_NodeService {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Removes a node at once, revokes its certificate, and rejects agents with its name.
+        /// > Removes a node, revokes its certificate, and rejects agents with its name.
         /// > 
         /// > Its tasks are stopped and requeued. To let them finish, drain the node first.
+        /// > Its declared outputs and uploads first move to the object storage or to another node. If they can't, the call
+        /// > fails with the error code `conflict`, and names them.
         /// > The machine can join again with a new invitation.
         ///
         /// - Parameters:
@@ -897,9 +899,11 @@ extension Reeve_Api_V1_NodeService {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Removes a node at once, revokes its certificate, and rejects agents with its name.
+        /// > Removes a node, revokes its certificate, and rejects agents with its name.
         /// > 
         /// > Its tasks are stopped and requeued. To let them finish, drain the node first.
+        /// > Its declared outputs and uploads first move to the object storage or to another node. If they can't, the call
+        /// > fails with the error code `conflict`, and names them.
         /// > The machine can join again with a new invitation.
         ///
         /// - Parameters:
@@ -1318,9 +1322,11 @@ extension Reeve_Api_V1_NodeService.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Removes a node at once, revokes its certificate, and rejects agents with its name.
+    /// > Removes a node, revokes its certificate, and rejects agents with its name.
     /// > 
     /// > Its tasks are stopped and requeued. To let them finish, drain the node first.
+    /// > Its declared outputs and uploads first move to the object storage or to another node. If they can't, the call
+    /// > fails with the error code `conflict`, and names them.
     /// > The machine can join again with a new invitation.
     ///
     /// - Parameters:
@@ -1754,9 +1760,11 @@ extension Reeve_Api_V1_NodeService.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Removes a node at once, revokes its certificate, and rejects agents with its name.
+    /// > Removes a node, revokes its certificate, and rejects agents with its name.
     /// > 
     /// > Its tasks are stopped and requeued. To let them finish, drain the node first.
+    /// > Its declared outputs and uploads first move to the object storage or to another node. If they can't, the call
+    /// > fails with the error code `conflict`, and names them.
     /// > The machine can join again with a new invitation.
     ///
     /// - Parameters:

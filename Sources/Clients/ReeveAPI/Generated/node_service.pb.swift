@@ -982,6 +982,9 @@ public nonisolated struct Reeve_Api_V1_RemoveNodeRequest: Sendable {
   /// Required. The name of the node.
   public var node: String = String()
 
+  /// Whether to remove the node at once, and give up its files.
+  public var discardFiles: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -995,6 +998,12 @@ public nonisolated struct Reeve_Api_V1_RemoveNodeResponse: Sendable {
 
   /// The number of tasks that ran on the node.
   public var runningTaskCount: Int64 = 0
+
+  /// The number of outputs and uploads that have moved to another node.
+  public var movedFileCount: Int64 = 0
+
+  /// The node that has these files now. Empty: none have moved to a node.
+  public var movedTo: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2430,7 +2439,7 @@ nonisolated extension Reeve_Api_V1_MoveNodesResponse: SwiftProtobuf.Message, Swi
 
 nonisolated extension Reeve_Api_V1_RemoveNodeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".RemoveNodeRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{3}discard_files\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2439,6 +2448,7 @@ nonisolated extension Reeve_Api_V1_RemoveNodeRequest: SwiftProtobuf.Message, Swi
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.node) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.discardFiles) }()
       default: break
       }
     }
@@ -2448,11 +2458,15 @@ nonisolated extension Reeve_Api_V1_RemoveNodeRequest: SwiftProtobuf.Message, Swi
     if !self.node.isEmpty {
       try visitor.visitSingularStringField(value: self.node, fieldNumber: 1)
     }
+    if self.discardFiles != false {
+      try visitor.visitSingularBoolField(value: self.discardFiles, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_RemoveNodeRequest, rhs: Reeve_Api_V1_RemoveNodeRequest) -> Bool {
     if lhs.node != rhs.node {return false}
+    if lhs.discardFiles != rhs.discardFiles {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2460,7 +2474,7 @@ nonisolated extension Reeve_Api_V1_RemoveNodeRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Reeve_Api_V1_RemoveNodeResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".RemoveNodeResponse"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}running_task_count\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}running_task_count\0\u{3}moved_file_count\0\u{3}moved_to\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2469,6 +2483,8 @@ nonisolated extension Reeve_Api_V1_RemoveNodeResponse: SwiftProtobuf.Message, Sw
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularInt64Field(value: &self.runningTaskCount) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.movedFileCount) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.movedTo) }()
       default: break
       }
     }
@@ -2478,11 +2494,19 @@ nonisolated extension Reeve_Api_V1_RemoveNodeResponse: SwiftProtobuf.Message, Sw
     if self.runningTaskCount != 0 {
       try visitor.visitSingularInt64Field(value: self.runningTaskCount, fieldNumber: 1)
     }
+    if self.movedFileCount != 0 {
+      try visitor.visitSingularInt64Field(value: self.movedFileCount, fieldNumber: 2)
+    }
+    if !self.movedTo.isEmpty {
+      try visitor.visitSingularStringField(value: self.movedTo, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_RemoveNodeResponse, rhs: Reeve_Api_V1_RemoveNodeResponse) -> Bool {
     if lhs.runningTaskCount != rhs.runningTaskCount {return false}
+    if lhs.movedFileCount != rhs.movedFileCount {return false}
+    if lhs.movedTo != rhs.movedTo {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -110,16 +110,7 @@ struct FileSurvey: Sendable {
       request.job = start == 0 ? job.text : ""
       request.names = names[start...].prefix(filesMax).map(\.description)
       do {
-        files += try await runtime.nodes.call(node) { [request] client -> [HeldData] in
-          try await client.listData(request, options: options) { replies in
-            var files: [HeldData] = []
-            for try await reply in replies.messages {
-              files += try [DataItem](wire: reply.originals).map { HeldData($0, isCopy: false) }
-              files += try [DataItem](wire: reply.copies).map { HeldData($0, isCopy: true) }
-            }
-            return files
-          }
-        }
+        files += try await runtime.nodes.listData(request, on: node)
       } catch { if await !runtime.isGone(node: node) { throw refusal(error, of: node) } }
     }
     return files

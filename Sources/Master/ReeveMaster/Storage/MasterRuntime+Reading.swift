@@ -10,7 +10,8 @@ import ReeveWire
 extension MasterRuntime {
   typealias ChunkHandler = @concurrent @Sendable (Reeve_V1_LogChunk) async throws -> Void
 
-  /// Reads from the node of an attempt. If that is gone or lacks the files, the object storage answers.
+  /// Reads from the node of an attempt. If that is gone or lacks the files, the object storage answers,
+  /// or the node to which the outputs have moved.
   /// - Parameters:
   ///   - request: The request for the agent.
   ///   - node: The name of the node.
@@ -21,7 +22,9 @@ extension MasterRuntime {
     on node: String,
     _ handle: @escaping ChunkHandler
   ) async throws {
-    guard let storage, request.endedMicros != 0 else { return try await read(request, on: node, handle) }
+    guard storage != nil || request.hasFiles, request.endedMicros != 0 else {
+      return try await read(request, on: node, handle)
+    }
     var first = request
     first.mayBeStored = true
     let hasAnswered = LatestValue<Bool>()
@@ -39,8 +42,8 @@ extension MasterRuntime {
     var code = RPCError.Code.notFound
     var reason = "the object storage has no copy. It was deleted, has expired, or was never made"
     do {
-      let job = JobID(String(request.keptAs.prefix { $0 != "/" }))
-      if let reader = try await storage.finder.find(AttemptID(request.attempt), of: job, on: node) {
+      if let reader = try await storage?.finder.find(AttemptID(request.attempt), of: request.fileID, on: node)
+      {
         var reply = StoredReply(reader, to: request) {
           hasAnswered.value = true
           try await handle($0)
@@ -50,8 +53,11 @@ extension MasterRuntime {
     } catch let error as CloudError {
       (code, reason) = (.failedPrecondition, "the object storage can't be read: \(error)")
     }
+    if hasAnswered.value == nil, let moved = await findMovedOutputs(for: request) {
+      return try await read(moved.request, on: moved.node, handle)
+    }
     // The agent knows best whether the attempt has left nothing, or why its files were removed.
-    if isUp, hasAnswered.value == nil { return try await read(request, on: node, handle) }
+    if isUp || storage == nil, hasAnswered.value == nil { return try await read(request, on: node, handle) }
     throw RPCError(code: code, message: "node \(node.quoted) is gone, and \(reason)")
   }
 

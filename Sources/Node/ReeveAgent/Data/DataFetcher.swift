@@ -46,7 +46,7 @@ struct DataFetcher: Sendable {
     }
   }
 
-  /// Takes over the originals of another node, which is going to stop.
+  /// Keeps files of another node like its own.
   @concurrent func adoptOriginals(_ items: [DataItem], from address: NodeAddress) async throws {
     // A repeated request must not write to the same incomplete file.
     let pass = await activity.keeping.pass()

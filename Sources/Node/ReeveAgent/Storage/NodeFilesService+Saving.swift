@@ -20,7 +20,9 @@ extension NodeFilesService {
     var reply = Reeve_V1_SaveFilesReply()
     if request.storage.isEmpty {
       let keeper = try NodeAddress(parsing: request.keeper)
-      try await live.interruptions.delayExit { try await handOverData(at: request.address, to: keeper) }
+      let names = try request.names.map { try DataName(parsing: $0) }
+      let items = names.isEmpty ? store.originals : names.compactMap(store.item)
+      try await live.interruptions.delayExit { try await handOver(items, at: request.address, to: keeper) }
     } else {
       reply.problem = try await save(to: S3Location(request.storage))
     }
@@ -44,9 +46,8 @@ extension NodeFilesService {
     return isSaved ? "" : saver.problem
   }
 
-  /// Lets another agent fetch all originals from this one, which it reaches at `address`.
-  private func handOverData(at address: String, to keeper: NodeAddress) async throws {
-    let items = store.originals
+  /// Lets another agent fetch files from this one, which it reaches at `address`.
+  private func handOver(_ items: [DataItem], at address: String, to keeper: NodeAddress) async throws {
     try await fetcher.membership.dialer.withChannel(to: keeper) { channel in
       for start in stride(from: 0, to: items.count, by: Self.itemsMax) {
         let batch = Array(items[start...].prefix(Self.itemsMax))

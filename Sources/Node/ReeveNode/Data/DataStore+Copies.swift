@@ -9,6 +9,18 @@ extension DataStore {
     rows.filter { !$0.held.isCopy }.map(\.held.item)
   }
 
+  /// Runs `body` with a sandbox that has only these files of the store.
+  package func withSandbox(of names: [DataName], _ body: (SandboxReader?) async throws -> Void) async throws {
+    let sandbox = "\(temporarySandboxes)/\(UInt64.random(in: 0 ... .max))"
+    try Files.makeDirectory(sandbox)
+    defer { DirectoryRemoval.remove(sandbox, in: temporarySandboxes) }
+    let links = try link(names, into: sandbox)
+    defer { unlink(links, from: sandbox) }
+    try await body(SandboxReader(sandbox))
+  }
+
+  private var temporarySandboxes: String { directory + "/sandboxes" }
+
   /// Opens the current version of a file.
   /// - Returns: `nil` if the store doesn't have it any more.
   /// - Throws: if it can't be opened now.

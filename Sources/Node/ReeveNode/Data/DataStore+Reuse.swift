@@ -7,12 +7,10 @@ extension DataStore {
     names.reduce(0) { $0 &+ $1.digest(row($1)?.held.item.checksum ?? .zero) }
   }
 
-  /// The files that tasks of a job have published, and the named ones. Files that were changed are left out.
-  package func intactFiles(of job: JobID, and names: [DataName]) -> [HeldData] {
-    let published = rows.filter { $0.held.item.name.set == job.text && $0.held.item.name.isWritten }
-    return (published + names.compactMap { row($0) }).filter { FileStamp(path: $0.path) == $0.stamp }.map(
-      \.held
-    )
+  /// The named files, and those that meet a condition. Files that were changed are left out.
+  package func intactFiles(named names: [DataName], and isWanted: ((HeldData) -> Bool)?) -> [HeldData] {
+    let wanted = isWanted.map { isWanted in rows.filter { isWanted($0.held) } } ?? []
+    return (wanted + names.compactMap { row($0) }).filter { FileStamp(path: $0.path) == $0.stamp }.map(\.held)
   }
 
   /// Adds a hard link to a file to the data set of another job.

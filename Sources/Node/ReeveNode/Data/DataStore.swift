@@ -34,7 +34,8 @@ package final class DataStore: Sendable {
   /// - Throws: if the store can't be created or read.
   package init(directory: String) throws {
     self.directory = "\(directory)/store"
-    for path in ["", "/objects", "/incoming"] { try Files.makeDirectory(self.directory + path) }
+    DirectoryRemoval.remove(self.directory + "/sandboxes", in: self.directory)
+    for path in ["", "/objects", "/incoming", "/sandboxes"] { try Files.makeDirectory(self.directory + path) }
     var (index, indexedFiles, isOfThisBoot) = try DataIndex.open(directory: self.directory)
     var rows: [DataName: Row] = [:]
     for row in indexedFiles {

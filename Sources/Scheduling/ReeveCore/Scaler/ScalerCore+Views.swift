@@ -154,7 +154,7 @@ extension ScalerCore {
     return [
       "\(machinesPhrase) kept, because node \(first.node.quoted) \(first.keptBecause).",
       "A machine stops once its files are copied or no longer needed.",
-      "To discard them now, run `reeve delete JOB` or `reeve nodes remove NODE`.",
+      "To discard them now, run `reeve delete JOB` or `reeve nodes remove NODE --discard-files`.",
     ]
   }
 }

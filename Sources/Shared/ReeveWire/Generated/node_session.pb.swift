@@ -1126,6 +1126,9 @@ package nonisolated struct Reeve_V1_SaveFilesRequest: Sendable {
   /// at which that agent reaches this one
   package var address: String = String()
 
+  /// the files that the keeper gets; none: all originals
+  package var names: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1181,66 +1184,108 @@ package nonisolated struct Reeve_V1_KeepDataReply: Sendable {
   package init() {}
 }
 
-package nonisolated struct Reeve_V1_ReadLogRequest: Sendable {
+package nonisolated struct Reeve_V1_ReadLogRequest: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var task: UInt64 = 0
+  package var task: UInt64 {
+    get {_storage._task}
+    set {_uniqueStorage()._task = newValue}
+  }
 
-  package var attempt: UInt64 = 0
+  package var attempt: UInt64 {
+    get {_storage._attempt}
+    set {_uniqueStorage()._attempt = newValue}
+  }
 
-  package var stderr: Bool = false
+  package var stderr: Bool {
+    get {_storage._stderr}
+    set {_uniqueStorage()._stderr = newValue}
+  }
 
   /// bytes
-  package var offset: UInt64 = 0
+  package var offset: UInt64 {
+    get {_storage._offset}
+    set {_uniqueStorage()._offset = newValue}
+  }
 
   /// until the attempt has ended
-  package var follow: Bool = false
+  package var follow: Bool {
+    get {_storage._follow}
+    set {_uniqueStorage()._follow = newValue}
+  }
 
   /// JOB/TASK: the name under which an ended attempt's files are kept
-  package var keptAs: String = String()
+  package var keptAs: String {
+    get {_storage._keptAs}
+    set {_uniqueStorage()._keptAs = newValue}
+  }
 
   /// not 0: start this many bytes before the end, but not before `offset`
-  package var last: UInt64 = 0
+  package var last: UInt64 {
+    get {_storage._last}
+    set {_uniqueStorage()._last = newValue}
+  }
 
   /// not 0: end the call after this many bytes of output
-  package var limit: UInt32 = 0
+  package var limit: UInt32 {
+    get {_storage._limit}
+    set {_uniqueStorage()._limit = newValue}
+  }
 
   /// not 0: start this many lines before the end, but not before `offset`
-  package var lastLines: UInt64 = 0
+  package var lastLines: UInt64 {
+    get {_storage._lastLines}
+    set {_uniqueStorage()._lastLines = newValue}
+  }
 
   /// where the stream goes; relative: to the attempt's sandbox; empty: its node keeps the output
-  package var file: String = String()
+  package var file: String {
+    get {_storage._file}
+    set {_uniqueStorage()._file = newValue}
+  }
 
   /// with `file`: the owner of the job. The agent opens the file with the rights of its tasks
-  package var user: String = String()
+  package var user: String {
+    get {_storage._user}
+    set {_uniqueStorage()._user = newValue}
+  }
 
   /// files of the sandbox, in place of the output
   package var files: Reeve_V1_FilesRequest {
-    get {_files ?? Reeve_V1_FilesRequest()}
-    set {_files = newValue}
+    get {_storage._files ?? Reeve_V1_FilesRequest()}
+    set {_uniqueStorage()._files = newValue}
   }
   /// Returns true if `files` has been explicitly set.
-  package var hasFiles: Bool {self._files != nil}
+  package var hasFiles: Bool {_storage._files != nil}
   /// Clears the value of `files`. Subsequent reads from it will return its default value.
-  package mutating func clearFiles() {self._files = nil}
+  package mutating func clearFiles() {_uniqueStorage()._files = nil}
 
   /// when the attempt ended; 0: it has not, or that is not known
-  package var endedMicros: Int64 = 0
+  package var endedMicros: Int64 {
+    get {_storage._endedMicros}
+    set {_uniqueStorage()._endedMicros = newValue}
+  }
 
   /// whether it has failed
-  package var failed: Bool = false
+  package var failed: Bool {
+    get {_storage._failed}
+    set {_uniqueStorage()._failed = newValue}
+  }
 
   /// The master can also read from an object storage. The agent answers NOT_FOUND if the attempt ended before the agent's
   /// start and has left nothing here, because an earlier machine may have had the node's name.
-  package var mayBeStored: Bool = false
+  package var mayBeStored: Bool {
+    get {_storage._mayBeStored}
+    set {_uniqueStorage()._mayBeStored = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _files: Reeve_V1_FilesRequest? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Reeve_V1_LogChunk: Sendable {
@@ -1368,6 +1413,9 @@ package nonisolated struct Reeve_V1_FilesRequest: Sendable {
   /// of each path, in their order; links are not followed
   package var content: Bool = false
 
+  /// of an attempt whose node was removed: files of the store that stand for its sandbox
+  package var outputs: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1475,6 +1523,12 @@ package nonisolated struct Reeve_V1_ListDataRequest: Sendable {
 
   /// more files
   package var names: [String] = []
+
+  /// also all files that weren't fetched from other nodes
+  package var originals: Bool = false
+
+  /// also all uploaded archives
+  package var uploads: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3304,7 +3358,7 @@ nonisolated extension Reeve_V1_DeleteFilesReply: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_V1_SaveFilesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SaveFilesRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}storage\0\u{1}keeper\0\u{1}address\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}storage\0\u{1}keeper\0\u{1}address\0\u{1}names\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3315,6 +3369,7 @@ nonisolated extension Reeve_V1_SaveFilesRequest: SwiftProtobuf.Message, SwiftPro
       case 1: try { try decoder.decodeSingularStringField(value: &self.storage) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.keeper) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.address) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.names) }()
       default: break
       }
     }
@@ -3330,6 +3385,9 @@ nonisolated extension Reeve_V1_SaveFilesRequest: SwiftProtobuf.Message, SwiftPro
     if !self.address.isEmpty {
       try visitor.visitSingularStringField(value: self.address, fieldNumber: 3)
     }
+    if !self.names.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.names, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3337,6 +3395,7 @@ nonisolated extension Reeve_V1_SaveFilesRequest: SwiftProtobuf.Message, SwiftPro
     if lhs.storage != rhs.storage {return false}
     if lhs.keeper != rhs.keeper {return false}
     if lhs.address != rhs.address {return false}
+    if lhs.names != rhs.names {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3439,101 +3498,165 @@ nonisolated extension Reeve_V1_ReadLogRequest: SwiftProtobuf.Message, SwiftProto
   package static let protoMessageName: String = _protobuf_package + ".ReadLogRequest"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}attempt\0\u{1}stderr\0\u{1}offset\0\u{1}follow\0\u{3}kept_as\0\u{1}last\0\u{1}limit\0\u{3}last_lines\0\u{1}file\0\u{1}user\0\u{2};files\0\u{4}\u{a}ended_micros\0\u{1}failed\0\u{3}may_be_stored\0")
 
+  fileprivate class _StorageClass {
+    var _task: UInt64 = 0
+    var _attempt: UInt64 = 0
+    var _stderr: Bool = false
+    var _offset: UInt64 = 0
+    var _follow: Bool = false
+    var _keptAs: String = String()
+    var _last: UInt64 = 0
+    var _limit: UInt32 = 0
+    var _lastLines: UInt64 = 0
+    var _file: String = String()
+    var _user: String = String()
+    var _files: Reeve_V1_FilesRequest? = nil
+    var _endedMicros: Int64 = 0
+    var _failed: Bool = false
+    var _mayBeStored: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _task = source._task
+      _attempt = source._attempt
+      _stderr = source._stderr
+      _offset = source._offset
+      _follow = source._follow
+      _keptAs = source._keptAs
+      _last = source._last
+      _limit = source._limit
+      _lastLines = source._lastLines
+      _file = source._file
+      _user = source._user
+      _files = source._files
+      _endedMicros = source._endedMicros
+      _failed = source._failed
+      _mayBeStored = source._mayBeStored
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
-      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.attempt) }()
-      case 3: try { try decoder.decodeSingularBoolField(value: &self.stderr) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.offset) }()
-      case 5: try { try decoder.decodeSingularBoolField(value: &self.follow) }()
-      case 6: try { try decoder.decodeSingularStringField(value: &self.keptAs) }()
-      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.last) }()
-      case 8: try { try decoder.decodeSingularUInt32Field(value: &self.limit) }()
-      case 9: try { try decoder.decodeSingularUInt64Field(value: &self.lastLines) }()
-      case 10: try { try decoder.decodeSingularStringField(value: &self.file) }()
-      case 11: try { try decoder.decodeSingularStringField(value: &self.user) }()
-      case 70: try { try decoder.decodeSingularMessageField(value: &self._files) }()
-      case 80: try { try decoder.decodeSingularInt64Field(value: &self.endedMicros) }()
-      case 81: try { try decoder.decodeSingularBoolField(value: &self.failed) }()
-      case 82: try { try decoder.decodeSingularBoolField(value: &self.mayBeStored) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._task) }()
+        case 2: try { try decoder.decodeSingularFixed64Field(value: &_storage._attempt) }()
+        case 3: try { try decoder.decodeSingularBoolField(value: &_storage._stderr) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._offset) }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._follow) }()
+        case 6: try { try decoder.decodeSingularStringField(value: &_storage._keptAs) }()
+        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._last) }()
+        case 8: try { try decoder.decodeSingularUInt32Field(value: &_storage._limit) }()
+        case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastLines) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._file) }()
+        case 11: try { try decoder.decodeSingularStringField(value: &_storage._user) }()
+        case 70: try { try decoder.decodeSingularMessageField(value: &_storage._files) }()
+        case 80: try { try decoder.decodeSingularInt64Field(value: &_storage._endedMicros) }()
+        case 81: try { try decoder.decodeSingularBoolField(value: &_storage._failed) }()
+        case 82: try { try decoder.decodeSingularBoolField(value: &_storage._mayBeStored) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.task != 0 {
-      try visitor.visitSingularUInt64Field(value: self.task, fieldNumber: 1)
-    }
-    if self.attempt != 0 {
-      try visitor.visitSingularFixed64Field(value: self.attempt, fieldNumber: 2)
-    }
-    if self.stderr != false {
-      try visitor.visitSingularBoolField(value: self.stderr, fieldNumber: 3)
-    }
-    if self.offset != 0 {
-      try visitor.visitSingularUInt64Field(value: self.offset, fieldNumber: 4)
-    }
-    if self.follow != false {
-      try visitor.visitSingularBoolField(value: self.follow, fieldNumber: 5)
-    }
-    if !self.keptAs.isEmpty {
-      try visitor.visitSingularStringField(value: self.keptAs, fieldNumber: 6)
-    }
-    if self.last != 0 {
-      try visitor.visitSingularUInt64Field(value: self.last, fieldNumber: 7)
-    }
-    if self.limit != 0 {
-      try visitor.visitSingularUInt32Field(value: self.limit, fieldNumber: 8)
-    }
-    if self.lastLines != 0 {
-      try visitor.visitSingularUInt64Field(value: self.lastLines, fieldNumber: 9)
-    }
-    if !self.file.isEmpty {
-      try visitor.visitSingularStringField(value: self.file, fieldNumber: 10)
-    }
-    if !self.user.isEmpty {
-      try visitor.visitSingularStringField(value: self.user, fieldNumber: 11)
-    }
-    try { if let v = self._files {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
-    } }()
-    if self.endedMicros != 0 {
-      try visitor.visitSingularInt64Field(value: self.endedMicros, fieldNumber: 80)
-    }
-    if self.failed != false {
-      try visitor.visitSingularBoolField(value: self.failed, fieldNumber: 81)
-    }
-    if self.mayBeStored != false {
-      try visitor.visitSingularBoolField(value: self.mayBeStored, fieldNumber: 82)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._task != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._task, fieldNumber: 1)
+      }
+      if _storage._attempt != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._attempt, fieldNumber: 2)
+      }
+      if _storage._stderr != false {
+        try visitor.visitSingularBoolField(value: _storage._stderr, fieldNumber: 3)
+      }
+      if _storage._offset != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._offset, fieldNumber: 4)
+      }
+      if _storage._follow != false {
+        try visitor.visitSingularBoolField(value: _storage._follow, fieldNumber: 5)
+      }
+      if !_storage._keptAs.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._keptAs, fieldNumber: 6)
+      }
+      if _storage._last != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._last, fieldNumber: 7)
+      }
+      if _storage._limit != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._limit, fieldNumber: 8)
+      }
+      if _storage._lastLines != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._lastLines, fieldNumber: 9)
+      }
+      if !_storage._file.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._file, fieldNumber: 10)
+      }
+      if !_storage._user.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._user, fieldNumber: 11)
+      }
+      try { if let v = _storage._files {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
+      } }()
+      if _storage._endedMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._endedMicros, fieldNumber: 80)
+      }
+      if _storage._failed != false {
+        try visitor.visitSingularBoolField(value: _storage._failed, fieldNumber: 81)
+      }
+      if _storage._mayBeStored != false {
+        try visitor.visitSingularBoolField(value: _storage._mayBeStored, fieldNumber: 82)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_ReadLogRequest, rhs: Reeve_V1_ReadLogRequest) -> Bool {
-    if lhs.task != rhs.task {return false}
-    if lhs.attempt != rhs.attempt {return false}
-    if lhs.stderr != rhs.stderr {return false}
-    if lhs.offset != rhs.offset {return false}
-    if lhs.follow != rhs.follow {return false}
-    if lhs.keptAs != rhs.keptAs {return false}
-    if lhs.last != rhs.last {return false}
-    if lhs.limit != rhs.limit {return false}
-    if lhs.lastLines != rhs.lastLines {return false}
-    if lhs.file != rhs.file {return false}
-    if lhs.user != rhs.user {return false}
-    if lhs._files != rhs._files {return false}
-    if lhs.endedMicros != rhs.endedMicros {return false}
-    if lhs.failed != rhs.failed {return false}
-    if lhs.mayBeStored != rhs.mayBeStored {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._task != rhs_storage._task {return false}
+        if _storage._attempt != rhs_storage._attempt {return false}
+        if _storage._stderr != rhs_storage._stderr {return false}
+        if _storage._offset != rhs_storage._offset {return false}
+        if _storage._follow != rhs_storage._follow {return false}
+        if _storage._keptAs != rhs_storage._keptAs {return false}
+        if _storage._last != rhs_storage._last {return false}
+        if _storage._limit != rhs_storage._limit {return false}
+        if _storage._lastLines != rhs_storage._lastLines {return false}
+        if _storage._file != rhs_storage._file {return false}
+        if _storage._user != rhs_storage._user {return false}
+        if _storage._files != rhs_storage._files {return false}
+        if _storage._endedMicros != rhs_storage._endedMicros {return false}
+        if _storage._failed != rhs_storage._failed {return false}
+        if _storage._mayBeStored != rhs_storage._mayBeStored {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3738,7 +3861,7 @@ nonisolated extension Reeve_V1_WriteInputReply: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Reeve_V1_FilesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".FilesRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\u{2}paths\0\u{1}content\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\u{2}paths\0\u{1}content\0\u{1}outputs\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3748,6 +3871,7 @@ nonisolated extension Reeve_V1_FilesRequest: SwiftProtobuf.Message, SwiftProtobu
       switch fieldNumber {
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.paths) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.content) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.outputs) }()
       default: break
       }
     }
@@ -3760,12 +3884,16 @@ nonisolated extension Reeve_V1_FilesRequest: SwiftProtobuf.Message, SwiftProtobu
     if self.content != false {
       try visitor.visitSingularBoolField(value: self.content, fieldNumber: 3)
     }
+    if !self.outputs.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.outputs, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_FilesRequest, rhs: Reeve_V1_FilesRequest) -> Bool {
     if lhs.paths != rhs.paths {return false}
     if lhs.content != rhs.content {return false}
+    if lhs.outputs != rhs.outputs {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3882,7 +4010,7 @@ nonisolated extension Reeve_V1_TaskFile.Kind: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Reeve_V1_ListDataRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListDataRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}names\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}names\0\u{1}originals\0\u{1}uploads\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3892,6 +4020,8 @@ nonisolated extension Reeve_V1_ListDataRequest: SwiftProtobuf.Message, SwiftProt
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.job) }()
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.names) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.originals) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.uploads) }()
       default: break
       }
     }
@@ -3904,12 +4034,20 @@ nonisolated extension Reeve_V1_ListDataRequest: SwiftProtobuf.Message, SwiftProt
     if !self.names.isEmpty {
       try visitor.visitRepeatedStringField(value: self.names, fieldNumber: 2)
     }
+    if self.originals != false {
+      try visitor.visitSingularBoolField(value: self.originals, fieldNumber: 3)
+    }
+    if self.uploads != false {
+      try visitor.visitSingularBoolField(value: self.uploads, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_ListDataRequest, rhs: Reeve_V1_ListDataRequest) -> Bool {
     if lhs.job != rhs.job {return false}
     if lhs.names != rhs.names {return false}
+    if lhs.originals != rhs.originals {return false}
+    if lhs.uploads != rhs.uploads {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -9,12 +9,15 @@ import SwiftProtobuf
 struct RemoveNode: Command {
   static let configuration = CommandConfiguration(
     commandName: "remove",
-    abstract: "Remove a node at once, and reject its agent",
+    abstract: "Move the files of a node, remove it, and reject its agent",
     discussion: """
       Example:
         reeve nodes remove node-1
 
       The tasks of the node are stopped and requeued. To let them finish, drain the node first.
+
+      Its declared outputs and uploads move to another node. If they can't, the command names them and \
+      fails. Logs and other files are kept only by an object storage.
 
       The machine can join again with a new invitation. An agent that has the cluster's token is accepted \
       again after `reeve nodes forget`.
@@ -27,17 +30,29 @@ struct RemoveNode: Command {
   )
   var node: String
 
+  @Flag(help: "Remove the node at once, and give up its files")
+  var discardFiles = false
+
   @OptionGroup var output: JSONOption
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let request = Reeve_Api_V1_RemoveNodeRequest.with { $0.node = node }
-    let running = try await connection.change {
-      Int(try await $0.nodes.removeNode(request, options: $0.options).runningTaskCount)
+    let request = Reeve_Api_V1_RemoveNodeRequest.with {
+      $0.node = node
+      $0.discardFiles = discardFiles
     }
+    let response = try await connection.change { try await $0.nodes.removeNode(request, options: $0.options) }
+    let running = Int(response.runningTaskCount)
+    let moved = Int(response.movedFileCount)
+    var line = "removed node \(node)"
+    if running > 0 { line += ", \(Amounts.count(running, "task")) ran there" }
+    if moved > 0 { line += ", moved \(Amounts.count(moved, "file")) to \(response.movedTo)" }
     output.report(
-      [Field("node", .text(node)), Field("running", .integer(running))],
-      line: "removed node \(node)" + (running > 0 ? ", \(Amounts.count(running, "task")) ran there" : "")
+      [
+        Field("node", .text(node)), Field("running", .integer(running)), Field("movedFiles", .integer(moved)),
+        Field("movedTo", .text(response.movedTo)),
+      ],
+      line: line
     )
     return ExitStatus.done
   }

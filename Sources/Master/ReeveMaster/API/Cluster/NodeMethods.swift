@@ -159,8 +159,9 @@ enum NodeMethods {
   private static func removeNode(_ request: Reeve_Api_V1_RemoveNodeRequest, _ call: UserCall) async throws
     -> Reeve_Api_V1_RemoveNodeResponse
   {
-    let running = try await call.perform(.removeNode(request.node))
-    return .with { $0.runningTaskCount = Int64(running) }
+    try await call.rememberResponse {
+      try await NodeRemoval(name: request.node, call: call).run(discardsFiles: request.discardFiles)
+    }
   }
 
   private static func forgetNode(_ request: Reeve_Api_V1_ForgetNodeRequest, _ call: UserCall) async throws

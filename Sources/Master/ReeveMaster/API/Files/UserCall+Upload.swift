@@ -12,7 +12,7 @@ import SwiftProtobuf
 // Passes uploaded files on to the nodes that keep them, or else to the object storage.
 extension UserCall {
   /// As for checkpoints, a second node has a copy.
-  private static let uploadCopyCount = 2
+  static let uploadCopyCount = 2
   /// The master has each part in memory until the nodes have answered.
   private static let uploadPartBytesMax = 4 << 20
   /// The time in which racks report their nodes to a new leader.

@@ -440,16 +440,22 @@ class Rack(_message.Message):
     def __init__(self, name: _Optional[str] = ..., state: _Optional[_Union[RackState, str]] = ..., node_count: _Optional[int] = ..., assigned_task_count: _Optional[int] = ..., total: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., address: _Optional[str] = ..., generation: _Optional[str] = ..., occupancy: _Optional[_Union[_common_pb2.Occupancy, _Mapping]] = ..., version: _Optional[str] = ..., outdated: bool = ...) -> None: ...
 
 class RemoveNodeRequest(_message.Message):
-    __slots__ = ["node"]
+    __slots__ = ["discard_files", "node"]
+    DISCARD_FILES_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
+    discard_files: bool
     node: str
-    def __init__(self, node: _Optional[str] = ...) -> None: ...
+    def __init__(self, node: _Optional[str] = ..., discard_files: bool = ...) -> None: ...
 
 class RemoveNodeResponse(_message.Message):
-    __slots__ = ["running_task_count"]
+    __slots__ = ["moved_file_count", "moved_to", "running_task_count"]
+    MOVED_FILE_COUNT_FIELD_NUMBER: _ClassVar[int]
+    MOVED_TO_FIELD_NUMBER: _ClassVar[int]
     RUNNING_TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
+    moved_file_count: int
+    moved_to: str
     running_task_count: int
-    def __init__(self, running_task_count: _Optional[int] = ...) -> None: ...
+    def __init__(self, running_task_count: _Optional[int] = ..., moved_file_count: _Optional[int] = ..., moved_to: _Optional[str] = ...) -> None: ...
 
 class ResumeNodesRequest(_message.Message):
     __slots__ = ["all", "cancel_windows", "nodes", "racks", "window_time"]

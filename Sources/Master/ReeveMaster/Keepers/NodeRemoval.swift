@@ -1,0 +1,120 @@
+import GRPCCore
+import ReeveAPI
+import ReeveCloud
+import ReeveCore
+import ReeveGateway
+import ReeveModel
+import ReeveRuntime
+import ReeveWire
+import SwiftProtobuf
+
+/// Removes a node after its outputs and uploads have moved elsewhere. Each step can be repeated.
+struct NodeRemoval {
+  let name: String
+  let call: UserCall
+
+  /// The longest wait for stopped tasks. Those that take longer know of their stop, so they can't complete.
+  private static let stopWait = Duration.seconds(5)
+  private static let pollInterval = Duration.milliseconds(100)
+  /// The most jobs that a rejection names.
+  private static let namedJobsMax = 8
+  /// One node moves its files at a time. Otherwise they could go to a node that has made its last copy.
+  private static let moves = AsyncSemaphore(1)
+
+  private var runtime: MasterRuntime { call.runtime }
+
+  func run(discardsFiles: Bool) async throws -> Reeve_Api_V1_RemoveNodeResponse {
+    var response = Reeve_Api_V1_RemoveNodeResponse()
+    var stoppedCount = 0
+    let pass = discardsFiles ? nil : try await Self.moves.passUnlessCancelled()
+    defer { pass?.release() }
+    if !discardsFiles, await hasDisk() {
+      // The first copy comes before the stop, so that a rejection usually leaves the tasks running.
+      let keeper = try await moveFiles(preferring: nil)?.keeper
+      stoppedCount = try await stopTasks()
+      if let move = try await moveFiles(preferring: keeper) {
+        response.movedFileCount = Int64(move.count)
+        response.movedTo = move.keeper
+      }
+    }
+    response.runningTaskCount = Int64(max(stoppedCount, try await call.perform(.removeNode(name))))
+    return response
+  }
+
+  /// Whether the node is listed, and isn't virtual.
+  private func hasDisk() async -> Bool {
+    await runtime.loop.read { [name] core, _ in
+      core.state.registry.node(named: name).map { !core.state.registry[$0].isVirtual } ?? false
+    }
+  }
+
+  /// Drains the node, because the outputs of tasks that complete after the last copy would be lost.
+  /// - Returns: The number of tasks that ran there.
+  private func stopTasks() async throws -> Int {
+    let drain = OperatorCommand.drain([name], within: .zero, reason: "removal")
+    let count = try await call.cluster.execute(drain, [], as: nil)
+    let deadline = ContinuousClock.now + Self.stopWait
+    repeat {
+      try await Task.sleep(for: Self.pollInterval)
+    } while await runtime.livingNodes()[name]?.running ?? 0 > 0 && .now < deadline
+    return count
+  }
+
+  /// Copies the node's files to the object storage, or else its originals to another node.
+  /// - Returns: `nil` if no other node was needed.
+  private func moveFiles(preferring lastKeeper: String?) async throws -> (count: Int, keeper: String)? {
+    let nodes = try await call.fetchNodes()
+    guard let node = nodes.first(where: { $0.status.name == name })?.status else { return nil }
+    if await saveToStorage() { return nil }
+    guard let files = try? await runtime.nodes.listData(.with { $0.originals = true }, on: name) else {
+      let bytes = node.data.bytes - node.data.cachedBytes
+      let size = bytes > 0 ? " (\(Amounts.size(bytes)) at its last report)" : ""
+      throw rejection(losing: "all its outputs and uploads\(size)", "it doesn't answer", "start its agent")
+    }
+    guard !files.isEmpty else { return nil }
+    let bytes = files.reduce(0) { $0 + $1.item.size }
+    let others = nodes.filter { $0.status.name != name }
+    // The last keeper has most of the files already.
+    let candidates = others.filter { $0.status.name == lastKeeper }.keepers(ofBytes: 0)
+    let loss = "\(Self.describe(files.map(\.item.name))) (\(Amounts.size(bytes)))"
+    guard let keeper = candidates.first ?? others.keepers(ofBytes: bytes).first else {
+      let problem = "no healthy node outside of pools has twice that space free"
+      throw rejection(losing: loss, problem, "add a node or free some space")
+    }
+    do { try await runtime.nodes.copyData(from: node, to: keeper) } catch {
+      let reason = (error as? RPCError)?.message ?? "\(error)"
+      throw rejection(losing: loss, "the copy to node \(keeper.name.quoted) failed: \(reason)", "try again")
+    }
+    return (files.count, keeper.name)
+  }
+
+  /// - Returns: Whether the object storage has all files of the node.
+  private func saveToStorage() async -> Bool {
+    guard let storage = runtime.storage else { return false }
+    let request = Reeve_V1_SaveFilesRequest.with { $0.storage = storage.location.description }
+    let reply = try? await runtime.nodes.call(name) { try await $0.saveFiles(request, options: callOptions) }
+    return reply?.problem.isEmpty == true
+  }
+
+  private static func describe(_ names: [DataName]) -> String {
+    let uploadCount = names.count { $0.isUpload }
+    let jobs = Dictionary(grouping: names.filter { !$0.isUpload }) { JobID($0.set).stem }
+    var parts = jobs.sorted { $0.key < $1.key }.prefix(namedJobsMax).map { job, outputs in
+      "\(Amounts.count(outputs.count, "output")) of job \(job.quoted)"
+    }
+    if jobs.count > namedJobsMax {
+      parts.append("those of \(Amounts.count(jobs.count - namedJobsMax, "other job"))")
+    }
+    if uploadCount > 0 { parts.append(Amounts.count(uploadCount, "upload")) }
+    return parts.joined(separator: ", ")
+  }
+
+  private func rejection(losing loss: String, _ problem: String, _ remedy: String) -> Refusal {
+    Refusal(
+      .conflict,
+      field: "node",
+      "removing node \(name.quoted) would lose \(loss), because \(problem)",
+      hint: "\(remedy), or give the files up with --discard-files"
+    )
+  }
+}
