@@ -118,13 +118,9 @@ private struct MasterEnding {
   // The standby's proxies release the ports here.
   await succession.proxies?.close()
   let address = succession.proxies?.address ?? options.address
-  let health = HealthWatch(
-    runtime: runtime,
-    compactor: compactor,
-    directory: succession.files.directory,
-    lease: lease as? EtcdLease
-  )
-  let masters = MasterGroup(lease: lease, position: { compactor.position }, faults: { health.faults() })
+  let scrub = Scrub(of: runtime, writer, compactor, data: options.data)
+  let health = HealthWatch(runtime: runtime, compactor: compactor, scrub: scrub, lease: lease as? EtcdLease)
+  let masters = MasterGroup(lease: lease, position: { compactor.position }, faults: { scrub.faults() })
   let cluster = LeaderAPI(runtime: runtime, masterGroup: masters)
   let entrances = LeaderEntrances(cluster, options)
   try await withThrowingTaskGroup(of: Void.self) { group in
@@ -149,6 +145,7 @@ private struct MasterEnding {
     group.addTask { await ending.waitAsLeader() }
     defer { group.cancelAll() }
     try await group.next()
+    await onThread { scrub.finish() }
     entrances.health.stop()
     runtime.stop()
     await onThread { resign(lease, keeper, writer, entrances.gate.audit) }

@@ -18,9 +18,10 @@ class Archiving(Servers):
         super().__init__()
         self.archive = self.directory / "a/master/archive/jobs.db"
         self.store = []
+        self.snapshot_bytes = "1B"
 
     def start_master(self, *options, name="a"):
-        return super().start_master("--archive-after=0", "--snapshot-every=1B", *self.store, *options, name=name)
+        return super().start_master("--archive-after=0", f"--snapshot-every={self.snapshot_bytes}", *self.store, *options, name=name)
 
     def await_move(self):
         """Waits until the master's state has no jobs."""

@@ -1,10 +1,13 @@
-"""Masters with full disks, flipped bits in their archives, and gaps in their journals."""
+"""Masters with full disks, flipped bits in their files, and gaps in their journals."""
 
+import collections
 import contextlib
+import itertools
 import json
 import os
 import random
 import shutil
+import signal
 import sqlite3
 import time
 
@@ -14,7 +17,12 @@ from archiving import FAILING_NODE, Archiving, started
 from servers import flip, start_etcd
 from support import PATIENCE_SECONDS, free_address, output_of, wait_for
 
-pytestmark = [pytest.mark.etcd, pytest.mark.needs("etcd", "etcdctl"), pytest.mark.long]
+pytestmark = [pytest.mark.etcd, pytest.mark.needs("etcd", "etcdctl")]
+
+FLIPS = int(os.environ.get("REEVE_CHAOS_FAULTS", "20"))
+# The kinds of files, relative to a master's own directory. The leader has no copy of the second group in its memory.
+IN_MEMORY = ["journal/*.segment", "snapshots/*[0-9]/part-*", "snapshots/*[0-9]/manifest", "term", "cluster", "token"]
+ON_DISK = ["history/*.ends", "history/*.details", "archive/jobs.db", "archive/jobs.db-wal"]
 
 
 def mount_disk(folder):
@@ -39,22 +47,21 @@ def execute(archive, statement):
         return database.execute(statement).fetchall()
 
 
-class Pair(Archiving):
-    """Two masters with small disks of their own, and the first answer about each job."""
+class Masters(Archiving):
+    """The masters "a" and "b", and the first answer about each job."""
 
     def __init__(self):
         super().__init__()
-        self.store = [start_etcd(self, 256 << 20)]
         self.answers, self.processes = {}, {}
-        for name in "ab":
-            mount_disk(self.directory / name)
+
+    def start_both(self):
         self.resume("a")
-        shutil.copy(self.directory / "a/token", self.directory / "b")
+        if not (self.directory / "b/token").exists():
+            shutil.copy(self.directory / "a/token", self.directory / "b")
         self.addresses["b"] = free_address()
         self.resume("b")
         self.start_node(*FAILING_NODE)
         self.environment["REEVE_ADDRESS"] = ",".join(self.addresses.values())
-        self.add_job()
 
     def resume(self, name):
         self.processes[name] = self.start_master(name=name)
@@ -70,6 +77,18 @@ class Pair(Archiving):
 
     def await_health(self):
         wait_for(lambda: f"health, not {self.health()}", lambda: list(self.health().values()) == ["healthy"] * 2, pause=0.3)
+
+
+class Pair(Masters):
+    """Two masters with small disks of their own."""
+
+    def __init__(self):
+        super().__init__()
+        self.store = [start_etcd(self, 256 << 20)]
+        for name in "ab":
+            mount_disk(self.directory / name)
+        self.start_both()
+        self.add_job()
 
     def await_leader(self, name):
         wait_for(f"leader {name}", lambda: list(self.health())[:1] == [name], pause=0.3)
@@ -132,6 +151,169 @@ class Pair(Archiving):
         self.await_leader(leader)
 
 
+def used_offsets(path, content):
+    """Leaves out the padding, so that a flipped bit is a fault."""
+    if path.suffix != ".segment":
+        return range(len(content.rstrip(b"\0 \n")))
+    offsets, start = list(range(64)), 4096
+    while length := int.from_bytes(content[start + 8 : start + 12], "little"):
+        offsets += range(start, start + 24 + length)
+        start += (24 + length + 7) // 8 * 8
+    return offsets
+
+
+class Flipped(Masters):
+    """Two masters, whose leader gets flipped bits while it accepts jobs. Without etcd, they share their files."""
+
+    def __init__(self, uses_etcd, chance):
+        super().__init__()
+        self.chance, self.jobs, self.outcomes = chance, set(), collections.Counter()
+        self.store = [start_etcd(self, 256 << 20)] if uses_etcd else []
+        self.snapshot_bytes = "16KiB"
+        (self.directory / "a").mkdir(0o700)
+        if uses_etcd:
+            (self.directory / "b").mkdir(0o700)
+        else:
+            (self.directory / "b").symlink_to("a")
+        self.start_both()
+        self.environment["REEVE_TOKEN_FILE"] = self.directory / "token"
+        self.await_snapshots()
+
+    def folder(self, name):
+        return self.directory / (f"{name}/masters/{self.addresses[name]}" if self.store else "a/master")
+
+    def submit(self, *options):
+        job = self.do("submit", "-q", *options, "--", "false").strip()
+        self.jobs.add(job)
+        return job
+
+    def add_result(self, leader, *options):
+        """The result of an open job stays in the history. Any other moves to the archive."""
+        job = self.submit(*options)
+        wait_for("the result", lambda: self.has_result(job, leader))
+        self.answers[job] = self.do("ps", job, "-o", "jsonl").strip()
+        archive = self.folder(leader) / "archive/jobs.db"
+        wait_for("the move", lambda: options or execute(archive, f"SELECT 1 FROM jobs WHERE id = '{job}'"))
+
+    def flip_bit(self, leader, kind):
+        """Returns the file, and its content up to the flipped bit. `None`: no such file has content now."""
+        self.processes[leader].send_signal(signal.SIGSTOP)
+        try:
+            os.waitid(os.P_PID, self.processes[leader].pid, os.WSTOPPED)
+            paths = sorted((self.directory / leader if kind == "token" else self.folder(leader)).glob(kind))
+            for path in self.chance.sample(paths, len(paths)):
+                if offsets := used_offsets(path, path.read_bytes()):
+                    offset, bit = self.chance.choice(offsets), self.chance.randrange(8)
+                    flip(path, offset, bit)
+                    print(f"flipped bit {bit} of byte {offset} in {path}")
+                    return path, path.read_bytes()[: offset + 1]
+            return None
+        finally:
+            self.processes[leader].send_signal(signal.SIGCONT)
+
+    def damage(self, leader, kinds):
+        """Returns the flips that the leader can undo by itself."""
+        flips = {}
+        # SQLite's log comes first. If it is empty, a new result must fill it while all files are intact.
+        for kind in sorted(kinds, key=lambda kind: not kind.endswith("-wal")):
+            while not (flipped := self.flip_bit(leader, kind)):
+                assert not flips, f"no file {kind}"
+                self.add_result(leader)
+                if not self.store:
+                    self.save()
+            flips[kind] = flipped
+        return [flipped for kind, flipped in flips.items() if kind in IN_MEMORY or kind.endswith("-wal")]
+
+    def restart_both(self, leader, standby):
+        if not self.store:
+            self.reeve("store", "repair", "--yes")
+        self.resume(leader)
+        self.resume(standby)
+
+    def stop_in_order(self, leader, standby, _):
+        self.halt(standby)
+        self.halt(leader)
+        self.restart_both(leader, standby)
+
+    def crash_later(self, leader, standby, flips):
+        def is_undone(path, content):
+            with contextlib.suppress(FileNotFoundError):
+                return not path.read_bytes().startswith(content)
+            return True
+
+        wait_for(lambda: f"new files for {[path for path, _ in flips]}", lambda: all(is_undone(*each) for each in flips))
+        for name in [standby, leader]:
+            self.processes[name].kill()
+            self.processes[name].wait()
+        self.restart_both(leader, standby)
+
+    def hand_over(self, leader, standby, flips):
+        # A new standby must get past the damage. It can't start with a wrong token or cluster.
+        if not any(path.name in ["token", "cluster"] for path, _ in flips):
+            self.halt(standby)
+            self.resume(standby)
+        self.halt(leader)
+        self.resume(leader)
+
+    def is_intact(self):
+        return all(self.try_reeve("store", "check", "--data", name).returncode == 0 for name in "ab"[: 2 if self.store else 1])
+
+    def losses(self):
+        """The jobs that are missing, and those with another result."""
+        missing = self.jobs - set(self.do("ps", "--all", "--limit=100000", "-o", "name").split())
+        lines = self.patiently("ps", *self.answers, "-o", "jsonl").stdout.splitlines() if not missing else []
+        return missing, {job for job, answer in self.answers.items() if answer not in lines}
+
+    def use_backup_if_impaired(self):
+        """Without etcd, only a backup has a second copy of archive and history. The leader must say that it is needed."""
+        wait_for("a verdict", lambda: self.is_intact() or "archive" in self.do("masters"))
+        if self.is_intact():
+            return
+        if self.losses()[0]:
+            assert "may be missing" in self.patiently("ps", "--all").stderr
+        self.outcomes["imported backups"] += 1
+        shutil.copy(self.directory / "backup", self.directory / "a/import.backup")
+        self.hand_over(*self.health(), [])
+        self.reeve("store", "accept-loss", "--yes")
+
+    def play(self, kinds, ending):
+        leader, standby = self.health()
+        self.add_result(leader, "--open")
+        self.add_result(leader)
+        needs_backup = not self.store and set(kinds) & set(ON_DISK)
+        if needs_backup:
+            self.save()
+        wait_for("the standby's start", lambda: not any(each["behind"] for each in self.json("masters")))
+        flips = self.damage(leader, kinds)
+        for _ in range(3):
+            self.submit("--hold")
+        ending(leader, standby, flips)
+        if needs_backup:
+            self.use_backup_if_impaired()
+        wait_for(lambda: f"intact files after {kinds}", self.is_intact)
+        self.await_health()
+        assert self.losses() == (set(), set()), (kinds, ending.__name__)
+        self.outcomes.update([*kinds, ending.__name__])
+
+
+@pytest.mark.own_process
+@pytest.mark.seconds_max(600 + 20 * FLIPS)
+@pytest.mark.parametrize("store", ["files", "etcd"])
+def test_no_accepted_job_is_lost_after_bits_flip_under_a_leader(store):
+    chance = random.Random(os.environ.get("REEVE_CHAOS_SEED", "1"))
+    cluster = Flipped(store == "etcd", chance)
+    endings = itertools.cycle([cluster.stop_in_order, cluster.crash_later, cluster.hand_over])
+    # Ten flips reach each kind of file once.
+    for _ in range(0, FLIPS, 10):
+        kinds = chance.sample(IN_MEMORY + ON_DISK, 10)
+        cut = chance.randrange(1, 10)
+        for some in [kinds[:cut], kinds[cut:]]:
+            cluster.play(some, next(endings))
+    print(dict(cluster.outcomes))
+    cluster.close()
+
+
+@pytest.mark.long
 @pytest.mark.isolated
 @pytest.mark.own_process
 def test_all_masters_answer_alike_after_random_faults():
@@ -151,6 +333,7 @@ def test_all_masters_answer_alike_after_random_faults():
     cluster.close()
 
 
+@pytest.mark.long
 def test_a_damaged_page_loses_only_its_own_jobs():
     cluster = started(*FAILING_NODE)
     for i in range(12):
@@ -178,6 +361,7 @@ def test_a_damaged_page_loses_only_its_own_jobs():
     cluster.close()
 
 
+@pytest.mark.long
 @pytest.mark.isolated
 @pytest.mark.own_process
 def test_the_only_master_forgets_jobs_on_a_full_disk():

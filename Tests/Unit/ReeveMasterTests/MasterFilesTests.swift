@@ -3,6 +3,7 @@ import ReeveCore
 import ReeveMaster
 import ReeveModel
 import ReeveReplication
+import ReeveRuntime
 import ReeveTestSupport
 import Testing
 
@@ -32,6 +33,30 @@ import Testing
     }
     #expect(try data.snapshots().count == 2)
     #expect(data.warnings.isEmpty)
+  }
+
+  @Test(arguments: [8, 4_100]) func `a state from memory replaces damaged files`(offset: Int) throws {
+    var history = RandomHistory(seed: 5)
+    try write(&history)
+    try compact()
+    try write(&history)
+    do {
+      let files = try data.open()
+      let segment = URL(filePath: "\(data.path)/master/journal/\(try #require(try data.segments().last))")
+      let file = try FileHandle(forUpdating: segment)
+      try file.seek(toOffset: UInt64(offset))
+      try file.write(contentsOf: Data([0xff]))
+      try data.harm(try #require(try data.snapshots().last), "part-0")
+      let tail = JournalTail(directory: data.path + "/master", cluster: files.cluster.value, after: 0)
+      try? tail.read { _, _ in }
+      #expect(try files.rewrite(from: history.story.core.state, at: .none) == nil)
+      // A standby that has stopped at the damage must take the snapshot.
+      let error = #expect(throws: JournalError.self) { try tail.read { _, _ in } }
+      #expect(error?.code == .segmentMissing)
+    }
+    try write(&history)
+    #expect(try data.state() == history.story.core.state)
+    #expect(try StoreCheck.run(on: data.path).warnings + data.warnings == [])
   }
 
   @Test func `the large results of one turn are journaled in several groups`() throws {

@@ -114,6 +114,15 @@ final class ArchiveFile: Sendable {
     } catch { throw handle(error, in: generation) }
   }
 
+  /// Empties SQLite's log into the file, unless that is in use.
+  ///
+  /// At a start, SQLite silently drops a damaged part of its log and all later changes. In the file, damage shows.
+  func checkpoint() {
+    try? renaming.withLock { _ in
+      try connect().run(script: "PRAGMA busy_timeout = 200; PRAGMA wal_checkpoint(TRUNCATE)")
+    }
+  }
+
   /// Lets the next write migrate the file. An earlier version has no effect.
   func raiseVersion(to version: ReleaseVersion) { targetVersion.withLock { $0 = max($0, version) } }
 

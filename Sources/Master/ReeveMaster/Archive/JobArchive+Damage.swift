@@ -1,17 +1,13 @@
 import Foundation
-import Logging
 import ReeveCore
 import ReeveModel
 import ReeveReplication
 import ReeveWire
-import Synchronization
 
 // Finds damage before a user needs the job (scrubbing), and salvages the readable jobs.
 extension JobArchive {
   /// A larger file is searched in the background, so that it doesn't delay a new leader.
   private static let smallBytes = 1 << 20
-  /// The shortest pause between two searches. It grows with their time, so that they take at most 0.1 % of a CPU.
-  private static let scrubPauseMin = Duration.seconds(10)
 
   static let checkedColumns = "number, progress, name || state || ended || reasons, checksum"
 
@@ -43,25 +39,23 @@ extension JobArchive {
     ) { _ = try payload(of: $0.blob(1), job: $0.integer(0), codec: codec) }
   }
 
-  func scrubIfSmall() { if file.isDamaged || file.bytes <= Self.smallBytes { scrub() } }
+  /// A failure is left to the next search of `Scrub`.
+  func scrubIfSmall() { if file.isDamaged || file.bytes <= Self.smallBytes { _ = try? scrub() } }
 
-  /// Starts a search or a salvage in the background, if one is due.
-  func scrubIfDue() {
-    guard scrubDue.withLock({ due in (file.isDamaged || due ?? .now <= .now) && due.take() != nil }) else {
-      return
-    }
-    Thread.detachNewThread { [self] in scrub(pauseAfterFailure: 10) }
+  /// Searches for damage, and salvages the archive if it has any.
+  /// - Returns: Whether it had.
+  func scrub() throws -> Bool {
+    if !file.isDamaged { try? read(Self.verify) }
+    guard file.isDamaged else { return false }
+    try file.replaceDamaged(Self.salvage)
+    return true
   }
 
-  private func scrub(pauseAfterFailure seconds: TimeInterval = 0) {
-    let start = ContinuousClock.now
-    if !file.isDamaged { try? read(Self.verify) }
-    let due = ContinuousClock.now + max(Self.scrubPauseMin, (.now - start) * 1_000)
-    do { try file.replaceDamaged(Self.salvage) } catch {
-      Logger(label: "reeve.master").error("archive not salvaged", metadata: ["reason": "\(error)"])
-      Thread.sleep(forTimeInterval: seconds)
-    }
-    scrubDue.withLock { $0 = due }
+  /// The archived result of a task. `nil`: it has none, or its job is back in the core and may have a later one.
+  func currentResult(of task: TaskNumber) throws -> TaskEnd? {
+    let query = "SELECT is_current FROM jobs WHERE number = (SELECT job \(Self.nextBlock))"
+    guard try read({ try $0.integer(query, [Value(task.rawValue)]) }) == 1 else { return nil }
+    return try results(around: task, withFiles: true).first { $0.task == task }
   }
 
   /// Copies the intact records and results, and derives all other rows from them.

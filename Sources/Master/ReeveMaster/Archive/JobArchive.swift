@@ -15,8 +15,6 @@ final class JobArchive: Sendable {
   let file: ArchiveFile
   /// Whether a replay stores the jobs again, because the archive was empty or incomplete. A failure ends that.
   let isRefilling = Atomic(false)
-  /// When the next search for damage begins. `nil`: a search or a salvage is under way.
-  let scrubDue = Mutex<ContinuousClock.Instant?>(.now)
   /// Orders the writes of a leader.
   let queue = DispatchQueue(label: "archive")
   /// Durable entries that the next write applies. They wait here while the disk is full.
@@ -128,7 +126,7 @@ final class JobArchive: Sendable {
     }
   }
 
-  private static let nextBlock = "FROM results WHERE next_task > ?1 ORDER BY next_task LIMIT 1"
+  static let nextBlock = "FROM results WHERE next_task > ?1 ORDER BY next_task LIMIT 1"
 
   /// The block of results around a task, by ascending task. Empty: there is none.
   func results(around task: TaskNumber, withFiles: Bool) throws -> [TaskEnd] {

@@ -3,17 +3,15 @@ import Foundation
 import Glibc
 import Logging
 import ReeveCore
-import ReeveEtcd
 import ReeveModel
 import ReeveReplication
 import ReeveRuntime
-import ReeveWire
 import Synchronization
 
 /// Makes snapshots from time to time, and trims the journal up to the older of two.
 ///
 /// It reads the last snapshot and the journal from the disk, on a thread of its own. The core isn't
-/// interrupted, and a snapshot contains only durable entries.
+/// interrupted, and a snapshot contains only durable entries. Only after damage does one come from memory.
 final class Compactor: Sendable {
   private struct JournalGrowth {
     /// Payload bytes in the journal since the last snapshot.
@@ -24,11 +22,14 @@ final class Compactor: Sendable {
     /// Whether a snapshot was requested or is being made.
     var isDue = false
     var hasFoundDamage = false
+    var rewriteFailure: JournalError?
   }
 
   private let account: Mutex<JournalGrowth>
+  /// Held while snapshots are written or removed.
+  private let files = Mutex(())
   private let wakeUp = MonotonicSemaphore()
-  private let compaction: Compaction
+  let compaction: Compaction
   private let minimum: Int
   private let log: Logger
 
@@ -55,7 +56,7 @@ final class Compactor: Sendable {
       setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 10)
       while true {
         wakeUp.wait()
-        compact()
+        files.withLock { _ in compact() }
       }
     }
     thread.name = "compactor"
@@ -66,8 +67,11 @@ final class Compactor: Sendable {
   /// The last durable position of the journal.
   var position: UInt64 { account.withLock { $0.position } }
 
-  /// Whether the last snapshot has failed because this master's journal is damaged.
+  /// Whether this master's journal or one of its snapshots is known to be damaged.
   var hasFoundDamage: Bool { account.withLock { $0.hasFoundDamage } }
+
+  /// The reason why damaged files aren't replaced. A repair would drop new jobs, so none must be accepted.
+  var rewriteFailure: JournalError? { account.withLock { $0.rewriteFailure } }
 
   /// Counts a durable payload, and requests a snapshot if one is due.
   func appended(bytes: Int, at position: UInt64) {
@@ -88,6 +92,45 @@ final class Compactor: Sendable {
       return !account.isDue
     }
     if isWorthReporting { wakeUp.signal() }
+  }
+
+  /// Searches the journal and the snapshots for damage. It blocks the calling thread.
+  /// - Parameter repair: Has `rewrite` called, and waits for its end.
+  /// - Returns: Whether they were damaged.
+  func scrub(repair: () throws -> Void) rethrows -> Bool {
+    // The first search waits for no snapshot, because that can take minutes.
+    if !hasFoundDamage, (try? compaction.verify(through: position)) != nil { return false }
+    return try files.withLock { _ in
+      do {
+        try compaction.verify(through: position)
+        noteDamage(false)
+        return false
+      } catch { log.error("journal damaged", metadata: ["reason": "\(error)"]) }
+      noteDamage(true)
+      try repair()
+      return true
+    }
+  }
+
+  /// Replaces the damaged files by the state at their last position. Call it on the thread of the journal.
+  /// - Throws: Like an append.
+  func rewrite(_ files: MasterFiles, from state: ClusterState, at wall: WallTime) throws {
+    let failure = try files.rewrite(from: state, at: wall)
+    account.withLock { $0.position = files.position }
+    guard let failure else {
+      log.warning("journal written again from memory", metadata: ["position": "\(position)"])
+      account.withLock { $0.bytes = 0 }
+      return noteDamage(false)
+    }
+    let problem = JournalError(.damaged, "the journal is damaged, and can't be written again: \(failure)")
+    account.withLock { $0.rewriteFailure = problem }
+  }
+
+  private func noteDamage(_ isDamaged: Bool) {
+    account.withLock { account in
+      account.hasFoundDamage = isDamaged
+      if !isDamaged { account.rewriteFailure = nil }
+    }
   }
 
   private func compact() {
@@ -115,82 +158,8 @@ final class Compactor: Sendable {
     malloc_trim(0)
     account.withLock { account in
       account.bytes -= bytes
-      account.hasFoundDamage = failure == .damaged || failure == .segmentMissing
+      if failure == .damaged || failure == .segmentMissing { account.hasFoundDamage = true }
       account.isDue = false
     }
-  }
-}
-
-/// Makes one snapshot and trims the journal.
-struct Compaction: Sendable {
-  private let snapshots: FileSnapshots
-  private let journal: JournalFiles
-  private let history: FileHistory
-  private let archive: JobArchive
-  private let inherited: UInt64
-  private let replica: EtcdJournal?
-  private let terms: TermFile
-  let directory: String
-
-  /// - Parameters:
-  ///   - directory: The directory of the leader.
-  ///   - snapshots: The snapshots in this directory.
-  ///   - history: The history, which has all durable results.
-  ///   - archive: The archive, which has all jobs that have left the state.
-  ///   - inherited: The last position that an earlier leader added to the history. That leader may have died
-  ///     before it had added everything.
-  ///   - replica: The journal in etcd, which gets a copy of each snapshot. `nil`: there is none.
-  ///   - terms: Records how far the journal reaches.
-  init(
-    directory: String,
-    snapshots: FileSnapshots,
-    history: FileHistory,
-    archive: JobArchive,
-    inherited: UInt64,
-    replica: EtcdJournal?,
-    terms: TermFile
-  ) {
-    (self.inherited, self.replica) = (inherited, replica)
-    (self.terms, self.directory) = (terms, directory)
-    self.snapshots = snapshots
-    (self.history, self.archive) = (history, archive)
-    journal = JournalFiles(directory: directory)
-  }
-
-  /// Renames damaged snapshots, so that they don't count as one of the two to keep.
-  func setAside(_ damaged: [SnapshotManifest], warn: (String) -> Void) throws {
-    for manifest in damaged {
-      warn(
-        "the damaged snapshot at position \(manifest.position) is kept as "
-          + "\(try snapshots.setAside(manifest))"
-      )
-    }
-  }
-
-  /// Makes the snapshot of a durable position, and trims the journal that the older snapshot doesn't need.
-  func run(through position: UInt64, warn: (String) -> Void) throws -> SnapshotManifest {
-    var restored = try RestoredState(from: snapshots, isUrgent: false, warn: warn)
-    let base = restored.position
-    try restored.advance(through: position, of: journal) { position, entries in
-      guard position <= inherited else { return }
-      for case .ended(let ends) in entries { history.complete(ends) }
-      for case .jobsForgotten(let jobs) in entries { archive.enqueue(.jobsForgotten(jobs)) }
-    }
-    // Damaged snapshots are renamed only after the journal was found to continue from the older one.
-    try setAside(restored.damaged, warn: warn)
-    // Entries before the snapshot aren't replayed. Their results must therefore be in the history.
-    try history.sync()
-    if archive.hasUnwritten { try archive.flush() }
-    let newSnapshot = try restored.write(to: snapshots)
-    try terms.reached(position)
-    archive.markReached(position)
-    try history.removeSegments(keeping: restored.state.jobs.taskRanges, before: restored.state.jobs.nextTask)
-    // The base of this snapshot becomes the older of the two. It was just read, so it is intact.
-    if base < position {
-      try snapshots.removeOlder(than: base)
-      try journal.trim(through: base)
-      try replica?.storeSnapshot(newSnapshot, of: snapshots, needless: base)
-    }
-    return newSnapshot
   }
 }

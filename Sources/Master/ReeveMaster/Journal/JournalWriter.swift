@@ -12,9 +12,13 @@ import Synchronization
 /// the core decides the next turn, and waits if it finishes first. Encoding, compression and the sync run on
 /// the writer's thread.
 final class JournalWriter: Sendable {
+  typealias Step = @Sendable (MasterFiles) throws -> Void
+
   private let pendingEffects = Mutex<[MasterEffect]>([])
   /// One batch without entries, which waits only for the current write. `nil`: no write is under way.
   private let followingEffects = Mutex<[MasterEffect]?>(nil)
+  /// It runs instead of the next write.
+  private let pendingStep = Mutex<Step?>(nil)
   private let isFree = MonotonicSemaphore(1)
   private let isFull = MonotonicSemaphore()
   private let writes = Atomic<Bool>(false)
@@ -103,6 +107,23 @@ final class JournalWriter: Sendable {
     }
   }
 
+  /// Runs a step on the writer's thread when all turns so far are durable. Later turns wait for its end.
+  ///
+  /// Call it on the core's thread between two turns. An error ends the process.
+  func insert(_ step: @escaping Step) {
+    isFree.wait()
+    pendingStep.withLock { $0 = step }
+    isFull.signal()
+  }
+
+  private func run(_ step: Step, on files: MasterFiles) {
+    writes.store(true, ordering: .relaxed)
+    awaitLease()
+    do { try step(files) } catch { fail(error) }
+    writes.store(false, ordering: .relaxed)
+    isFree.signal()
+  }
+
   /// Waits for entries to write.
   /// - Returns: `false` if a disk check is due first.
   private func waitForWork(_ journal: FileJournal, isLow: Bool) -> Bool {
@@ -118,7 +139,7 @@ final class JournalWriter: Sendable {
   /// because results still need that space.
   /// - Returns: Whether the disk is nearly full.
   private func checkDiskSpace(of files: MasterFiles, wasLow: Bool) -> Bool {
-    let shortage = files.shortage
+    let shortage = files.shortage ?? compactor.rewriteFailure
     let isLow = shortage != nil
     if isLow != wasLow { onDiskChange(shortage) }
     if isLow, !wasLow { compactor.makeRoom() }
@@ -126,6 +147,7 @@ final class JournalWriter: Sendable {
   }
 
   private func writeNext(to files: MasterFiles) {
+    if let step = pendingStep.withLock({ $0.take() }) { return run(step, on: files) }
     let effects = pendingEffects.withLock { pendingEffects in
       defer { pendingEffects = [] }
       return pendingEffects

@@ -81,7 +81,8 @@ package struct MasterFiles {
     state = TransferBox(restored.state)
     restored.state = ClusterState()
     compaction = Compaction(
-      directory: directory,
+      lease: lease,
+      cluster: cluster,
       snapshots: snapshots,
       history: history,
       archive: archive,
@@ -140,6 +141,25 @@ package struct MasterFiles {
     try write(through: parts.count)
     try noteTerms(in: entries)
     return written
+  }
+
+  /// Replaces the journal and all snapshots by two snapshots of the state at the last position.
+  ///
+  /// The journal in etcd stays as it is, because a standby that misses entries loses its complete archive.
+  /// - Returns: The reason why that has failed. `nil`: the files are intact again.
+  /// - Throws: Like `append`.
+  package func rewrite(from state: ClusterState, at wall: WallTime) throws -> (any Error)? {
+    // Each empty group gives a snapshot a position of its own, so that it overwrites none.
+    _ = try append([], at: wall)
+    let base = position
+    do { try compaction.write(fromMemory: RestoredState(state, at: base, wall)) } catch { return error }
+    try journal.beginSegment()
+    _ = try append([], at: wall)
+    do {
+      try compaction.trim(through: base)
+      try RestoredState(state, at: position, wall).write(to: compaction.snapshots)
+    } catch { return error }
+    return nil
   }
 
   /// Records new terms from durable entries. They must be on disk before any effect leaves the process.

@@ -28,6 +28,13 @@ package struct RestoredState: Sendable {
 
   package init() {}
 
+  /// A state in memory. It must include exactly the entries up to `position`.
+  init(_ state: ClusterState, at position: UInt64, _ wall: WallTime) {
+    self.state = state
+    self.position = position
+    self.wall = wall
+  }
+
   /// - Parameters:
   ///   - parts: The parts of a snapshot, in order.
   ///   - position: The last position of the journal that is included.

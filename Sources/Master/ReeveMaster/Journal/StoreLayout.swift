@@ -94,12 +94,14 @@ package struct StoreLayout: Sendable {
     )
   }
 
-  /// Declares the incomplete archives of this directory complete. Their masters may be running.
-  /// - Returns: The number of these archives.
+  /// Declares the incomplete archives of this directory complete, and gives up damaged results. Their masters may
+  /// be running.
+  /// - Returns: The number of masters that had such a loss.
   package func acceptArchiveLoss() throws -> Int {
-    let archives = (directories(usesEtcd: false) + directories(usesEtcd: true)).map { ArchiveFile(in: $0) }
-      .filter(\.exists)
-    guard !archives.isEmpty else {
+    let masters = (directories(usesEtcd: false) + directories(usesEtcd: true)).filter {
+      ArchiveFile(in: $0).exists
+    }
+    guard !masters.isEmpty else {
       throw Refusal(
         .notFound,
         field: "data",
@@ -107,10 +109,11 @@ package struct StoreLayout: Sendable {
         hint: "run the command as the leader's user on its machine, and name its directory with --data"
       )
     }
-    return try archives.count { archive in
-      let database = try archive.connect()
+    return try masters.count { directory in
+      let results = try HistoryScan(directory: directory).removeDamage()
+      let database = try ArchiveFile(in: directory).connect()
       try database.run(JobArchive.completion + " WHERE is_complete IS NOT 1")
-      return try database.integer("SELECT changes()") > 0
+      return try database.integer("SELECT changes()") > 0 || results > 0
     }
   }
 

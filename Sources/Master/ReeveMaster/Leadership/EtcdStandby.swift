@@ -77,7 +77,7 @@ final class EtcdStandby: Sendable {
           let isRestored = try await StoreRestore.follow(in: store, under: files, of: cluster, options.data)
           if hasNoClusterID || isRestored { try await JournalCopy.replace(files, with: journal, of: cluster) }
           hasNoClusterID = false
-          copy = try await JournalCopy(files, options, log, of: journal)
+          copy = try await JournalCopy(files, options, token, log, of: journal)
         }
         // Only a master with the complete journal tries to lead.
         if try await copy?.catchUp(with: journal) ?? true { continue }

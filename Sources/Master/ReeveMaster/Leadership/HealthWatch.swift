@@ -10,14 +10,6 @@ extension MasterFaults {
   /// With less free space, writes to the history and the archive begin to fail.
   private static let freeBytesMin = 4 << 20
 
-  /// Examines the disk and the archive of a master, and starts the archive's repair if necessary.
-  static func measure(_ archive: JobArchive, _ room: JournalCapacity, in directory: String) -> Self {
-    var faults: Self = archive.isComplete ? [] : .archive
-    archive.scrubIfDue()
-    if room.isShort || archive.file.isUnwritable || !hasSpace(in: directory) { faults.insert(.disk) }
-    return faults
-  }
-
   static func hasSpace(in directory: String, for bytes: Int = 0) -> Bool {
     var disk = statvfs()
     guard statvfs(directory, &disk) == 0, access(directory, W_OK) == 0 else { return false }
@@ -43,25 +35,18 @@ extension Election.Candidate {
 struct HealthWatch: Sendable {
   let runtime: MasterRuntime
   let compactor: Compactor
-  let directory: String
+  let scrub: Scrub
   /// `nil`: the masters share their files, so no standby can be healthier.
   let lease: EtcdLease?
   let hasHandedOver = LatestValue<Bool>()
 
   static let interval = Duration.milliseconds(500)
 
-  /// Blocks the calling thread.
-  func faults() -> MasterFaults {
-    MasterFaults.measure(runtime.archive, runtime.room, in: directory).union(
-      compactor.hasFoundDamage ? .journal : []
-    )
-  }
-
   /// Returns when the leader has chosen a successor, or when the task is cancelled.
   @concurrent func run() async {
     var (election, earlier) = (Election(), MasterFaults())
     repeat {
-      let faults = await onThread { self.faults() }
+      let faults = await onThread { scrub.faults() }
       faults.logChange(from: exchange(&earlier, with: faults), to: runtime.log)
       guard let lease else { continue }
       try? await lease.publish(faults)

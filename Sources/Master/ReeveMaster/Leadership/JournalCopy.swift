@@ -19,18 +19,26 @@ struct JournalCopy {
   private var historyDue = ContinuousClock.now
   /// The term of the last copy. A second copy from an incomplete leader would add nothing.
   private var copiedTerm: Term?
-  /// It is examined when another master leads, so that the scan delays no election.
-  private lazy var hasDamagedResults =
-    (try? HistoryScan(directory: directory).damagedTasks())?.isEmpty == false
+  private let scrub: Scrub
   private let log: Logger
 
-  init(_ lease: FileLease, _ options: MasterOptions, _ log: Logger, of journal: EtcdLog) async throws {
+  init(_ lease: FileLease, _ options: MasterOptions, _ token: Token, _ log: Logger, of journal: EtcdLog)
+    async throws
+  {
     self.log = log
     directory = lease.directory
     self.options = options
     files = try MasterFiles(under: lease, isCopy: true) {
       log.warning("journal problem", metadata: ["reason": "\($0)"])
     }
+    scrub = Scrub(
+      files.compaction,
+      room: files.journal.room,
+      data: options.data,
+      token: token,
+      leader: nil,
+      log: log
+    )
     restored = files.restored
     restored.state = files.takeState()
     try files.replay { [files] position, entries, wall, bytes in
@@ -88,7 +96,7 @@ struct JournalCopy {
     guard healthDue <= .now else { return faults }
     // This tries again to prepare a segment.
     _ = files.shortage
-    let earlier = exchange(&faults, with: .measure(files.archive, files.journal.room, in: directory))
+    let earlier = exchange(&faults, with: scrub.faults())
     faults.logChange(from: earlier, to: log)
     healthDue = .now + HealthWatch.interval
     return faults
@@ -98,15 +106,16 @@ struct JournalCopy {
   /// - Returns: Whether it has tried.
   mutating func completeHistory(from record: MasterRecord?, of store: EtcdStore, token: Token) async -> Bool {
     guard !files.archive.file.isDamaged, historyDue <= .now, let record,
-      !record.address.isEmpty, faults == .archive || faults.isEmpty && hasDamagedResults,
-      !record.faults.contains(.archive) || copiedTerm != restored.state.term
+      !record.address.isEmpty, faults == .archive,
+      !record.faults.contains(.archive) || copiedTerm != restored.state.term || files.archive.isComplete
     else { return false }
     let leader = record.address
     do {
       let copy = try HistoryCopy(into: files)
       try await HistoryCopy.fetch(from: leader, of: store, token: token) { try copy.add($0, $1) }
       try await onThread { Result { try copy.finish(isLatest: true) } }.get()
-      (copiedTerm, hasDamagedResults) = (restored.state.term, false)
+      try await onThread { [scrub] in Result { try scrub.removeDamagedResults() } }.get()
+      copiedTerm = restored.state.term
       log.info("archive copied from leader", metadata: ["leader": "\(leader)"])
     } catch {
       log.warning("archive not copied, retrying", metadata: ["leader": "\(leader)", "reason": "\(error)"])

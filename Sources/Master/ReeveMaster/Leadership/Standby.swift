@@ -95,8 +95,8 @@ struct Standby: Sendable {
           if follower == nil { follower = try Follower(directory) }
           try follower?.catchUp()
           record.publishPosition(follower?.restored.position ?? 0)
-        } catch let error as JournalError where error.code == .segmentMissing {
-          // The missing entries were trimmed. A newer snapshot contains them.
+        } catch let error as JournalError where [.segmentMissing, .damaged].contains(error.code) {
+          // A newer snapshot contains trimmed entries, and the leader writes one after damage.
           (follower, resumesAt) = (nil, now + Self.restorePause)
         }
       }

@@ -24,6 +24,19 @@ struct Descriptor: ~Copyable {
   /// Whether the file has no name any more. Its content is lost when it is closed.
   func isDeleted() throws(JournalError) -> Bool { try status().st_nlink == 0 }
 
+  /// Whether its path still leads to this file.
+  var isInPlace: Bool {
+    var named = stat()
+    guard stat(path, &named) == 0, let own = try? status() else { return false }
+    return named.st_dev == own.st_dev && named.st_ino == own.st_ino
+  }
+
+  /// Lets the next read come from the disk, because the kernel's cache would hide damage there.
+  static func dropCache(of path: String) {
+    guard let file = try? Descriptor(opening: path, flags: O_RDONLY) else { return }
+    posix_fadvise(file.number, 0, 0, POSIX_FADV_DONTNEED)
+  }
+
   private func status() throws(JournalError) -> stat {
     var status = stat()
     guard fstat(number, &status) == 0 else { throw .system(errno, "examine", path) }

@@ -109,6 +109,20 @@ package final class FileJournal: Journal {
   }
 
   package func append(_ payload: [UInt8]) throws -> UInt64 {
+    try change { try write(payload) }
+    nextPosition += 1
+    prepareNext()
+    return nextPosition - 1
+  }
+
+  /// Continues in a new segment, so that all earlier entries can be trimmed. It fails like `append`.
+  package func beginSegment() throws {
+    let capacity = min(Self.firstSegmentBytes, segmentBytes)
+    try change { try continueInNextSegment(forFrameOf: 0, usually: capacity) }
+  }
+
+  /// Runs a write, unless an earlier one has failed.
+  private func change(_ body: () throws -> Void) throws {
     if let failure {
       throw JournalError(
         .unusable,
@@ -117,44 +131,54 @@ package final class FileJournal: Journal {
       )
     }
     do {
-      try write(payload)
+      // Writes to a deleted file succeed, so the master would confirm jobs that no restart can find.
+      if try file.isDeleted() { try restoreDeletedSegment() }
+      try body()
     } catch let error as JournalError {
       failure = error
       throw error
     }
-    nextPosition += 1
-    prepareNext()
-    return nextPosition - 1
   }
 
-  private func write(_ payload: [UInt8]) throws {
-    // Writes to a deleted file succeed, so the master would confirm jobs that no restart can find.
-    guard try !file.isDeleted() else {
+  /// Copies the open file back to its path.
+  private func restoreDeletedSegment() throws {
+    guard lease.isInPlace else {
       throw JournalError(
         .segmentMissing,
         "\(file.path) was deleted while the master was running",
         hint: JournalError.restoreOrRepair(file.path)
       )
     }
+    try Directory.make(files.directory)
+    let copy = try Descriptor(opening: files.directory + "/restored", flags: O_RDWR | O_CREAT | O_TRUNC)
+    try copy.write(file.contents()[...], at: 0)
+    try copy.sync()
+    try moveDurably(copy.path, to: activeSegment.path)
+    file = try Descriptor(opening: activeSegment.path, flags: O_RDWR)
+  }
+
+  private func write(_ payload: [UInt8]) throws {
     try writer.load(payload)
-    if !activeSegment.hasRoom(for: writer.count) { try continueInNextSegment() }
+    if !activeSegment.hasRoom(for: writer.count) {
+      try continueInNextSegment(forFrameOf: writer.count, usually: nextCapacity)
+    }
     writer.stamp(position: nextPosition, seed: activeSegment.seed)
     try writer.write(to: file, at: activeSegment.end)
     activeSegment.end += writer.count
     room.written(activeSegment)
   }
 
-  /// Starts a new segment for the frame in `writer`, and then marks the full one as continued.
+  /// Starts a new segment, and then marks the full one as continued.
   ///
   /// The mark shows if the new segment is lost later. It is written last, because a crash in between would
   /// otherwise look like such a loss.
-  private func continueInNextSegment() throws {
+  private func continueInNextSegment(forFrameOf bytes: Int, usually capacity: Int) throws {
     let fullSegment = activeSegment
     let next = try preparer.segment(
       cluster: fullSegment.header.cluster,
       firstPosition: nextPosition,
-      atLeast: Segment.capacity(for: writer.count),
-      otherwise: nextCapacity
+      atLeast: Segment.capacity(for: bytes),
+      otherwise: capacity
     )
     // An empty segment that is too small for its first frame gets no mark. The new segment has the same name
     // and has replaced it.

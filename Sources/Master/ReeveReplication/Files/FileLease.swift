@@ -110,6 +110,8 @@ package final class FileLease: Lease {
 
   /// On one machine, the leader holds the lock until its process ends.
   package var isHeld: Bool { claim?.isHeld ?? true }
+  /// Whether the directory is still this master's. After its removal, another cluster may have the same path.
+  package var isInPlace: Bool { file.isInPlace && isHeld }
   package func listens(at address: String, http: String) {
     updateLeaderRecord { ($0.address, $0.http) = (address, http) }
   }

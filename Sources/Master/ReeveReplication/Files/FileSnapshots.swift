@@ -76,11 +76,28 @@ package struct FileSnapshots: Snapshots, Sendable {
     }
   }
 
+  /// Reads all snapshots from the disk.
+  /// - Returns: The position of the newest. 0: there is none.
+  /// - Throws: `JournalError` if one is damaged or can't be read.
+  package func verify() throws -> UInt64 {
+    for position in try positions() {
+      for name in try Directory.names(in: path(of: position)) {
+        Descriptor.dropCache(of: "\(path(of: position))/\(name)")
+      }
+    }
+    var problem: String?
+    let snapshots = try list { problem = $0 }.complete
+    if let problem { throw JournalError(.damaged, problem) }
+    for snapshot in snapshots { try read(snapshot) { _ in } }
+    return snapshots.first?.position ?? 0
+  }
+
   package func write(
     position: UInt64,
     version: ReleaseVersion,
     parts: (_ add: (_ part: [UInt8]) throws -> Void) throws -> Void
   ) throws -> SnapshotManifest {
+    try Directory.make(directory)
     try removeUnfinished()
     let stagingPath = directory + "/new"
     try Directory.make(stagingPath)

@@ -28,6 +28,24 @@ package struct HistoryScan {
       guard let record, record.end.attempt >= first else { return }
       try segment.ends.write(Self.emptyRecord, at: HistoryRecord.offset(of: task))
     }
+    try sync()
+  }
+
+  /// Gives up the damaged results, durably. A task keeps its record if only the details are damaged.
+  /// - Returns: The number of these results.
+  @discardableResult package func removeDamage() throws -> Int {
+    let damaged = Set(try damagedTasks())
+    guard !damaged.isEmpty else { return 0 }
+    try forEachRecord { task, record, segment in
+      guard damaged.contains(task) else { return }
+      let bytes = record.map { HistoryRecord($0.end, rack: $0.rack).encoded[...] } ?? Self.emptyRecord
+      try segment.ends.write(bytes, at: HistoryRecord.offset(of: task))
+    }
+    try sync()
+    return damaged.count
+  }
+
+  private func sync() throws {
     var segments = try HistorySegments(folder: folder)
     for number in try segments.numbers() { try segments.forReading(number)?.ends.syncData() }
   }

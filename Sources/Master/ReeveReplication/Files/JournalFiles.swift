@@ -47,6 +47,15 @@ package struct JournalFiles: Sendable {
     }
   }
 
+  /// Reads all segments from the disk, up to the durable position `end`. They must continue the snapshot.
+  /// - Throws: `JournalError` if a payload is missing or damaged.
+  package func verify(from snapshot: UInt64, through end: UInt64) throws {
+    let segmentStarts = try firstPositions()
+    for first in segmentStarts where first <= end { Descriptor.dropCache(of: path(of: first)) }
+    let oldest = max(1, segmentStarts.first ?? .max)
+    try read(after: min(oldest - 1, snapshot), through: end) { _, _ in }
+  }
+
   /// Reads and checks the journal as a master does at its start, but changes nothing.
   /// - Returns: The last position.
   /// - Throws: `JournalError`.

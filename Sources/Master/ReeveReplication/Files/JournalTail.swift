@@ -120,6 +120,14 @@ package final class JournalTail {
     // An empty segment may be replaced by another one with the same name.
     if segment.offset == SegmentHeader.blockBytes { self.segment = nil }
     // If a leader dies after it has created a segment, the previous one has no mark.
-    return access(files.path(of: segment.next), F_OK) == 0 && segment.offset > SegmentHeader.blockBytes
+    if access(files.path(of: segment.next), F_OK) == 0, self.segment != nil { return true }
+    // A damaged frame looks like the end, until the leader replaces its segment by a snapshot.
+    if self.segment != nil, try segment.file.isDeleted() {
+      throw JournalError(
+        .segmentMissing,
+        "\(segment.file.path) was deleted before position \(segment.next) was read"
+      )
+    }
+    return false
   }
 }

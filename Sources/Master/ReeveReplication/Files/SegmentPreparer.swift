@@ -102,7 +102,7 @@ final class SegmentPreparer: Sendable {
   private func takeSegment(atLeast neededBytes: Int, otherwise capacity: Int) throws(JournalError) -> Int {
     // The queue is serial, so the current preparation has ended when this returns.
     queue.sync {}
-    if let ready = takeReady(), ready >= neededBytes { return ready }
+    if let ready = takeReady(), ready >= neededBytes, access(path, F_OK) == 0 { return ready }
     var capacity = max(neededBytes, capacity)
     queue.sync { finish(capacity) }
     guard let shortage = failure else { return takeReady() ?? capacity }

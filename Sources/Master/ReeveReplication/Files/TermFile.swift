@@ -125,21 +125,35 @@ package final class TermFile: Sendable {
     }
   }
 
+  /// Writes the record again if a copy differs from it.
+  /// - Returns: Whether the first copy did.
+  package func restore() throws -> Bool {
+    try state.withLock { state in
+      guard let state else { return false }
+      let paths = [directory + Self.name, Self.outerPath(directory)].compactMap(\.self)
+      for path in paths { Descriptor.dropCache(of: path) }
+      let differences = paths.map { (try? Self.contents(of: $0))?.record != state }
+      if differences.contains(true) { try write(state) }
+      return differences[0]
+    }
+  }
+
   private func change(_ body: (inout Record?) -> Void) throws {
     try state.withLock { state in
       var newState = state
       body(&newState)
       guard let newState, newState != state else { return }
-      let text =
-        "\(Self.format) \(String(cluster, radix: 16)) \(newState.highest) \(newState.term) \(newState.position)"
-      let line = "\(text) \(Self.checksum(of: text))"
-      let padding = String(repeating: " ", count: Self.bytes - 1 - line.utf8.count)
-      try write(Array((line + padding + "\n").utf8))
+      try write(newState)
       state = newState
     }
   }
 
-  private func write(_ line: [UInt8]) throws {
+  private func write(_ record: Record) throws {
+    let text =
+      "\(Self.format) \(String(cluster, radix: 16)) \(record.highest) \(record.term) \(record.position)"
+    let checked = "\(text) \(Self.checksum(of: text))"
+    let padding = String(repeating: " ", count: Self.bytes - 1 - checked.utf8.count)
+    let line = Array((checked + padding + "\n").utf8)
     let path = directory + Self.name
     let isNew = access(path, F_OK) != 0
     let file = try Descriptor(opening: path, flags: O_RDWR | O_CREAT)

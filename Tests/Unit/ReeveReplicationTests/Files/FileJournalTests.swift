@@ -31,13 +31,24 @@ import Testing
     for segment in try files.segments() { #expect(try files.read(segment).count == 16 << 10) }
   }
 
-  @Test func `nothing is appended to a segment that was deleted`() throws {
+  @Test func `nothing is appended in a directory that was deleted`() throws {
     let files = try TemporaryJournal()
     let journal = try files.open()
     _ = try journal.append(payload(1))
-    for segment in try files.segments() { unlink(segment) }
+    for path in try files.segments() + [files.directory + "/lock"] { unlink(path) }
     let error = #expect(throws: JournalError.self) { try journal.append(payload(2)) }
     #expect(error?.code == .segmentMissing)
+  }
+
+  @Test func `a deleted segment is written again before the next append`() throws {
+    let files = try TemporaryJournal()
+    do {
+      let journal = try files.open()
+      _ = try journal.append(payload(1))
+      for segment in try files.segments() { unlink(segment) }
+      _ = try journal.append(payload(2))
+    }
+    #expect(try files.payloads() == [payload(1), payload(2)])
   }
 
   @Test func `a payload larger than a segment gets its own segment`() throws {

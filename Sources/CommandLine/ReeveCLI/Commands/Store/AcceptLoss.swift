@@ -10,7 +10,8 @@ struct AcceptLoss: Command {
       Example:
         reeve store accept-loss --data /var/lib/reeve
 
-      Run the command on the leader's machine if no master has a complete archive.
+      Run the command on the leader's machine if no master has a complete archive. It also gives up \
+      damaged results of tasks.
       """
   )
 
