@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import shutil
 
 import pytest
 
@@ -40,6 +41,15 @@ class Damaged(Servers):
 
     def exit_code(self, master="a"):
         return json.loads(wait_for("an answer", lambda: self.ask(master, "ps", "job", "-o", "jsonl").stdout)).get("exitCode")
+
+    def create_login(self):
+        """Returns the ID of a new token, and a function that tells whether it works."""
+        known = set(self.reeve("token", "list", "-o", "name").split())
+        path = self.directory / f"login-{os.urandom(4).hex()}"
+        path.touch(0o600)
+        path.write_text(self.reeve("token", "create", "--user", "ada"))
+        [name] = set(self.reeve("token", "list", "-o", "name").split()) - known
+        return name, lambda: self.try_reeve("ps", env=self.environment | {"REEVE_TOKEN_FILE": path}).returncode == 0
 
     def await_snapshots(self, master):
         def is_trimmed():
@@ -88,6 +98,8 @@ def test_a_repair_that_loses_a_new_token_requires_another_one():
     cluster.submit()
     cluster.stop()
     assert cluster.reeve("store", "check").startswith("2 jobs")
+    token = cluster.directory / "a/token"
+    old = token.read_text()
     cluster.reeve("token", "replace", "--yes")
     flip(journal, end + 24)
     for manifest in cluster.directory.glob("a/master/snapshots/*/manifest"):
@@ -97,6 +109,94 @@ def test_a_repair_that_loses_a_new_token_requires_another_one():
     cluster.reeve("token", "replace", "--yes")
     cluster.start_master()
     assert cluster.do("ps", "--all", "-o", "name").split() == ["open"]
+    cluster.stop()
+    token.write_text(old)
+    assert "replaced by a newer one" in cluster.rejection("master")
+    cluster.close()
+
+
+def test_a_damaged_revocation_at_the_end_needs_a_repair_which_ends_the_login():
+    cluster = Damaged()
+    cluster.start_master()
+    login, works = cluster.create_login()
+    assert works()
+    journal, end = cluster.journal_end()
+    cluster.reeve("token", "revoke", login)
+    cluster.stop()
+    flip(journal, end + 24)
+    assert cluster.try_reeve("store", "check").returncode == 3
+    assert "1 login will end" in cluster.try_reeve("store", "repair", "--yes").stderr
+    cluster.start_master()
+    assert not works()
+    cluster.close()
+
+
+@pytest.mark.parametrize("kind", ["files", "etcd"])
+def test_a_restore_keeps_only_the_logins_that_are_known_to_be_valid(kind):
+    cluster = Damaged()
+    store = [start_etcd(cluster)] if kind == "etcd" else []
+    cluster.start_master(*store)
+    (revoked, revoked_works), (_, other_works) = cluster.create_login(), cluster.create_login()
+    cluster.reeve("store", "save", "backup", *store)
+    cluster.reeve("token", "revoke", revoked)
+
+    def restore():
+        cluster.reeve("store", "restore", "backup", "--yes", *store)
+        cluster.start_master(*store)
+        valid = [revoked_works(), other_works()]
+        cluster.stop()
+        return valid
+
+    cluster.stop()
+    assert restore() == restore() == [False, True]
+    # An older copy of the store may have been put back.
+    cluster.reeve("store", "reset", "--keep", "--yes", *store)
+    cluster.start_master(*store)
+    assert not other_works()
+    cluster.stop()
+    shutil.rmtree(cluster.directory / "a")
+    store = [option.replace("/test", "/empty") for option in store]
+    assert restore() == [False, False]
+    cluster.close()
+
+
+@pytest.mark.long
+def test_a_leader_writes_deleted_files_again():
+    cluster = Damaged()
+    cluster.start_master("--snapshot-every=1B")
+    numbers = [cluster.submit()]
+    cluster.await_snapshots("a/master")
+    cluster.stop()
+    cluster.start_master()
+    for name in ["journal", "snapshots"]:
+        shutil.rmtree((cluster.directory / "a/master" / name).rename(cluster.directory / name))
+    numbers.append(cluster.submit())
+    cluster.stop()
+    cluster.reeve("store", "check")
+    cluster.start_master()
+    assert sorted(map(int, cluster.do("ps", "-o", "name").split())) == numbers
+    cluster.close()
+
+
+@pytest.mark.long
+def test_a_leader_rejects_jobs_until_it_can_replace_its_damaged_journal():
+    cluster = Damaged()
+    cluster.start_master()
+    journal, end = cluster.journal_end()
+    numbers = [cluster.submit()]
+    # A file has the name of the folder in which a snapshot is written.
+    obstacle = cluster.directory / "a/master/snapshots/new"
+    obstacle.touch()
+    flip(journal, end + 24)
+    wait_for("the failure", lambda: "not accepting" in cluster.log("a"))
+    assert "impaired: journal" in cluster.do("masters")
+    assert "no jobs are accepted" in cluster.rejection("submit", "--connect-timeout=0s", "--hold", "--", "true")
+    obstacle.unlink()
+    numbers.append(int(wait_for("a job", lambda: cluster.try_reeve("submit", "-q", "--hold", "--", "true").stdout)))
+    cluster.server.kill()
+    cluster.server.wait()
+    cluster.start_master()
+    assert sorted(map(int, cluster.do("ps", "-o", "name").split())) == numbers
     cluster.close()
 
 

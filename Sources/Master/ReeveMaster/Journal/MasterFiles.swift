@@ -140,6 +140,8 @@ package struct MasterFiles {
     }
     try write(through: parts.count)
     try noteTerms(in: entries)
+    // Otherwise a master would cut off a damaged revocation at the end, like an interrupted append.
+    if replica == nil, entries.contains(where: \.isRevocation) { try terms.reached(position) }
     return written
   }
 
@@ -247,6 +249,15 @@ package struct MasterFiles {
   /// Makes a snapshot of the whole journal.
   @discardableResult package func compact(warn: (String) -> Void) throws -> SnapshotManifest {
     try compaction.run(through: position, warn: warn)
+  }
+}
+
+extension JournalEntry {
+  fileprivate var isRevocation: Bool {
+    switch self {
+    case .accessChanged(.dropped), .accessChanged(.nameBlocked(_, true)): true
+    default: false
+    }
   }
 }
 

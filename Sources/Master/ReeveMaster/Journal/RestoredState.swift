@@ -164,6 +164,9 @@ package struct RestoredState: Sendable {
 }
 
 extension ClusterState {
+  /// The IDs of the listed tokens and the invitations.
+  var logins: [UInt64] { credentials.records.values.filter(\.isTokenOrInvitation).map(\.id).sorted() }
+
   /// Checks that this program can continue the cluster.
   /// - Returns: The version of the cluster, or the one that a new cluster gets.
   @discardableResult func checkVersion() throws -> ReleaseVersion {

@@ -7,7 +7,8 @@ import ReeveWire
 
 /// Continues a cluster from the last entry before the damage in its files. It skips numbers as a restore does.
 ///
-/// Intact entries after a damaged one are given up too, because they build on it.
+/// Intact entries after a damaged one are given up too, because they build on it. All logins end, because a lost
+/// entry may have revoked any of them.
 package struct StoreRepair: Sendable {
   /// The changes after the damage, as far as they can be read.
   package struct Loss: Sendable {
@@ -27,6 +28,9 @@ package struct StoreRepair: Sendable {
   /// The last position that is kept.
   package var position: UInt64 { remaining.position }
 
+  /// The number of listed tokens and invitations that end.
+  package var logins: Int { remaining.state.logins.count }
+
   private let layout: StoreLayout
   private let lease: FileLease
   private let cluster: ClusterID
@@ -35,6 +39,8 @@ package struct StoreRepair: Sendable {
   private var highestTerm: UInt32 = 0
   /// The terms to skip for the numbers of the readable lost jobs.
   private var termsForLostJobs: UInt32 = 0
+  /// The last readable replacement of the token after the damage.
+  private var lostReplacement: CredentialRecord?
 
   /// Finds the damage, and changes nothing.
   /// - Throws: `Refusal` if a master is running or the directory has no journal of its own, or `JournalError`.
@@ -103,6 +109,7 @@ package struct StoreRepair: Sendable {
     case .commanded(let command): loss.commands.append(command)
     case .accessChanged(.recorded(let record)) where record.id == TokenHistory.recordID:
       loss.hasTokenReplacement = true
+      lostReplacement = record
     case .accessChanged: loss.accessChanges += 1
     default: break
     }
@@ -119,6 +126,9 @@ package struct StoreRepair: Sendable {
     try TermFile.removeIfDamaged(in: directory)
     let terms = try TermFile(under: lease, of: cluster)
     try terms.skip(through: highestTerm + remaining.skippedTerms + termsForLostJobs)
+    // No master starts before these changes are in the new journal.
+    let changes = accessChanges
+    if !changes.isEmpty { try terms.reached(position + 1) }
     try writeWhole("\(cluster)\n", to: directory + "/cluster")
     try rewindHistory()
     let snapshots = try FileSnapshots(of: cluster, in: directory)
@@ -127,13 +137,29 @@ package struct StoreRepair: Sendable {
     if FileManager.default.fileExists(atPath: directory + "/journal") {
       try FileManager.default.removeItem(atPath: directory + "/journal")
     }
-    _ = try FileJournal(
+    let journal = try FileJournal(
       under: lease,
       warn: { _ in },
       expecting: JournalExpectation(cluster: cluster.value, after: position)
     )
-    try terms.accept(remaining.state.term.rawValue, at: position)
+    if !changes.isEmpty {
+      _ = try journal.append(encodeGroup(changes.map { .accessChanged($0) }, at: remaining.wall))
+    }
+    try terms.accept(remaining.state.term.rawValue, at: journal.nextPosition - 1)
     return copy
+  }
+
+  /// Ends all logins, and keeps replaced tokens invalid.
+  private var accessChanges: [AccessChange] {
+    var changes: [AccessChange] = logins == 0 ? [] : [.dropped(remaining.state.logins)]
+    if case .tokenHistory(let lost) = lostReplacement?.purpose {
+      // The numbers of tasks are those of the remaining state.
+      var history = remaining.state.credentials.tokenHistory
+      history.retired = lost.retired
+      history.current = lost.current
+      changes.append(.recorded(CredentialRecord(id: TokenHistory.recordID, .tokenHistory(history))))
+    }
+    return changes
   }
 
   private func copyFiles() throws -> String {

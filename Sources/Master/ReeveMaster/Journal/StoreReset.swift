@@ -106,6 +106,7 @@ package struct StoreReset: Sendable {
   }
 
   /// Lets the next master continue with the remaining state, in a higher term than all earlier ones.
+  /// All logins end, because a lost entry may have revoked any of them.
   /// - Returns: The last position of that state.
   /// - Throws: `JournalError`, or `Refusal` if no state is left.
   package func keepRemainingState() async throws -> UInt64 {
@@ -119,6 +120,7 @@ package struct StoreReset: Sendable {
     try await store.passOver(
       max(highest, remaining.state.term.rawValue, try await store.highestTerm()) + remaining.skippedTerms
     )
+    try await endLogins(of: remaining, cluster, in: store)
     // The copies get a unique name. They may have the only copy of the latest entries, so a later reset must
     // not replace them.
     let backupPath = try makeBackupDirectory("\(cluster)/kept-\(UUID().uuidString)")
@@ -134,6 +136,17 @@ package struct StoreReset: Sendable {
       try HistoryScan(directory: lease.directory).removeResults(from: remaining.state.firstFreeAttempt)
     }
     return remaining.position
+  }
+
+  private func endLogins(of remaining: RestoredState, _ cluster: ClusterID, in store: EtcdStore) async throws
+  {
+    let logins = remaining.state.logins
+    guard !logins.isEmpty else { return }
+    let payload = try encodeGroup([.accessChanged(.dropped(logins))], at: remaining.wall)
+    let journal = EtcdLog(store, cluster: cluster.value) { _ in }
+    try await store.leadWithoutMasters {
+      try await journal.append(payload, at: remaining.position + 1, under: $0)
+    }
   }
 
   private func keepFiles() throws -> UInt64 {
@@ -175,6 +188,27 @@ package struct StoreReset: Sendable {
       "\(store) has no data to keep",
       hint: "leave --keep out to create a new cluster"
     )
+  }
+}
+
+extension EtcdStore {
+  /// Holds the leader's lease of a stopped cluster, so that `body` can append to its journal.
+  func leadWithoutMasters<Value>(_ body: (EtcdLease) async throws -> Value) async throws -> Value {
+    try await StoreReset.awaitEnd(ofMastersIn: self)
+    let held = try await EtcdLease.registerStandby(at: "", in: self)
+    let renewal = Task {
+      while (try? await Task.sleep(for: lease / 4)) != nil { try? await held.keepAlive() }
+    }
+    defer { renewal.cancel() }
+    do {
+      guard try await held.lead() else { throw StoreReset.isInUse("the store") }
+      let value = try await body(held)
+      await held.end()
+      return value
+    } catch {
+      await held.end()
+      throw error
+    }
   }
 }
 

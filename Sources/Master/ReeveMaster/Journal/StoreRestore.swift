@@ -16,6 +16,11 @@ package struct StoreRestore: Sendable {
   /// The time of the last change in the backup.
   package var lastChange: WallTime { restored.wall }
 
+  /// The listed tokens and invitations that end, because they may have been revoked after the backup.
+  package var endedLogins: [UInt64] { restored.state.logins.filter { validLogins?.contains($0) != true } }
+
+  /// The logins at the end of the replaced journal. `nil`: it can't be read, or it is older than the backup.
+  private var validLogins: Set<UInt64>?
   private let path: String
   private let layout: StoreLayout
   private let store: EtcdStore?
@@ -58,13 +63,13 @@ package struct StoreRestore: Sendable {
       )
     }
     for directory in directories where (try? ClusterID.read(in: directory)) != nil {
-      compare(with: try? StoreCheck.run(in: directory, of: layout))
+      compare(with: try? StoreCheck.run(in: directory, of: layout), isCopy: directory != layout.shared)
     }
     guard let store, let stored = try await store.cluster() else { return }
     try checkCluster(ClusterID(value: stored), in: "the store")
     try await StoreReset.awaitEnd(ofMastersIn: store)
     highestTerm = max(highestTerm, try await store.highestTerm())
-    compare(with: try? await StoreCheck.run(on: store))
+    compare(with: try? await StoreCheck.run(on: store), isCopy: false)
   }
 
   private func checkCluster(_ cluster: ClusterID?, in place: String) throws(Refusal) {
@@ -76,12 +81,16 @@ package struct StoreRestore: Sendable {
     )
   }
 
-  private mutating func compare(with replaced: StoreCheck?) {
+  /// A copy of the journal in etcd may lack the latest entries.
+  private mutating func compare(with replaced: StoreCheck?, isCopy: Bool) {
     guard let replaced else { return losesChanges = true }
     if Token(text: backup.token).isRetired(in: replaced.restored.state) { hasRetiredToken = true }
     let term = replaced.restored.state.term
     highestTerm = max(highestTerm, term.rawValue)
     if (term, replaced.position) > (restored.state.term, backup.position) { losesChanges = true }
+    guard !isCopy, (term, replaced.position) >= (restored.state.term, backup.position) else { return }
+    let logins = Set(replaced.restored.state.logins)
+    validLogins = logins.intersection(validLogins ?? logins)
   }
 
   /// Replaces the state, and keeps the old files in `DIR/replaced`. It blocks the calling thread.
@@ -93,9 +102,9 @@ package struct StoreRestore: Sendable {
     let term = highestTerm + restored.skippedTerms
     let snapshots = try FileSnapshots(of: backup.cluster, in: staging)
     let position = store == nil ? backup.position : max(backup.position, UInt64(term) * Self.positionsPerTerm)
-    let snapshot = try snapshots.write(position: position, version: restored.state.version) { add in
-      try BackupFile.read(.snapshotPart, in: path, add)
-    }
+    var state = restored.state
+    state.apply(.accessChanged(.dropped(endedLogins)))
+    let snapshot = try RestoredState(state, at: position, restored.wall).write(to: snapshots)
     try backup.cluster.adopt(in: staging)
     if store == nil {
       try writeFiles(in: staging, term: term)

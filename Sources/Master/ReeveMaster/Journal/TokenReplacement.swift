@@ -75,14 +75,7 @@ package struct TokenReplacement: Sendable {
   private func commit(to store: EtcdStore, warn: @escaping @Sendable (String) -> Void) async throws
     -> TokenChange
   {
-    try await StoreReset.awaitEnd(ofMastersIn: store)
-    let lease = try await EtcdLease.registerStandby(at: "", in: store)
-    let renewal = Task {
-      while (try? await Task.sleep(for: store.lease / 4)) != nil { try? await lease.keepAlive() }
-    }
-    defer { renewal.cancel() }
-    do {
-      guard try await lease.lead() else { throw StoreReset.isInUse("the store") }
+    try await store.leadWithoutMasters { lease in
       let restored = try await StoreCheck.run(on: store).restored
       // A wrong token would make all secrets unreadable.
       if let old, committedToken(in: restored.state) == nil {
@@ -92,11 +85,7 @@ package struct TokenReplacement: Sendable {
       let payload = try encodeGroup(change.entries, at: restored.wall)
       try await EtcdLog(store, cluster: cluster.value, warn: warn)
         .append(payload, at: restored.position + 1, under: lease, token: new.digest)
-      await lease.end()
       return change
-    } catch {
-      await lease.end()
-      throw error
     }
   }
 

@@ -50,7 +50,9 @@ package final class TermFile: Sendable {
       guard inner.cluster == cluster else {
         throw JournalError.otherCluster(directory + name, found: inner.cluster, expected: cluster)
       }
-      return outer.map { $0.highest < inner.record.highest ? inner.record : $0 } ?? inner.record
+      return [inner.record, outer ?? inner.record].max {
+        ($0.highest, $0.position) < ($1.highest, $1.position)
+      }
     } catch let error as JournalError where error.code == .damaged && outer != nil { return outer }
   }
 

@@ -17,7 +17,8 @@ struct RepairStore: Command {
       changes, and keeps a copy of the old files in DIR/replaced.
 
       All changes from the damage on are lost. New jobs skip at least a million numbers, so that none \
-      gets the number of a lost job. With etcd, a master repairs its journal by itself.
+      gets the number of a lost job. All tokens of users and all invitations end. With etcd, a master \
+      repairs its journal by itself.
       """
   )
 
@@ -44,6 +45,7 @@ struct RepairStore: Command {
       for line in repair.loss.lines { StandardOutput.line("lost: \(line)") }
       StandardOutput.flush()
     }
+    Store.reportEnd(ofLogins: repair.logins)
     if !yes {
       try Store.confirm("the cluster will lose any changes after position \(repair.position) of its journal")
     }
@@ -59,7 +61,7 @@ extension StoreRepair.Loss {
   fileprivate var lines: [String] {
     let counts = [
       (results, "result", " of tasks"),
-      (accessChanges, "change", " of logins, secrets or joined nodes; revoked ones are valid again"),
+      (accessChanges, "change", " of logins, secrets or joined nodes; removed nodes are valid again"),
       (unreadableEntries, "unreadable position", " of the journal, possibly with further jobs and commands"),
     ]
     var lines = jobs.map { "job \($0.id) of \($0.user.quoted) with \(Amounts.count($0.tasks, "task"))" }

@@ -24,7 +24,8 @@ struct ResetStore: Command {
       makes a new cluster, and the nodes in this directory join it. On other machines, run the command \
       with the data directory of the agent.
 
-      With --keep, the cluster continues with the jobs that are left. All later changes are lost.
+      With --keep, the cluster continues with the jobs that are left. All later changes are lost, \
+      and all tokens of users and all invitations end.
       """
   )
 

@@ -20,7 +20,7 @@ struct RestoreStore: Command {
       directory, or with --store to etcd. The old files are moved to DIR/replaced.
 
       All changes after the backup are lost. New jobs skip at least a million numbers, so that none gets \
-      the number of a lost job.
+      the number of a lost job. Tokens of users and invitations end if they may have been revoked since.
       """
   )
 
@@ -41,6 +41,7 @@ struct RestoreStore: Command {
       let etcd = try store.url.map { EtcdStore($0) }
       let restore = try await StoreRestore(of: path, into: StoreLayout(directory), etcd)
       let contents = restore.backup.contents
+      Store.reportEnd(ofLogins: restore.endedLogins.count)
       if restore.losesChanges, !yes {
         let time = Timestamp.text(restore.lastChange)
         try Store.confirm("the cluster will return to \(time) (\(contents)), and lose all later changes")

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Glibc
+import ReeveModel
 import ReeveOutput
 
 struct Store: ParsableCommand {
@@ -14,6 +15,15 @@ struct Store: ParsableCommand {
       SaveStore.self, RestoreStore.self, CheckStore.self, RepairStore.self, ResetStore.self, AcceptLoss.self,
     ]
   )
+
+  /// Announces that tokens of users and invitations end.
+  static func reportEnd(ofLogins count: Int) {
+    guard count > 0 else { return }
+    StandardError.notice(
+      "\(Amounts.count(count, "login")) will end, because a later revocation may be lost",
+      hint: "create new ones with `reeve token create` and `reeve nodes invite`"
+    )
+  }
 
   /// Asks on the terminal whether the user accepts a loss.
   static func confirm(_ consequence: String) throws {
