@@ -11,7 +11,7 @@ extension ClusterClient {
   /// The limit of `BatchGetJobs`.
   private static let batchJobsMax = 1_000
 
-  /// Returns the newest jobs that match, at most `limit`.
+  /// Returns the newest jobs that match, at most `limit`. Warnings go to standard error.
   @concurrent package func jobs(_ filter: Reeve_Api_V1_ListJobsRequest, limit: Int) async throws
     -> [Reeve_Api_V1_Job]
   {
@@ -19,6 +19,7 @@ extension ClusterClient {
     repeat {
       request.pageSize = Int32(clamping: limit - matches.count)
       let page = try await call { [request] in try await $0.jobs.listJobs(request, options: $0.options) }
+      if request.pageToken.isEmpty { report(page.warnings, to: nil) }
       matches += page.jobs
       request.pageToken = page.nextPageToken
     } while !request.pageToken.isEmpty && matches.count < limit

@@ -197,7 +197,7 @@ export class List {
     draw(this.heads, this.columns.map((column) => this.#cell(column, 'columnheader', this.#header(column))));
     this.selection?.update(rows.items, rows.items.length === total && !rows.problem);
     this.table.setAttribute('aria-rowcount', total + 1);
-    draw(this.note, rows.problem ?? (!total && this.empty));
+    draw(this.note, rows.problem ?? rows.warning ?? (!total && this.empty));
   }
 
   #row(index, item) {

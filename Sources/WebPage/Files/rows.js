@@ -11,6 +11,7 @@ const sortedMax = 1000;
 class Pages {
   count = 0;
   problem = null;
+  warning = null;
   changed = () => {};
   // The rows of each page. The least recently fetched page comes first.
   pages = new Map();
@@ -65,6 +66,7 @@ class Pages {
         await addUsers(answer.tasks ?? []);
         const wasStale = this.#stale.delete(number);
         this.problem = null;
+        this.warning = answer.warnings?.[0];
         this.pages.delete(number);
         this.pages.set(number, items);
         if (this.pages.size > kept) this.pages.delete(this.pages.keys().next().value);

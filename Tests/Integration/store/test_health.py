@@ -358,6 +358,9 @@ def test_a_damaged_page_loses_only_its_own_jobs():
     lost, after = damage("records", 0)
     assert len(after) == len(before) - lost > 0 and set(after) < set(before)
     assert "impaired: archive" in cluster.do("masters")
+    (cluster.directory / "sacct").symlink_to(shutil.which("reeve"))
+    for command in [["reeve", "ps", "--all"], ["./sacct"]]:
+        assert "may be missing" in cluster.run(*command).stderr, command
     cluster.close()
 
 

@@ -601,6 +601,9 @@ public nonisolated struct Reeve_Api_V1_ListJobsResponse: Sendable {
   /// The `page_token` for the next page. Empty: this is the last page.
   public var nextPageToken: String = String()
 
+  /// A line for each reason why the list may lack jobs, such as an incomplete archive.
+  public var warnings: [String] = []
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1834,7 +1837,7 @@ nonisolated extension Reeve_Api_V1_ListJobsRequest: SwiftProtobuf.Message, Swift
 
 nonisolated extension Reeve_Api_V1_ListJobsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ListJobsResponse"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{3}next_page_token\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{3}next_page_token\0\u{1}warnings\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1844,6 +1847,7 @@ nonisolated extension Reeve_Api_V1_ListJobsResponse: SwiftProtobuf.Message, Swif
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.jobs) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.nextPageToken) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.warnings) }()
       default: break
       }
     }
@@ -1856,12 +1860,16 @@ nonisolated extension Reeve_Api_V1_ListJobsResponse: SwiftProtobuf.Message, Swif
     if !self.nextPageToken.isEmpty {
       try visitor.visitSingularStringField(value: self.nextPageToken, fieldNumber: 2)
     }
+    if !self.warnings.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.warnings, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_ListJobsResponse, rhs: Reeve_Api_V1_ListJobsResponse) -> Bool {
     if lhs.jobs != rhs.jobs {return false}
     if lhs.nextPageToken != rhs.nextPageToken {return false}
+    if lhs.warnings != rhs.warnings {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

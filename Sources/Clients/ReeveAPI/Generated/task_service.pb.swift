@@ -830,6 +830,9 @@ public nonisolated struct Reeve_Api_V1_StreamRecordsResponse: Sendable {
   /// The next records, in no particular order. A message can have none.
   public var records: [Reeve_Api_V1_JobRecord] = []
 
+  /// A line for each reason why the stream may lack jobs, such as an incomplete archive.
+  public var warnings: [String] = []
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -2126,7 +2129,7 @@ nonisolated extension Reeve_Api_V1_StreamRecordsRequest: SwiftProtobuf.Message, 
 
 nonisolated extension Reeve_Api_V1_StreamRecordsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".StreamRecordsResponse"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}records\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}records\0\u{1}warnings\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2135,6 +2138,7 @@ nonisolated extension Reeve_Api_V1_StreamRecordsResponse: SwiftProtobuf.Message,
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.records) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.warnings) }()
       default: break
       }
     }
@@ -2144,11 +2148,15 @@ nonisolated extension Reeve_Api_V1_StreamRecordsResponse: SwiftProtobuf.Message,
     if !self.records.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.records, fieldNumber: 1)
     }
+    if !self.warnings.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.warnings, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_StreamRecordsResponse, rhs: Reeve_Api_V1_StreamRecordsResponse) -> Bool {
     if lhs.records != rhs.records {return false}
+    if lhs.warnings != rhs.warnings {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -29,16 +29,21 @@ extension ClusterClient {
     do {
       let source = try UploadDirectory(directory, option: "upload")
       let (archives, warnings) = try source.pack(jobFile: jobFile.map { Array($0.utf8) })
-      for warning in warnings {
-        if let onWarning {
-          onWarning(warning)
-        } else {
-          try? FileHandle.standardError.write(contentsOf: Data("reeve: \(warning)\n".utf8))
-        }
-      }
+      report(warnings, to: onWarning)
       for archive in archives { try await connection.upload(archive) }
       return archives.map { "\($0.checksum)#\($0.digest ?? $0.checksum)" }
     } catch { throw converted(error) }
+  }
+
+  /// Without `onWarning`, the warnings go to standard error.
+  package func report(_ warnings: [String], to onWarning: (@Sendable (String) -> Void)?) {
+    for warning in warnings {
+      if let onWarning {
+        onWarning(warning)
+      } else {
+        try? FileHandle.standardError.write(contentsOf: Data("reeve: \(warning)\n".utf8))
+      }
+    }
   }
 
   /// Lists the files that the latest attempt of a task has written to its sandbox, like `reeve ls`.

@@ -138,14 +138,20 @@ extension ClusterClient {
   }
 
   /// Returns all pages of the jobs that match a filter, by default the newest first.
+  /// - Parameters:
+  ///   - filter: The jobs to list, and their order.
+  ///   - onWarning: Learns that jobs may be missing. `nil`: warnings go to standard error.
+  /// - Returns: The jobs.
   /// - Throws: `invalid` with the wrong field of the filter.
-  @concurrent public func jobs(_ filter: Reeve_Api_V1_ListJobsRequest = .init()) async throws
-    -> [Reeve_Api_V1_Job]
-  {
+  @concurrent public func jobs(
+    _ filter: Reeve_Api_V1_ListJobsRequest = .init(),
+    onWarning: (@Sendable (String) -> Void)? = nil
+  ) async throws -> [Reeve_Api_V1_Job] {
     try await allPages { token, services in
       var request = filter
       request.pageToken = token
       let page = try await services.jobs.listJobs(request, options: services.options)
+      if token.isEmpty { self.report(page.warnings, to: onWarning) }
       return (page.jobs, page.nextPageToken)
     }
   }

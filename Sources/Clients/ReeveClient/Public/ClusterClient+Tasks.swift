@@ -34,14 +34,22 @@ extension ClusterClient {
   }
 
   /// Returns short records of the tasks of many jobs, including archived ones.
+  /// - Parameters:
+  ///   - filter: The jobs to list.
+  ///   - onWarning: Learns that jobs may be missing. `nil`: warnings go to standard error.
+  /// - Returns: The records, in no particular order.
   /// - Throws: `invalid` with the wrong field of the filter.
-  @concurrent public func records(_ filter: Reeve_Api_V1_StreamRecordsRequest) async throws
-    -> [Reeve_Api_V1_JobRecord]
-  {
+  @concurrent public func records(
+    _ filter: Reeve_Api_V1_StreamRecordsRequest,
+    onWarning: (@Sendable (String) -> Void)? = nil
+  ) async throws -> [Reeve_Api_V1_JobRecord] {
     try await call { services in
       try await services.tasks.streamRecords(filter, options: services.options) { response in
         var records: [Reeve_Api_V1_JobRecord] = []
-        for try await message in response.messages { records += message.records }
+        for try await message in response.messages {
+          records += message.records
+          self.report(message.warnings, to: onWarning)
+        }
         return records
       }
     }

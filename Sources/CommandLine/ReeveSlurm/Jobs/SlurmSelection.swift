@@ -78,7 +78,7 @@ struct SlurmSelection: Sendable {
   }
 
   private func currentJobs(in client: ClusterClient) async throws -> [SlurmJob] {
-    var records = try await client.records(request)
+    var records = try await client.records(request) { SlurmProgram.notice("warning: \($0)") }
     if !accounts.isEmpty { records.removeAll { !accounts.contains($0.role) } }
     if !partitions.isEmpty {
       records.removeAll {

@@ -5,6 +5,16 @@ import ReeveRuntime
 import SwiftProtobuf
 
 extension JobArchive {
+  /// Whether an archived job can have one of these states. Empty: any state.
+  static func hasJobs(in states: Set<String>) -> Bool {
+    states.isEmpty || !states.isSubset(of: ["pending", "running"])
+  }
+
+  /// The warnings for a list of archived jobs.
+  var listWarnings: [String] {
+    isComplete ? [] : ["the leader's archive is incomplete, so finished jobs may be missing from this list"]
+  }
+
   /// Returns up to `filter.limit` jobs, the newest first.
   /// - Parameters:
   ///   - filter: Its `job` and `state` are ignored.
@@ -16,7 +26,7 @@ extension JobArchive {
   func search(_ filter: Query.JobFilter, states: Set<String>, text: String, from first: UInt64)
     throws(Refusal) -> [ListedJob]
   {
-    guard states.isEmpty || !states.isSubset(of: ["pending", "running"]) else { return [] }
+    guard Self.hasJobs(in: states) else { return [] }
     let forgotten = forgotten.map { " \($0) " }.joined()
     return try read { database in
       // Numbers follow the order of submission, so a period is a range of numbers.

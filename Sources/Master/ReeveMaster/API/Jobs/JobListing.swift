@@ -68,6 +68,9 @@ struct JobListing: ListScan {
     )
     for i in names.indices where names[i].id.owner != nil { response.jobs[i].jobID = names[i].id.text }
     response.nextPageToken = next.map { tokens.token(for: $0, at: now) } ?? ""
+    if JobArchive.hasJobs(in: states) {
+      response.warnings = await onThread { call.runtime.archive.listWarnings }
+    }
     return response
   }
 

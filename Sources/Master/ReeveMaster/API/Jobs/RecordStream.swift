@@ -92,6 +92,8 @@ struct RecordStream: Sendable {
       }
       for job in withoutSummary { try await sendArchivedJob(.number(job), keys: nil) }
     }
+    let warnings = try await read { $0.listWarnings }
+    if !warnings.isEmpty { try await writer.writePage { .with { $0.warnings = warnings } } }
   }
 
   private func sendArchivedJob(_ key: ArchiveKey, keys: ArraySlice<TaskSelector.Indexed>?) async throws {

@@ -17,7 +17,7 @@ from reeve_scheduler._api import common_pb2 as reeve__scheduler_dot___api_dot_co
 from reeve_scheduler._api import job_pb2 as reeve__scheduler_dot___api_dot_job__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n&reeve_scheduler/_api/job_service.proto\x12\x13reeve_scheduler.api\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a!reeve_scheduler/_api/common.proto\x1a\x1ereeve_scheduler/_api/job.proto\"\x96\x02\n\x10\x43reateJobRequest\x12*\n\x04spec\x18\x01 \x01(\x0b\x32\x1c.reeve_scheduler.api.JobSpec\x12\x10\n\x08job_file\x18\x02 \x01(\t\x12\x0e\n\x06job_id\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\x12\x31\n\tsubmitter\x18\x05 \x01(\x0b\x32\x1e.reeve_scheduler.api.Submitter\x12\x39\n\x0c\x66ile_options\x18\n \x01(\x0b\x32#.reeve_scheduler.api.JobFileOptions\x12\x32\n\x06resume\x18\x14 \x01(\x0b\x32\".reeve_scheduler.api.ResumeOptions\"\x96\x03\n\x0eJobFileOptions\x12?\n\x06params\x18\x01 \x03(\x0b\x32/.reeve_scheduler.api.JobFileOptions.ParamsEntry\x12\x39\n\x03\x65nv\x18\x02 \x03(\x0b\x32,.reeve_scheduler.api.JobFileOptions.EnvEntry\x12\x0f\n\x07secrets\x18\x03 \x03(\t\x12\x12\n\x08priority\x18\x04 \x01(\x05H\x00\x12.\n\nbegin_time\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x35\n\x0c\x64\x65pendencies\x18\x06 \x03(\x0b\x32\x1f.reeve_scheduler.api.Dependency\x12\x0c\n\x04role\x18\x07 \x01(\t\x1a-\n\x0bParamsEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\x1a*\n\x08\x45nvEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\x42\x13\n\x11optional_priority\"\xea\x01\n\tSubmitter\x12\x11\n\tdirectory\x18\x01 \x01(\t\x12\x34\n\x03\x65nv\x18\x02 \x03(\x0b\x32\'.reeve_scheduler.api.Submitter.EnvEntry\x12\x0f\n\x05umask\x18\x03 \x01(\x05H\x00\x12\x0f\n\x07uploads\x18\x04 \x03(\t\x12\x34\n\x0blocal_files\x18\x05 \x01(\x0b\x32\x1f.reeve_scheduler.api.LocalFiles\x1a*\n\x08\x45nvEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\x42\x10\n\x0eoptional_umask\"\xdc\x01\n\x1a\x43reateJobFromStreamRequest\x12*\n\x04spec\x18\x01 \x01(\x0b\x32\x1c.reeve_scheduler.api.JobSpec\x12,\n\x05tasks\x18\x02 \x03(\x0b\x32\x1d.reeve_scheduler.api.TaskSpec\x12\x0e\n\x06job_id\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\x12\x0c\n\x04last\x18\x05 \x01(\x08\x12\x32\n\x06resume\x18\x14 \x01(\x0b\x32\".reeve_scheduler.api.ResumeOptions\"\x86\x02\n\x0f\x41\x64\x64TasksRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12,\n\x05tasks\x18\x02 \x03(\x0b\x32\x1d.reeve_scheduler.api.TaskSpec\x12/\n\x08\x64\x65\x66\x61ults\x18\x03 \x01(\x0b\x32\x1d.reeve_scheduler.api.TaskSpec\x12\x0c\n\x04hold\x18\x04 \x01(\x08\x12\x15\n\rallow_pending\x18\x05 \x01(\x08\x12\x10\n\x08job_file\x18\x06 \x01(\t\x12\x12\n\nrequest_id\x18\x07 \x01(\t\x12\x39\n\x0c\x66ile_options\x18\n \x01(\x0b\x32#.reeve_scheduler.api.JobFileOptions\"K\n\x10\x41\x64\x64TasksResponse\x12%\n\x03job\x18\x01 \x01(\x0b\x32\x18.reeve_scheduler.api.Job\x12\x10\n\x08task_ids\x18\x02 \x03(\t\"\x1f\n\rGetJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"$\n\x12GetJobGraphRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"V\n\x08JobGraph\x12\x33\n\x07\x65ntries\x18\x01 \x03(\x0b\x32\".reeve_scheduler.api.JobGraphEntry\x12\x15\n\romitted_count\x18\x02 \x01(\x05\"b\n\rJobGraphEntry\x12\x0f\n\x07task_id\x18\x01 \x01(\t\x12\x16\n\x0estart_position\x18\x02 \x01(\x05\x12\x12\n\ntask_count\x18\x03 \x01(\x05\x12\x14\n\x0c\x64\x65pendencies\x18\x04 \x03(\x05\"N\n\x15GetJobStateMapRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x16\n\x0estart_position\x18\x02 \x01(\x05\x12\r\n\x05limit\x18\x03 \x01(\x05\"1\n\x0bJobStateMap\x12\x0e\n\x06states\x18\x01 \x01(\t\x12\x12\n\ntask_count\x18\x02 \x01(\x05\"\xbf\x02\n\x0fListJobsRequest\x12\x11\n\tpage_size\x18\x01 \x01(\x05\x12\x12\n\npage_token\x18\x02 \x01(\t\x12\x10\n\x08order_by\x18\x03 \x01(\t\x12-\n\x06states\x18\x04 \x03(\x0e\x32\x1d.reeve_scheduler.api.JobState\x12\x0c\n\x04user\x18\x05 \x01(\t\x12\r\n\x05label\x18\x06 \x01(\t\x12\x0c\n\x04text\x18\x07 \x01(\t\x12)\n\x05since\x18\x08 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12)\n\x05until\x18\t \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0e\n\x06recent\x18\n \x01(\x08\x12\x33\n\x07reasons\x18\x0b \x03(\x0e\x32\".reeve_scheduler.api.FailureReason\"S\n\x10ListJobsResponse\x12&\n\x04jobs\x18\x01 \x03(\x0b\x32\x18.reeve_scheduler.api.Job\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"!\n\x0fWatchJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"\"\n\x10\x43\x61ncelJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"\xa0\x01\n\x0fRetryJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x19\n\x11include_cancelled\x18\x02 \x01(\x08\x12\x12\n\nrequest_id\x18\x03 \x01(\t\x12\x19\n\x11include_completed\x18\x04 \x01(\x08\x12\x33\n\x06\x63hange\x18\x05 \x01(\x0b\x32#.reeve_scheduler.api.ResourceChange\" \n\x0eHoldJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"#\n\x11ReleaseJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"K\n\x10UpdateJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x12\n\x08priority\x18\x02 \x01(\x05H\x00\x42\x13\n\x11optional_priority\"!\n\x0f\x43loseJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"2\n\x10\x44\x65leteJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x0e\n\x06\x66orget\x18\x02 \x01(\x08\"9\n\x16\x42\x61tchDeleteJobsRequest\x12\x0f\n\x07job_ids\x18\x01 \x03(\t\x12\x0e\n\x06\x66orget\x18\x02 \x01(\x08\"#\n\x10\x42\x61tchJobsRequest\x12\x0f\n\x07job_ids\x18\x01 \x03(\t\">\n\x14\x42\x61tchGetJobsResponse\x12&\n\x04jobs\x18\x01 \x03(\x0b\x32\x18.reeve_scheduler.api.Job\":\n\x12\x43hangeJobsResponse\x12\x12\n\ntask_count\x18\x01 \x01(\x03\x12\x10\n\x08warnings\x18\x02 \x03(\t\"\x8d\x02\n\x12SetScheduleRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0c\n\x04\x63ron\x18\x02 \x01(\t\x12\x11\n\ttime_zone\x18\x03 \x01(\t\x12\x32\n\x03job\x18\x04 \x01(\x0b\x32%.reeve_scheduler.api.CreateJobRequest\x12\x35\n\x07overlap\x18\x05 \x01(\x0e\x32$.reeve_scheduler.api.ScheduleOverlap\x12+\n\x08\x63\x61tch_up\x18\x06 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x30\n\x0cpreview_time\x18\x07 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"\x1f\n\x0fScheduleRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\"=\n\x14ListSchedulesRequest\x12\x11\n\tpage_size\x18\x01 \x01(\x05\x12\x12\n\npage_token\x18\x02 \x01(\t\"b\n\x15ListSchedulesResponse\x12\x30\n\tschedules\x18\x01 \x03(\x0b\x32\x1d.reeve_scheduler.api.Schedule\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"\x18\n\x16\x44\x65leteScheduleResponse\"\xab\x02\n\x08Schedule\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0c\n\x04user\x18\x02 \x01(\t\x12\x0c\n\x04\x63ron\x18\x03 \x01(\t\x12\x11\n\ttime_zone\x18\x04 \x01(\t\x12\x35\n\x07overlap\x18\x05 \x01(\x0e\x32$.reeve_scheduler.api.ScheduleOverlap\x12+\n\x08\x63\x61tch_up\x18\x06 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x0e\n\x06paused\x18\x07 \x01(\x08\x12\x12\n\nnext_times\x18\x08 \x03(\t\x12.\n\x04runs\x18\t \x03(\x0b\x32 .reeve_scheduler.api.ScheduleRun\x12*\n\x04spec\x18\n \x01(\x0b\x32\x1c.reeve_scheduler.api.JobSpec\"\xc8\x01\n\x0bScheduleRun\x12\x0f\n\x07planned\x18\x01 \x01(\t\x12\x14\n\x0clast_planned\x18\x02 \x01(\t\x12\x30\n\x07outcome\x18\x03 \x01(\x0e\x32\x1f.reeve_scheduler.api.RunOutcome\x12\x0e\n\x06reason\x18\x04 \x01(\t\x12\x0e\n\x06manual\x18\x05 \x01(\x08\x12\x0e\n\x06job_id\x18\x06 \x01(\t\x12\x30\n\tjob_state\x18\x07 \x01(\x0e\x32\x1d.reeve_scheduler.api.JobState\"[\n\x06Secret\x12\x0c\n\x04name\x18\x01 \x01(\t\x12/\n\x0bupdate_time\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x12\n\nunreadable\x18\x03 \x01(\x08\"/\n\x10SetSecretRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t\"\x14\n\x12ListSecretsRequest\"C\n\x13ListSecretsResponse\x12,\n\x07secrets\x18\x01 \x03(\x0b\x32\x1b.reeve_scheduler.api.Secret\"#\n\x13\x44\x65leteSecretRequest\x12\x0c\n\x04name\x18\x01 \x01(\t*\x88\x01\n\x0fScheduleOverlap\x12 \n\x1cSCHEDULE_OVERLAP_UNSPECIFIED\x10\x00\x12\x19\n\x15SCHEDULE_OVERLAP_SKIP\x10\x01\x12\x1a\n\x16SCHEDULE_OVERLAP_QUEUE\x10\x02\x12\x1c\n\x18SCHEDULE_OVERLAP_REPLACE\x10\x03*\x8f\x01\n\nRunOutcome\x12\x1b\n\x17RUN_OUTCOME_UNSPECIFIED\x10\x00\x12\x19\n\x15RUN_OUTCOME_SUBMITTED\x10\x01\x12\x17\n\x13RUN_OUTCOME_SKIPPED\x10\x02\x12\x16\n\x12RUN_OUTCOME_MISSED\x10\x03\x12\x18\n\x14RUN_OUTCOME_REJECTED\x10\x04\x62\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n&reeve_scheduler/_api/job_service.proto\x12\x13reeve_scheduler.api\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a!reeve_scheduler/_api/common.proto\x1a\x1ereeve_scheduler/_api/job.proto\"\x96\x02\n\x10\x43reateJobRequest\x12*\n\x04spec\x18\x01 \x01(\x0b\x32\x1c.reeve_scheduler.api.JobSpec\x12\x10\n\x08job_file\x18\x02 \x01(\t\x12\x0e\n\x06job_id\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\x12\x31\n\tsubmitter\x18\x05 \x01(\x0b\x32\x1e.reeve_scheduler.api.Submitter\x12\x39\n\x0c\x66ile_options\x18\n \x01(\x0b\x32#.reeve_scheduler.api.JobFileOptions\x12\x32\n\x06resume\x18\x14 \x01(\x0b\x32\".reeve_scheduler.api.ResumeOptions\"\x96\x03\n\x0eJobFileOptions\x12?\n\x06params\x18\x01 \x03(\x0b\x32/.reeve_scheduler.api.JobFileOptions.ParamsEntry\x12\x39\n\x03\x65nv\x18\x02 \x03(\x0b\x32,.reeve_scheduler.api.JobFileOptions.EnvEntry\x12\x0f\n\x07secrets\x18\x03 \x03(\t\x12\x12\n\x08priority\x18\x04 \x01(\x05H\x00\x12.\n\nbegin_time\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x35\n\x0c\x64\x65pendencies\x18\x06 \x03(\x0b\x32\x1f.reeve_scheduler.api.Dependency\x12\x0c\n\x04role\x18\x07 \x01(\t\x1a-\n\x0bParamsEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\x1a*\n\x08\x45nvEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\x42\x13\n\x11optional_priority\"\xea\x01\n\tSubmitter\x12\x11\n\tdirectory\x18\x01 \x01(\t\x12\x34\n\x03\x65nv\x18\x02 \x03(\x0b\x32\'.reeve_scheduler.api.Submitter.EnvEntry\x12\x0f\n\x05umask\x18\x03 \x01(\x05H\x00\x12\x0f\n\x07uploads\x18\x04 \x03(\t\x12\x34\n\x0blocal_files\x18\x05 \x01(\x0b\x32\x1f.reeve_scheduler.api.LocalFiles\x1a*\n\x08\x45nvEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\x42\x10\n\x0eoptional_umask\"\xdc\x01\n\x1a\x43reateJobFromStreamRequest\x12*\n\x04spec\x18\x01 \x01(\x0b\x32\x1c.reeve_scheduler.api.JobSpec\x12,\n\x05tasks\x18\x02 \x03(\x0b\x32\x1d.reeve_scheduler.api.TaskSpec\x12\x0e\n\x06job_id\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\x12\x0c\n\x04last\x18\x05 \x01(\x08\x12\x32\n\x06resume\x18\x14 \x01(\x0b\x32\".reeve_scheduler.api.ResumeOptions\"\x86\x02\n\x0f\x41\x64\x64TasksRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12,\n\x05tasks\x18\x02 \x03(\x0b\x32\x1d.reeve_scheduler.api.TaskSpec\x12/\n\x08\x64\x65\x66\x61ults\x18\x03 \x01(\x0b\x32\x1d.reeve_scheduler.api.TaskSpec\x12\x0c\n\x04hold\x18\x04 \x01(\x08\x12\x15\n\rallow_pending\x18\x05 \x01(\x08\x12\x10\n\x08job_file\x18\x06 \x01(\t\x12\x12\n\nrequest_id\x18\x07 \x01(\t\x12\x39\n\x0c\x66ile_options\x18\n \x01(\x0b\x32#.reeve_scheduler.api.JobFileOptions\"K\n\x10\x41\x64\x64TasksResponse\x12%\n\x03job\x18\x01 \x01(\x0b\x32\x18.reeve_scheduler.api.Job\x12\x10\n\x08task_ids\x18\x02 \x03(\t\"\x1f\n\rGetJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"$\n\x12GetJobGraphRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"V\n\x08JobGraph\x12\x33\n\x07\x65ntries\x18\x01 \x03(\x0b\x32\".reeve_scheduler.api.JobGraphEntry\x12\x15\n\romitted_count\x18\x02 \x01(\x05\"b\n\rJobGraphEntry\x12\x0f\n\x07task_id\x18\x01 \x01(\t\x12\x16\n\x0estart_position\x18\x02 \x01(\x05\x12\x12\n\ntask_count\x18\x03 \x01(\x05\x12\x14\n\x0c\x64\x65pendencies\x18\x04 \x03(\x05\"N\n\x15GetJobStateMapRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x16\n\x0estart_position\x18\x02 \x01(\x05\x12\r\n\x05limit\x18\x03 \x01(\x05\"1\n\x0bJobStateMap\x12\x0e\n\x06states\x18\x01 \x01(\t\x12\x12\n\ntask_count\x18\x02 \x01(\x05\"\xbf\x02\n\x0fListJobsRequest\x12\x11\n\tpage_size\x18\x01 \x01(\x05\x12\x12\n\npage_token\x18\x02 \x01(\t\x12\x10\n\x08order_by\x18\x03 \x01(\t\x12-\n\x06states\x18\x04 \x03(\x0e\x32\x1d.reeve_scheduler.api.JobState\x12\x0c\n\x04user\x18\x05 \x01(\t\x12\r\n\x05label\x18\x06 \x01(\t\x12\x0c\n\x04text\x18\x07 \x01(\t\x12)\n\x05since\x18\x08 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12)\n\x05until\x18\t \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0e\n\x06recent\x18\n \x01(\x08\x12\x33\n\x07reasons\x18\x0b \x03(\x0e\x32\".reeve_scheduler.api.FailureReason\"e\n\x10ListJobsResponse\x12&\n\x04jobs\x18\x01 \x03(\x0b\x32\x18.reeve_scheduler.api.Job\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\x12\x10\n\x08warnings\x18\x03 \x03(\t\"!\n\x0fWatchJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"\"\n\x10\x43\x61ncelJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"\xa0\x01\n\x0fRetryJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x19\n\x11include_cancelled\x18\x02 \x01(\x08\x12\x12\n\nrequest_id\x18\x03 \x01(\t\x12\x19\n\x11include_completed\x18\x04 \x01(\x08\x12\x33\n\x06\x63hange\x18\x05 \x01(\x0b\x32#.reeve_scheduler.api.ResourceChange\" \n\x0eHoldJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"#\n\x11ReleaseJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"K\n\x10UpdateJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x12\n\x08priority\x18\x02 \x01(\x05H\x00\x42\x13\n\x11optional_priority\"!\n\x0f\x43loseJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"2\n\x10\x44\x65leteJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x0e\n\x06\x66orget\x18\x02 \x01(\x08\"9\n\x16\x42\x61tchDeleteJobsRequest\x12\x0f\n\x07job_ids\x18\x01 \x03(\t\x12\x0e\n\x06\x66orget\x18\x02 \x01(\x08\"#\n\x10\x42\x61tchJobsRequest\x12\x0f\n\x07job_ids\x18\x01 \x03(\t\">\n\x14\x42\x61tchGetJobsResponse\x12&\n\x04jobs\x18\x01 \x03(\x0b\x32\x18.reeve_scheduler.api.Job\":\n\x12\x43hangeJobsResponse\x12\x12\n\ntask_count\x18\x01 \x01(\x03\x12\x10\n\x08warnings\x18\x02 \x03(\t\"\x8d\x02\n\x12SetScheduleRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0c\n\x04\x63ron\x18\x02 \x01(\t\x12\x11\n\ttime_zone\x18\x03 \x01(\t\x12\x32\n\x03job\x18\x04 \x01(\x0b\x32%.reeve_scheduler.api.CreateJobRequest\x12\x35\n\x07overlap\x18\x05 \x01(\x0e\x32$.reeve_scheduler.api.ScheduleOverlap\x12+\n\x08\x63\x61tch_up\x18\x06 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x30\n\x0cpreview_time\x18\x07 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"\x1f\n\x0fScheduleRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\"=\n\x14ListSchedulesRequest\x12\x11\n\tpage_size\x18\x01 \x01(\x05\x12\x12\n\npage_token\x18\x02 \x01(\t\"b\n\x15ListSchedulesResponse\x12\x30\n\tschedules\x18\x01 \x03(\x0b\x32\x1d.reeve_scheduler.api.Schedule\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"\x18\n\x16\x44\x65leteScheduleResponse\"\xab\x02\n\x08Schedule\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0c\n\x04user\x18\x02 \x01(\t\x12\x0c\n\x04\x63ron\x18\x03 \x01(\t\x12\x11\n\ttime_zone\x18\x04 \x01(\t\x12\x35\n\x07overlap\x18\x05 \x01(\x0e\x32$.reeve_scheduler.api.ScheduleOverlap\x12+\n\x08\x63\x61tch_up\x18\x06 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x0e\n\x06paused\x18\x07 \x01(\x08\x12\x12\n\nnext_times\x18\x08 \x03(\t\x12.\n\x04runs\x18\t \x03(\x0b\x32 .reeve_scheduler.api.ScheduleRun\x12*\n\x04spec\x18\n \x01(\x0b\x32\x1c.reeve_scheduler.api.JobSpec\"\xc8\x01\n\x0bScheduleRun\x12\x0f\n\x07planned\x18\x01 \x01(\t\x12\x14\n\x0clast_planned\x18\x02 \x01(\t\x12\x30\n\x07outcome\x18\x03 \x01(\x0e\x32\x1f.reeve_scheduler.api.RunOutcome\x12\x0e\n\x06reason\x18\x04 \x01(\t\x12\x0e\n\x06manual\x18\x05 \x01(\x08\x12\x0e\n\x06job_id\x18\x06 \x01(\t\x12\x30\n\tjob_state\x18\x07 \x01(\x0e\x32\x1d.reeve_scheduler.api.JobState\"[\n\x06Secret\x12\x0c\n\x04name\x18\x01 \x01(\t\x12/\n\x0bupdate_time\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x12\n\nunreadable\x18\x03 \x01(\x08\"/\n\x10SetSecretRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t\"\x14\n\x12ListSecretsRequest\"C\n\x13ListSecretsResponse\x12,\n\x07secrets\x18\x01 \x03(\x0b\x32\x1b.reeve_scheduler.api.Secret\"#\n\x13\x44\x65leteSecretRequest\x12\x0c\n\x04name\x18\x01 \x01(\t*\x88\x01\n\x0fScheduleOverlap\x12 \n\x1cSCHEDULE_OVERLAP_UNSPECIFIED\x10\x00\x12\x19\n\x15SCHEDULE_OVERLAP_SKIP\x10\x01\x12\x1a\n\x16SCHEDULE_OVERLAP_QUEUE\x10\x02\x12\x1c\n\x18SCHEDULE_OVERLAP_REPLACE\x10\x03*\x8f\x01\n\nRunOutcome\x12\x1b\n\x17RUN_OUTCOME_UNSPECIFIED\x10\x00\x12\x19\n\x15RUN_OUTCOME_SUBMITTED\x10\x01\x12\x17\n\x13RUN_OUTCOME_SKIPPED\x10\x02\x12\x16\n\x12RUN_OUTCOME_MISSED\x10\x03\x12\x18\n\x14RUN_OUTCOME_REJECTED\x10\x04\x62\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'reeve_scheduler._api.job_service_pb2', globals())
@@ -30,10 +30,10 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _JOBFILEOPTIONS_ENVENTRY._serialized_options = b'8\001'
   _SUBMITTER_ENVENTRY._options = None
   _SUBMITTER_ENVENTRY._serialized_options = b'8\001'
-  _SCHEDULEOVERLAP._serialized_start=4443
-  _SCHEDULEOVERLAP._serialized_end=4579
-  _RUNOUTCOME._serialized_start=4582
-  _RUNOUTCOME._serialized_end=4725
+  _SCHEDULEOVERLAP._serialized_start=4461
+  _SCHEDULEOVERLAP._serialized_end=4597
+  _RUNOUTCOME._serialized_start=4600
+  _RUNOUTCOME._serialized_end=4743
   _CREATEJOBREQUEST._serialized_start=196
   _CREATEJOBREQUEST._serialized_end=474
   _JOBFILEOPTIONS._serialized_start=477
@@ -67,53 +67,53 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _LISTJOBSREQUEST._serialized_start=2078
   _LISTJOBSREQUEST._serialized_end=2397
   _LISTJOBSRESPONSE._serialized_start=2399
-  _LISTJOBSRESPONSE._serialized_end=2482
-  _WATCHJOBREQUEST._serialized_start=2484
-  _WATCHJOBREQUEST._serialized_end=2517
-  _CANCELJOBREQUEST._serialized_start=2519
-  _CANCELJOBREQUEST._serialized_end=2553
-  _RETRYJOBREQUEST._serialized_start=2556
-  _RETRYJOBREQUEST._serialized_end=2716
-  _HOLDJOBREQUEST._serialized_start=2718
-  _HOLDJOBREQUEST._serialized_end=2750
-  _RELEASEJOBREQUEST._serialized_start=2752
-  _RELEASEJOBREQUEST._serialized_end=2787
-  _UPDATEJOBREQUEST._serialized_start=2789
-  _UPDATEJOBREQUEST._serialized_end=2864
-  _CLOSEJOBREQUEST._serialized_start=2866
-  _CLOSEJOBREQUEST._serialized_end=2899
-  _DELETEJOBREQUEST._serialized_start=2901
-  _DELETEJOBREQUEST._serialized_end=2951
-  _BATCHDELETEJOBSREQUEST._serialized_start=2953
-  _BATCHDELETEJOBSREQUEST._serialized_end=3010
-  _BATCHJOBSREQUEST._serialized_start=3012
-  _BATCHJOBSREQUEST._serialized_end=3047
-  _BATCHGETJOBSRESPONSE._serialized_start=3049
-  _BATCHGETJOBSRESPONSE._serialized_end=3111
-  _CHANGEJOBSRESPONSE._serialized_start=3113
-  _CHANGEJOBSRESPONSE._serialized_end=3171
-  _SETSCHEDULEREQUEST._serialized_start=3174
-  _SETSCHEDULEREQUEST._serialized_end=3443
-  _SCHEDULEREQUEST._serialized_start=3445
-  _SCHEDULEREQUEST._serialized_end=3476
-  _LISTSCHEDULESREQUEST._serialized_start=3478
-  _LISTSCHEDULESREQUEST._serialized_end=3539
-  _LISTSCHEDULESRESPONSE._serialized_start=3541
-  _LISTSCHEDULESRESPONSE._serialized_end=3639
-  _DELETESCHEDULERESPONSE._serialized_start=3641
-  _DELETESCHEDULERESPONSE._serialized_end=3665
-  _SCHEDULE._serialized_start=3668
-  _SCHEDULE._serialized_end=3967
-  _SCHEDULERUN._serialized_start=3970
-  _SCHEDULERUN._serialized_end=4170
-  _SECRET._serialized_start=4172
-  _SECRET._serialized_end=4263
-  _SETSECRETREQUEST._serialized_start=4265
-  _SETSECRETREQUEST._serialized_end=4312
-  _LISTSECRETSREQUEST._serialized_start=4314
-  _LISTSECRETSREQUEST._serialized_end=4334
-  _LISTSECRETSRESPONSE._serialized_start=4336
-  _LISTSECRETSRESPONSE._serialized_end=4403
-  _DELETESECRETREQUEST._serialized_start=4405
-  _DELETESECRETREQUEST._serialized_end=4440
+  _LISTJOBSRESPONSE._serialized_end=2500
+  _WATCHJOBREQUEST._serialized_start=2502
+  _WATCHJOBREQUEST._serialized_end=2535
+  _CANCELJOBREQUEST._serialized_start=2537
+  _CANCELJOBREQUEST._serialized_end=2571
+  _RETRYJOBREQUEST._serialized_start=2574
+  _RETRYJOBREQUEST._serialized_end=2734
+  _HOLDJOBREQUEST._serialized_start=2736
+  _HOLDJOBREQUEST._serialized_end=2768
+  _RELEASEJOBREQUEST._serialized_start=2770
+  _RELEASEJOBREQUEST._serialized_end=2805
+  _UPDATEJOBREQUEST._serialized_start=2807
+  _UPDATEJOBREQUEST._serialized_end=2882
+  _CLOSEJOBREQUEST._serialized_start=2884
+  _CLOSEJOBREQUEST._serialized_end=2917
+  _DELETEJOBREQUEST._serialized_start=2919
+  _DELETEJOBREQUEST._serialized_end=2969
+  _BATCHDELETEJOBSREQUEST._serialized_start=2971
+  _BATCHDELETEJOBSREQUEST._serialized_end=3028
+  _BATCHJOBSREQUEST._serialized_start=3030
+  _BATCHJOBSREQUEST._serialized_end=3065
+  _BATCHGETJOBSRESPONSE._serialized_start=3067
+  _BATCHGETJOBSRESPONSE._serialized_end=3129
+  _CHANGEJOBSRESPONSE._serialized_start=3131
+  _CHANGEJOBSRESPONSE._serialized_end=3189
+  _SETSCHEDULEREQUEST._serialized_start=3192
+  _SETSCHEDULEREQUEST._serialized_end=3461
+  _SCHEDULEREQUEST._serialized_start=3463
+  _SCHEDULEREQUEST._serialized_end=3494
+  _LISTSCHEDULESREQUEST._serialized_start=3496
+  _LISTSCHEDULESREQUEST._serialized_end=3557
+  _LISTSCHEDULESRESPONSE._serialized_start=3559
+  _LISTSCHEDULESRESPONSE._serialized_end=3657
+  _DELETESCHEDULERESPONSE._serialized_start=3659
+  _DELETESCHEDULERESPONSE._serialized_end=3683
+  _SCHEDULE._serialized_start=3686
+  _SCHEDULE._serialized_end=3985
+  _SCHEDULERUN._serialized_start=3988
+  _SCHEDULERUN._serialized_end=4188
+  _SECRET._serialized_start=4190
+  _SECRET._serialized_end=4281
+  _SETSECRETREQUEST._serialized_start=4283
+  _SETSECRETREQUEST._serialized_end=4330
+  _LISTSECRETSREQUEST._serialized_start=4332
+  _LISTSECRETSREQUEST._serialized_end=4352
+  _LISTSECRETSRESPONSE._serialized_start=4354
+  _LISTSECRETSRESPONSE._serialized_end=4421
+  _DELETESECRETREQUEST._serialized_start=4423
+  _DELETESECRETREQUEST._serialized_end=4458
 # @@protoc_insertion_point(module_scope)

@@ -277,10 +277,12 @@ class StreamRecordsRequest(_message.Message):
     def __init__(self, numbers: _Optional[_Iterable[str]] = ..., users: _Optional[_Iterable[str]] = ..., names: _Optional[_Iterable[str]] = ..., since: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., include_details: bool = ...) -> None: ...
 
 class StreamRecordsResponse(_message.Message):
-    __slots__ = ["records"]
+    __slots__ = ["records", "warnings"]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
+    WARNINGS_FIELD_NUMBER: _ClassVar[int]
     records: _containers.RepeatedCompositeFieldContainer[JobRecord]
-    def __init__(self, records: _Optional[_Iterable[_Union[JobRecord, _Mapping]]] = ...) -> None: ...
+    warnings: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, records: _Optional[_Iterable[_Union[JobRecord, _Mapping]]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class TaskRecord(_message.Message):
     __slots__ = ["array_index", "array_step", "count", "cpu_micros", "end_micros", "nodes", "number", "peak_memory_bytes", "phase", "position", "priority", "reason", "restart_count", "start_micros", "state", "status"]

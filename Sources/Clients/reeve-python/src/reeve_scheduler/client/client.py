@@ -4,6 +4,7 @@ import math
 import os
 import time
 import uuid
+import warnings
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 from pathlib import Path
@@ -325,6 +326,8 @@ class Client:
             **_period(since, until),
         )
         for page in self._pages("JobService/ListJobs", request, jobs_pb.ListJobsResponse):
+            for warning in page.warnings:
+                warnings.warn(warning, stacklevel=2)
             yield from map(decode_job, page.jobs)
 
     def tasks(
