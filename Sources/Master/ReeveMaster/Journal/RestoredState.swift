@@ -28,6 +28,13 @@ package struct RestoredState: Sendable {
 
   package init() {}
 
+  /// A state in memory. It must include exactly the entries up to `position`.
+  init(_ state: ClusterState, at position: UInt64, _ wall: WallTime) {
+    self.state = state
+    self.position = position
+    self.wall = wall
+  }
+
   /// - Parameters:
   ///   - parts: The parts of a snapshot, in order.
   ///   - position: The last position of the journal that is included.
@@ -165,6 +172,9 @@ package struct RestoredState: Sendable {
 }
 
 extension ClusterState {
+  /// The IDs of the listed tokens and the invitations.
+  var logins: [UInt64] { credentials.records.values.filter(\.isTokenOrInvitation).map(\.id).sorted() }
+
   /// Checks that this program can continue the cluster.
   /// - Returns: The version of the cluster, or the one that a new cluster gets.
   @discardableResult func checkVersion() throws -> ReleaseVersion {

@@ -75,7 +75,7 @@ final class EtcdStandby: Sendable {
           let isRestored = try await StoreRestore.follow(in: store, under: files, of: cluster, options.data)
           if hasNoClusterID || isRestored { try await JournalCopy.replace(files, with: journal, of: cluster) }
           hasNoClusterID = false
-          copy = try await JournalCopy(files, options, log, of: journal)
+          copy = try await JournalCopy(files, options, token, log, of: journal)
         }
         try copy?.compactIfDue(hasLeader: leader.value != nil)
         // Only a master with the complete journal tries to lead.
