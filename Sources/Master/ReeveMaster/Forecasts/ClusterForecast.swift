@@ -13,8 +13,8 @@ struct ClusterForecast: Sendable {
   /// The time since the snapshot, if the forecast is used again.
   var age = Duration.zero
 
-  /// A likely time counts as "now" for this long after it has passed.
-  private static let overdueMax = Duration.seconds(2)
+  /// Clients show a time as "now" if it is at most this far away. Only a forecast of at most this age may say that.
+  private static let present = Duration.seconds(2)
 
   /// `prepare` changes the copy before each run. If it returns a job, the run ends with that job.
   init(
@@ -74,11 +74,14 @@ struct ClusterForecast: Sendable {
     }
   }
 
+  private func isOverdue(_ time: WallTime) -> Bool {
+    age > Self.present && .microseconds(time.microseconds - likely.made.microseconds) < age + Self.present
+  }
+
   private func time(_ estimate: Forecast.Estimate, late: Forecast.Estimate?) -> Reeve_Api_V1_ForecastTime {
     var message = Reeve_Api_V1_ForecastTime()
     switch estimate {
-    case .at(let time)
-    where .microseconds(time.microseconds - likely.made.microseconds) + Self.overdueMax < age:
+    case .at(let time) where isOverdue(time):
       // The event may have happened, or the forecast was wrong. It can't tell.
       return self.time(.notBefore(likely.made), late: nil)
     case .at(let time):

@@ -103,12 +103,16 @@ package struct ClaimTable: Sendable {
     index < rows[node].windows.count ? rows[node].windows[index].start : nil
   }
 
-  /// The waiting request that gets a node before another one, as of the last `update`.
+  /// The last waiting request that gets a node before another one, as of the last `update`.
   func predecessor(of request: RequestKey, on node: Int) -> RequestKey? {
     guard let own = index(ofClaimAwaitedBy: request, on: node) else { return nil }
     let ownStart = start(ofClaim: own, on: node) ?? .distantFuture
-    let earlier = self[node].prefix(own)
-    return earlier.last { $0.requestRank != nil && $0.gapEnd ?? .distantPast <= ownStart }?.owner
+    let claims = self[node]
+    let earlier = (0..<own).filter {
+      claims[$0].requestRank != nil && claims[$0].gapEnd ?? .distantPast <= ownStart
+    }
+    let starts = earlier.map { (start(ofClaim: $0, on: node) ?? .distantFuture, $0) }
+    return starts.max { $0 < $1 }.flatMap { claims[$0.1].owner }
   }
 
   // MARK: Planning
