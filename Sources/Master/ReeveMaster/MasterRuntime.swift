@@ -35,8 +35,7 @@ final class MasterRuntime: Sendable {
   let subscribers = LockedDictionary<SessionNumber, PendingSubscription>()
   private let frameworkRequests = LockedDictionary<RequestNumber, PendingRequest>()
   let nodes = NodeTunnels()
-  /// The node that had the last outputs of a removed node. It usually has the next ones, too.
-  let lastKeeper = LatestValue<String>()
+  let keeperSearches = LockedDictionary<NodeNumber, KeeperSearch>()
   let deliveries = Outbox<(OutboundMessage, MessageChannel?)>()
   let dataSetCalls = DataSetCalls()
   /// `nil`: the cluster has no object storage.

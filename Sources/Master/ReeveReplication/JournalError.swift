@@ -33,6 +33,8 @@ package struct JournalError: Error, Equatable, Sendable, CustomStringConvertible
   package let message: String
   /// The next step. Empty: there is none.
   package let hint: String
+  /// Whether the process has lacked memory or descriptors, so that the error says nothing about the file.
+  package var isExhaustion = false
 
   package init(_ code: Code, _ message: String, hint: String = "") {
     self.code = code

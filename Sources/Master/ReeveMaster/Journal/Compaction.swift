@@ -97,7 +97,8 @@ struct Compaction: Sendable {
     for case .jobsForgotten(let jobs) in entries { archive.enqueue(.jobsForgotten(jobs)) }
   }
 
-  private func write(_ restored: RestoredState, beforeEachPart: () throws -> Void) throws -> SnapshotManifest {
+  private func write(_ restored: RestoredState, beforeEachPart: () throws -> Void) throws -> SnapshotManifest
+  {
     // Entries before the snapshot aren't replayed. Their results must therefore be in the history.
     try history.sync()
     if archive.hasUnwritten { try archive.flush() }

@@ -97,7 +97,7 @@ final class Compactor: Sendable {
   /// Searches the journal and the snapshots for damage. It blocks the calling thread.
   /// - Parameter repair: Has `rewrite` called, and waits for its end.
   /// - Returns: Whether they were damaged.
-  func scrub(repair: () throws -> Void) rethrows -> Bool {
+  func scrub(repair: () throws -> Void) throws -> Bool {
     // The first search waits for no snapshot, because that can take minutes.
     if !hasFoundDamage, (try? compaction.verify(through: position)) != nil { return false }
     return try files.withLock { _ in
@@ -105,6 +105,8 @@ final class Compactor: Sendable {
         try compaction.verify(through: position)
         noteDamage(false)
         return false
+      } catch let error as JournalError where error.isExhaustion {
+        throw error
       } catch { log.error("journal damaged", metadata: ["reason": "\(error)"]) }
       noteDamage(true)
       try repair()

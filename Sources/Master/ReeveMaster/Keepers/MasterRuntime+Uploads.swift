@@ -65,7 +65,9 @@ extension MasterRuntime {
       let keepers = holders.filter { !$0.isCopy }.map(\.node.name)
       let others = views.filter { !keepers.contains($0.status.name) }.keepers(ofBytes: upload.size)
       let count = UserCall.uploadCopyCount - keepers.count
-      if await copy(upload, from: holders[0].node, to: others.prefix(count)) < count { isComplete = false }
+      // Repeated checks try other sources, in case a keeper can't reach one.
+      guard let source = holders.randomElement()?.node else { continue }
+      if await copy(upload, from: source, to: others.prefix(count)) < count { isComplete = false }
     }
     return isComplete
   }

@@ -129,7 +129,9 @@ extension JournalError {
         hint: "give the master's user write access"
       )
     default:
-      return JournalError(.inputOutput, "can't \(verb) \(path): \(reason)")
+      var error = JournalError(.inputOutput, "can't \(verb) \(path): \(reason)")
+      error.isExhaustion = [EMFILE, ENFILE, ENOMEM].contains(number)
+      return error
     }
   }
 
