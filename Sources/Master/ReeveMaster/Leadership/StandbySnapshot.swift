@@ -1,4 +1,3 @@
-import Dispatch
 import Foundation
 import Logging
 import ReeveReplication
@@ -37,7 +36,7 @@ final class StandbySnapshot {
 /// Stops a snapshot from another thread. That thread waits for one part at most, and never for reading.
 final class SnapshotCancellation: Sendable {
   private let isCancelled = Atomic(false)
-  private let writing = DispatchSemaphore(value: 1)
+  private let writing = MonotonicSemaphore(1)
 
   func check() throws { if isCancelled.load(ordering: .sequentiallyConsistent) { throw CancellationError() } }
 
