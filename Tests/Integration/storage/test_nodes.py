@@ -185,3 +185,12 @@ def test_a_resumed_job_reuses_outputs_that_only_the_bucket_has():
         assert submit("--resume", "copy", "--dry-run")["reasons"][0]["reason"] == "input s3://data/reads/a changed"
         cluster.reeve("delete", "copy")
         assert not keys()
+
+
+def test_the_only_node_is_removed_after_the_bucket_has_its_logs_and_files():
+    with contextlib.closing(BucketCluster("--storage", "s3://data/removed")) as cluster:
+        cluster.submit("made", "echo logged; echo declared >out; echo other >scratch", "--output", "out", "--wait")
+        assert cluster.reeve("nodes", "remove", "node-0") == "removed node node-0\n"
+        assert cluster.reeve("logs", "made") == "logged\n"
+        cluster.reeve("get", "made/sh", "--to", "copy")
+        assert sorted(path.read_text() for path in (cluster.directory / "copy").iterdir()) == ["declared\n", "other\n"]
