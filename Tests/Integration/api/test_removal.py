@@ -92,13 +92,13 @@ def test_outputs_and_uploads_move_from_node_to_node(cluster):
     assert cluster.try_reeve("get", "made", "b", "--to=third").returncode != 0
 
 
-def test_a_silent_node_is_removed_only_if_its_files_are_given_up(cluster):
+def test_a_dead_node_is_removed_with_a_warning(cluster):
     cluster.add("n1", "n2")
     cluster.write_outputs()
     cluster.destroy("n1")
-    assert "would lose all its outputs and uploads" in cluster.try_reeve("nodes", "remove", "n1").stderr
-    assert "n1" in cluster.states()
-    assert cluster.reeve("nodes", "remove", "n1", "--discard-files") == "removed node n1\n"
+    removal = cluster.try_reeve("nodes", "remove", "n1")
+    assert removal.stdout == "removed node n1\n"
+    assert "the outputs and uploads that only it has" in removal.stderr and "are lost" in removal.stderr
 
 
 def test_an_upload_survives_the_loss_of_both_its_nodes_in_turn(cluster):

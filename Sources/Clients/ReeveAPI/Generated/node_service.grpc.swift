@@ -459,7 +459,7 @@ extension Reeve_Api_V1_NodeService {
         /// > 
         /// > Its tasks are stopped and requeued. To let them finish, drain the node first.
         /// > Its declared outputs and uploads first move to the object storage or to another node. If they can't, the call
-        /// > fails with the error code `conflict`, and names them.
+        /// > fails with the error code `conflict`, and names them. A node that is disconnected is removed without them.
         /// > The machine can join again with a new invitation.
         ///
         /// - Parameters:
@@ -903,7 +903,7 @@ extension Reeve_Api_V1_NodeService {
         /// > 
         /// > Its tasks are stopped and requeued. To let them finish, drain the node first.
         /// > Its declared outputs and uploads first move to the object storage or to another node. If they can't, the call
-        /// > fails with the error code `conflict`, and names them.
+        /// > fails with the error code `conflict`, and names them. A node that is disconnected is removed without them.
         /// > The machine can join again with a new invitation.
         ///
         /// - Parameters:
@@ -1326,7 +1326,7 @@ extension Reeve_Api_V1_NodeService.ClientProtocol {
     /// > 
     /// > Its tasks are stopped and requeued. To let them finish, drain the node first.
     /// > Its declared outputs and uploads first move to the object storage or to another node. If they can't, the call
-    /// > fails with the error code `conflict`, and names them.
+    /// > fails with the error code `conflict`, and names them. A node that is disconnected is removed without them.
     /// > The machine can join again with a new invitation.
     ///
     /// - Parameters:
@@ -1764,7 +1764,7 @@ extension Reeve_Api_V1_NodeService.ClientProtocol {
     /// > 
     /// > Its tasks are stopped and requeued. To let them finish, drain the node first.
     /// > Its declared outputs and uploads first move to the object storage or to another node. If they can't, the call
-    /// > fails with the error code `conflict`, and names them.
+    /// > fails with the error code `conflict`, and names them. A node that is disconnected is removed without them.
     /// > The machine can join again with a new invitation.
     ///
     /// - Parameters:

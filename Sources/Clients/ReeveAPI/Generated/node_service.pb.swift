@@ -1005,6 +1005,9 @@ public nonisolated struct Reeve_Api_V1_RemoveNodeResponse: Sendable {
   /// The node that has these files now. Empty: none have moved to a node.
   public var movedTo: String = String()
 
+  /// Sentences for people about the files that are lost, because the node was disconnected.
+  public var warnings: [String] = []
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -2474,7 +2477,7 @@ nonisolated extension Reeve_Api_V1_RemoveNodeRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Reeve_Api_V1_RemoveNodeResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".RemoveNodeResponse"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}running_task_count\0\u{3}moved_file_count\0\u{3}moved_to\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}running_task_count\0\u{3}moved_file_count\0\u{3}moved_to\0\u{1}warnings\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2485,6 +2488,7 @@ nonisolated extension Reeve_Api_V1_RemoveNodeResponse: SwiftProtobuf.Message, Sw
       case 1: try { try decoder.decodeSingularInt64Field(value: &self.runningTaskCount) }()
       case 2: try { try decoder.decodeSingularInt64Field(value: &self.movedFileCount) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.movedTo) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.warnings) }()
       default: break
       }
     }
@@ -2500,6 +2504,9 @@ nonisolated extension Reeve_Api_V1_RemoveNodeResponse: SwiftProtobuf.Message, Sw
     if !self.movedTo.isEmpty {
       try visitor.visitSingularStringField(value: self.movedTo, fieldNumber: 3)
     }
+    if !self.warnings.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.warnings, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2507,6 +2514,7 @@ nonisolated extension Reeve_Api_V1_RemoveNodeResponse: SwiftProtobuf.Message, Sw
     if lhs.runningTaskCount != rhs.runningTaskCount {return false}
     if lhs.movedFileCount != rhs.movedFileCount {return false}
     if lhs.movedTo != rhs.movedTo {return false}
+    if lhs.warnings != rhs.warnings {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

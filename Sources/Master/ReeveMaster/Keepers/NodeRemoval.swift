@@ -28,7 +28,10 @@ struct NodeRemoval {
     var stoppedCount = 0
     let pass = discardsFiles ? nil : try await Self.moves.passUnlessCancelled()
     defer { pass?.release() }
-    if !discardsFiles, await hasDisk() {
+    let keepsFiles = await hasDisk() && !discardsFiles
+    if keepsFiles, let loss = try await lossIfDisconnected() {
+      response.warnings = ["node \(name.quoted) doesn't answer, so \(loss) are lost"]
+    } else if keepsFiles {
       // The first copy comes before the stop, so that a rejection usually leaves the tasks running.
       let keeper = try await moveFiles(preferring: nil)?.keeper
       stoppedCount = try await stopTasks()
@@ -46,6 +49,16 @@ struct NodeRemoval {
     await runtime.loop.read { [name] core, _ in
       core.state.registry.node(named: name).map { !core.state.registry[$0].isVirtual } ?? false
     }
+  }
+
+  /// The files of a node that is gone. Its removal is how an operator lets their tasks run again.
+  /// - Returns: `nil` if the node is connected.
+  private func lossIfDisconnected() async throws -> String? {
+    guard (try? await runtime.nodes.listData(.init(), on: name)) == nil,
+      let node = try await call.fetchNodes().first(where: { $0.status.name == name })?.status,
+      node.state != .up
+    else { return nil }
+    return Self.describeUnlistedFiles(of: node)
   }
 
   /// Drains the node, because the outputs of tasks that complete after the last copy would be lost.
@@ -67,9 +80,7 @@ struct NodeRemoval {
     guard let node = nodes.first(where: { $0.status.name == name })?.status else { return nil }
     if await saveToStorage() { return nil }
     guard let files = try? await runtime.nodes.listData(.with { $0.originals = true }, on: name) else {
-      let bytes = node.data.bytes - node.data.cachedBytes
-      let size = bytes > 0 ? " (\(Amounts.size(bytes)) at its last report)" : ""
-      throw rejection(losing: "all its outputs and uploads\(size)", "it doesn't answer", "start its agent")
+      throw rejection(losing: Self.describeUnlistedFiles(of: node), "it doesn't answer", "try again")
     }
     guard !files.isEmpty else { return nil }
     let bytes = files.reduce(0) { $0 + $1.item.size }
@@ -94,6 +105,12 @@ struct NodeRemoval {
     let request = Reeve_V1_SaveFilesRequest.with { $0.storage = storage.location.description }
     let reply = try? await runtime.nodes.call(name) { try await $0.saveFiles(request, options: callOptions) }
     return reply?.problem.isEmpty == true
+  }
+
+  private static func describeUnlistedFiles(of node: NodeStatus) -> String {
+    let bytes = node.data.bytes - node.data.cachedBytes
+    let size = bytes > 0 ? " (\(Amounts.size(bytes)) at its last report)" : ""
+    return "the outputs and uploads that only it has\(size)"
   }
 
   private static func describe(_ names: [DataName]) -> String {

@@ -42,6 +42,7 @@ struct RemoveNode: Command {
       $0.discardFiles = discardFiles
     }
     let response = try await connection.change { try await $0.nodes.removeNode(request, options: $0.options) }
+    for warning in response.warnings { StandardError.notice("warning: \(warning)") }
     let running = Int(response.runningTaskCount)
     let moved = Int(response.movedFileCount)
     var line = "removed node \(node)"

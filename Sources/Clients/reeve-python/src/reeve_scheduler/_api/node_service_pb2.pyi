@@ -448,14 +448,16 @@ class RemoveNodeRequest(_message.Message):
     def __init__(self, node: _Optional[str] = ..., discard_files: bool = ...) -> None: ...
 
 class RemoveNodeResponse(_message.Message):
-    __slots__ = ["moved_file_count", "moved_to", "running_task_count"]
+    __slots__ = ["moved_file_count", "moved_to", "running_task_count", "warnings"]
     MOVED_FILE_COUNT_FIELD_NUMBER: _ClassVar[int]
     MOVED_TO_FIELD_NUMBER: _ClassVar[int]
     RUNNING_TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
+    WARNINGS_FIELD_NUMBER: _ClassVar[int]
     moved_file_count: int
     moved_to: str
     running_task_count: int
-    def __init__(self, running_task_count: _Optional[int] = ..., moved_file_count: _Optional[int] = ..., moved_to: _Optional[str] = ...) -> None: ...
+    warnings: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, running_task_count: _Optional[int] = ..., moved_file_count: _Optional[int] = ..., moved_to: _Optional[str] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class ResumeNodesRequest(_message.Message):
     __slots__ = ["all", "cancel_windows", "nodes", "racks", "window_time"]
