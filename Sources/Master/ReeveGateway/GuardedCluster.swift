@@ -35,11 +35,15 @@ package struct GuardedCluster: Sendable {
 
   /// Copies of jobs, for their names, states and dependencies. Only `TextSearch` may read their commands.
   package func copies(_ selection: JobCopy.Selection) async -> [JobCopy] {
-    guard case .job(let id, let skipped, let limit) = selection else {
-      return await cluster.copies(selection)
+    switch selection {
+    case .job(let id, let limit):
+      guard let resolved = try? await resolve([id]) else { return [] }
+      return await cluster.copies(.job(resolved[0], limit: limit))
+    case .parts(let id, let filter):
+      guard let resolved = try? await resolve([id]) else { return [] }
+      return await cluster.copies(.parts(resolved[0], filter))
+    default: return await cluster.copies(selection)
     }
-    guard let resolved = try? await resolve([id]) else { return [] }
-    return await cluster.copies(.job(resolved[0], skipped: skipped, limit: limit))
   }
 
   func masters() async -> [MasterView] { await cluster.masters() }

@@ -15,7 +15,7 @@ extension MasterRuntime {
   /// - Throws: `Refusal` if a node can't be reached, or if no files were found while a node is lost.
   @concurrent func deleteFiles(of ids: [JobID]) async throws(Refusal) {
     var jobs: [JobCopy] = []
-    for id in ids { jobs += await queryCore(copies) { .copiesWanted($0, .job(id)) }.value.prefix(1) }
+    for id in ids { jobs += await queryCore(copies) { .copiesWanted($0, .job(id, limit: 1)) }.value }
     let found = try await deleteFiles(named: Set(jobs.flatMap(\.deletable)))
     // The files of reused tasks are those of another job.
     let missing = jobs.first {

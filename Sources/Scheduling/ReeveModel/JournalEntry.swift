@@ -114,6 +114,8 @@ package struct SubmittedJob: Hashable, Sendable {
   package var term: Term
   /// The number that users see. The journal implies it, too.
   package var serial: UInt64
+  /// The number of tasks in the earlier parts of an open job. The journal implies it, too.
+  package var position = 0
 
   package init(
     number: JobNumber,
@@ -160,6 +162,8 @@ package struct ExternalTarget: Hashable, Sendable {
   package var job: JobNumber
   package var first: UInt32
   package var count: UInt32
+  /// Why the dependency isn't met, while the master's state lacks the target. `.none`: it is met then.
+  package var verdict = FailureReason.none
 
   package init(job: JobNumber, first: UInt32, count: UInt32) {
     self.job = job

@@ -202,6 +202,7 @@ package struct SnapshotJob: Hashable, Sendable {
   package var locality: LocalityCounts
   package var usage: UsageSum
   package var requeues: UInt32
+  package var archivedAdditions = ArchivedAdditions()
 
   package init(
     job: SubmittedJob,

@@ -69,6 +69,7 @@ extension RandomValues {
 
   mutating func archivedJob() -> ArchivedJob {
     var job = ArchivedJob(parts: [snapshotJob(), snapshotJob()])
+    job.isAddition = bool()
     let head = snapshotHead()
     (job.framework, job.resizedTemplates, job.repeats) = (
       head.frameworks.first, head.resizedTemplates, head.repeats
@@ -91,7 +92,7 @@ extension RandomValues {
       states[index] = one(of: Array(TaskState.allCases.dropFirst(isFull ? 1 : 0)))
       if bool() { states.setHeld(true, at: index..<index + 1) }
     }
-    return SnapshotJob(
+    var saved = SnapshotJob(
       job: job,
       ended: wall(),
       closed: isFull ? wall() : WallTime(microseconds: 5),
@@ -110,6 +111,16 @@ extension RandomValues {
       requeues: u32(),
       locality: bool() ? locality() : LocalityCounts()
     )
+    if bool() { saved.archivedAdditions = archivedAdditions() }
+    return saved
+  }
+
+  private mutating func archivedAdditions() -> ArchivedAdditions {
+    var additions = ArchivedAdditions()
+    for state in TaskState.allCases where state.isTerminal { additions.tasks[state] = Int(u32()) }
+    additions.entries = 1 + Int(u32())
+    additions.dependencyFailures = Int(u32())
+    return additions
   }
 
   private mutating func activeTask() -> ActiveTask {

@@ -160,17 +160,25 @@ extension RandomValues {
   mutating func runs() -> [TaskRange] { list { TaskRange(first: $0.task(), count: $0.u32()) } }
 
   mutating func submittedJob() -> SubmittedJob {
-    SubmittedJob(
+    var job = SubmittedJob(
       number: JobNumber(u32()),
       firstTask: task(),
       firstTemplate: TemplateNumber(UInt32(bits(31))),
       submitted: wall(),
       spec: jobSpec(),
-      externalTargets: list { ExternalTarget(job: JobNumber($0.u32()), first: $0.u32(), count: $0.u32()) },
+      externalTargets: list { $0.externalTarget() },
       constraints: list { $0.constraint() },
       needsTimeLeft: bool(),
       term: term(),
       serial: bits(40)
     )
+    job.position = Int(bits(40))
+    return job
+  }
+
+  private mutating func externalTarget() -> ExternalTarget {
+    var target = ExternalTarget(job: JobNumber(u32()), first: u32(), count: u32())
+    target.verdict = reason()
+    return target
   }
 }

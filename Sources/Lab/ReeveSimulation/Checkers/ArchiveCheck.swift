@@ -27,9 +27,10 @@ struct ArchiveCheck: Checker {
         return ["jobs \(heads) would return changed"]
       }
     case .jobUnarchived(let job):
-      guard movedJobs.removeValue(forKey: job.number) == job else {
-        return ["an outdated job \(job.number) returns"]
-      }
+      let rows = job.rowNumbers.compactMap { movedJobs.removeValue(forKey: $0) }
+      var moved = rows.first
+      for row in rows.dropFirst() { moved?.append(row) }
+      guard moved == job else { return ["an outdated job \(job.number) returns"] }
       state.apply(entry)
     default:
       state.apply(entry)

@@ -31,6 +31,7 @@ final class ArchiveFile: Sendable {
   private static let idleReadersMax = 2
 
   /// The tables of the first release. Times are in microseconds. `is_current` is 0 while a job is back in the core.
+  /// An addition that has left its open job has a row with that job as its `head`. Whole jobs have 0 there.
   ///
   /// Each value has a checksum or a copy in an index, so that a flipped bit shows. If the archive is incomplete, jobs up to
   /// the number `outdated` may have changed or been forgotten while this master was away.
@@ -38,13 +39,16 @@ final class ArchiveFile: Sendable {
     CREATE TABLE jobs(
       number INTEGER PRIMARY KEY, user TEXT, id TEXT, name TEXT, state TEXT, submitted INTEGER, ended INTEGER,
       reasons INTEGER, file_id TEXT, last_use INTEGER, is_current INTEGER, progress BLOB, bytes INTEGER,
-      checksum INTEGER, summary_checksum INTEGER, summary BLOB);
+      checksum INTEGER, summary_checksum INTEGER, summary BLOB, head INTEGER, next_task INTEGER, next_position INTEGER);
     CREATE INDEX jobs_bytes ON jobs(user, last_use, bytes);
-    CREATE INDEX jobs_user ON jobs(user);
-    CREATE INDEX jobs_id ON jobs(id);
-    CREATE INDEX jobs_submitted ON jobs(submitted);
-    CREATE INDEX jobs_file_id ON jobs(file_id);
-    CREATE INDEX jobs_last_use ON jobs(last_use);
+    CREATE INDEX jobs_whole ON jobs(number) WHERE head = 0;
+    CREATE INDEX jobs_user ON jobs(user) WHERE head = 0;
+    CREATE INDEX jobs_id ON jobs(id) WHERE head = 0;
+    CREATE INDEX jobs_submitted ON jobs(submitted) WHERE head = 0;
+    CREATE INDEX jobs_file_id ON jobs(file_id) WHERE head = 0;
+    CREATE INDEX jobs_last_use ON jobs(last_use) WHERE head = 0;
+    CREATE INDEX additions_order ON jobs(head, next_task, next_position, state) WHERE head > 0;
+    CREATE INDEX additions_last_use ON jobs(last_use) WHERE head > 0;
     CREATE INDEX jobs_returned ON jobs(number) WHERE NOT is_current;
     CREATE TABLE records(job INTEGER PRIMARY KEY REFERENCES jobs ON DELETE CASCADE, frame BLOB);
     CREATE TABLE names(job INTEGER REFERENCES jobs ON DELETE CASCADE, name TEXT, PRIMARY KEY(job, name)) WITHOUT ROWID;

@@ -34,11 +34,11 @@ extension JobArchive {
         Value(filter.period.lowerBound.microseconds), Value(filter.period.upperBound.microseconds)
       )
       let oldest = try database.integer(
-        "SELECT number FROM jobs WHERE submitted >= ? ORDER BY submitted, number LIMIT 1",
+        "SELECT number FROM jobs WHERE head = 0 AND submitted >= ? ORDER BY submitted, number LIMIT 1",
         [since]
       )
       let newest = try database.integer(
-        "SELECT number FROM jobs WHERE submitted < ? ORDER BY submitted DESC, number DESC LIMIT 1",
+        "SELECT number FROM jobs WHERE head = 0 AND submitted < ? ORDER BY submitted DESC, number DESC LIMIT 1",
         [until]
       )
       guard oldest > 0, newest > 0 else { return [] }
@@ -48,7 +48,9 @@ extension JobArchive {
         filter.before &- 1,
         filter.period.upperBound.microseconds == .max ? UInt64.max : UInt64(newest)
       )
-      var sql = "SELECT \(Self.checkedColumns) FROM jobs WHERE number BETWEEN ?1 AND ?2"
+      let index = filter.user == nil ? "jobs_whole" : "jobs_user"
+      var sql =
+        "SELECT \(Self.checkedColumns) FROM jobs INDEXED BY \(index) WHERE head = 0 AND number BETWEEN ?1 AND ?2"
       var values = [Value(low), Value(high)]
       func require(_ condition: String, _ arguments: Value...) {
         sql += " AND \(condition)"
@@ -57,7 +59,7 @@ extension JobArchive {
       if !filter.all {
         let cutoff = Value(WallTime.machine.microseconds - MasterCore.Settings().recent.microseconds)
         let used =
-          "SELECT number FROM jobs INDEXED BY jobs_last_use WHERE last_use >= ? AND number BETWEEN ?1 AND ?2"
+          "SELECT number FROM jobs INDEXED BY jobs_last_use WHERE head = 0 AND last_use >= ? AND number BETWEEN ?1 AND ?2"
         require("number IN (\(used)) AND ended >= ?", cutoff, cutoff)
       }
       if !forgotten.isEmpty { require("NOT instr(?, ' ' || number || ' ')", .text(forgotten)) }
@@ -73,8 +75,7 @@ extension JobArchive {
         let message = Reeve_Api_V1_Job.with { $0.labels = [label.name: label.value] }
         require("instr(progress, ?)", .blob(try message.serializedBytes()))
       }
-      // The plus signs keep SQLite from using this index, after which it would have to sort.
-      require("is_current AND +submitted >= ? AND +submitted < ?", since, until)
+      require("is_current AND submitted >= ? AND submitted < ?", since, until)
       return try database.rows(sql + " ORDER BY number DESC LIMIT ?", values + [Value(filter.limit)]) { row in
         let bytes = try Self.progress(in: row)
         return ListedJob(

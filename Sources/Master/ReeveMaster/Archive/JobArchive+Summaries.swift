@@ -12,9 +12,11 @@ extension JobArchive {
   private static let summaryBytesMax = 8 << 10
   private static let summaryBatch = 400
 
-  /// Empty: the job is too large.
+  /// Empty: the job is too large, or has several rows.
   static func summary(of row: ArchiveRow, history: FileHistory) throws -> [UInt8] {
-    guard row.progress.counts.total <= summaryTasksMax else { return [] }
+    guard row.progress.counts.total <= summaryTasksMax, !row.job.isAddition,
+      row.job.parts[0].archivedAdditions.isEmpty
+    else { return [] }
     var (query, message) = (SpanQuery(), Reeve_Api_V1_StreamRecordsResponse())
     query.since = WallTime.none
     let page = ArchivedSpans(row.job).page(for: query)
@@ -25,7 +27,7 @@ extension JobArchive {
 
   /// The lowest number of the jobs that may have ended at a time or later. `nil`: none has.
   func firstJob(endedSince time: WallTime) throws(Refusal) -> JobNumber? {
-    let sql = "SELECT min(number) FROM jobs INDEXED BY jobs_last_use WHERE last_use >= ?"
+    let sql = "SELECT min(number) FROM jobs INDEXED BY jobs_last_use WHERE head = 0 AND last_use >= ?"
     let number = try read { try $0.integer(sql, [Value(time.microseconds)]) }
     return number > 0 ? JobNumber(.init(clamping: number)) : nil
   }
@@ -35,8 +37,8 @@ extension JobArchive {
   func summaries(for query: SpanQuery) throws(Refusal) -> (jobs: [(JobNumber, [UInt8]?)], next: JobNumber?) {
     let forgotten = forgotten
     let sql = """
-      SELECT number, user, name, submitted, ended, summary, summary_checksum FROM jobs
-      WHERE number >= ?1 AND +number > (SELECT iif(is_complete = 1, 0, outdated) FROM status)
+      SELECT number, user, name, submitted, ended, summary, summary_checksum FROM jobs INDEXED BY jobs_whole
+      WHERE head = 0 AND number >= ?1 AND +number > (SELECT iif(is_complete = 1, 0, outdated) FROM status)
         AND (?2 = '' OR ?2 = user) AND (?3 = '' OR ?3 = name) AND +submitted < ?4 AND ended >= ?5
       ORDER BY number LIMIT \(Self.summaryBatch)
       """

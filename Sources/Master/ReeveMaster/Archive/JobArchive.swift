@@ -26,8 +26,6 @@ final class JobArchive: Sendable {
   private static let blockTasks = 1_024
   /// The entries of a job in the indices, and of a block.
   private static let rowBytes = 256
-  /// One look-up stops at this size of definitions, because a small record can hold a large one.
-  private static let lookUpBytesMax = 128 << 20
 
   /// - Throws: `JournalError` if the file is from another version.
   init(in directory: String) throws {
@@ -71,61 +69,6 @@ final class JobArchive: Sendable {
     try file.read(body)
   }
 
-  /// The jobs that match any key, by ascending number, and whether no others can exist.
-  func jobs(matching keys: [ArchiveKey]) throws(Refusal) -> (jobs: [ArchivedJob], isComplete: Bool) {
-    let (forgotten, isDamaged) = (forgotten, file.isDamaged)
-    return try read { database in
-      try database.run("BEGIN")
-      defer { try? database.run("COMMIT") }
-      let isComplete = try database.integer("SELECT is_complete FROM status") == 1
-      let outdated = isComplete ? 0 : try database.integer("SELECT outdated FROM status")
-      let numbers = Set(try keys.flatMap { try Self.numbers(matching: $0, in: database) })
-      // The core asks by number for the relatives of a job, which can't be read apart.
-      let isBounded = keys.contains { if case .number = $0 { false } else { true } }
-      var (jobs, bytes) = ([ArchivedJob](), 0)
-      for number in numbers.sorted() where number > outdated && !forgotten.contains(number) {
-        guard bytes < Self.lookUpBytesMax || !isBounded else {
-          let problem = "the request names more than \(Self.lookUpBytesMax >> 20)MiB of archived jobs"
-          throw Refusal(.tooLarge, field: "job", problem, hint: "name fewer jobs at a time")
-        }
-        let frame = try database.rows("SELECT frame FROM records WHERE job = ?", [.integer(number)]) {
-          $0.blob(0)
-        }
-        let record = try Self.payload(of: frame.first ?? [], job: number)
-        bytes += record.count
-        jobs.append(try decodeArchivedJob(record))
-      }
-      return (jobs, isComplete && !isDamaged)
-    }
-  }
-
-  /// Asks two indices, because a flipped bit in one would free the ID of a job.
-  private static func numbers(named name: String, in database: SQLiteDatabase) throws -> [Int64] {
-    let found = try database.rows("SELECT job FROM names INDEXED BY names_name WHERE name = ?", [.text(name)])
-    { $0.integer(0) }
-    let twins = try database.rows("SELECT job FROM names INDEXED BY names_twin WHERE name = ?", [.text(name)])
-    { $0.integer(0) }
-    guard found == twins else { throw SQLiteDatabase.Failure.damage("the indices of the names differ") }
-    return found
-  }
-
-  private static func numbers(matching key: ArchiveKey, in database: SQLiteDatabase) throws -> [Int64] {
-    switch key {
-    case .number(let number):
-      try database.rows("SELECT number FROM jobs WHERE number = ?", [Value(number.rawValue)]) {
-        $0.integer(0)
-      }
-    case .name(let name): try SerialPatterns.matching(name).flatMap { try numbers(named: $0, in: database) }
-    case .task(let task):
-      try database.rows(
-        "SELECT job FROM (SELECT first_task, job \(nextBlock)) WHERE first_task <= ?1",
-        [Value(task.rawValue)]
-      ) {
-        $0.integer(0)
-      }
-    }
-  }
-
   static let nextBlock = "FROM results WHERE next_task > ?1 ORDER BY next_task LIMIT 1"
 
   /// The block of results around a task, by ascending task. Empty: there is none.
@@ -163,16 +106,6 @@ final class JobArchive: Sendable {
     return payload
   }
 
-  /// The users that have a job with this ID, file ID or serial.
-  func owners(of id: JobID) throws(Refusal) -> [String] {
-    let forgotten = forgotten
-    return try read { database in
-      try Self.numbers(matching: .name(id.text), in: database).filter { !forgotten.contains($0) }.flatMap {
-        try database.rows("SELECT user FROM jobs WHERE number = ?", [.integer($0)]) { $0.text(0) }
-      }
-    }
-  }
-
   /// Adds the needs of the jobs that the core doesn't know.
   func complete(_ needs: FileNeeds) throws(Refusal) -> FileNeeds {
     var result = needs
@@ -185,7 +118,7 @@ final class JobArchive: Sendable {
     let oldestKept = WallTime.machine.microseconds - needs.keptFor.microseconds
     for id in needs.unknown {
       let lastUse = try read {
-        try $0.integer("SELECT last_use FROM jobs WHERE file_id = ?", [.text(id.text)])
+        try $0.integer("SELECT last_use FROM jobs WHERE head = 0 AND file_id = ?", [.text(id.text)])
       }
       if lastUse == 0 { result.unknown.append(id) } else if lastUse > oldestKept { result.recent.append(id) }
     }
@@ -237,20 +170,31 @@ final class JobArchive: Sendable {
     let (number, progress): (Value, [UInt8]) = (
       Value(row.job.number.rawValue), try Reeve_Api_V1_Job(job).serializedBytes()
     )
-    let texts = "\(job.name)\(job.shown)\(job.ended.microseconds)\(Int64(clamping: job.reasons.rawValue))"
+    // A search for the unsuccessful tasks of a job must find skipped ones, too.
+    let state = row.job.isAddition && job.counts[.skipped] > 0 ? "cancelled" : job.shown
+    let last = row.job.parts[row.job.parts.count - 1]
+    let place =
+      row.job.isAddition
+      ? [Value(row.job.head.rawValue), Value(last.nextTask.rawValue), Value(last.nextPosition)]
+      : [Value(0), Value(0), Value(0)]
+    let texts = "\(job.name)\(state)\(job.ended.microseconds)\(Int64(clamping: job.reasons.rawValue))"
     let columns: [Value] = [
-      number, .text(job.user), .text(job.id.text), .text(job.name), .text(job.shown),
+      number, .text(job.user), .text(job.id.text), .text(job.name), .text(state),
       .integer(job.submitted.microseconds), .integer(job.ended.microseconds), Value(job.reasons.rawValue),
       .text(row.fileID.text), .integer(row.lastUse.microseconds), .blob(progress),
       .integer(checksum(progress + texts.utf8)), .integer(checksum(summary)), .blob(summary),
     ]
-    try run("REPLACE INTO jobs VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 1, ?, 0, ?, ?, ?)", columns)
+    try run(
+      "REPLACE INTO jobs VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 1, ?, 0, ?, ?, ?, ?, ?, ?)",
+      columns + place
+    )
     for name in row.names { try run("REPLACE INTO names VALUES(?, ?)", [number, .text(name)]) }
   }
 
   static let measureJob = """
     UPDATE jobs SET bytes = \(rowBytes) + length(progress) + coalesce(length(summary), 0)
       + (SELECT length(frame) FROM records WHERE job = ?1)
+      + (SELECT coalesce(sum(3 * length(name)), 0) FROM names WHERE job = ?1)
       + (SELECT coalesce(sum(\(rowBytes) + length(frame) + coalesce(length(frame_with_files), 0)), 0)
         FROM results WHERE job = ?1) WHERE number = ?1
     """
@@ -269,7 +213,7 @@ final class JobArchive: Sendable {
       [.text(user), Value(Int(excess) / rowBytes + 1 + spared.count)]
     ) { (number: $0.integer(0), bytes: $0.integer(1)) }
     for job in oldest where excess > 0 && !spared.contains(job.number) {
-      try database.run("DELETE FROM jobs WHERE number = ?", [.integer(job.number)])
+      try database.run(deleteJob, [.integer(job.number)])
       excess -= job.bytes
     }
   }
@@ -279,7 +223,8 @@ final class JobArchive: Sendable {
     switch entry {
     case .jobsForgotten(let numbers):
       unwritten.withLock { $0 += numbers.map { (job: $0, isForgotten: true) } }
-    case .jobUnarchived(let job): unwritten.withLock { $0.append((job: job.number, isForgotten: false)) }
+    case .jobUnarchived(let job):
+      unwritten.withLock { $0 += job.rowNumbers.map { (job: $0, isForgotten: false) } }
     case .versionSet(let version): file.raiseVersion(to: version)
     default: break
     }
@@ -316,19 +261,23 @@ final class JobArchive: Sendable {
   }
 
   static let markReturned = "UPDATE jobs SET is_current = 0 WHERE number = ?"
+  private static let deleteJob = "DELETE FROM jobs WHERE number = ?1 OR head > 0 AND head = ?1"
 
   /// Removes the jobs whose last use is longer ago than `time`.
   func expire(after time: TimeSpan) throws(Refusal) {
     let cutoff = WallTime.machine.microseconds - time.microseconds
-    // Small transactions need little free space.
-    let oldest = "SELECT number FROM jobs WHERE last_use < ? AND is_current LIMIT 1000"
-    var count: Int64 = 0
-    repeat {
-      try write { database in
-        try database.run("DELETE FROM jobs WHERE number IN (\(oldest))", [.integer(cutoff)])
-        count = try database.integer("SELECT changes()")
-      }
-    } while count > 0
+    // Each kind has its own index.
+    for kind in ["head > 0", "head = 0"] {
+      // Small transactions need little free space.
+      let oldest = "SELECT number FROM jobs WHERE \(kind) AND last_use < ? AND is_current LIMIT 1000"
+      var count: Int64 = 0
+      repeat {
+        try write { database in
+          try database.run("DELETE FROM jobs WHERE number IN (\(oldest))", [.integer(cutoff)])
+          count = try database.integer("SELECT changes()")
+        }
+      } while count > 0
+    }
   }
 
   /// Adds the jobs of another archive. A job that was used later here stays as it is.
@@ -371,7 +320,7 @@ final class JobArchive: Sendable {
       try database.transaction {
         for (job, isForgotten) in changes {
           try database.run(
-            isForgotten ? "DELETE FROM jobs WHERE number = ?" : Self.markReturned,
+            isForgotten ? Self.deleteJob : Self.markReturned,
             [Value(job.rawValue)]
           )
         }

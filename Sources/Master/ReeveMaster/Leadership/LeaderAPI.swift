@@ -62,15 +62,14 @@ struct LeaderAPI: ClusterAPI {
     // The core will refuse to forget jobs that others need, and a refused command must change nothing.
     var (selected, reusers, files) = (Set<JobID>(), Set<JobID>(), Set<JobID>())
     for selector in selectors {
-      for part in await copies(.job(JobID(selector.job))) {
-        if part.isAwaited { return [] }
+      for part in await copies(.job(JobID(selector.job), limit: 1)) {
         files.formUnion(part.deletable)
         selected.insert(part.spec.id.qualified(by: part.user))
         reusers.formUnion(part.reusers.map { $0.qualified(by: part.user) })
       }
     }
-    let revocable = await copies(.revocable(needing: selectors.map { JobID($0.job) }))
-    guard reusers.isSubset(of: selected), revocable.isEmpty else { return [] }
+    let dependent = await copies(.dependent(needing: selectors.map { JobID($0.job) }))
+    guard reusers.isSubset(of: selected), dependent.isEmpty else { return [] }
     do throws(Refusal) { _ = try await execute(.deleteFiles, selectors, by: user, as: nil) } catch {
       var refusal = error
       if refusal.field == "disk" { return files }

@@ -117,10 +117,8 @@ extension MasterCore {
     if job.counts != recounted {
       problems.append("job \(job.spec.id) counts \(job.counts), has \(recounted)")
     }
-    if !cluster.state.jobs.isOver(job.head),
-      !job.externalTargets.allSatisfy({ cluster.state.jobs.has($0.job) })
-    {
-      problems.append("job \(job.spec.id) depends on a removed job")
+    if job.externalTargets.contains(where: { $0.verdict != .none && cluster.state.jobs.has($0.job) }) {
+      problems.append("job \(job.spec.id) keeps the outcome of a present job")
     }
     var recomputed = job
     recomputed.recountUnmet(externalUnmet: cluster.state.externalUnmet(of: job))
@@ -138,7 +136,8 @@ extension MasterCore {
   }
 
   private func violations(of openJob: OpenJob, _ id: JobID) -> [String] {
-    var (recounted, violations) = (TaskCounts(), [String]())
+    var recounted = openJob.archived.tasks
+    var violations: [String] = []
     for part in openJob.parts { recounted += cluster.state.jobs[part].counts }
     if recounted != openJob.counts {
       violations.append("open job \(id) counts \(openJob.counts), has \(recounted)")

@@ -104,7 +104,7 @@ package struct MasterCore: Core {
 
   package mutating func handle(_ event: MasterEvent, at now: Now, into effects: inout [MasterEffect]) {
     extendDeadlinesIfLate(at: now.boot)
-    guard cluster.state.jobs.removed.jobs > 0 || !cluster.archive.lookups.isEmpty else {
+    guard !cluster.state.jobs.removed.isEmpty || !cluster.archive.lookups.isEmpty else {
       return dispatch(event, at: now, into: &effects)
     }
     handleAfterLookup(event, at: now, into: &effects)

@@ -1,7 +1,11 @@
-/// A finished job with everything that the master's state had about it. It keeps its numbers.
+/// A finished job, or ended additions of an open job, with everything that the master's state had about them.
+///
+/// They keep their numbers. In the archive, each addition that has left its job has a row of its own.
 package struct ArchivedJob: Hashable, Sendable {
   /// In the order of their numbers. Never empty.
   package var parts: [SnapshotJob]
+  /// Whether the first part only describes the job, and has no tasks. Queries can then do without the real one.
+  package var isAddition = false
   /// `nil`: the job belongs to the queue.
   package var framework: SnapshotFramework?
   /// The other jobs whose results this one reuses, or that reuse its results.
@@ -16,19 +20,38 @@ package struct ArchivedJob: Hashable, Sendable {
 
   package init(parts: [SnapshotJob]) { self.parts = parts }
 
-  package var number: JobNumber { parts[0].job.number }
+  package var head: JobNumber { parts[0].job.number }
+  /// The parts that have left the master's state.
+  package var movedParts: ArraySlice<SnapshotJob> { parts.dropFirst(isAddition ? 1 : 0) }
+  package var number: JobNumber { parts[movedParts.startIndex].job.number }
+  /// The numbers of its rows in the archive.
+  package var rowNumbers: [JobNumber] { isAddition ? movedParts.map(\.job.number) : [head] }
 
   /// The size of the definitions in bytes.
   package var wireBytesMax: Int { parts.reduce(0) { $0 + $1.job.spec.wireBytesMax } }
+
+  /// Adds later additions of the same job, so that all return in one step.
+  package mutating func append(_ additions: ArchivedJob) {
+    parts += additions.movedParts
+    resizedTemplates += additions.resizedTemplates
+    outputs += additions.outputs
+    repeats += additions.repeats
+    cancellations += additions.cancellations
+    writes += additions.writes
+  }
 }
 
 /// Finds jobs in the archive.
 package enum ArchiveKey: Hashable, Sendable {
-  /// The number of a job's first part.
+  /// The number of a row.
   case number(JobNumber)
   case task(TaskNumber)
   /// One of `ArchiveRow.names`, or a serial that one of them covers. Several jobs can share it.
   case name(String)
+  /// The additions of a job that have a trait.
+  case trait(AdditionTrait, of: JobNumber)
+  /// The first additions of a job that pass a filter.
+  case additions(PartFilter, of: JobNumber)
 }
 
 /// A job for the archive, with the values that find and list it.
@@ -74,4 +97,6 @@ package struct RemovedJobs: Hashable, Sendable {
   package var forgottenSets: [JobID: JobNumber] = [:]
 
   package init() {}
+
+  package var isEmpty: Bool { jobs <= 0 && tasks.ended == 0 }
 }

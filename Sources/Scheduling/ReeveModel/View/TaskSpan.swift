@@ -81,8 +81,10 @@ package struct SpanQuery: Hashable, Sendable {
 
 package struct SpanPage: Hashable, Sendable {
   package var spans: [TaskSpan] = []
-  /// The matching jobs that need no further page.
+  /// The matching jobs and additions that need no further page.
   package var listedJobs: [JobNumber] = []
+  /// The listed jobs that have further additions in the archive.
+  package var partialJobs: [JobNumber] = []
   package var unknownKeys: [TaskSelector.Indexed] = []
   /// `nil`: this is the last page.
   package var next: SpanQuery?

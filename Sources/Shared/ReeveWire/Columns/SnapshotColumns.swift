@@ -20,6 +20,8 @@ extension Reeve_V1_SnapshotJobs {
       if job.hasRetriedEndedTasks { reopened.append(UInt32(index)) }
       if !job.locality.isEmpty { localities.append(Reeve_V1_SnapshotLocality(job.locality, of: index)) }
       if job.closed != .none { closed.append(Reeve_V1_SnapshotClosed(job, of: index)) }
+      guard !job.archivedAdditions.isEmpty else { continue }
+      archivedAdditions.append(Reeve_V1_SnapshotAdditions(job.archivedAdditions, of: index))
     }
   }
 }
@@ -73,6 +75,10 @@ extension Array where Element == SnapshotJob {
     for row in wire.localities {
       try check("localities", indices: [row.job], of: count)
       self[Int(row.job)].locality = try LocalityCounts("localities.counts", wire: row.counts)
+    }
+    for row in wire.archivedAdditions {
+      try check("archived_additions", indices: [row.job], of: count)
+      self[Int(row.job)].archivedAdditions = try ArchivedAdditions(wire: row)
     }
     try check("reopened", indices: wire.reopened, of: count)
     for job in wire.reopened { self[Int(job)].hasRetriedEndedTasks = true }
@@ -139,6 +145,28 @@ extension RunLengthMap<UnstartedEnd>.ValueRun {
     let reason = try FailureReason("called_off.reason", number: wire.reason)
     let wall = try WallTime("called_off.wall_micros", wire: wire.wallMicros)
     self.init(first: wire.first, count: wire.count, UnstartedEnd(reason, at: wall))
+  }
+}
+
+extension Reeve_V1_SnapshotAdditions {
+  fileprivate init(_ additions: ArchivedAdditions, of index: Int) {
+    self.init()
+    job = UInt32(index)
+    tasks = finalStates.map { UInt64(clamping: additions.tasks[$0]) }
+    entries = UInt64(clamping: additions.entries)
+    dependencyFailures = UInt64(clamping: additions.dependencyFailures)
+  }
+}
+
+extension ArchivedAdditions {
+  fileprivate init(wire: Reeve_V1_SnapshotAdditions) throws(WireError) {
+    try check("archived_additions.tasks", length: wire.tasks.count, is: finalStates.count)
+    try check("archived_additions", wire.tasks + [wire.entries, wire.dependencyFailures], bits: 60)
+    guard wire.entries > 0 else { throw WireError("archived_additions.entries", "expected at least one") }
+    self.init()
+    for (state, count) in zip(finalStates, wire.tasks) { tasks[state] = Int(count) }
+    entries = Int(wire.entries)
+    dependencyFailures = Int(wire.dependencyFailures)
   }
 }
 

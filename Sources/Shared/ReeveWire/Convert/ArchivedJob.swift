@@ -5,6 +5,7 @@ import SwiftProtobuf
 package func encodeArchivedJob(_ job: ArchivedJob) throws -> [UInt8] {
   var wire = Reeve_V1_ArchivedJob()
   wire.parts = Reeve_V1_SnapshotJobs(job.parts)
+  wire.isAddition = job.isAddition
   if let framework = job.framework { wire.framework = Reeve_V1_SnapshotFramework(framework) }
   wire.relatives = job.relatives.map { $0.rawValue }
   wire.resizedTemplates = job.resizedTemplates.map { Reeve_V1_ResizedTemplate($0) }
@@ -22,10 +23,13 @@ package func decodeArchivedJob(_ bytes: [UInt8]) throws -> ArchivedJob {
 
 extension ArchivedJob {
   init(encoded bytes: [UInt8]) throws(WireError) {
-    guard let wire = try? Reeve_V1_ArchivedJob(serializedBytes: bytes), !wire.parts.jobs.isEmpty else {
+    guard let wire = try? Reeve_V1_ArchivedJob(serializedBytes: bytes),
+      wire.parts.jobs.count > (wire.isAddition ? 1 : 0)
+    else {
       throw WireError("parts", "missing or damaged")
     }
     self.init(parts: try [SnapshotJob](wire: wire.parts))
+    isAddition = wire.isAddition
     if wire.hasFramework { framework = try SnapshotFramework(wire: wire.framework) }
     relatives = wire.relatives.map { JobNumber($0) }
     for row in wire.resizedTemplates { resizedTemplates.append(try ResizedTemplate(wire: row)) }

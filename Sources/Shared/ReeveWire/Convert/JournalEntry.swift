@@ -232,6 +232,7 @@ extension Reeve_V1_JobSubmitted {
     needsTimeLeft = submitted.needsTimeLeft
     term = submitted.term.rawValue
     serial = submitted.serial
+    position = UInt64(submitted.position)
   }
 }
 
@@ -241,6 +242,14 @@ extension Reeve_V1_OuterTarget {
     job = target.job.rawValue
     first = target.first
     count = target.count
+    verdict = UInt32(target.verdict.rawValue)
+  }
+}
+
+extension ExternalTarget {
+  fileprivate init(wire: Reeve_V1_OuterTarget) throws(WireError) {
+    self.init(job: JobNumber(wire.job), first: wire.first, count: wire.count)
+    verdict = try FailureReason("outer_targets.verdict", number: wire.verdict)
   }
 }
 
@@ -257,14 +266,13 @@ extension SubmittedJob {
       firstTemplate: TemplateNumber(wire.firstTemplate),
       submitted: try WallTime("wall_micros", wire: wire.wallMicros),
       spec: spec,
-      externalTargets: wire.outerTargets.map {
-        ExternalTarget(job: JobNumber($0.job), first: $0.first, count: $0.count)
-      },
+      externalTargets: try wire.outerTargets.map(ExternalTarget.init(wire:)),
       constraints: wire.constraints.map { AttributeConstraint(wire: $0) },
       needsTimeLeft: wire.needsTimeLeft,
       term: Term(wire.term),
       serial: try check("serial", number: wire.serial)
     )
+    position = Int(try check("position", number: wire.position))
   }
 }
 

@@ -84,7 +84,7 @@ extension SnapshotPart {
   }
 }
 
-private let finalStates: [TaskState] = [.succeeded, .failed, .cancelled, .skipped]
+let finalStates: [TaskState] = [.succeeded, .failed, .cancelled, .skipped]
 
 extension Reeve_V1_SnapshotHead {
   fileprivate init(_ head: SnapshotHead) {

@@ -1218,6 +1218,9 @@ package nonisolated struct Reeve_V1_JobSubmitted: Sendable {
   /// the number that users see; 0 in the journal
   package var serial: UInt64 = 0
 
+  /// the tasks in the earlier parts of an open job; 0 in the journal
+  package var position: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1236,6 +1239,9 @@ package nonisolated struct Reeve_V1_OuterTarget: Sendable {
   package var first: UInt32 = 0
 
   package var count: UInt32 = 0
+
+  /// FailureReason, if the target has left without meeting the condition
+  package var verdict: UInt32 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3994,7 +4000,7 @@ nonisolated extension Reeve_V1_TermBegan: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_JobSubmitted: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobSubmitted"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{3}first_task\0\u{3}first_template\0\u{3}wall_micros\0\u{1}spec\0\u{3}outer_targets\0\u{1}constraints\0\u{3}needs_time_left\0\u{1}term\0\u{2}G\u{1}serial\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{3}first_task\0\u{3}first_template\0\u{3}wall_micros\0\u{1}spec\0\u{3}outer_targets\0\u{1}constraints\0\u{3}needs_time_left\0\u{1}term\0\u{2}G\u{1}serial\0\u{1}position\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4012,6 +4018,7 @@ nonisolated extension Reeve_V1_JobSubmitted: SwiftProtobuf.Message, SwiftProtobu
       case 8: try { try decoder.decodeSingularBoolField(value: &self.needsTimeLeft) }()
       case 9: try { try decoder.decodeSingularUInt32Field(value: &self.term) }()
       case 80: try { try decoder.decodeSingularUInt64Field(value: &self.serial) }()
+      case 81: try { try decoder.decodeSingularUInt64Field(value: &self.position) }()
       default: break
       }
     }
@@ -4052,6 +4059,9 @@ nonisolated extension Reeve_V1_JobSubmitted: SwiftProtobuf.Message, SwiftProtobu
     if self.serial != 0 {
       try visitor.visitSingularUInt64Field(value: self.serial, fieldNumber: 80)
     }
+    if self.position != 0 {
+      try visitor.visitSingularUInt64Field(value: self.position, fieldNumber: 81)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4066,6 +4076,7 @@ nonisolated extension Reeve_V1_JobSubmitted: SwiftProtobuf.Message, SwiftProtobu
     if lhs.needsTimeLeft != rhs.needsTimeLeft {return false}
     if lhs.term != rhs.term {return false}
     if lhs.serial != rhs.serial {return false}
+    if lhs.position != rhs.position {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4073,7 +4084,7 @@ nonisolated extension Reeve_V1_JobSubmitted: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_OuterTarget: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OuterTarget"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}first\0\u{1}count\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}first\0\u{1}count\0\u{1}verdict\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4084,6 +4095,7 @@ nonisolated extension Reeve_V1_OuterTarget: SwiftProtobuf.Message, SwiftProtobuf
       case 1: try { try decoder.decodeSingularUInt32Field(value: &self.job) }()
       case 2: try { try decoder.decodeSingularUInt32Field(value: &self.first) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.count) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.verdict) }()
       default: break
       }
     }
@@ -4099,6 +4111,9 @@ nonisolated extension Reeve_V1_OuterTarget: SwiftProtobuf.Message, SwiftProtobuf
     if self.count != 0 {
       try visitor.visitSingularUInt32Field(value: self.count, fieldNumber: 3)
     }
+    if self.verdict != 0 {
+      try visitor.visitSingularUInt32Field(value: self.verdict, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4106,6 +4121,7 @@ nonisolated extension Reeve_V1_OuterTarget: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.job != rhs.job {return false}
     if lhs.first != rhs.first {return false}
     if lhs.count != rhs.count {return false}
+    if lhs.verdict != rhs.verdict {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -659,6 +659,30 @@ package nonisolated struct Reeve_V1_SnapshotJobs: Sendable {
 
   package var requeues: [UInt32] = []
 
+  /// sparse
+  package var archivedAdditions: [Reeve_V1_SnapshotAdditions] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// The sums of the additions that have left an open job.
+package nonisolated struct Reeve_V1_SnapshotAdditions: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// the index in SnapshotJobs
+  package var job: UInt32 = 0
+
+  /// completed, failed, cancelled and skipped ones
+  package var tasks: [UInt64] = []
+
+  package var entries: UInt64 = 0
+
+  package var dependencyFailures: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1052,6 +1076,12 @@ package nonisolated struct Reeve_V1_ArchivedJob: @unchecked Sendable {
   package var dataSetPins: [Reeve_V1_DataSetPins] {
     get {_storage._dataSetPins}
     set {_uniqueStorage()._dataSetPins = newValue}
+  }
+
+  /// the first part only describes the job of the others
+  package var isAddition: Bool {
+    get {_storage._isAddition}
+    set {_uniqueStorage()._isAddition = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2200,7 +2230,7 @@ nonisolated extension Reeve_V1_SnapshotNode: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_SnapshotJobs: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotJobs"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{3}ended_micros\0\u{1}states\0\u{3}last_reasons\0\u{3}last_statuses\0\u{1}priorities\0\u{3}called_off\0\u{1}closed\0\u{1}resized\0\u{1}reopened\0\u{1}localities\0\u{3}attempts_after_end\0\u{2}\u{1c}usages\0\u{1}requeues\0\u{4}1reason_sets\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{3}ended_micros\0\u{1}states\0\u{3}last_reasons\0\u{3}last_statuses\0\u{1}priorities\0\u{3}called_off\0\u{1}closed\0\u{1}resized\0\u{1}reopened\0\u{1}localities\0\u{3}attempts_after_end\0\u{2}\u{1c}usages\0\u{1}requeues\0\u{3}archived_additions\0\u{4}0reason_sets\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2222,6 +2252,7 @@ nonisolated extension Reeve_V1_SnapshotJobs: SwiftProtobuf.Message, SwiftProtobu
       case 12: try { try decoder.decodeRepeatedFixed64Field(value: &self.attemptsAfterEnd) }()
       case 40: try { try decoder.decodeRepeatedMessageField(value: &self.usages) }()
       case 41: try { try decoder.decodeRepeatedUInt32Field(value: &self.requeues) }()
+      case 42: try { try decoder.decodeRepeatedMessageField(value: &self.archivedAdditions) }()
       case 90: try { try decoder.decodeRepeatedUInt64Field(value: &self.reasonSets) }()
       default: break
       }
@@ -2271,6 +2302,9 @@ nonisolated extension Reeve_V1_SnapshotJobs: SwiftProtobuf.Message, SwiftProtobu
     if !self.requeues.isEmpty {
       try visitor.visitPackedUInt32Field(value: self.requeues, fieldNumber: 41)
     }
+    if !self.archivedAdditions.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.archivedAdditions, fieldNumber: 42)
+    }
     if !self.reasonSets.isEmpty {
       try visitor.visitPackedUInt64Field(value: self.reasonSets, fieldNumber: 90)
     }
@@ -2293,6 +2327,52 @@ nonisolated extension Reeve_V1_SnapshotJobs: SwiftProtobuf.Message, SwiftProtobu
     if lhs.attemptsAfterEnd != rhs.attemptsAfterEnd {return false}
     if lhs.usages != rhs.usages {return false}
     if lhs.requeues != rhs.requeues {return false}
+    if lhs.archivedAdditions != rhs.archivedAdditions {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_SnapshotAdditions: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SnapshotAdditions"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}tasks\0\u{1}entries\0\u{3}dependency_failures\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.job) }()
+      case 2: try { try decoder.decodeRepeatedUInt64Field(value: &self.tasks) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.entries) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.dependencyFailures) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.job != 0 {
+      try visitor.visitSingularUInt32Field(value: self.job, fieldNumber: 1)
+    }
+    if !self.tasks.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.tasks, fieldNumber: 2)
+    }
+    if self.entries != 0 {
+      try visitor.visitSingularUInt64Field(value: self.entries, fieldNumber: 3)
+    }
+    if self.dependencyFailures != 0 {
+      try visitor.visitSingularUInt64Field(value: self.dependencyFailures, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_SnapshotAdditions, rhs: Reeve_V1_SnapshotAdditions) -> Bool {
+    if lhs.job != rhs.job {return false}
+    if lhs.tasks != rhs.tasks {return false}
+    if lhs.entries != rhs.entries {return false}
+    if lhs.dependencyFailures != rhs.dependencyFailures {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2940,7 +3020,7 @@ nonisolated extension Reeve_V1_EpochTasks: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ArchivedJob"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}parts\0\u{1}framework\0\u{1}relatives\0\u{3}resized_templates\0\u{1}outputs\0\u{1}repeats\0\u{1}cancellations\0\u{1}writes\0\u{4}\u{9}data_set_pins\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}parts\0\u{1}framework\0\u{1}relatives\0\u{3}resized_templates\0\u{1}outputs\0\u{1}repeats\0\u{1}cancellations\0\u{1}writes\0\u{4}\u{9}data_set_pins\0\u{3}is_addition\0")
 
   fileprivate class _StorageClass {
     var _parts: Reeve_V1_SnapshotJobs? = nil
@@ -2952,6 +3032,7 @@ nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf
     var _cancellations: [Reeve_V1_CommandRecord] = []
     var _writes: [Reeve_V1_SnapshotNodeWrites] = []
     var _dataSetPins: [Reeve_V1_DataSetPins] = []
+    var _isAddition: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2971,6 +3052,7 @@ nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf
       _cancellations = source._cancellations
       _writes = source._writes
       _dataSetPins = source._dataSetPins
+      _isAddition = source._isAddition
     }
   }
 
@@ -2998,6 +3080,7 @@ nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf
         case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._cancellations) }()
         case 8: try { try decoder.decodeRepeatedMessageField(value: &_storage._writes) }()
         case 17: try { try decoder.decodeRepeatedMessageField(value: &_storage._dataSetPins) }()
+        case 18: try { try decoder.decodeSingularBoolField(value: &_storage._isAddition) }()
         default: break
         }
       }
@@ -3037,6 +3120,9 @@ nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf
       if !_storage._dataSetPins.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._dataSetPins, fieldNumber: 17)
       }
+      if _storage._isAddition != false {
+        try visitor.visitSingularBoolField(value: _storage._isAddition, fieldNumber: 18)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3055,6 +3141,7 @@ nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._cancellations != rhs_storage._cancellations {return false}
         if _storage._writes != rhs_storage._writes {return false}
         if _storage._dataSetPins != rhs_storage._dataSetPins {return false}
+        if _storage._isAddition != rhs_storage._isAddition {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -158,7 +158,7 @@ import Testing
     #expect(ids == ["a"])
   }
 
-  @Test mutating func `a retry brings back the dependencies, which then stay`() {
+  @Test mutating func `a retry brings back the dependencies, which leave again after their end`() {
     finish("a")
     submit("b", after: "a")
     move()
@@ -171,9 +171,9 @@ import Testing
     master.offer(.cores(10, memory: 64))
     master.report { [end = master.end(1)] in $0.ends = [end] }
     move()
+    #expect(ids == ["b"])
     order(.forget, "a")
-    #expect(refusal.contains("unfinished jobs depend on it"))
-    #expect(ids == ["a", "b"])
+    #expect(refusal.isEmpty && master.core.violations().isEmpty)
   }
 
   @Test mutating func `a forgotten job frees its ID, but not its files or its dependents`() {

@@ -120,7 +120,7 @@ extension PowerCutTests {
 
   /// Tries to forget a job. The runtime asks before, so that it deletes no files in vain.
   private mutating func isKeptForLostNode(_ job: String) -> Bool {
-    master.turn(.copiesWanted(master.request(), .revocable(needing: [JobID(job)])))
+    master.turn(.copiesWanted(master.request(), .dependent(needing: [JobID(job)])))
     var users: [JobCopy] = []
     for case .copied(_, let found) in master.sent { users = found }
     master.order(.forget, job)

@@ -13,16 +13,14 @@ struct JobAnalysis: Sendable {
 
   let call: UserCall
   let job: JobProgress
-  private let parts: [JobCopy]
 
   init(_ id: String, for call: UserCall) async throws {
     self.call = call
-    parts = try await call.parts(ofJob: id)
     job = try await call.job(id)
   }
 
   /// Whether the caller may see the output of the tasks.
-  var isReadable: Bool { call.caller.may(.readJob, owner: parts.first?.user ?? "") }
+  var isReadable: Bool { call.caller.may(.readJob, owner: job.user) }
 
   /// Passes the tasks in some states to `body`, each with the index of its step. Reused tasks are left out.
   ///
@@ -40,7 +38,9 @@ struct JobAnalysis: Sendable {
     let pass = states.reduce(0) { $0 + job.counts[$1] } > Self.smallJobMax ? await Self.largeJobs.pass() : nil
     defer { pass?.release() }
     var (steps, batch) = (RowNames(), Batch(needsMembers: withMembers))
-    for part in parts {
+    var filter = PartFilter()
+    filter.skipsCompleted = !states.contains(.succeeded)
+    try await call.forEachPart(of: job, filter) { part in
       var (entry, step) = (-1, 0)
       var view = TaskView(number: part.firstTask, name: "", job: job.id, state: .blocked)
       view.user = job.user
@@ -67,6 +67,7 @@ struct JobAnalysis: Sendable {
         batch.steps.append(step)
         if batch.views.count == Self.batchSize { try await flush(&batch, body) }
       }
+      return true
     }
     try await flush(&batch, body)
     return steps.names

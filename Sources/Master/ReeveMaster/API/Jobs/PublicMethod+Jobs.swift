@@ -41,14 +41,14 @@ extension PublicMethod {
         Reeve_Api_V1_Job(try await call.job(request.jobID))
       },
       .unary(JobRPC.GetJobGraph.descriptor, .view) { (request: Reeve_Api_V1_GetJobGraphRequest, call) in
-        Reeve_Api_V1_JobGraph(try await call.parts(ofJob: request.jobID))
+        try await call.graph(ofJob: request.jobID)
       },
       .unary(JobRPC.GetJobStateMap.descriptor, .view) { (request: Reeve_Api_V1_GetJobStateMapRequest, call) in
         let tasksMax = Reeve_Api_V1_JobStateMap.tasksMax
         let start = Int(try Refusal.check(request.startPosition, in: 0...Int32.max, field: "start_position"))
         let limit = try Refusal.check(request.limit, in: 0...tasksMax, field: "limit")
         let end = start + Int(limit == 0 ? tasksMax : limit)
-        return Reeve_Api_V1_JobStateMap(try await call.parts(ofJob: request.jobID), at: start..<end)
+        return try await call.stateMap(ofJob: request.jobID, at: start..<end)
       },
       .unary(JobRPC.ListJobs.descriptor, .view) { (request: Reeve_Api_V1_ListJobsRequest, call) in
         try await buildPage { try await JobListing(request, for: call).response() }

@@ -59,21 +59,63 @@ struct RecordStream: Sendable {
   }
 
   func run() async throws {
-    var (next, listedJobs, unknownKeys) = (SpanQuery?.some(query), [JobNumber](), [TaskSelector.Indexed]())
-    while let current = next {
+    let listing = try await sendPages(from: query) { current in
+      guard case .spans(let page) = await call.runtime.answer(.spans(current)) else {
+        throw Refusal.unexpectedAnswer
+      }
+      return page
+    }
+    guard let since = query.since else { return }
+    try await sendAdditions(missingFrom: listing, keys: query.keys)
+    for key in listing.unknownKeys { try await sendArchivedJob(.name(key.name), keys: [key]) }
+    if query.keys == nil { try await sendArchivedJobs(since: since, except: Set(listing.listedJobs)) }
+  }
+
+  /// - Returns: The jobs and the unknown keys of all pages.
+  private func sendPages(from first: SpanQuery, _ page: (SpanQuery) async throws -> SpanPage) async throws
+    -> SpanPage
+  {
+    var listing = SpanPage()
+    listing.next = first
+    while let current = listing.next {
       try await send {
-        guard case .spans(let page) = await call.runtime.answer(.spans(current)) else {
-          throw Refusal.unexpectedAnswer
-        }
-        next = page.next
-        listedJobs += page.listedJobs
-        unknownKeys += page.unknownKeys
+        let page = try await page(current)
+        listing.next = page.next
+        listing.listedJobs += page.listedJobs
+        listing.partialJobs += page.partialJobs
+        listing.unknownKeys += page.unknownKeys
         return try .init(page.spans, history: call.runtime.history)
       }
     }
-    guard let since = query.since else { return }
-    for key in unknownKeys { try await sendArchivedJob(.name(key.name), keys: [key]) }
-    if query.keys == nil { try await sendArchivedJobs(since: since, except: Set(listedJobs)) }
+    return listing
+  }
+
+  /// Sends the archived additions of the listed jobs.
+  private func sendAdditions(missingFrom listing: SpanPage, keys: ArraySlice<TaskSelector.Indexed>?)
+    async throws
+  {
+    let listedParts = Set(listing.partialJobs.isEmpty ? [] : listing.listedJobs)
+    for head in Set(listing.partialJobs).sorted() {
+      var filter = PartFilter()
+      while true {
+        let rows = try await read { [filter] in try $0.jobs(matching: [.additions(filter, of: head)]).jobs }
+        guard let last = rows.last?.parts.last else { break }
+        filter.after = TaskNumber(last.nextTask.rawValue - 1)
+        let unlisted = rows.filter { !listedParts.contains($0.number) }
+        guard var additions = unlisted.first else { continue }
+        for row in unlisted.dropFirst() { additions.append(row) }
+        _ = try await sendSpans(of: additions, keys: keys)
+      }
+    }
+  }
+
+  private func sendSpans(of job: ArchivedJob, keys: ArraySlice<TaskSelector.Indexed>?) async throws
+    -> SpanPage
+  {
+    let spans = ArchivedSpans(job)
+    var first = query
+    first.keys = keys
+    return try await sendPages(from: first, spans.page(for:))
   }
 
   private func sendArchivedJobs(since: WallTime, except listedJobs: Set<JobNumber>) async throws {
@@ -109,16 +151,9 @@ struct RecordStream: Sendable {
         hint: "try again when a healthy master leads"
       )
     }
-    for spans in jobs.map(ArchivedSpans.init) {
-      var next = SpanQuery?.some(query)
-      next?.keys = keys
-      while let current = next {
-        try await send {
-          let page = spans.page(for: current)
-          next = page.next
-          return try .init(page.spans, history: call.runtime.history)
-        }
-      }
+    // An addition that has left with its job can still have an older row of its own.
+    for job in jobs where !job.isAddition || jobs[0].head != job.head || jobs[0].isAddition {
+      try await sendAdditions(missingFrom: sendSpans(of: job, keys: keys), keys: keys)
     }
   }
 

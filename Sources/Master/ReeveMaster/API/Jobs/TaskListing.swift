@@ -1,5 +1,6 @@
 import ReeveAPI
 import ReeveCore
+import ReeveGateway
 import ReeveModel
 import ReeveRuntime
 import SwiftProtobuf
@@ -70,14 +71,14 @@ struct TaskListing: Sendable {
 
   /// `nil`: the job has no task at `startPosition`.
   private func positionBeforeStart() async throws(Refusal) -> ListPosition? {
-    var index = startPosition
-    for part in try await call.parts(ofJob: jobID) {
-      if index < part.layout.count {
-        return ListPosition(number: part.firstTask.rawValue + UInt64(index) - 1)
-      }
-      index -= part.layout.count
+    var filter = PartFilter()
+    filter.firstPosition = startPosition
+    filter.limit = 1
+    guard let part = await call.cluster.copies(.parts(try await call.job(jobID).reference, filter)).first
+    else {
+      return nil
     }
-    return nil
+    return ListPosition(number: part.firstTask.rawValue + UInt64(max(0, startPosition - part.position)) - 1)
   }
 }
 

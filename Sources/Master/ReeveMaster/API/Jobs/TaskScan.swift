@@ -107,10 +107,11 @@ struct TaskScan: ListScan {
     _ search: TextSearch,
     _ filter: Query.TaskFilter
   ) async throws(Refusal) -> (views: [TaskView], next: UInt64?) {
-    let job = filter.selector.job
-    if !job.isEmpty { _ = try await call.job(job) }
+    var page = PartFilter()
+    page.after = TaskNumber(filter.after)
+    let job = filter.selector.job.isEmpty ? nil : try await call.job(filter.selector.job)
     let copies = await call.cluster.copies(
-      job.isEmpty ? .after(TaskNumber(filter.after), limit: Self.batchSize) : .job(JobID(job))
+      job.map { .parts($0.reference, page) } ?? .after(page.after, limit: Self.batchSize)
     )
     let numbers = await onThread {
       copies.reduce(into: [TaskNumber]()) { matchingTasks, copy in
@@ -125,7 +126,9 @@ struct TaskScan: ListScan {
     var views = await call.cluster.views(of: numbers)
     if let node = filter.node { views.removeAll { $0.node != node || !$0.state.hasAttempt } }
     if numbers.count == filter.limit { return (views, numbers.last?.rawValue) }
-    guard job.isEmpty, copies.count == Self.batchSize, let last = copies.last else { return (views, nil) }
-    return (views, last.firstTask.rawValue + UInt64(last.layout.count) - 1)
+    guard let last = copies.last else { return (views, nil) }
+    let hasMore =
+      job.map { last.position + last.layout.count < $0.counts.total } ?? (copies.count == Self.batchSize)
+    return (views, hasMore ? last.lastTask.rawValue : nil)
   }
 }

@@ -48,15 +48,28 @@ extension UserCall {
     return job
   }
 
-  /// Returns copies of a job and of its additions.
-  func parts(ofJob id: String) async throws(Refusal) -> [JobCopy] {
-    // The job of a framework can have many parts. One query for all of them would block the core.
-    let (id, limit) = (try await job(id).id, 2_000)
-    var parts: [JobCopy] = []
+  /// The first part of a job.
+  func head(of job: JobProgress) async throws(Refusal) -> JobCopy {
+    guard let head = await cluster.copies(.job(job.reference, limit: 1)).first else {
+      throw Refusal(.notFound, field: "job_id", "job \"\(job.id)\" was forgotten meanwhile")
+    }
+    return head
+  }
+
+  /// Passes copies of a job's parts with tasks to `body`, until it returns `false`.
+  ///
+  /// The job of a framework can have very many parts, so only one page of them is in memory.
+  func forEachPart<Failure: Error>(
+    of job: JobProgress,
+    _ filter: PartFilter = PartFilter(),
+    _ body: (JobCopy) async throws(Failure) -> Bool
+  ) async throws(Failure) {
+    var filter = filter
     while true {
-      let page = await cluster.copies(.job(id, skipped: parts.count, limit: limit))
-      parts += page
-      if page.count < limit { return parts }
+      let page = await cluster.copies(.parts(job.reference, filter))
+      for part in page { guard try await body(part) else { return } }
+      guard let last = page.last, last.position + last.layout.count < job.counts.total else { return }
+      filter.after = last.lastTask
     }
   }
 
@@ -161,6 +174,11 @@ extension UserCall {
     }
     return command == .forget ? previous : try await job(id)
   }
+}
+
+extension JobProgress {
+  /// Names this job in later queries, also if other users have its ID.
+  var reference: JobID { JobID(String(serial)) }
 }
 
 extension OperatorCommand {

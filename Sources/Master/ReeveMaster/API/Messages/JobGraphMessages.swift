@@ -1,27 +1,59 @@
 import ReeveAPI
 import ReeveCore
+import ReeveGateway
 import ReeveModel
 import SwiftProtobuf
 
+extension UserCall {
+  func graph(ofJob id: String) async throws(Refusal) -> Reeve_Api_V1_JobGraph {
+    var parts: [JobCopy] = []
+    var entryCount = 0
+    let job = try await job(id)
+    await forEachPart(of: job) { part in
+      parts.append(part)
+      entryCount += part.spec.entryCount
+      return entryCount < Reeve_Api_V1_JobGraph.entriesMax
+    }
+    var graph = Reeve_Api_V1_JobGraph(parts)
+    graph.omittedCount = Int32(clamping: try await head(of: job).jobEntryCount - graph.entries.count)
+    return graph
+  }
+
+  /// The states of the tasks at some positions of a job. Positions beyond its end are left out.
+  func stateMap(ofJob id: String, at positions: Range<Int>) async throws(Refusal) -> Reeve_Api_V1_JobStateMap
+  {
+    let job = try await job(id)
+    var letters = StateLetters(at: positions.clamped(to: 0..<job.counts.total))
+    var filter = PartFilter()
+    filter.firstPosition = positions.lowerBound
+    filter.skipsCompleted = true
+    await forEachPart(of: job, filter) { part in
+      letters.fill(from: part)
+      return part.position + part.layout.count < positions.upperBound
+    }
+    var map = Reeve_Api_V1_JobStateMap()
+    map.states = String(decoding: letters.text, as: UTF8.self)
+    map.taskCount = Int32(clamping: job.counts.total)
+    return map
+  }
+}
+
 extension Reeve_Api_V1_JobGraph {
   /// Larger graphs are unreadable.
-  private static let entriesMax = 10_000
+  fileprivate static let entriesMax = 10_000
   /// Keeps the response below the size that gRPC clients accept.
   private static let edgesMax = 500_000
 
-  init(_ parts: [JobCopy]) {
+  fileprivate init(_ parts: [JobCopy]) {
     self.init()
-    // The first entry and the first task of the current part. Open jobs have several parts.
-    var (first, from) = (0, 0)
+    // The first entry of the current part. Open jobs have several parts.
+    var first = 0
     var edgeCount = 0
     var indexByName: [String: Int] = [:]
     for part in parts {
       let spec = part.spec
       for entry in 0..<spec.entryCount {
-        guard entries.count < Self.entriesMax, edgeCount < Self.edgesMax else {
-          omittedCount += Int32(clamping: spec.entryCount - entry)
-          break
-        }
+        guard entries.count < Self.entriesMax, edgeCount < Self.edgesMax else { break }
         let indices = part.layout.indices(ofEntry: entry)
         var dependencies =
           spec.hasDependencies ? spec.dependencyRange(entry).map { Int(spec.dependencies[$0]) + first } : []
@@ -31,7 +63,7 @@ extension Reeve_Api_V1_JobGraph {
         }
         var message = Reeve_Api_V1_JobGraphEntry()
         message.taskID = spec.taskNames[entry]
-        message.startPosition = Int32(clamping: from + indices.lowerBound)
+        message.startPosition = Int32(clamping: part.position + indices.lowerBound)
         message.taskCount = Int32(clamping: indices.count)
         message.dependencies = dependencies.filter { $0 < Self.entriesMax }.map { Int32($0) }
         entries.append(message)
@@ -39,7 +71,6 @@ extension Reeve_Api_V1_JobGraph {
       }
       for index in entries.indices.dropFirst(first) { indexByName[entries[index].taskID] = index }
       first += spec.entryCount
-      from += part.layout.count
     }
     let count = entries.count
     for index in 0..<count { entries[index].dependencies.removeAll { $0 >= count } }
@@ -49,28 +80,35 @@ extension Reeve_Api_V1_JobGraph {
 extension Reeve_Api_V1_JobStateMap {
   /// A megabyte stays below the size that gRPC clients accept.
   static let tasksMax: Int32 = 1_000_000
-  /// The letter of each `TaskState`, by its raw value.
-  private static let stateLetters = Array("bqarsfck".utf8)
+}
 
-  /// Converts the states of the tasks at some positions of the job. Positions beyond its end are left out.
-  init(_ parts: [JobCopy], at positions: Range<Int>) {
-    self.init()
-    var (text, first) = ([UInt8](), 0)
-    for part in parts {
-      let indices = (positions.lowerBound - first..<positions.upperBound - first).clamped(
-        to: 0..<part.layout.count
-      )
-      // The position of a task's letter in the text, minus its index.
-      let shift = text.count - indices.lowerBound
-      while text.count - shift < indices.upperBound {
-        let run = part.states.run(in: text.count - shift..<indices.upperBound)
-        text += repeatElement(Self.stateLetters[Int(run.state.rawValue)], count: run.indices.count)
-      }
-      for range in part.dependencyFailures {
-        for index in range.clamped(to: indices) { text[index + shift] = UInt8(ascii: "k") }
-      }
-      first += part.layout.count
+/// One letter for the state of each task at some positions of a job. Tasks count as completed until they are filled in.
+private struct StateLetters {
+  private(set) var text: [UInt8]
+  private let positions: Range<Int>
+
+  /// By the raw value of `TaskState`.
+  private static let letters = Array("bqarsfck".utf8)
+
+  init(at positions: Range<Int>) {
+    self.positions = positions
+    text = Array(repeating: Self.letters[Int(TaskState.succeeded.rawValue)], count: positions.count)
+  }
+
+  mutating func fill(from part: JobCopy) {
+    // The place of a task's letter in the text, minus its index.
+    let shift = part.position - positions.lowerBound
+    let indices = (-shift..<text.count - shift).clamped(to: 0..<part.layout.count)
+    var remaining = indices
+    while !remaining.isEmpty {
+      let run = part.states.run(in: remaining)
+      for index in run.indices { text[index + shift] = Self.letters[Int(run.state.rawValue)] }
+      remaining = run.indices.upperBound..<remaining.upperBound
     }
-    (states, taskCount) = (String(decoding: text, as: UTF8.self), Int32(clamping: first))
+    for range in part.dependencyFailures {
+      for index in range.clamped(to: indices) {
+        text[index + shift] = Self.letters[Int(TaskState.skipped.rawValue)]
+      }
+    }
   }
 }

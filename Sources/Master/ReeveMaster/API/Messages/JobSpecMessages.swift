@@ -10,12 +10,24 @@ import SwiftProtobuf
 // The inverse of `JobSpecBuilder`. Settings with their default value are left out.
 
 extension UserCall {
+  /// No task has a shorter description, so a huge job is rejected before all its parts are read.
+  private static let taskBytesMin = 16
+
   func spec(ofJob id: String) async throws -> Reeve_Api_V1_GetJobSpecResponse {
-    let parts = try await parts(ofJob: id)
+    let job = try await job(id)
     do throws(Refusal) { _ = try await cluster.authorize(.readJob, on: TaskSelector(job: id)) } catch {
       throw error.withRequestField
     }
-    return try Reeve_Api_V1_GetJobSpecResponse(parts.map(\.spec), forOwner: parts.first?.user == caller.user)
+    let head = try await head(of: job)
+    var parts = [head.spec]
+    var entryCount = 0
+    try await forEachPart(of: job) { part in
+      entryCount += part.spec.entryCount
+      try Reeve_Api_V1_GetJobSpecResponse.check(bytes: entryCount * Self.taskBytesMin)
+      if part.number != head.number { parts.append(part.spec) }
+      return true
+    }
+    return try Reeve_Api_V1_GetJobSpecResponse(parts, forOwner: head.user == caller.user)
   }
 }
 
@@ -59,7 +71,7 @@ extension Reeve_Api_V1_GetJobSpecResponse {
     }
   }
 
-  private static func check(bytes: Int) throws {
+  fileprivate static func check(bytes: Int) throws {
     guard bytes > ListLimits.pageBytesMax else { return }
     throw Refusal(
       .tooLarge,

@@ -33,6 +33,15 @@ struct ArchiveTracker: Sendable {
     /// Whether jobs have moved since the look-up began. Its result may lack them.
     var isOutdated = false
     var isRepeated = false
+    /// The matches of a query, as a state.
+    var state = ClusterState()
+
+    /// The last task of a page of additions. Later tasks may be missing. `nil`: none are.
+    var pageEnd: TaskNumber? {
+      guard keys.contains(where: { if case .additions = $0 { true } else { false } }) else { return nil }
+      let ends = matches.values.filter(\.isAddition).flatMap { $0.movedParts.map(\.nextTask) }
+      return ends.max().map { TaskNumber($0.rawValue - 1) }
+    }
   }
 
   /// The archived jobs that the current command may forget. They stay outside the state, because the disk is full.
@@ -46,7 +55,7 @@ struct ArchiveTracker: Sendable {
   var lookups: [UInt64: Lookup] = [:]
   var lastLookup: UInt64 = 0
   /// The result of the last look-up for a query, because the next pages need it again.
-  var cache: (keys: Set<ArchiveKey>, state: ClusterState, until: Instant)?
+  var cache: (keys: Set<ArchiveKey>, lookup: Lookup, until: Instant)?
   /// When users have forgotten jobs. The runtime deletes their rows a little later.
   var forgottenAt: [JobNumber: Instant] = [:]
   var payers = FinishedJobPayers()
@@ -66,10 +75,10 @@ struct ArchiveTracker: Sendable {
   }
 
   private func size(of head: JobNumber, in jobs: JobTable) -> FinishedJobs {
-    FinishedJobs(jobs: 1, tasks: jobs.counts(of: head).total, bytes: jobs.storedBytes(of: head))
+    FinishedJobs(jobs: 1, tasks: jobs.tasks(of: [head]).taskCount, bytes: jobs.storedBytes(of: head))
   }
 
-  /// Fills the limit with the jobs that ended last, and chooses a batch of the others.
+  /// Fills the limit with the jobs and additions that ended last, and chooses a batch of the others.
   ///
   /// A job that exceeds the limit by itself therefore displaces no smaller ones.
   /// The users in `bytesByUser` keep at most that much.
@@ -84,8 +93,9 @@ struct ArchiveTracker: Sendable {
   ) {
     var finished: [(ended: WallTime, head: JobNumber)] = []
     for i in jobs.jobs.indices where jobs.jobs[i].ended != .none {
-      let head = jobs.jobs[i].head
-      if head == jobs.jobs[i].number, jobs.isOver(head) { finished.append((jobs.ended(head), head)) }
+      let number = jobs.jobs[i].number
+      guard jobs.jobs[i].isAddition ? jobs.isEndedAddition(number) : jobs.isOver(number) else { continue }
+      finished.append((jobs.ended(number), number))
     }
     var (room, kept, surplus) = (limit, [JobNumber](), [JobNumber]())
     var (roomByUser, countMin) = (bytesByUser, 0)

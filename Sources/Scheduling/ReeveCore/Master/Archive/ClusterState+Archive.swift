@@ -1,19 +1,21 @@
 package import ReeveModel
 
-// Finished jobs leave the state and return with their old numbers.
+// Finished jobs and ended additions leave the state, and return with their old numbers.
 //
-// The targets of an unfinished job are always in the state. Those of a finished job may be missing.
+// A dependency keeps the outcome of a target that has left.
 extension ClusterState {
-  /// Describes a finished job for the archive. A replay calls this before it applies `jobsArchived`.
-  package func archiveRow(of head: JobNumber) -> ArchiveRow {
-    var progress = MasterCore(restoring: self).progress(of: head)
+  /// Describes a finished job or an ended addition for the archive. A replay calls this before it applies `jobsArchived`.
+  package func archiveRow(of number: JobNumber) -> ArchiveRow {
+    var progress =
+      jobs[number].isAddition
+      ? jobs[number].additionProgress : MasterCore(restoring: self).progress(of: number)
     progress.keptUntil = .none
-    let job = archivedJob(head)
+    let job = archivedJob(number)
     return ArchiveRow(
       job: job,
       progress: progress,
       names: MissingJobs.names(of: job),
-      lastUse: jobs.lastUse(of: head),
+      lastUse: jobs.lastUse(of: number),
       ownerBytesMax: limits.limits(of: limits[progress.user]).archivedBytes ?? .max
     )
   }
@@ -27,19 +29,24 @@ extension ClusterState {
     return row
   }
 
-  func archivedJob(_ head: JobNumber) -> ArchivedJob {
-    let (parts, tasks) = (jobs.parts(of: head), jobs.tasks(of: [head]))
+  func archivedJob(_ number: JobNumber) -> ArchivedJob {
+    let (parts, tasks) = (jobs.parts(of: number), jobs.tasks(of: [number]))
     var job = ArchivedJob(parts: parts.map { snapshot(of: jobs[$0]) })
-    if jobs[head].framework != .batch { job.framework = snapshot(of: jobs[head].framework) }
-    job.relatives = jobs.relatives(of: head)
+    if jobs[number].isAddition {
+      job.parts.insert(jobs[jobs[number].head].outline, at: 0)
+      job.isAddition = true
+    }
+    if jobs[number].framework != .batch { job.framework = snapshot(of: jobs[number].framework) }
+    job.relatives = jobs.relatives(of: number)
     if parts.contains(where: { !jobs[$0].resized.isEmpty }) {
-      job.resizedTemplates = resizedTemplates.rows.filter { jobs[jobs.job(of: $0.number)].head == head }
+      let owners = Set(parts)
+      job.resizedTemplates = resizedTemplates.rows.filter { owners.contains(jobs.job(of: $0.number)) }
     }
     job.outputs = Self.rows(of: tasks, in: outputs)
     job.repeats = Self.rows(of: tasks, in: repeats)
-    job.dataSetPins = pinnedVersions[head]?.parts(of: head) ?? []
+    job.dataSetPins = pinnedVersions[number]?.parts(of: number) ?? []
     job.cancellations = cancellations.records(of: parts, in: jobs)
-    job.writes = writes.marked.runs(in: .whole(head), jobs).map {
+    job.writes = writes.marked.runs(in: .whole(number), jobs).map {
       SnapshotWrites(node: $0.node, unsynced: [], lost: nil, marked: [jobs[$0.job].run($0.taskIndices)])
     }
     return job
@@ -76,8 +83,12 @@ extension ClusterState {
     )
   }
 
-  mutating func remove(_ heads: [JobNumber]) {
-    let (parts, tasks) = (Set(heads.flatMap { jobs.parts(of: $0) }), jobs.tasks(of: heads))
+  /// Removes whole jobs, and additions of other jobs.
+  mutating func remove(_ leaving: [JobNumber]) {
+    let parts = Set(leaving.flatMap { jobs.parts(of: $0) })
+    let tasks = jobs.tasks(of: leaving)
+    let heads = leaving.filter { !jobs[$0].isAddition }
+    keepOutcomes(of: parts)
     // The last writers of a path are the cheapest to remove.
     for row in Self.rows(of: tasks, in: outputs).reversed() { setOutputs(nil, of: row.task) }
     for row in Self.rows(of: tasks, in: repeats) { repeats[row.task] = nil }
@@ -104,30 +115,46 @@ extension ClusterState {
     kinds.remove(numbers)
     holdings.remove(numbers)
     let hasEdges = parts.contains { externalDependents[$0] != nil || !jobs[$0].externalTargets.isEmpty }
-    jobs.remove(heads)
+    jobs.remove(leaving)
     if hasEdges { rebuildExternalEdges(after: parts) }
+  }
+
+  /// Gives the dependencies on some parts their verdicts.
+  private mutating func keepOutcomes(of parts: Set<JobNumber>) {
+    let dependents = Set(parts.flatMap { externalDependents[$0]?.jobs ?? [] })
+    for job in dependents.subtracting(parts) {
+      let dependencies = jobs[job].spec.externalDependencies
+      for (i, target) in jobs[job].externalTargets.enumerated()
+      where parts.contains(target.job) && !dependencies[i].kind.isEach {
+        let outcome = verdict(dependencies[i].kind.condition, by: target)
+        jobs[job].externalTargets[i].verdict = outcome
+      }
+    }
   }
 
   /// Whether the numbers and the ID of a job are free. An archive from another history may have other jobs.
   func canInsert(_ job: ArchivedJob) -> Bool {
     let spec = job.parts[0].job.spec
-    return jobs[spec.id, of: spec.user].map { jobs[$0].spec.id } != spec.id
-      && job.parts.allSatisfy { $0.job.number < jobs.next && !jobs.has($0.job.number) }
+    return (job.isAddition || jobs[spec.id, of: spec.user].map { jobs[$0].spec.id } != spec.id)
+      && job.movedParts.allSatisfy { $0.job.number < jobs.next && !jobs.has($0.job.number) }
   }
 
+  /// Adds a job again. If the state lacks the job of additions, as in a query, they come with its outline.
   mutating func insert(_ archived: ArchivedJob) {
-    if let framework = archived.framework { frameworks.insert(framework) }
-    let framework = frameworks.framework(ofJob: archived.number)
+    let isNewJob = !jobs.has(archived.head)
+    if isNewJob, let framework = archived.framework { frameworks.insert(framework) }
+    let framework = frameworks.framework(ofJob: archived.head)
     var (parts, byNumber) = ([Job](), [Int: TaskTemplate]())
-    for saved in archived.parts {
-      var part = Job(saved.job, head: archived.number, framework: framework)
+    for saved in archived.parts.dropFirst(isNewJob ? 0 : 1) {
+      var part = Job(saved.job, head: archived.head, framework: framework)
       _ = part.restore(saved)
       parts.append(part)
       for (number, template) in zip(part.templateIndices, saved.job.templates) { byNumber[number] = template }
     }
     jobs.insert(parts)
     let first = archived.parts[0]
-    if first.closed != .none { jobs.close(archived.number, first.closedFor, at: first.closed) }
+    if isNewJob { jobs.setArchivedAdditions(first.archivedAdditions, of: archived.head) }
+    if first.closed != .none { jobs.close(archived.head, first.closedFor, at: first.closed) }
     for row in archived.resizedTemplates {
       byNumber[row.number.index] = byNumber[row.base.index]?.resized(by: row.change)
       jobs.add(row, bytes: byNumber[row.number.index]?.resizedBytes ?? 0)
@@ -149,6 +176,9 @@ extension ClusterState {
     externalDependents = [:]
     for i in jobs.jobs.indices where jobs.jobs[i].spec.hasDependencies {
       let (job, targets) = (jobs.jobs[i].number, jobs.jobs[i].externalTargets)
+      for (j, target) in targets.enumerated() where target.verdict != .none && jobs.has(target.job) {
+        jobs[job].externalTargets[j].verdict = .none
+      }
       if !targets.isEmpty { noteExternalDependencies(of: jobs[job]) }
       if changedJobs.contains(job) || targets.contains(where: { changedJobs.contains($0.job) }) {
         recountUnmet(of: job)
@@ -162,16 +192,44 @@ extension Job {
   fileprivate var templateIndices: Range<Int> {
     firstTemplate.index..<firstTemplate.index + spec.templates.count
   }
+
+  /// The first part of an open job without its tasks, and without anything that changes.
+  fileprivate var outline: SnapshotJob {
+    var outline = JobSpec(id: spec.id, name: spec.name, user: spec.user, labels: spec.labels)
+    outline.isOpen = true
+    outline.role = spec.role
+    outline.files.id = spec.files.id
+    outline.notes.comment = spec.notes.comment
+    let job = SubmittedJob(
+      number: number,
+      firstTask: firstTask,
+      firstTemplate: firstTemplate,
+      submitted: submitted,
+      spec: outline,
+      serial: serial
+    )
+    return SnapshotJob(job: job, ended: submitted, states: TaskStates(.queued, count: 0))
+  }
+
+  /// No list shows an addition, so its row needs little.
+  fileprivate var additionProgress: JobProgress {
+    JobProgress(id: spec.id, user: spec.user, submitted: submitted, ended: ended, counts: counts)
+  }
 }
 
 extension JobTable {
   /// The numbers of the tasks of each job.
   package var taskRanges: [Range<UInt64>] { jobs.map { $0.firstTask.rawValue..<$0.task($0.count).rawValue } }
 
-  /// All tasks of some jobs, as distinct ranges.
+  /// Whether a part can leave without its job. The parts of a finished job leave together.
+  func isEndedAddition(_ part: JobNumber) -> Bool {
+    self[part].isAddition && isOver(part) && !isOver(self[part].head)
+  }
+
+  /// The tasks of some jobs or additions in memory, as distinct ranges.
   func tasks(of heads: [JobNumber]) -> [TaskRange] {
     let numbers: [JobNumber] = heads.flatMap { parts(of: $0) }.sorted()
-    return numbers.map { self[$0].run(0..<self[$0].count) }.filter { $0.count > 0 }
+    return numbers.map { self[$0].tasks }.filter { $0.count > 0 }
   }
 
   /// A job and all jobs that share reused results with it, directly or indirectly. They move together.
@@ -183,42 +241,18 @@ extension JobTable {
     return members.sorted()
   }
 
-  /// Rejects forgetting jobs that other jobs need.
-  func checkUnneeded(_ heads: [JobNumber]) throws(Refusal) {
-    let awaited = awaitedJobs
+  /// Rejects forgetting jobs whose results other jobs reuse.
+  func checkUnreused(_ heads: [JobNumber]) throws(Refusal) {
     for head in heads {
-      let problem = "job \"\(self[head].spec.id)\" can't be forgotten, because"
-      guard awaited[head] == nil else {
-        throw Refusal(
-          .conflict,
-          field: "job",
-          "\(problem) unfinished jobs depend on it",
-          hint: "wait for them, or cancel them first"
-        )
-      }
-      guard let reuser = reusers(of: head).last(where: { !heads.contains($0) }) else {
-        continue
-      }
+      guard let reuser = reusers(of: head).last(where: { !heads.contains($0) }) else { continue }
       let id = self[reuser].spec.id
       throw Refusal(
         .conflict,
         field: "job",
-        "\(problem) job \"\(id)\" reuses its results",
+        "job \"\(self[head].spec.id)\" can't be forgotten, because job \"\(id)\" reuses its results",
         hint: "delete job \(id) first"
       )
     }
-  }
-
-  /// The jobs that unfinished jobs depend on, each with the user of one of these. Its own user takes precedence.
-  var awaitedJobs: [JobNumber: UserNumber] {
-    var waitingUsers: [JobNumber: UserNumber] = [:]
-    for i in jobs.indices where !jobs[i].externalTargets.isEmpty && !isOver(jobs[i].head) {
-      for target in jobs[i].externalTargets {
-        let head = self[target.job].head
-        if waitingUsers[head] != user(of: head) { waitingUsers[head] = user(of: jobs[i].head) }
-      }
-    }
-    return waitingUsers
   }
 }
 

@@ -17,12 +17,16 @@ extension MasterCore {
     }
     let keys = missingJobs(of: event).keys
     guard !keys.isEmpty else { return dispatch(event, at: now, into: &effects) }
-    if event.isQuery, let cache = cluster.archive.cache,
-      cache.keys == Set(keys) || keys.allSatisfy(cache.state.has)
-    {
-      return answer(event, from: cache.state, at: now, into: &effects)
+    guard event.isQuery, let cache = cluster.archive.cache,
+      cache.keys == Set(keys) || keys.allSatisfy(cache.lookup.state.has)
+    else {
+      _ = lookUp(keys, for: ArchiveTracker.Lookup(event: event), into: &effects)
+      return
     }
-    _ = lookUp(keys, for: ArchiveTracker.Lookup(event: event), into: &effects)
+    var lookup = cache.lookup
+    lookup.event = event
+    if lookUp(lookup.state.missingJobs(of: event).additionKeys, for: lookup, into: &effects) { return }
+    answer(lookup, at: now, into: &effects)
   }
 
   /// - Returns: `false` if the look-up has already tried all these keys.
@@ -57,9 +61,11 @@ extension MasterCore {
       }
       // A job that has returned keeps its outdated row.
       let jobs = lookup.matches.values.sorted { $0.number < $1.number }.filter {
-        cluster.state.canInsert($0) && cluster.archive.forgottenAt[$0.number] == nil
+        cluster.state.canInsert($0) && cluster.archive.forgottenAt[$0.head] == nil
       }
-      let relatives = jobs.flatMap { $0.relatives }.filter { lookup.matches[$0] == nil }
+      // Additions can return only to their job.
+      let heads = event.isQuery ? [] : jobs.map(\.head).filter { !cluster.state.jobs.has($0) }
+      let relatives = (jobs.flatMap { $0.relatives } + heads).filter { lookup.matches[$0] == nil }
       if lookUp(relatives.map { .number($0) }, for: lookup, into: &effects) { return }
       if !isComplete {
         try missingJobs(of: event).checkFound(among: jobs, searched: lookup.keys, isQuery: event.isQuery)
@@ -68,14 +74,19 @@ extension MasterCore {
         }
       }
       defer { cluster.archive.forgettable = [] }
-      if !event.isQuery { try unarchive(jobs, for: event.unrestricted, at: now.boot, into: &effects) }
+      if event.isQuery {
+        for job in lookup.state.insertions(of: jobs) { lookup.state.insert(job) }
+      } else {
+        try unarchive(state.insertions(of: jobs), for: event.unrestricted, at: now.boot, into: &effects)
+      }
       let keys = missingJobs(of: event).keys
-      if lookUp(keys, for: lookup, into: &effects) { return }
-      if event.isQuery, !jobs.isEmpty, !keys.isEmpty {
-        var state = ClusterState()
-        for job in jobs { state.insert(job) }
-        cluster.archive.cache = (Set(keys), state, now.boot + Self.cacheTime)
-        answer(event, from: state, at: now, into: &effects)
+      let additionKeys = event.isQuery ? lookup.state.missingJobs(of: event).additionKeys : []
+      if lookUp(keys + additionKeys, for: lookup, into: &effects) { return }
+      if event.isQuery, !keys.isEmpty, !jobs.isEmpty || lookup.pageEnd != nil {
+        if !lookup.keys.contains(where: \.isForAdditions) {
+          cluster.archive.cache = (Set(keys), lookup, now.boot + Self.cacheTime)
+        }
+        answer(lookup, at: now, into: &effects)
       } else {
         dispatch(event, at: now, into: &effects)
       }
@@ -94,6 +105,8 @@ extension MasterCore {
   )
     throws(Refusal)
   {
+    let heads = Set(jobs.filter { !$0.isAddition }.map(\.head))
+    let jobs = jobs.filter { heads.contains($0.head) || cluster.state.jobs.has($0.head) }
     guard !jobs.isEmpty else { return }
     if leadership.isDiskLow, case .ordered(_, .forget, _, _) = event {
       return cluster.archive.forgettable = jobs
@@ -108,8 +121,9 @@ extension MasterCore {
       )
     }
     let payer = try admit(jobs, for: event)
-    for job in jobs where cluster.state.canInsert(job) {
+    for job in jobs where cluster.state.canInsert(job) && (!job.isAddition || state.jobs.has(job.head)) {
       commit(.jobUnarchived(job), into: &effects)
+      guard !job.isAddition else { continue }
       cluster.archive.payers.setPayer(payer, of: job.number, in: cluster.state.jobs)
     }
     cluster.archive.cache = nil
@@ -123,7 +137,7 @@ extension MasterCore {
     case .submitted(_, let spec, _):
       let first = jobs[0].parts[0].job.spec
       let isNamesake = first.id == spec.id || !spec.key.isEmpty && first.key == spec.key
-      if isNamesake, jobs.count == 1, !spec.hasFiles { return nil }
+      if isNamesake, jobs.count == 1, jobs[0].rowNumbers.count == 1, !spec.hasFiles { return nil }
       try admit(bytes: jobs.reduce(spec.submittedBytes) { $0 + $1.storedBytes }, of: spec.user)
       return spec.user
     case .frameworkSaid(let session, _, _):
@@ -137,25 +151,45 @@ extension MasterCore {
   }
 
   private func missingJobs(of event: MasterEvent) -> MissingJobs {
-    var missing = MissingJobs(in: cluster.state.jobs)
-    switch state.submission(in: event.unrestricted) {
+    guard case .frameworkSaid(let session, _, let request) = event.unrestricted else {
+      return state.missingJobs(of: event)
+    }
+    var missing = MissingJobs(in: state.jobs)
+    if let framework = frameworks.framework(of: session) {
+      missing.add(request, to: state.frameworks[framework].job)
+    }
+    return missing
+  }
+}
+
+extension ClusterState {
+  /// Leaves out the jobs that are present, and joins the additions of each job. Each insertion visits all jobs.
+  fileprivate func insertions(of sortedJobs: [ArchivedJob]) -> [ArchivedJob] {
+    let wholeJobs = sortedJobs.filter { !$0.isAddition && !jobs.has($0.head) }
+    // An addition that has returned can leave again with its job.
+    let members = Set(wholeJobs.flatMap { $0.parts.map(\.job.number) })
+    var additions: [JobNumber: ArchivedJob] = [:]
+    for job in sortedJobs where job.isAddition && !jobs.has(job.number) && !members.contains(job.number) {
+      if additions[job.head]?.append(job) == nil { additions[job.head] = job }
+    }
+    return wholeJobs + additions.values.sorted { $0.head < $1.head }
+  }
+
+  fileprivate func missingJobs(of event: MasterEvent) -> MissingJobs {
+    var missing = MissingJobs(in: jobs)
+    switch submission(in: event.unrestricted) {
     case .submitted(_, let spec, _): missing.add(spec)
     case .ordered(_, let command, let selectors, _):
       for selector in selectors { missing.add(selector) }
-      guard command.startsSeries else { break }
-      var names = EntryFinder()
-      let tasks: [TaskRange] = selectors.flatMap { (try? cluster.state.select($0, &names).get()) ?? [] }
-      missing.addSources(of: tasks, marked: cluster.state.writes.marked)
+      if command.startsSeries { missing.addSeries(command, of: selectors, in: self) }
     case .frameworkSubscribed(_, let info, nil): missing.add(info.id, of: info.user)
-    case .frameworkSaid(let session, _, let request):
-      guard let framework = frameworks.framework(of: session) else { break }
-      missing.add(inputs: request.inputs, of: cluster.state.frameworks[framework].info.user)
     case .asked(_, .jobs(let filter)): missing.add(filter.job)
-    case .asked(_, .tasks(let filter)): missing.add(filter.selector)
+    case .asked(_, .tasks(let filter)): missing.add(filter)
     case .asked(_, .explain(let selector)), .followOpened(_, let selector): missing.add(selector)
     case .asked(_, .explainTask(let task)): missing.add(task)
     case .asked(_, .waitingJobs(let id, _, _)): missing.add(id)
-    case .copiesWanted(_, .job(let id, _, _)): missing.add(id)
+    case .copiesWanted(_, .job(let id, _)): missing.add(id)
+    case .copiesWanted(_, .parts(let id, let filter)): missing.add(filter, of: id)
     case .copiesWanted(_, .key(let key)): missing.add(key: key)
     case .copiesWanted(_, .number(let job)): missing.add(job)
     case .viewsWanted(_, let tasks): for task in tasks { missing.add(task) }
@@ -165,31 +199,6 @@ extension MasterCore {
     return missing
   }
 
-  private mutating func answer(
-    _ event: MasterEvent,
-    from archived: ClusterState,
-    at now: Now,
-    into effects: inout [MasterEffect]
-  ) {
-    var copy = self
-    copy.cluster.replaceJobs(by: archived)
-    switch event {
-    case .asked(let request, .waitingJobs): effects.append(.answered(request, .waitingJobs([], omitted: 0)))
-    case .asked(let request, let query): effects.append(.answered(request, copy.answer(query, at: now)))
-    case .viewsWanted(let request, let tasks):
-      let allViews: [TaskView] = tasks.flatMap { views(of: [$0]) + copy.views(of: [$0]) }
-      effects.append(.answered(request, .tasks(allViews, next: 0)))
-    case .watchOpened(let request, let ids):
-      for job in Set(ids.compactMap { archived.jobs[$0] }).sorted() {
-        effects.append(.progress(request, copy.progress(of: job)))
-      }
-      openWatch(ids.filter { archived.jobs[$0] == nil }, for: request, into: &effects)
-    default: copy.dispatch(event, at: now, into: &effects)
-    }
-  }
-}
-
-extension ClusterState {
   fileprivate func has(_ key: ArchiveKey) -> Bool {
     if case .task(let task) = key { jobs.number(of: task) != nil } else { false }
   }

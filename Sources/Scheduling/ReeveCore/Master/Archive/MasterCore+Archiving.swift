@@ -1,6 +1,6 @@
 import ReeveModel
 
-// Moves finished jobs to the archive. The runtime stores them first, so that a failure there loses nothing.
+// Moves finished jobs and ended additions to the archive. The runtime stores them first, so that a failure there loses nothing.
 extension MasterCore {
   /// A nearly full store keeps only this fraction of the finished jobs.
   private static let fullStoreDivisor = 16
@@ -35,7 +35,7 @@ extension MasterCore {
       in: cluster.state.jobs,
       limit: limit,
       bytesByUser: bytesByUser,
-      keeping: unsyncedJobs().union(pinned.keys)
+      keeping: unsyncedJobs().union(unsyncedAdditions()).union(pinned.keys)
     )
     // The pause grows with the table, so that the searches take about 1 % of the time.
     let pause = TimeSpan.microseconds(200_000 + 20 * Int64(cluster.state.jobs.jobs.count))
@@ -47,10 +47,15 @@ extension MasterCore {
     effects.append(.archive(rows))
   }
 
-  /// Jobs that must stay, each with a user that needs it: others wait for them, read their data or resume them.
+  /// Jobs and additions that must stay, each with a user that needs it. For example, others read their data.
   private func pinnedJobs() -> [JobNumber: UserNumber] {
     let jobs = cluster.state.jobs
-    var users = jobs.awaitedJobs
+    var users: [JobNumber: UserNumber] = [:]
+    let targets = state.neededTargets
+    for (part, dependent) in targets.sorted(by: { $0.key < $1.key }) {
+      let head = jobs[part].head
+      if users[head] != jobs.user(of: head) { users[head] = jobs.user(of: dependent) }
+    }
     let sources = (state.inputSets() ?? []).compactMap { jobs[files: JobID($0)] }
     for head in cluster.state.pools.files.jobs.union(sources).union(jobs.unfinishedRelatives)
     where jobs.has(head) {
@@ -61,6 +66,10 @@ extension MasterCore {
       let family = jobs.family(of: head)
       seenJobs.formUnion(family)
       for member in family where users[member] == nil { users[member] = user }
+    }
+    let needed = NeededAdditions(in: state, sessions: frameworks, shares: cluster.dataSetNames)
+    for part in needed.parts.union(targets.keys) where jobs.isEndedAddition(part) {
+      users[part] = jobs.user(of: part)
     }
     return users
   }
@@ -73,9 +82,18 @@ extension MasterCore {
     return Set(unsynced + revocable + parts.flatMap { state.awaitedJobs(by: state.jobs[$0]) })
   }
 
+  /// The parts that stay for the same reasons. The other additions of an unsynced job can leave.
+  private func unsyncedAdditions() -> [JobNumber] {
+    state.writes.unsynced.keys.flatMap(unsyncedParts(on:))
+      + revocableJobs().keys.flatMap(state.jobs.parts(of:))
+  }
+
   private func unsyncedJobs(on node: NodeNumber) -> [JobNumber] {
-    let rows = state.writes.unsynced[node] ?? []
-    return rows.flatMap { state.jobs.taskIndices(of: $0.tasks) }.map { state.jobs[$0.job].head }
+    unsyncedParts(on: node).map { state.jobs[$0].head }
+  }
+
+  private func unsyncedParts(on node: NodeNumber) -> [JobNumber] {
+    (state.writes.unsynced[node] ?? []).flatMap { state.jobs.taskIndices(of: $0.tasks) }.map(\.job)
   }
 
   /// The jobs that fail if a lost node still reports a power cut, each with such a node.
@@ -93,10 +111,12 @@ extension MasterCore {
     let batch = cluster.archive.batch
     cluster.archive.batch = []
     guard isStored else { return cluster.archive.reviewAt = now.boot + Self.archiveRetryDelay }
-    let needed = unsyncedJobs().union(pinnedJobs().keys)
+    let needed = unsyncedJobs().union(unsyncedAdditions()).union(pinnedJobs().keys)
     var heads = Set(batch.map { $0.number }.filter { cluster.state.jobs.has($0) })
     for job in batch where heads.contains(job.number) {
-      if needed.contains(job.number) || cluster.state.archivedJob(job.number) != job {
+      let canLeave =
+        !needed.contains(job.number) && (!job.isAddition || state.jobs.isEndedAddition(job.number))
+      if !canLeave || cluster.state.archivedJob(job.number) != job {
         heads.subtract(cluster.state.jobs.family(of: job.number))
       }
     }
@@ -125,7 +145,7 @@ extension MasterCore {
     }
     let (count, jobs) = (try copy.state.checkDeletion(of: selectors), copy.cluster.state.jobs)
     let heads = Set(selectors.compactMap { jobs[JobID($0.job)] }).sorted()
-    try jobs.checkUnneeded(heads)
+    try copy.state.checkUnneeded(heads)
     try checkUnneededForRevocation(Set(heads))
     return (count, heads)
   }
@@ -179,8 +199,7 @@ extension MasterCore {
   /// Rejects a new series in jobs whose dependencies have no record any more.
   func checkTargets(of tasks: [TaskRange]) throws(Refusal) {
     let jobs = cluster.state.jobs
-    let heads = Set(jobs.taskIndices(of: tasks).map { jobs[$0.job].head })
-    for part in heads.sorted().flatMap({ jobs.parts(of: $0) }) {
+    for (part, _) in jobs.taskIndices(of: tasks) {
       guard let i = jobs[part].externalTargets.firstIndex(where: { !jobs.has($0.job) }) else { continue }
       let (id, target) = (jobs[part].spec.id, jobs[part].spec.externalDependencies[i].job)
       throw Refusal(

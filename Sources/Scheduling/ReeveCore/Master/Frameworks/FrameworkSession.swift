@@ -155,6 +155,9 @@ struct FrameworkSession: Sendable {
 
   // MARK: Updates
 
+  /// The tasks with an update that is unsent or unacknowledged.
+  var reportedTasks: [TaskNumber] { Array(changedTasks) + unacknowledgedUpdates.values }
+
   mutating func recordChangedTask(_ task: TaskNumber) { changedTasks.append(task) }
 
   /// Opens a session. Unacknowledged updates are sent again.

@@ -279,11 +279,9 @@ extension MasterCore {
     }
   }
 
-  /// All tasks of a framework, as ranges.
+  /// The tasks of a framework in memory, as ranges.
   func runs(ofFramework number: FrameworkNumber) -> [TaskRange] {
-    cluster.state.jobs.parts(of: cluster.state.frameworks[number].job)
-      .filter { cluster.state.jobs[$0].count > 0 }
-      .map { cluster.state.jobs[$0].run(0..<cluster.state.jobs[$0].count) }
+    state.jobs.tasks(of: [state.frameworks[number].job])
   }
 
   /// The next deadline of a framework or an offer.

@@ -192,8 +192,9 @@ extension MasterCore {
     for (job, ranges) in reopenedByJob {
       let (spec, head) = (jobs[job].spec, jobs[job].head)
       requests[spec.user]?.pendingTasks += ranges.reduce(0) { $0 + $1.count }
-      if jobs.isOver(head), seenJobs.insert(head).inserted {
-        requests[spec.user]?.reopenedBytes += jobs.storedBytes(of: head)
+      let reopenedJob = jobs.isOver(head) ? head : job
+      if jobs.isOver(reopenedJob), seenJobs.insert(reopenedJob).inserted {
+        requests[spec.user]?.reopenedBytes += jobs.storedBytes(of: reopenedJob)
       }
     }
     for (user, request) in requests.sorted(by: { $0.key < $1.key }) { try admit(request, of: user) }

@@ -67,7 +67,7 @@ extension MasterCore {
         advice: added > limit
           ? "use arrays or smaller jobs"
           : (state.schedules.bytesByUser[user] == nil ? "" : "remove schedules, ")
-            + "wait for jobs and their dependents to end, replace old open jobs and frameworks by new ones"
+            + "wait for jobs to end, close open jobs, acknowledge the results of frameworks"
       )
     }
     // A retry would wait forever for the dependencies that it brings back itself.
@@ -129,9 +129,8 @@ extension MasterCore {
     }
     var sums: [UserNumber: StoredBytes] = [:]
     for (part, bytes) in parts {
-      let head = jobs[part].head
-      let size = jobs.isOver(head) ? StoredBytes(finished: bytes) : StoredBytes(unfinished: bytes)
-      sums[jobs.user(of: head), default: StoredBytes()].add(size)
+      let size = jobs.isOver(part) ? StoredBytes(finished: bytes) : StoredBytes(unfinished: bytes)
+      sums[jobs.user(of: part), default: StoredBytes()].add(size)
     }
     let miscounted = jobs.users.all.filter { jobs.users[$0].stored != sums[$0] ?? StoredBytes() }
     return miscounted.map { "\(jobs.users[$0]) has \(sums[$0] ?? StoredBytes())" }

@@ -4,14 +4,16 @@ package import ReeveModel
 package struct JobCopy: Equatable, Sendable {
   /// Selects the jobs to copy.
   package enum Selection: Hashable, Sendable {
-    /// Up to `limit` parts of a job, without the first `skipped`.
-    case job(JobID, skipped: Int = 0, limit: Int = .max)
+    /// Up to `limit` parts of a job, without the additions that have left it.
+    case job(JobID, limit: Int = .max)
+    /// A page of all parts that have tasks. Empty: no further one follows.
+    case parts(JobID, PartFilter)
     /// The job with the key of a submission, and the job with a number.
     case key(String), number(JobNumber)
     /// Up to `limit` jobs, beginning with the job that contains the next task after this one.
     case after(TaskNumber, limit: Int)
-    /// One job that keeps some others from being forgotten, because a lost node can still fail it.
-    case revocable(needing: [JobID])
+    /// One job that keeps some others from being forgotten, because it needs more than their outcomes.
+    case dependent(needing: [JobID])
   }
 
   package let number: JobNumber
@@ -19,6 +21,10 @@ package struct JobCopy: Equatable, Sendable {
   package let head: JobNumber
   package let serial: UInt64
   package let firstTask: TaskNumber
+  /// The number of tasks in the earlier parts of the job.
+  package let position: Int
+  /// The number of entries in all parts of the job.
+  package let jobEntryCount: Int
   package let spec: JobSpec
   /// The user and the labels of the whole job. Later parts of an open job have none of their own.
   package let user: String
@@ -36,10 +42,10 @@ package struct JobCopy: Equatable, Sendable {
   let hitByPowerCut: [Range<Int>]
   /// The jobs that reuse results of this one.
   package let reusers: [JobID]
-  /// Whether unfinished jobs depend on this finished part.
-  package let isAwaited: Bool
   /// The file IDs that no job needs any more after the deletion of this one.
   package let deletable: [JobID]
+
+  package var lastTask: TaskNumber { TaskNumber(firstTask.rawValue + UInt64(layout.count) - 1) }
 
   /// The indices of the tasks that never ran because a dependency failed. Their state is `failed`.
   package var dependencyFailures: [Range<Int>] {
@@ -55,12 +61,11 @@ package struct JobCopy: Equatable, Sendable {
       ? [] : state.writes.marked.runs(in: .whole(job.number), state.jobs).map { $0.taskIndices }
     reusers = state.jobs.reusers(of: job.number).map { state.jobs[$0].spec.id }
     deletable = state.jobs.deletable(with: job.number).map { state.jobs[$0].spec.fileID }
-    isAwaited =
-      job.ended != .none && state.externalDependents[job.number] != nil
-      && !state.jobsWaiting(for: [job.number]).isEmpty
     (number, serial) = (job.number, job.serial)
     head = job.head
     firstTask = job.firstTask
+    position = job.position
+    jobEntryCount = state.jobs.open(job.head)?.entryCount ?? job.spec.entryCount
     spec = job.spec
     (user, labels) = (state.jobs[job.head].spec.user, state.jobs[job.head].spec.labels)
     layout = job.layout
@@ -74,19 +79,20 @@ extension MasterCore {
     let jobs = cluster.state.jobs.jobs
     func copy(_ job: Job) -> JobCopy { JobCopy(job, in: cluster.state) }
     switch selection {
-    case .job(let id, let skipped, let limit):
-      return cluster.state.jobs[id].map { head in
-        cluster.state.jobs.parts(of: head).dropFirst(skipped).prefix(limit).map {
-          copy(cluster.state.jobs[$0])
-        }
-      } ?? []
+    case .job(let id, let limit):
+      let parts = state.jobs[id].map(state.jobs.parts(of:)) ?? []
+      return parts.prefix(limit).map { copy(state.jobs[$0]) }
+    case .parts(let id, let filter):
+      let parts = state.jobs[id].map { state.jobs.parts(of: $0, matching: filter) } ?? []
+      return parts.map { copy(state.jobs[$0]) }
     case .key(let key): return cluster.state.jobs.ids.job(withKey: key).map { copies(.number($0)) } ?? []
     case .number(let number): return cluster.state.jobs.has(number) ? [copy(cluster.state.jobs[number])] : []
     case .after(let task, let limit):
       return jobs[cluster.state.jobs.index(after: task)...].prefix(limit).map(copy)
-    case .revocable(let ids):
+    case .dependent(let ids):
       let heads = Set(ids.compactMap { cluster.state.jobs[$0] })
-      return revocableJob(needing: heads).map { copies(.number($0.job)) } ?? []
+      let dependent = state.dependent(needing: heads)?.job ?? revocableJob(needing: heads)?.job
+      return dependent.map { copies(.number($0)) } ?? []
     }
   }
 

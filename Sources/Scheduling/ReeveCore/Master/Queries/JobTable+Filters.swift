@@ -23,6 +23,22 @@ extension JobTable {
     return filter.reasons.isEmpty || !filter.reasons.isDisjoint(with: reasons(of: number))
   }
 
+  /// One page of the parts in memory that have tasks.
+  func parts(of head: JobNumber, matching filter: PartFilter) -> [JobNumber] {
+    let parts = parts(of: head)
+    let first = parts.partitioningIndex {
+      filter.admits(nextTask: self[$0].tasks.end, nextPosition: self[$0].position + self[$0].count)
+    }
+    return Array(parts[first...].lazy.filter { self[$0].count > 0 }.prefix(filter.limit ?? .max))
+  }
+
+  /// The tasks of all parts that never ran because of a dependency.
+  func dependencyFailures(of head: JobNumber) -> Int {
+    parts(of: head).reduce(archivedAdditions(of: head).dependencyFailures) {
+      $0 + self[$1].dependencyFailures
+    }
+  }
+
   /// The reasons for which the tasks of all parts have ended.
   func reasons(of head: JobNumber) -> FailureReasons {
     guard let parts = open(head)?.parts else { return self[head].reasons }

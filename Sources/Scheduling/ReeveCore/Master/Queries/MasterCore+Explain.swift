@@ -196,7 +196,7 @@ extension MasterCore {
         cluster.state.jobs[number].spec.externalDependencies[i].kind,
         cluster.state.jobs[number].externalTargets[i]
       )
-      if kind.isEach || cluster.state.isMet(kind.condition, by: target) { continue }
+      if kind.isEach || !state.jobs.has(target.job) || state.isMet(kind.condition, by: target) { continue }
       unmet.add(ancestor(in: target))
     }
     return unmet

@@ -117,8 +117,7 @@ extension MasterCore {
       progress.cancelledBy = cluster.state.cancellations.users(of: cluster.state.jobs.parts(of: number))
     }
     if progress.counts[.failed] > 0 {
-      let parts = cluster.state.jobs.parts(of: number)
-      progress.dependencyFailures = parts.reduce(0) { $0 + cluster.state.jobs[$1].dependencyFailures }
+      progress.dependencyFailures = state.jobs.dependencyFailures(of: number)
     }
     for run in cluster.state.writes.marked.runs(in: .whole(number), cluster.state.jobs) {
       progress.hitByPowerCut += run.taskIndices.count

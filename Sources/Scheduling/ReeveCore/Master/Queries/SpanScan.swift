@@ -57,11 +57,9 @@ struct SpanScan {
           return false
         }
       } else if let (part, index) = state.jobs.task(numbered: JobID(key.name)) {
-        let head = state.jobs[part].head
-        let start = state.jobs.parts(of: head).prefix { $0 != part }.reduce(index) {
-          $0 + state.jobs[$1].count
-        }
-        guard !key.ranges.isEmpty || addJob(head, positions: [start..<start + 1]) else { return false }
+        let start = state.jobs[part].position + index
+        guard !key.ranges.isEmpty || addJob(state.jobs[part].head, positions: [start..<start + 1], in: part)
+        else { return false }
       } else {
         page.unknownKeys.append(key)
       }
@@ -77,7 +75,9 @@ struct SpanScan {
     return job.spec.arrays.first.map { array in indices.map { array.elements(within: $0) } } ?? []
   }
 
-  private mutating func addJob(_ head: JobNumber, positions: [Range<Int>]?) -> Bool {
+  /// With `part`, the job's other parts can't have these positions.
+  private mutating func addJob(_ head: JobNumber, positions: [Range<Int>]?, in part: JobNumber? = nil) -> Bool
+  {
     let ended = state.jobs.ended(head)
     guard ended == .none || query.since != nil,
       query.admits(
@@ -87,20 +87,24 @@ struct SpanScan {
         ended: ended
       )
     else { return true }
-    var (wanted, start) = ((positions ?? [0..<Int.max])[...], 0)
-    for part in state.jobs.parts(of: head) {
+    var wanted = (positions ?? [0..<Int.max])[...]
+    let parts = part.map { [$0] } ?? state.jobs.parts(of: head)
+    for part in parts {
+      let start = state.jobs[part].position
       let end = start + state.jobs[part].count
+      guard query.position < end else { continue }
       while let range = wanted.first, max(range.lowerBound, query.position) < end {
-        query.position = max(range.lowerBound, query.position)
+        query.position = max(range.lowerBound, query.position, start)
         guard addTasks(of: state.jobs[part], from: start, to: min(end, range.upperBound)) else {
           return false
         }
         if range.upperBound <= end { wanted.removeFirst() }
       }
-      start = end
+      if part != head, query.since != nil { page.listedJobs.append(part) }
     }
-    room -= state.jobs.open(head).map { 10 * $0.parts.count } ?? 0
+    room -= 10 * (parts.count - 1)
     page.listedJobs.append(head)
+    if part == nil, !state.jobs.archivedAdditions(of: head).isEmpty { page.partialJobs.append(head) }
     return true
   }
 

@@ -16,12 +16,15 @@ extension ClusterState {
     return spec.id.fileID(serial: jobs.ids.last + 1)
   }
 
-  /// Adds the serial, the file ID and the term that tell a new job and its files from earlier ones.
+  /// Adds the serial, the position, the file ID and the term that tell a new job and its files from earlier ones.
   func identified(_ job: SubmittedJob) -> SubmittedJob {
     var job = job
     if let id = fileID(ofNew: job.spec) { job.spec.files.id = id }
     job.term = term
     job.serial = jobs.ids.last + (job.spec.addition.isEmpty ? 1 : 0)
+    if !job.spec.addition.isEmpty, let head = jobs[job.spec.id, of: job.spec.user] {
+      job.position = jobs.counts(of: head).total
+    }
     return job
   }
 

@@ -80,9 +80,9 @@ extension ClusterState {
     return ready
   }
 
-  /// Whether a target as a whole meets the condition of a dependency. Only finished jobs have missing targets.
+  /// Whether a target as a whole meets the condition of a dependency.
   func isMet(_ condition: DependencyKind.Condition, by target: ExternalTarget) -> Bool {
-    guard jobs.has(target.job) else { return true }
+    guard jobs.has(target.job) else { return target.verdict == .none }
     if condition == .started { return hasStarted(target) }
     guard target.isWhole else { return jobs[target.job].isMet(condition, by: target.indices) }
     return jobs.isOver(target.job) && outcomes(ofJob: target.job).satisfies(condition)
@@ -90,7 +90,7 @@ extension ClusterState {
 
   /// Reason why a condition can't come true in this series. `.none`: the condition is met or can still be met.
   func verdict(_ condition: DependencyKind.Condition, by target: ExternalTarget) -> FailureReason {
-    guard jobs.has(target.job) else { return .none }
+    guard jobs.has(target.job) else { return target.verdict }
     guard target.isWhole else { return jobs[target.job].verdict(condition, by: target.indices) }
     return outcomes(ofJob: target.job).verdict(condition, isOver: jobs.isOver(target.job))
   }

@@ -45,6 +45,17 @@ extension ClusterState {
 }
 
 extension JobTable {
+  /// Converts task numbers to indices in their jobs. Consecutive ranges of one job are grouped.
+  func taskIndices(of runs: [TaskRange]) -> [(job: JobNumber, taskIndices: [Range<Int>])] {
+    var indicesByJob: [(job: JobNumber, taskIndices: [Range<Int>])] = []
+    for run in runs {
+      let job = job(of: run.first, guess: indicesByJob.last?.job ?? JobNumber(0))
+      if indicesByJob.last?.job != job { indicesByJob.append((job, [])) }
+      indicesByJob[indicesByJob.count - 1].taskIndices.append(self[job].taskIndices(run))
+    }
+    return indicesByJob
+  }
+
   /// The users of some tasks. A range may span several jobs.
   func owners(of runs: [TaskRange]) -> Set<UserNumber> {
     var owners: Set<UserNumber> = []

@@ -312,10 +312,12 @@ extension ClusterState {
         hint: "list the jobs with `reeve ps`"
       )
     }
+    let isWholeJob = selector.isWholeJob && jobs[JobID(selector.job)] != nil
+    let count = isWholeJob ? jobs.counts(of: jobs[job].head).total : runs.taskCount
     return Refusal(
       .invalid,
       field: "task",
-      "\(selector.description.quoted) selects \(runs.taskCount) tasks",
+      "\(selector.description.quoted) selects \(count) tasks",
       hint: "name one, such as \(fullName(of: first.first)), or list them with `reeve "
         + "ps \(fullName(ofJob: job))`"
     )

@@ -149,7 +149,7 @@ extension ClusterState {
   }
 
   func snapshot(of job: Job) -> SnapshotJob {
-    SnapshotJob(
+    var saved = SnapshotJob(
       job: SubmittedJob(
         number: job.number,
         firstTask: job.firstTask,
@@ -177,5 +177,8 @@ extension ClusterState {
       requeues: job.requeues,
       locality: job.locality
     )
+    saved.job.position = job.position
+    saved.archivedAdditions = jobs.archivedAdditions(of: job.number)
+    return saved
   }
 }

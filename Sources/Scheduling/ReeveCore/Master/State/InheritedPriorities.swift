@@ -269,7 +269,7 @@ extension InheritedPriorities {
       let entry = job.layout.entry(at: taskIndex)
       let entryIndices = job.layout.indices(ofEntry: entry).clamped(to: taskIndex..<taskIndices.upperBound)
       for target in Self.targets(of: entryIndices, entry, job, isRepeat: entry == lastEntry) {
-        for part in state.jobs.parts(of: target) where jobs[part] != nil {
+        for part in state.jobs.parts(of: target) where jobs[part] != nil && state.jobs.has(part) {
           let targetJob = target.job == job.number ? job : state.jobs[part]
           let taskIndices = target.isWhole ? 0..<targetJob.count : target.indices
           guard let first = targetJob.firstUnfinished(in: taskIndices) else { continue }
@@ -308,7 +308,8 @@ extension InheritedPriorities {
         job = nextJob
         let source = ExternalTarget(nextJob.layout.indices(ofEntry: next.entry), of: next.job)
         let wasPassedOn = isRepeat(next.value.priority, at: source, in: &passedFrom)
-        for target in Self.targets(of: next.taskIndices, next.entry, nextJob, isRepeat: wasPassedOn) {
+        for target in Self.targets(of: next.taskIndices, next.entry, nextJob, isRepeat: wasPassedOn)
+        where state.jobs.has(target.job) {
           var value = next.value
           if target.job != next.job, state.jobs[target.job].spec.user != nextJob.spec.user {
             value.priority = state.cappedPriority(value.priority, in: next.job)

@@ -14,9 +14,11 @@ package struct Job: Equatable, Sendable {
   package internal(set) var spec: JobSpec
   package let layout: TaskLayout
   package let firstTask: TaskNumber
+  /// The number of tasks in the earlier parts of the job.
+  package let position: Int
   package let firstTemplate: TemplateNumber
   package let submitted: WallTime
-  package let externalTargets: [ExternalTarget]
+  package internal(set) var externalTargets: [ExternalTarget]
   /// Constraints for all tasks of the job, in addition to their own.
   let constraints: [AttributeConstraint]
   /// Whether the time limits of its tasks are constraints.
@@ -88,6 +90,7 @@ package struct Job: Equatable, Sendable {
     spec = job.spec
     layout = TaskLayout(of: job.spec)
     firstTask = job.firstTask
+    position = job.position
     firstTemplate = job.firstTemplate
     submitted = job.submitted
     externalTargets = job.externalTargets
@@ -116,6 +119,8 @@ package struct Job: Equatable, Sendable {
 
   package var count: Int { layout.count }
   var isOfOpenJob: Bool { spec.isOpen || !spec.addition.isEmpty }
+  var isAddition: Bool { head != number }
+  var tasks: TaskRange { run(0..<count) }
 
   package func task(_ taskIndex: Int) -> TaskNumber { TaskNumber(firstTask.rawValue + UInt64(taskIndex)) }
   @inline(__always) package func taskIndex(_ task: TaskNumber) -> Int {
@@ -137,17 +142,6 @@ package struct Job: Equatable, Sendable {
   }
 
   package func name(at taskIndex: Int) -> String { spec.taskName(at: taskIndex, layout) }
-
-  /// End of the range of tasks like the one at `taskIndex`. They share its template and array.
-  func end(ofTasksLike taskIndex: Int, before limit: Int) -> Int {
-    let limit = resized.isEmpty ? limit : resized.run(in: taskIndex..<limit).indices.upperBound
-    if let array = layout.array(at: taskIndex) { return min(limit, layout.arrays[array].end) }
-    if spec.templates.count == 1, layout.arrays.isEmpty { return limit }
-    let template = template(at: taskIndex)
-    var end = taskIndex + 1
-    while end < limit, layout.array(at: end) == nil, self.template(at: end) == template { end += 1 }
-    return end
-  }
 }
 
 // States.
@@ -227,36 +221,6 @@ extension Job {
       forEachRun(in: taskIndices.start..<taskIndices.end) { outcomes[array].count($0, $2.count) }
     }
   }
-
-  /// Calls `body` with each range of tasks that have the same state.
-  func forEachRun(in taskIndices: Range<Int>, _ body: (TaskState, _ isHeld: Bool, Range<Int>) -> Void) {
-    var taskIndex = taskIndices.lowerBound
-    while taskIndex < taskIndices.upperBound {
-      let run = states.run(in: taskIndex..<taskIndices.upperBound)
-      body(run.state, run.isHeld, run.indices)
-      taskIndex = run.indices.upperBound
-    }
-  }
-
-  /// Index of the first task in a range that hasn't ended.
-  func firstUnfinished(in taskIndices: Range<Int>) -> Int? {
-    var remainingIndices = taskIndices
-    while !remainingIndices.isEmpty {
-      let run = states.run(in: remainingIndices)
-      guard run.state.isTerminal else { return run.indices.lowerBound }
-      remainingIndices = run.indices.upperBound..<remainingIndices.upperBound
-    }
-    return nil
-  }
-
-  /// Ranges of tasks whose state satisfies a condition.
-  func runs(in taskIndices: Range<Int>, where isWanted: (TaskState, _ isHeld: Bool) -> Bool) -> [TaskRange] {
-    var runs: [TaskRange] = []
-    forEachRun(in: taskIndices) { state, isHeld, taskIndices in
-      if isWanted(state, isHeld) { runs.append(run(taskIndices), joining: true) }
-    }
-    return runs
-  }
 }
 
 // Settings that users change.
@@ -290,9 +254,6 @@ extension Job {
     unstartedEnds.set(indexRanges, to: end)
     if end.reason == .dependencyFailed { dependencyFailures += indexRanges.reduce(0) { $0 + $1.count } }
   }
-
-  /// Number of tasks that failed by themselves, not because of a dependency.
-  var ownFailures: Int { counts[.failed] - dependencyFailures }
 
   /// Blocks ended tasks again, so that they can run in a new series.
   mutating func reopen(_ indexRanges: [Range<Int>]) {

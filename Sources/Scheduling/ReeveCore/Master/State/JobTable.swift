@@ -27,7 +27,7 @@ package struct JobTable: Equatable, Sendable {
   private var owners = SparseArray<UserNumber>(from: 1)
   /// Jobs of the templates that were derived from others. Their numbers lie between those of later jobs.
   private var jobsOfResized: [TemplateNumber: JobNumber] = [:]
-  /// The memory of each whole job, at its first part.
+  /// The memory of each part.
   private var sizes = SparseArray<StoredBytes>(from: 1)
   private(set) var stored = StoredBytes()
   var removed = RemovedJobs()
@@ -76,19 +76,21 @@ package struct JobTable: Equatable, Sendable {
     guard change != 0 else { return }
     let (user, unfinished) = (user(of: job), rows[job.index].counts.unfinished)
     users[user].unfinishedCount += change
-    if unfinished == 0 || unfinished == change { addBytes(0, to: job) }
+    guard unfinished == 0 || unfinished == change else { return }
+    addBytes(0, to: job)
+    if self[job].isAddition { addBytes(0, to: self[job].head) }
   }
 
-  func storedBytes(of head: JobNumber) -> Int { sizes[head.index].total }
+  /// The memory of a whole job, or of one addition.
+  func storedBytes(of job: JobNumber) -> Int { parts(of: job).reduce(0) { $0 + sizes[$1.index].total } }
 
-  /// Changes the size of a job, and counts all of it as finished or unfinished.
+  /// Changes the size of a part, and counts all of it as finished or unfinished.
   mutating func addBytes(_ bytes: Int, to part: JobNumber) {
-    let head = self[part].head
-    let total = storedBytes(of: head) + bytes
-    var change = isOver(head) ? StoredBytes(finished: total) : StoredBytes(unfinished: total)
-    change.add(sizes[head.index], times: -1)
-    sizes[head.index].add(change)
-    users[user(of: head)].stored.add(change)
+    let total = sizes[part.index].total + bytes
+    var change = isOver(part) ? StoredBytes(finished: total) : StoredBytes(unfinished: total)
+    change.add(sizes[part.index], times: -1)
+    sizes[part.index].add(change)
+    users[user(of: part)].stored.add(change)
     stored.add(change)
   }
 
@@ -155,6 +157,11 @@ package struct JobTable: Equatable, Sendable {
   /// Number of jobs that aren't over.
   var openCount: Int { unfinishedCount + openJobs.values.count { !$0.isOver } }
 
+  /// The first parts of the unfinished jobs that have additions, in any order.
+  var unfinishedOpenJobs: [JobNumber] {
+    openJobs.filter { !$0.value.isOver && $0.value.parts.count > 1 }.map(\.key)
+  }
+
   /// The jobs that reuse results of a job, and aren't deleted.
   func reusers(of job: JobNumber) -> [JobNumber] {
     successors[job]?.filter { !self[$0].spec.files.isDeleted } ?? []
@@ -195,17 +202,6 @@ package struct JobTable: Equatable, Sendable {
     let owner = job(of: template.base)
     jobsOfResized[template.number] = owner
     addBytes(bytes, to: owner)
-  }
-
-  /// Converts task numbers to indices in their jobs. Consecutive ranges of one job are grouped.
-  func taskIndices(of runs: [TaskRange]) -> [(job: JobNumber, taskIndices: [Range<Int>])] {
-    var indicesByJob: [(job: JobNumber, taskIndices: [Range<Int>])] = []
-    for run in runs {
-      let job = job(of: run.first, guess: indicesByJob.last?.job ?? JobNumber(0))
-      if indicesByJob.last?.job != job { indicesByJob.append((job, [])) }
-      indicesByJob[indicesByJob.count - 1].taskIndices.append(self[job].taskIndices(run))
-    }
-    return indicesByJob
   }
 
   /// Adds a job.
@@ -278,11 +274,11 @@ package struct JobTable: Equatable, Sendable {
   mutating func resumeIDs(after last: UInt64) { ids.resume(after: last) }
 }
 
-// Whole jobs, identified by their first part.
+// Whole jobs, identified by their first part. The number of an addition stands for that part alone.
 extension JobTable {
   package func open(_ head: JobNumber) -> OpenJob? { openJobs[head] }
 
-  /// Parts of a job by number. A job that was never open is its only part.
+  /// The parts of a job in memory, by number. A job that was never open is its only part.
   package func parts(of head: JobNumber) -> [JobNumber] { openJobs[head]?.parts ?? [head] }
 
   /// Arrays in all parts of a job.
@@ -293,6 +289,15 @@ extension JobTable {
   package func counts(of head: JobNumber) -> TaskCounts { openJobs[head]?.counts ?? self[head].counts }
 
   package func ended(_ head: JobNumber) -> WallTime { openJobs[head]?.ended ?? self[head].ended }
+
+  func archivedAdditions(of head: JobNumber) -> ArchivedAdditions {
+    openJobs[head]?.archived ?? ArchivedAdditions()
+  }
+
+  /// Restores the sums of a job's archived additions.
+  mutating func setArchivedAdditions(_ additions: ArchivedAdditions, of head: JobNumber) {
+    openJobs[head]?.setArchived(additions)
+  }
 
   /// Whether all tasks have ended and no more can be added.
   package func isOver(_ head: JobNumber) -> Bool {
@@ -348,18 +353,21 @@ extension JobTable {
   /// The unfinished jobs that have relatives.
   var unfinishedRelatives: [JobNumber] { successors.flatMap { [$0.key] + $0.value }.filter { !isOver($0) } }
 
-  /// Removes finished jobs with all their parts.
-  mutating func remove(_ heads: [JobNumber]) {
-    let numbers = Set(heads.flatMap { parts(of: $0) })
+  /// Removes finished jobs with all their parts, and ended additions of other jobs.
+  mutating func remove(_ leaving: [JobNumber]) {
+    let numbers = Set(leaving.flatMap { parts(of: $0) })
+    let heads = leaving.filter { !self[$0].isAddition }
+    for job in leaving { precondition(isOver(job), "job \(job) is removed before its end") }
+    for part in numbers { addBytes(-sizes[part.index].total, to: part) }
+    let additions = leaving.map { self[$0] }.filter(\.isAddition)
+    for (head, parts) in Dictionary(grouping: additions, by: \.head) { openJobs[head]?.archive(parts) }
     for head in heads {
-      precondition(isOver(head), "job \(head) is removed before its end")
       for relative in relatives(of: head) {
         let others = successors[relative]?.filter { $0 != head } ?? []
         successors[relative] = others.isEmpty ? nil : others
       }
       ids.remove(rows[head.index].spec, head)
       begun.set(head, isMember: false)
-      addBytes(-storedBytes(of: head), to: head)
       (openJobs[head], successors[head]) = (nil, nil)
     }
     removed.jobs += heads.count
@@ -376,14 +384,16 @@ extension JobTable {
     sizes.remove(numbers.map { $0.index })
   }
 
-  /// Adds the parts of a removed job again.
+  /// Adds the parts of a removed job again, or removed additions of a present one.
   mutating func insert(_ parts: [Job]) {
     let (numbers, userNumbers) = (parts.map { $0.number.index }, parts.map { users.number(of: $0.spec.user) })
     rows.insert(parts, at: numbers)
     owners.insert(userNumbers, at: numbers)
     sizes.insert(numbers.map { _ in StoredBytes() }, at: numbers)
-    removed.jobs -= 1
+    let areAdditions = parts[0].isAddition
+    if !areAdditions { removed.jobs -= 1 }
     for job in parts {
+      if areAdditions { openJobs[job.head]?.discount(job) }
       _ = register(job)
       // A query inserts archived jobs into an empty table.
       nextTask = max(nextTask, job.task(job.count))

@@ -2,12 +2,15 @@ package import ReeveModel
 
 /// Job that tasks can be added to, or could be before it was closed.
 ///
-/// Each addition is a part: a `Job` with its own number but the same ID.
+/// Each addition is a part: a `Job` with its own number but the same ID. Ended additions can move to the archive.
 package struct OpenJob: Equatable, Sendable {
-  /// Parts by number. The first one represents the whole job.
+  /// The parts in memory, by number. The first one represents the whole job.
   package private(set) var parts: [JobNumber] = []
-  /// Tasks of all parts in each state.
+  /// Tasks of all parts in each state, including archived ones.
   package var counts = TaskCounts()
+  /// The entries of all parts, including archived ones.
+  private(set) var entryCount = 0
+  private(set) var archived = ArchivedAdditions()
   package private(set) var closed = WallTime.none
   /// Reason why the whole job was stopped. `.none`: the job is open, or was closed normally.
   package private(set) var closedFor = FailureReason.none
@@ -31,10 +34,40 @@ package struct OpenJob: Equatable, Sendable {
   /// Adds a part.
   /// - Returns: `false` if another part has the same name.
   mutating func append(_ part: Job) -> Bool {
-    parts.append(part.number)
+    parts.insert(part.number, at: parts.partitioningIndex { $0 > part.number })
     counts += part.counts
+    entryCount += part.spec.entryCount
     if isOpen { noteNames(of: part) }
     return partNames.updateValue(part.number, forKey: part.spec.addition) == nil
+  }
+
+  /// Removes additions, and keeps their sums.
+  mutating func archive(_ additions: [Job]) {
+    let numbers = Set(additions.map(\.number))
+    parts.removeAll(where: numbers.contains)
+    for part in additions {
+      partNames[part.spec.addition] = nil
+      forgetNames(of: part)
+      archived.tasks += part.counts
+      archived.entries += part.spec.entryCount
+      archived.dependencyFailures += part.dependencyFailures
+    }
+  }
+
+  /// Takes an archived addition out of all sums, before it is appended again.
+  mutating func discount(_ addition: Job) {
+    var rest = archived
+    rest.tasks -= addition.counts
+    rest.entries -= addition.spec.entryCount
+    rest.dependencyFailures -= addition.dependencyFailures
+    setArchived(rest)
+  }
+
+  mutating func setArchived(_ additions: ArchivedAdditions) {
+    counts -= archived.tasks
+    counts += additions.tasks
+    entryCount += additions.entries - archived.entries
+    archived = additions
   }
 
   mutating func close(_ reason: FailureReason, at wall: WallTime) {
@@ -59,6 +92,16 @@ package struct OpenJob: Equatable, Sendable {
       if let (stem, number) = JobSpec.numbered(name) {
         numericSuffixesByStem[stem, default: []].insert(number)
       }
+    }
+  }
+
+  private mutating func forgetNames(of part: Job) {
+    for entry in 0..<part.spec.entryCount {
+      let name = part.spec.taskNames[entry]
+      entries[name] = nil
+      guard let (stem, number) = JobSpec.numbered(name) else { continue }
+      numericSuffixesByStem[stem]?.remove(number)
+      if numericSuffixesByStem[stem]?.isEmpty == true { numericSuffixesByStem[stem] = nil }
     }
   }
 }

@@ -222,7 +222,7 @@ package struct Restoration: Sendable {
       zip(job.spec.externalDependencies, job.spec.externalDependencies.dropFirst()).allSatisfy({
         $0.entry <= $1.entry
       }),
-      savedJob.closed == .none || job.spec.isOpen
+      job.spec.isOpen || savedJob.closed == .none && savedJob.archivedAdditions.isEmpty
     else { throw SnapshotFlaw("job \(job.number) \"\(job.spec.id)\" does not follow \(jobs.next.index - 1)") }
     jobs.skip(to: job.number, job.firstTask)
     templates.skip(to: job.firstTemplate.index)
@@ -243,6 +243,7 @@ package struct Restoration: Sendable {
       )
     }
     guard jobs.append(newJob) else { throw SnapshotFlaw("duplicate job ID \"\(job.spec.id)\"") }
+    jobs.setArchivedAdditions(savedJob.archivedAdditions, of: job.number)
     if savedJob.closed != .none { closedJobs.append((job.number, savedJob.closedFor, savedJob.closed)) }
     templates.append(contentsOf: job.templates)
     if jobs.jobs.count == self.head?.jobCount { restoreResizedTemplates(before: .max) }
@@ -269,12 +270,12 @@ package struct Restoration: Sendable {
     return jobs[job.spec.id, of: job.spec.user].flatMap { jobs.open($0) == nil ? nil : $0 }
   }
 
-  /// Whether a target exists and fits its dependency. For `each`, both arrays need the same size.
+  /// Whether a target fits its dependency, or has left. For `each`, both arrays need the same size.
   private func isTarget(_ target: ExternalTarget, of job: Job, _ external: ExternalDependency) -> Bool {
     guard target.job.rawValue >= 1, target.job <= job.number, Int(external.entry) < job.spec.entryCount else {
       return false
     }
-    guard target.job == job.number || jobs.has(target.job) else { return job.counts.unfinished == 0 }
+    guard target.job == job.number || jobs.has(target.job) else { return true }
     let layout = target.job == job.number ? job.layout : jobs[target.job].layout
     guard target.indices.upperBound <= layout.count else { return false }
     if target.isWhole {

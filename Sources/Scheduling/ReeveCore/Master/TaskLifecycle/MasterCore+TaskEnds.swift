@@ -174,15 +174,10 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     let failuresMax = Int(cluster.state.jobs[head].spec.failuresMax)
-    let parts = cluster.state.jobs.parts(of: head)
-    guard failuresMax > 0, parts.reduce(0, { $0 + cluster.state.jobs[$1].ownFailures }) >= failuresMax,
-      !cluster.state.jobs.isOver(head)
-    else { return }
+    let ownFailures = state.jobs.counts(of: head)[.failed] - state.jobs.dependencyFailures(of: head)
+    guard failuresMax > 0, ownFailures >= failuresMax, !cluster.state.jobs.isOver(head) else { return }
     _ = close(head, .jobStopped, at: wall, into: &effects)
-    let allParts = parts.filter { cluster.state.jobs[$0].count > 0 }.map {
-      cluster.state.jobs[$0].run(0..<cluster.state.jobs[$0].count)
-    }
-    _ = end(allParts, .jobStopped, at: wall, into: &effects)
+    _ = end(state.jobs.tasks(of: [head]), .jobStopped, at: wall, into: &effects)
   }
 
   /// Jobs with a limit for failed tasks in which more tasks have failed.

@@ -97,15 +97,7 @@ extension ClusterState {
 
   /// The tasks among `runs` whose jobs can begin a new series.
   func revocableTasks(among runs: [TaskRange]) -> [TaskRange] {
-    var tasks: [TaskRange] = []
-    for (job, ranges) in jobs.taskIndices(of: runs) {
-      let head = jobs[job].head
-      let hasTargets = jobs.parts(of: head).allSatisfy {
-        jobs[$0].externalTargets.allSatisfy { jobs.has($0.job) }
-      }
-      if hasTargets, jobs[head].framework == .batch { tasks += ranges.map { jobs[job].run($0) } }
-    }
-    return tasks.distinct
+    runs.filter { jobs[jobs.job(of: $0.first)].framework == .batch }.distinct
   }
 
   /// The started tasks that read files of some producers, also without a dependency. Beyond the budget, all may.
