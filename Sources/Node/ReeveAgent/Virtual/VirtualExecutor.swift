@@ -72,7 +72,10 @@ final class VirtualExecutor: Sendable {
         events.append(AgentFleet.Event(index, .started(attempt, now.wall)))
         if let member = spawns[i].member, member.rank > 0 {
           tasks.startMember(attempt, of: spawns[i].task, on: index, at: now)
-        } else if let end = tasks.start(attempt, of: spawns[i].task, on: index, at: now) {
+          continue
+        }
+        let outputs = spawns[i].template.outputs.isEmpty ? [] : (try? spawns[i].outputPatterns()) ?? []
+        if let end = tasks.start(attempt, of: spawns[i].task, outputs: outputs, on: index, at: now) {
           events.append(AgentFleet.Event(index, .ended(end)))
         }
       }

@@ -25,6 +25,7 @@ package struct VirtualTasks: Sendable {
     let task: TaskNumber
     let started: WallTime
     let fails: Bool
+    var outputs: [String] = []
   }
 
   private struct VirtualTaskEnd: Comparable, Sendable {
@@ -47,14 +48,19 @@ package struct VirtualTasks: Sendable {
   /// The time of the next end. It may belong to a killed attempt.
   package var nextDeadline: Instant? { ends.min?.due }
 
-  /// Starts an attempt.
+  /// Starts an attempt. If it completes, it reports files with the paths `outputs`.
   /// - Returns: its result if it takes no time. `nil`: it runs.
-  package mutating func start(_ attempt: AttemptID, of task: TaskNumber, on node: Int, at now: Now)
-    -> TaskEnd?
-  {
+  package mutating func start(
+    _ attempt: AttemptID,
+    of task: TaskNumber,
+    outputs: [String] = [],
+    on node: Int,
+    at now: Now
+  ) -> TaskEnd? {
     var random = SeededRandom(seed &+ attempt.rawValue)
     let time = runTimes.draw(&random)
-    let row = VirtualTask(node: node, task: task, started: now.wall, fails: random.fraction() < failureRate)
+    let fails = random.fraction() < failureRate
+    let row = VirtualTask(node: node, task: task, started: now.wall, fails: fails, outputs: outputs)
     guard time > .zero else { return Self.end(of: attempt, row, at: now.wall) }
     running[attempt] = row
     ends.insert(VirtualTaskEnd(due: now.boot + time, attempt: attempt))
@@ -110,7 +116,14 @@ package struct VirtualTasks: Sendable {
       status: row.fails ? 1 : 0,
       started: row.started,
       ended: wall,
-      detail: row.fails ? TaskEnd.Detail() : nil
+      detail: row.fails ? TaskEnd.Detail() : detail(withFiles: row.outputs, of: attempt)
     )
+  }
+
+  private static func detail(withFiles paths: [String], of attempt: AttemptID) -> TaskEnd.Detail? {
+    guard !paths.isEmpty else { return nil }
+    var outputs = TaskOutputs()
+    outputs.set(files: paths.map { WrittenFile(path: $0, origin: attempt, digest: StableHash($0).value) })
+    return TaskEnd.Detail(outputs: outputs)
   }
 }

@@ -20,6 +20,12 @@ import Testing
     #expect(tasks.count == 0 && tasks.nextDeadline == nil)
   }
 
+  @Test(arguments: [0.0, 1.0]) func `only a completed task reports its outputs`(failureRate: Double) {
+    var tasks = VirtualTasks(.always(.zero), failureRate: failureRate)
+    let end = tasks.start(AttemptID(7), of: TaskNumber(1), outputs: ["a.out"], on: 0, at: .ms(0))
+    #expect(end?.detail?.outputs.files.map(\.path) == (failureRate == 0 ? ["a.out"] : []))
+  }
+
   @Test func `a task ends after its run time, on its node`() {
     var tasks = VirtualTasks(.always(.milliseconds(10)))
     #expect(begin(&tasks, 1...2).isEmpty)
