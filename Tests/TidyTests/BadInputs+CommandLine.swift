@@ -269,6 +269,7 @@ extension BadInput {
     BadInput(["bench", "--repeats", "1000000000000"], 2, "--repeats", "1 to 1000"),
     BadInput(["bench", "--racks", "0"], 2, "--racks 0", "1 to 1000"),
     BadInput(["bench", "spawn", "--users", "5"], 2, "--users", "site-queue"),
+    BadInput(["bench", "spawn", "--etcd"], 2, "--etcd", "long"),
     BadInput(["bench", "--nodes", "1"], 2, "--nodes 1", "--racks"),
     BadInput(["simulate", "--cores", "4"], 2, "--cores needs a job log"),
     BadInput(["simulate", "--memory", "1GiB"], 2, "--memory needs a job log"),

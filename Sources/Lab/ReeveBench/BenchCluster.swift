@@ -1,3 +1,4 @@
+import Foundation
 import Glibc
 import ReeveAPI
 import ReeveClient
@@ -192,22 +193,30 @@ struct BenchCluster: Sendable {
     }
   }
 
-  /// Opens a separate connection, like another program.
-  func connect() throws(Refusal) -> ClusterClient {
-    ClusterClient(try ClusterAddress.find { [variables] in variables[$0] })
+  /// Opens a separate connection, like another program. `nil`: with the variables of the operator.
+  func connect(with otherVariables: [String: String]? = nil) throws(Refusal) -> ClusterClient {
+    let variables = otherVariables ?? variables
+    return ClusterClient(try ClusterAddress.find { variables[$0] })
   }
 
   /// Opens a connection with a new login of a user.
   func connect(as user: String) async throws -> ClusterClient {
-    var address = try ClusterAddress.find { variables[$0] }
-    let login = try await client.change {
-      try await $0.cluster.createToken(.with { $0.user = user }, options: $0.options).login
-    }
-    address.credentials = Credentials(try ClusterLogin(parsing: login, from: "the answer"))
-    let connection = ClusterClient(address)
+    let connection = try connect(with: await logIn(user))
     // Connects before the measurement.
     _ = try await connection.policy()
     return connection
+  }
+
+  /// Creates a login for an ordinary user.
+  /// - Returns: the variables with which programs use it.
+  func logIn(_ user: String) async throws -> [String: String] {
+    let login = try await client.change {
+      try await $0.cluster.createToken(.with { $0.user = user }, options: $0.options).login
+    }
+    let path = "\(directory)/\(user).login"
+    try login.write(toFile: path, atomically: false, encoding: .utf8)
+    chmod(path, 0o600)
+    return variables.merging(["REEVE_TOKEN_FILE": path]) { $1 }
   }
 
   /// Waits until all tasks have ended.

@@ -2,7 +2,6 @@ import ReeveAPI
 import ReeveClient
 import ReeveCommandClient
 import ReeveModel
-import Synchronization
 
 /// Simulates many clients at once, each with its own connection.
 ///
@@ -26,8 +25,6 @@ struct ClientLoad: Sendable {
   static let jobsPerQuery = 10
   /// The time between two queries of a client. All clients together ask for 2,500 jobs per second.
   private static let queryInterval = Duration.milliseconds(80)
-  /// The time before a failed stream is opened again.
-  private static let reconnectDelay = Duration.milliseconds(8)
 
   /// Runs the load until all tasks have ended.
   func run() async throws -> Result {
@@ -58,24 +55,10 @@ struct ClientLoad: Sendable {
     }
   }
 
-  /// Submits the jobs of a client. Jobs without an answer are submitted again on the next stream.
   private func submit(_ jobs: Range<Int>) async throws {
     let client = try cluster.connect()
     defer { client.close() }
-    let outbox = SubmissionQueue(jobs)
-    while !outbox.isEmpty {
-      do {
-        try await client.submissions {
-          outbox.next()
-        } onAnswer: {
-          cluster.observations.recordAnswer(try $0.get())
-          outbox.noteAnswer()
-        }
-      } catch let refusal as Refusal where refusal.code == .unavailable {
-        outbox.rewind()
-        try await Task.sleep(for: Self.reconnectDelay)
-      }
-    }
+    try await SubmissionQueue(jobs, tasksPerJob: Self.jobSize).submit(with: client, cluster.observations)
   }
 
   /// Queries the counts of the last acknowledged jobs, until this is cancelled. Then it closes `client`.
@@ -97,38 +80,4 @@ struct ClientLoad: Sendable {
     }
     return times
   }
-}
-
-/// The jobs of a client. Each is created when it is sent, and kept until it is answered.
-private final class SubmissionQueue: Sendable {
-  private struct State {
-    var unsentJobs: Range<Int>
-    var sent: [JobSpec] = []
-    /// The number of sent jobs that must be sent again.
-    var resendCount = 0
-  }
-
-  private let state: Mutex<State>
-
-  init(_ jobs: Range<Int>) { state = Mutex(State(unsentJobs: jobs)) }
-
-  var isEmpty: Bool { state.withLock { $0.unsentJobs.isEmpty && $0.sent.isEmpty } }
-
-  func next() -> JobSpec? {
-    state.withLock { state in
-      if state.resendCount > 0 {
-        state.resendCount -= 1
-        return state.sent[state.sent.count - state.resendCount - 1]
-      }
-      guard let number = state.unsentJobs.popFirst() else { return nil }
-      var job = JobSpec.distinct(ClientLoad.jobSize, from: number * ClientLoad.jobSize)
-      job.key = "load-\(job.id)"
-      state.sent.append(job)
-      return job
-    }
-  }
-
-  /// Removes the oldest job, because answers come in the order of the jobs.
-  func noteAnswer() { state.withLock { _ = $0.sent.removeFirst() } }
-  func rewind() { state.withLock { $0.resendCount = $0.sent.count } }
 }

@@ -22,6 +22,7 @@ package let scenarios: [any Scenario] = [
   SiteScenario(isBusy: false), SiteScenario(isBusy: true),
   SimulatedSiteScenario(grows: false), SimulatedSiteScenario(grows: true),
   SiteQueueScenario(), SimulatedQueueScenario(),
+  LongOffersScenario(), LongArrayScenario(), LongJobsScenario(),
 ]
 
 /// The cluster to measure, and the number of repetitions.
@@ -55,6 +56,8 @@ package struct BenchSetting: Sendable {
   package var virtualNodes = 1_000
   /// The number of tasks for large clusters.
   package var tasks = 1_000_000
+  /// Whether the scenarios `long` keep the journal in etcd.
+  package var usesEtcd = false
   package var queue = QueueSize(users: 200, lanes: 3_000, jobs: 100_000)
 
   package init(executable: String, nodes: Int = 4, racks: Int = 2, cpus: String? = nil, repeats: Int = 3) {

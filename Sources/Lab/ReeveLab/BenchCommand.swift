@@ -39,6 +39,7 @@ extension Bench {
     setting.inventory = try inventory.map { try readLog($0, as: [NodeBlueprint].init(inventory:)) }
     setting.pods = try pods.map { try readLog($0, as: [TaskTemplate].init(pods:)) }
     setting.bucket = bucket
+    setting.usesEtcd = etcd
     setting.queue = QueueSize(users: userCount, lanes: laneCount, jobs: jobCount)
     // The first reason to end decides the exit status.
     let end = Promise<Int32>()

@@ -60,6 +60,7 @@ package struct Bench: ParsableCommand, Sendable {
     help: ArgumentHelp("Number of waiting jobs, for site-queue (default: \(defaultJobs))", valueName: "n")
   )
   private var jobs: Int?
+  @Flag(help: "Keep the journal in etcd instead of files, for long") package var etcd = false
   @Flag(help: "Print each result as a line of JSON") package var json = false
 
   private static let defaultUsers = 200
@@ -83,6 +84,9 @@ package struct Bench: ParsableCommand, Sendable {
     }
     if pods != nil, !hasSite {
       throw UsageError("--pods needs the scenario site", hint: "add site, or leave out the option")
+    }
+    if etcd, !scenario.isEmpty, !scenario.contains(where: { $0.hasPrefix("long") }) {
+      throw UsageError("--etcd needs the scenario long", hint: "add long, or leave out the option")
     }
     if bucket == nil, scenario.contains("s3") {
       throw UsageError("the scenario s3 needs a bucket", hint: "add --bucket s3://BUCKET/PREFIX")

@@ -32,6 +32,7 @@ struct FragileCluster: Sendable {
     var agents: [[String]]?
     /// Whether nodes fail by themselves. In a large cluster, they are then hardly ever all up at once.
     var nodesFail = false
+    var masterOptions: [String] = []
   }
 
   private static let schedulers = 4
@@ -75,12 +76,16 @@ struct FragileCluster: Sendable {
       Task { try? await role.keepRunning() }
       return role
     }
-    let agents = plan.agents ?? (0..<players).map { wiring.equalNodes($0, of: players) }
+    let agentCount = min(players, setting.nodes)
+    let agents = plan.agents ?? (0..<agentCount).map { wiring.equalNodes($0, of: agentCount) }
     let cluster = FragileCluster(
       masters: (0..<setting.masters).map {
-        start("master-\($0 + 1)", wiring.master($0, usesEtcd: plan.usesEtcd), yields: false)
+        let arguments = wiring.master($0, usesEtcd: plan.usesEtcd) + plan.masterOptions
+        return start("master-\($0 + 1)", arguments, yields: false)
       },
-      racks: (0..<schedulers).map { start("rack-\($0)", wiring.rack($0, of: schedulers)) },
+      racks: (0..<min(schedulers, setting.racks)).map {
+        start("rack-\($0)", wiring.rack($0, of: schedulers))
+      },
       agents: agents.indices.map { start("nodes-\($0)", wiring.agent(agents[$0])) },
       relays: relays,
       etcd: plan.usesEtcd ? start("etcd", wiring.etcd, yields: false) : nil,
@@ -100,7 +105,9 @@ struct FragileCluster: Sendable {
     do {
       try await cluster.waitForNodes(setting.nodes - (plan.nodesFail ? setting.nodes / 100 : 0), bench.client)
       if plan.usesEtcd {
-        bench.masterDirectory = "\(data)/masters/\(try await cluster.leadingMaster(bench.client).address)"
+        bench.masterDirectory = cluster.directory(
+          ofMaster: try await cluster.leadingMaster(bench.client).address
+        )
       }
     } catch {
       bench.end()
@@ -141,6 +148,11 @@ struct FragileCluster: Sendable {
       let index = wiring.masters.firstIndex(where: { "\($0)" == address })
     else { throw Refusal(.unavailable, "the cluster has no leader") }
     return (ClusterProcess(name: "leader", role: "master", pid: masters[index].pid), address)
+  }
+
+  /// The directory with the journal and the snapshots of the master at an address.
+  func directory(ofMaster address: String) -> String {
+    etcd == nil ? "\(directory)/data/master" : "\(directory)/data/masters/\(address)"
   }
 
   /// Runs a measurement of the leader, and throws if another master leads afterwards.
@@ -224,6 +236,7 @@ private struct Wiring {
     let nodes = (index + 1) * setting.nodes / count - index * setting.nodes / count
     let racks = (0..<setting.racks).flatMap { ["--rack", "rack-\($0)"] }
     let offer = ["--cpus", setting.cpus ?? "64", "--memory", setting.memory ?? "64GiB"]
-    return ["--name", "nodes-\(index)", "--virtual", "\(nodes)"] + racks + offer
+    let runTime = setting.runTime.map { ["--run-time", $0] } ?? []
+    return ["--name", "nodes-\(index)", "--virtual", "\(nodes)"] + racks + offer + runTime
   }
 }
