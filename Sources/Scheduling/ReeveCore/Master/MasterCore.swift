@@ -197,6 +197,7 @@ package struct MasterCore: Core {
     enqueueReadyTasks(at: now)
     failDoomedTasks(at: now.wall, into: &effects)
     finishFileSearches(at: now.boot, into: &effects)
+    paceFrameworks()
     // Allocation waits until all ready tasks are queued. Otherwise tasks of lower rank could start first.
     if !leadership.isDiskLow, queue.pending.isEmpty { allocate(at: now, into: &effects) }
     scale(at: now, into: &effects)

@@ -23,11 +23,13 @@ import Testing
     _ id: String,
     of user: String = "eve",
     bytes: Int = 60_000,
-    after target: String? = nil
+    after target: String? = nil,
+    reading input: String? = nil
   ) -> Refusal.Code? {
     var spec = JobSpec.of(1, id: id)
     (spec.user, spec.isHeld) = (user, true)
     spec.templates[0].command.append(String(repeating: "x", count: bytes))
+    spec.templates[0].inputs = input.map { [$0] } ?? []
     if let target {
       spec.externalDependencies = [
         ExternalDependency(entry: 0, job: JobID(target), task: "", DependencyKind(.ended, isEach: false))
@@ -50,13 +52,36 @@ import Testing
   }
 
   @Test(arguments: ["eve", "bob"])
-  mutating func `a finished job counts against the user that depends on it`(owner: String) {
+  mutating func `a finished job counts against the user that needs more than its outcome`(owner: String) {
     submit("a", of: owner)
-    #expect(submit("waiting", bytes: 0, after: "\(owner)@a") == nil)
+    #expect(submit("waiting", bytes: 0, after: "\(owner)@a", reading: "\(owner)@a:f") == nil)
     master.order(.cancel, "a")
     #expect(submit("b") == .denied)
     #expect(submit("c", of: "bob") == nil)
     #expect(master.core.violations().isEmpty)
+  }
+
+  @Test mutating func `a finished job leaves although another one depends on it`() {
+    submit("a")
+    #expect(submit("waiting", bytes: 0, after: "eve@a") == nil)
+    master.order(.cancel, "a")
+    master.turn(.archived(isStored: true))
+    #expect(submit("b") == nil)
+    #expect(master.core.violations().isEmpty)
+  }
+
+  @Test mutating func `a framework gets no offers until the finished jobs of its user are archived`() {
+    let session = SessionNumber(9)
+    var info = FrameworkInfo(id: JobID("f"), role: "", failover: .seconds(60))
+    info.user = "eve"
+    master.offer(.cores(4))
+    submit("a", bytes: 80_000)
+    master.order(.cancel, "a")
+    master.turn(.frameworkSubscribed(session, info))
+    master.demand(1, of: .cores(1), on: session)
+    #expect(master.reply == .success(1) && master.offered(on: session).isEmpty)
+    master.turn(.archived(isStored: true))
+    #expect(master.offered(on: session).count == 1)
   }
 
   @Test mutating func `each new size of a task counts`() {

@@ -18,6 +18,8 @@ struct FrameworkSession: Sendable {
   private(set) var offeredCount = 0
   var offerCounts = FrameworkView.OfferCounts()
   var timer = AnswerTimer()
+  /// Whether the ended work of its user must reach the archive first. Otherwise accepts would soon be rejected.
+  var awaitsArchive = false
   /// The inverse offers of this session.
   var announced: [TaskAttempt: EvictionTable.Eviction] = [:]
   /// Tasks that racks have returned. They are assigned again without an offer.
@@ -132,7 +134,7 @@ struct FrameworkSession: Sendable {
   /// Its returned tasks, and the demands that may get an offer now.
   func requests(of framework: FrameworkNumber, at now: Instant) -> [RequestKey] {
     var keys = returned.shapes.map { RequestKey(.returned(framework), $0) }
-    guard session != nil, !isSilenced(at: now) else { return keys }
+    guard mayGetOffers(at: now) else { return keys }
     for index in demands.indices where demands[index].isOn(at: now) {
       keys.append(RequestKey(.demand(framework, key: demands[index].declared.key), demands[index].shape))
     }
@@ -141,7 +143,11 @@ struct FrameworkSession: Sendable {
 
   /// Whether any demand may get an offer now.
   func hasDemand(at now: Instant) -> Bool {
-    session != nil && !isSilenced(at: now) && demands.contains { $0.isOn(at: now) }
+    mayGetOffers(at: now) && demands.contains { $0.isOn(at: now) }
+  }
+
+  private func mayGetOffers(at now: Instant) -> Bool {
+    session != nil && !awaitsArchive && !isSilenced(at: now)
   }
 
   func isSilenced(at now: Instant) -> Bool { timer.silencedUntil.map { now < $0 } ?? false }

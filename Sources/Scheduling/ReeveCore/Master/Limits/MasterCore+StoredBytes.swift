@@ -45,6 +45,26 @@ extension MasterCore {
     return bytesByUser
   }
 
+  /// Holds back the offers of users whose finished jobs take half of the room for new ones (backpressure).
+  mutating func paceFrameworks() {
+    guard frameworks.hasOthers else { return }
+    for number in state.frameworks.live where number != .batch {
+      let awaitsArchive = awaitsArchive(state.frameworks[number].info.user)
+      guard frameworks[number].awaitsArchive != awaitsArchive else { continue }
+      frameworks[number].awaitsArchive = awaitsArchive
+      allocator.noteChange()
+    }
+  }
+
+  private func awaitsArchive(_ user: String) -> Bool {
+    guard let limit = state.limits.storedBytesMax(of: user) else { return false }
+    let bytes = jobBytes(of: user)
+    let counted = max(0, bytes.finished - limit / Self.historyDivisor)
+    let pinned = min(counted, cluster.archive.payers.pinnedBytes[user] ?? 0)
+    let moving = counted - pinned
+    return moving > 0 && 2 * moving > limit - bytes.unfinished - pinned
+  }
+
   /// Admits more memory. If only jobs on their way to the archive are in the way, the client can try again.
   ///
   /// `reopenedBytes` is the size of the finished jobs that run again.

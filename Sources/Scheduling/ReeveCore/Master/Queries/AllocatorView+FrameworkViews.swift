@@ -70,6 +70,9 @@ extension AllocatorView {
         ? (.noDemand, "The framework has no demand.")
         : (.offered, "The whole demand is offered. Waiting for the framework's answer.")
     }
+    if account.awaitsArchive {
+      return (.limit, "The user's ended tasks fill --max-stored. Offers continue when they are archived.")
+    }
     if account.isSilenced(at: now) {
       return (
         .resting, "The framework didn't answer offers that others needed. It gets new ones after a delay."
