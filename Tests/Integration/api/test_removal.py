@@ -15,10 +15,16 @@ class Nodes(Cluster):
     def __init__(self):
         super().__init__()
         self.environment.update(REEVE_DATA=self.directory / "data", REEVE_ADDRESS=free_address())
+        self.start_master()
+        self.start_rack()
+        self.agents = {}
+
+    def start_master(self):
         self.server = self.start("master", "reeve", "master", "--address", self.environment["REEVE_ADDRESS"], "--node-timeout=10s")
         wait_for("the master", lambda: self.try_reeve("masters").returncode == 0)
-        self.start("rack", "reeve", "rack", "--address", "127.0.0.1:0")
-        self.agents = {}
+
+    def start_rack(self):
+        self.rack = self.start("rack", "reeve", "rack", "--address", "127.0.0.1:0")
 
     def add(self, *names):
         for name in names:
@@ -112,3 +118,17 @@ def test_an_upload_survives_the_loss_of_both_its_nodes_in_turn(cluster):
     cluster.destroy("n2")
     cluster.reeve("nodes", "remove", "n2", "--discard-files")
     cluster.check_upload()
+
+
+def test_a_node_keeps_its_files_while_its_rack_scheduler_is_away(cluster):
+    cluster.add("n1", "n2")
+    cluster.write_outputs()
+    for process in [cluster.rack, cluster.server]:
+        process.kill()
+        process.wait()
+    cluster.start_master()
+    rejection = cluster.try_reeve("nodes", "remove", "n1").stderr
+    assert "would lose" in rejection and "--discard-files" in rejection
+    cluster.start_rack()
+    wait_for("the nodes", lambda: cluster.states() == {"n1": "up", "n2": "up"})
+    assert cluster.json("nodes", "remove", "n1")["movedFiles"] == 2

@@ -52,11 +52,11 @@ struct NodeRemoval {
   }
 
   /// The files of a node that is gone. Its removal is how an operator lets their tasks run again.
-  /// - Returns: `nil` if the node is connected.
+  /// - Returns: `nil` if the node is connected, or if its rack scheduler hasn't reported on it yet.
   private func lossIfDisconnected() async throws -> String? {
     guard (try? await runtime.nodes.listData(.init(), on: name)) == nil,
       let node = try await call.fetchNodes().first(where: { $0.status.name == name })?.status,
-      node.state != .up
+      node.state == .suspect || node.state == .lost
     else { return nil }
     return Self.describeUnlistedFiles(of: node)
   }
