@@ -313,6 +313,30 @@ def test_no_accepted_job_is_lost_after_bits_flip_under_a_leader(store):
     cluster.close()
 
 
+def test_a_damaged_schema_in_the_log_of_the_archive_loses_no_job_in_silence():
+    cluster = started(*FAILING_NODE)
+    log, jobs = cluster.archive.with_name("jobs.db-wal"), set()
+
+    def has_logged_schema():
+        """SQLite logs the first page whenever the file grows."""
+        jobs.add(cluster.do("submit", "-q", "--", "false", os.urandom(8000).hex()).strip())
+        cluster.await_move()
+        cluster.await_snapshots()
+        cluster.server.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, cluster.server.pid, os.WSTOPPED)
+        if (offset := log.read_bytes().rfind(b"CREATE TABLE records")) >= 0:
+            flip(log, offset)
+        cluster.server.send_signal(signal.SIGCONT)
+        return offset >= 0
+
+    wait_for("the schema in the log", has_logged_schema)
+    cluster.stop()
+    cluster.start_master()
+    listed = cluster.patiently("ps", "--all", "-o", "name")
+    assert set(listed.stdout.split()) == jobs or "may be missing" in listed.stderr
+    cluster.close()
+
+
 @pytest.mark.long
 @pytest.mark.isolated
 @pytest.mark.own_process

@@ -117,11 +117,8 @@ final class ArchiveFile: Sendable {
   /// Empties SQLite's log into the file, unless that is in use.
   ///
   /// At a start, SQLite silently drops a damaged part of its log and all later changes. In the file, damage shows.
-  func checkpoint() {
-    try? renaming.withLock { _ in
-      try connect().run(script: "PRAGMA busy_timeout = 200; PRAGMA wal_checkpoint(TRUNCATE)")
-    }
-  }
+  /// It waits for the writer, because such damage can keep a new connection from opening.
+  func checkpoint() { writer.withLock { $0?.checkpoint() } }
 
   /// Lets the next write migrate the file. An earlier version has no effect.
   func raiseVersion(to version: ReleaseVersion) { targetVersion.withLock { $0 = max($0, version) } }

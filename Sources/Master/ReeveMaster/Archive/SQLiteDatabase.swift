@@ -37,16 +37,27 @@ final class SQLiteDatabase: @unchecked Sendable {
   private var handle: OpaquePointer?
   private var statements: [String: OpaquePointer] = [:]
 
+  /// A backup in another process can hold a lock for a moment.
+  private static let lockWaitMillis: Int32 = 30_000
+  /// A checkpoint blocks all writes while it waits for readers.
+  private static let checkpointWaitMillis: Int32 = 200
+
   init(_ path: String, mayCreate: Bool = false) throws {
     let flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | (mayCreate ? SQLITE_OPEN_CREATE : 0)
     try check(sqlite3_open_v2(path, &handle, flags, nil))
-    // A backup in another process can hold a lock for a moment.
-    sqlite3_busy_timeout(handle, 30_000)
+    sqlite3_busy_timeout(handle, Self.lockWaitMillis)
   }
 
   deinit {
     for statement in statements.values { sqlite3_finalize(statement) }
     sqlite3_close(handle)
+  }
+
+  /// Moves the log into the file as far as readers allow. Unlike the pragma, it needs no intact schema.
+  func checkpoint() {
+    sqlite3_busy_timeout(handle, Self.checkpointWaitMillis)
+    sqlite3_wal_checkpoint_v2(handle, nil, SQLITE_CHECKPOINT_TRUNCATE, nil, nil)
+    sqlite3_busy_timeout(handle, Self.lockWaitMillis)
   }
 
   /// Runs several statements without parameters.

@@ -128,7 +128,8 @@ final class Scrub: Sendable {
   }
 
   private func scrubJournal() throws -> Bool {
-    files.archive.file.checkpoint()
+    // It comes last, because a long write to the archive delays it.
+    defer { files.archive.file.checkpoint() }
     restore(layout.token) { try Self.restore(token.text, at: layout.token) }
     for directory in [files.directory] + (files.directory == layout.shared ? [] : [layout.copies]) {
       restore(directory + "/cluster") { try Self.restore("\(files.cluster)", at: directory + "/cluster") }
