@@ -20,7 +20,7 @@ package enum SnapshotPart: Hashable, Sendable {
   /// Tasks whose result their framework hasn't acknowledged, in the order of their numbers.
   case unacknowledged([NumberedTask<UnacknowledgedEnd>])
   /// Outputs that other tasks may refer to, in the order of their tasks' numbers.
-  case outputs([NumberedTask<TaskOutputs>])
+  case outputs(OutputRecords)
   /// Cancelled tasks with their users, in the order of their numbers.
   case cancellations([CommandRecord])
   /// The receipts of one user, oldest first.

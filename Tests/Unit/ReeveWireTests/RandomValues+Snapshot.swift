@@ -30,7 +30,7 @@ extension RandomValues {
     case "jobs": .jobs(list { $0.snapshotJob() })
     case "active": .active(list { NumberedTask(task: $0.task(), value: $0.activeTask()) })
     case "setbacks": .setbacks(list { NumberedTask(task: $0.task(), value: $0.setback()) })
-    case "outputs": .outputs(list { NumberedTask(task: $0.task(), value: $0.outputs()) })
+    case "outputs": .outputs(outputRecords())
     case "receipts": .receipts(list { $0.receipt() })
     case "cancellations": .cancellations(list { $0.commandRecord() })
     case "dataSetPins": .dataSetPins(dataSetPins())
@@ -79,6 +79,23 @@ extension RandomValues {
     if case .outputs(let rows) = snapshotPart("outputs") { job.outputs = rows }
     if case .writes(let rows) = snapshotPart("writes") { job.writes = rows }
     return job
+  }
+
+  private mutating func outputRecords() -> OutputRecords {
+    var records = OutputRecords(rows: list { NumberedTask(task: $0.task(), value: $0.outputs()) })
+    let record = [1] + bytes()
+    let extent = OutputBlock.Extent(
+      tasks: TaskRange(first: task(), count: 2),
+      firstIndex: u32(),
+      step: u32() | 1
+    )
+    let forms = list { PathForm(text: $0.name()) }
+    let lengths = [0, UInt8(record.count)]
+    if let block = OutputBlock(extent, baseAttempt: attempt(), forms: forms, lengths: lengths, bytes: record)
+    {
+      records.blocks = [block]
+    }
+    return records
   }
 
   private mutating func snapshotJob() -> SnapshotJob {

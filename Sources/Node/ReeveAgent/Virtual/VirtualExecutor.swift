@@ -72,7 +72,13 @@ final class VirtualExecutor: Sendable {
         events.append(AgentFleet.Event(index, .started(attempt, now.wall)))
         if let member = spawns[i].member, member.rank > 0 {
           tasks.startMember(attempt, of: spawns[i].task, on: index, at: now)
-        } else if let end = tasks.start(attempt, of: spawns[i].task, on: index, at: now) {
+        } else if let end = tasks.start(
+          attempt,
+          of: spawns[i].task,
+          writing: spawns[i].namedOutputs,
+          on: index,
+          at: now
+        ) {
           events.append(AgentFleet.Event(index, .ended(end)))
         }
       }
@@ -103,5 +109,13 @@ final class VirtualExecutor: Sendable {
     tasks.withLock { tasks in
       post(tasks.takeEnded(at: clock.now()).map { AgentFleet.Event($0.node, .ended($0.end)) })
     }
+  }
+}
+
+extension AgentEffect.Spawn {
+  /// The paths of the declared outputs without wildcards. Their records cost the master as much as real ones.
+  fileprivate var namedOutputs: [String] {
+    guard !shared.template.outputs.isEmpty else { return [] }
+    return ((try? outputPatterns()) ?? []).filter { !PathPattern.hasWildcard($0) }
   }
 }

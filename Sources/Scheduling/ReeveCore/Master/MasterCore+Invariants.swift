@@ -64,7 +64,7 @@ extension MasterCore {
     for (task, _) in cluster.state.retryStates where cluster.state.state(of: task)?.isTerminal ?? true {
       problems.append("task \(task) has ended, and its setbacks are kept")
     }
-    for (task, outputs) in cluster.state.outputs where !cluster.state.jobs.mayHave(outputs, task) {
+    if let task = cluster.state.jobs.taskWithWrongOutputs(in: cluster.state.outputs.allRecords) {
       problems.append("task \(task) has not ended well, and what it has set is kept")
     }
     return problems + allocation.sharingViolations() + priorityViolations()

@@ -7,7 +7,7 @@ package struct ArchivedJob: Hashable, Sendable {
   /// The other jobs whose results this one reuses, or that reuse its results.
   package var relatives: [JobNumber] = []
   package var resizedTemplates: [ResizedTemplate] = []
-  package var outputs: [NumberedTask<TaskOutputs>] = []
+  package var outputs = OutputRecords()
   package var repeats: [NumberedTask<RepeatRecord>] = []
   package var dataSetPins: [DataSetPins] = []
   package var cancellations: [CommandRecord] = []

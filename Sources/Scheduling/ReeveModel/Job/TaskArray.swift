@@ -59,9 +59,15 @@ package struct TaskArray: Hashable, Sendable {
 
   /// The index of a task by its position in the array, counted from 0.
   package func index(_ element: Int) -> UInt32 {
+    let (run, offset) = run(containing: element)
+    return run.first + run.step * UInt32(offset)
+  }
+
+  /// The run of the task at a position in the array, and its position in that run.
+  func run(containing element: Int) -> (run: IndexRun, offset: Int) {
     precondition(element >= 0 && element < count, "element \(element) of \(count)")
-    let run = starts.partitioningIndex { $0 > element } - 1
-    return runs[run].first + runs[run].step * UInt32(element - starts[run])
+    let i = starts.partitioningIndex { $0 > element } - 1
+    return (runs[i], element - starts[i])
   }
 
   /// The position of the task with an index. `nil`: the array has no such index.

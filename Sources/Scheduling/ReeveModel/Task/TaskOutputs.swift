@@ -13,6 +13,12 @@ package struct TaskOutputs: Hashable, Sendable {
   ///   counts.
   package init(_ values: [TaskTemplate.Variable]) throws(Refusal) { try set(values) }
 
+  init(sortedValues: [TaskTemplate.Variable], sortedFiles: [WrittenFile], lineage: Lineage) {
+    values = sortedValues
+    files = sortedFiles
+    self.lineage = lineage
+  }
+
   package var isEmpty: Bool { values.isEmpty && files.isEmpty && !lineage.hasPast }
 
   /// A checksum of the values and of the files.

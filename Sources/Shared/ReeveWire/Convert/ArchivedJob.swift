@@ -29,7 +29,7 @@ extension ArchivedJob {
     if wire.hasFramework { framework = try SnapshotFramework(wire: wire.framework) }
     relatives = wire.relatives.map { JobNumber($0) }
     for row in wire.resizedTemplates { resizedTemplates.append(try ResizedTemplate(wire: row)) }
-    outputs = try [NumberedTask<TaskOutputs>](wire: wire.outputs)
+    outputs = try OutputRecords(wire: wire.outputs)
     repeats = try [NumberedTask<RepeatRecord>](wire: wire.repeats)
     for row in wire.dataSetPins { dataSetPins.append(try DataSetPins(wire: row)) }
     for row in wire.cancellations { cancellations.append(try CommandRecord(wire: row)) }

@@ -23,7 +23,7 @@ extension Reeve_V1_SnapshotPart {
     case .unitGrants(let starts): unitGrants = Reeve_V1_StartColumns(starts)
     case .awaited(let rows): awaited = Reeve_V1_SnapshotAwaited(rows)
     case .unacknowledged(let rows): unacknowledged = Reeve_V1_SnapshotUnacknowledged(rows)
-    case .outputs(let rows): outputs = Reeve_V1_SnapshotOutputs(rows)
+    case .outputs(let records): outputs = Reeve_V1_SnapshotOutputs(records)
     case .dataSetPins(let pins): dataSetPins = Reeve_V1_DataSetPins(pins)
     case .dataSetRecord(let record): dataSetRecord = Reeve_V1_DataSetRecord(record)
     case .schedules(let changes): schedules.changes = changes.map { Reeve_V1_ScheduleChange($0) }
@@ -63,9 +63,9 @@ extension SnapshotPart {
           try [NumberedTask<UnacknowledgedEnd>](wire: rows)
         }
       )
-    case .outputs(let rows):
+    case .outputs(let records):
       self = .outputs(
-        try part("outputs") { () throws(WireError) in try [NumberedTask<TaskOutputs>](wire: rows) }
+        try part("outputs") { () throws(WireError) in try OutputRecords(wire: records) }
       )
     case .dataSetPins(let pins): self = .dataSetPins(try DataSetPins(wire: pins))
     case .dataSetRecord(let record): self = .dataSetRecord(try DataSetRecord(wire: record))

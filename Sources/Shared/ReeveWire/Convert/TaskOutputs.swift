@@ -1,3 +1,4 @@
+import FoundationEssentials
 package import ReeveModel
 import SwiftProtobuf
 
@@ -95,24 +96,55 @@ extension [ReferredOutput] {
 }
 
 extension Reeve_V1_SnapshotOutputs {
-  init(_ rows: [NumberedTask<TaskOutputs>]) {
+  init(_ records: OutputRecords) {
     self.init()
-    tasks = rows.map { $0.task.rawValue }
-    outputs = rows.map { Reeve_V1_TaskOutputs($0.value) }
+    tasks = records.rows.map { $0.task.rawValue }
+    outputs = records.rows.map { Reeve_V1_TaskOutputs($0.value) }
+    blocks = records.blocks.map { Reeve_V1_OutputBlock($0) }
   }
 }
 
-extension Array where Element == NumberedTask<TaskOutputs> {
+extension OutputRecords {
   init(wire: Reeve_V1_SnapshotOutputs) throws(WireError) {
     let (tasks, outputs) = (wire.tasks, wire.outputs)
     try check("outputs", length: outputs.count, is: tasks.count)
     try check("tasks", tasks, bits: Limits.numberBits)
-    self = []
-    reserveCapacity(tasks.count)
+    self.init()
+    rows.reserveCapacity(tasks.count)
     for i in tasks.indices {
       let values = try TaskOutputs("outputs[\(i)]", wire: outputs[i])
-      append(NumberedTask(task: TaskNumber(tasks[i]), value: values))
+      rows.append(NumberedTask(task: TaskNumber(tasks[i]), value: values))
     }
+    for block in wire.blocks { blocks.append(try OutputBlock(wire: block)) }
+  }
+}
+
+extension Reeve_V1_OutputBlock {
+  fileprivate init(_ block: OutputBlock) {
+    self.init()
+    firstTask = block.extent.tasks.first.rawValue
+    firstIndex = block.extent.firstIndex
+    step = block.extent.step
+    baseAttempt = block.baseAttempt.rawValue
+    forms = block.forms.map { $0.text }
+    lengths = Data(block.lengths)
+    records = Data(block.bytes)
+  }
+}
+
+extension OutputBlock {
+  fileprivate init(wire: Reeve_V1_OutputBlock) throws(WireError) {
+    let first = TaskNumber(try check("blocks.first_task", number: wire.firstTask))
+    let tasks = TaskRange(first: first, count: UInt32(clamping: wire.lengths.count))
+    let block = OutputBlock(
+      Extent(tasks: tasks, firstIndex: wire.firstIndex, step: wire.step),
+      baseAttempt: AttemptID(wire.baseAttempt),
+      forms: wire.forms.map { PathForm(text: $0) },
+      lengths: [UInt8](wire.lengths),
+      bytes: [UInt8](wire.records)
+    )
+    guard let block else { throw WireError("blocks", "the parts of a block don't fit together") }
+    self = block
   }
 }
 

@@ -55,9 +55,7 @@ extension JournalEntry: WireSized {
     switch self {
     case .jobSubmitted(let job): job.spec.wireBytesMax
     case .jobUnarchived(let job):
-      job.outputs.reduce(job.dataSetPins.reduce(job.wireBytesMax) { $0 + $1.storedBytes }) {
-        $0 + $1.value.wireBytesMax
-      }
+      job.dataSetPins.reduce(job.wireBytesMax + job.outputs.wireBytesMax) { $0 + $1.storedBytes }
     case .ended(let ends), .retried(let ends), .membersEnded(let ends): ends.wireBytes
     case .scheduleChanged(.set(let schedule)): schedule.job.wireBytesMax
     case .dataSetsPinned(let pins): pins.storedBytes

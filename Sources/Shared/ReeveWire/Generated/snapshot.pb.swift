@@ -893,6 +893,36 @@ package nonisolated struct Reeve_V1_SnapshotOutputs: Sendable {
 
   package var outputs: [Reeve_V1_TaskOutputs] = []
 
+  /// with other tasks than the columns
+  package var blocks: [Reeve_V1_OutputBlock] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// The packed outputs of neighbouring tasks in an array.
+package nonisolated struct Reeve_V1_OutputBlock: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var firstTask: UInt64 = 0
+
+  package var firstIndex: UInt32 = 0
+
+  package var step: UInt32 = 0
+
+  package var baseAttempt: UInt64 = 0
+
+  package var forms: [String] = []
+
+  /// one for each task
+  package var lengths: Data = Data()
+
+  /// see PackedRecord.swift
+  package var records: Data = Data()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2752,7 +2782,7 @@ nonisolated extension Reeve_V1_SnapshotPast: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_SnapshotOutputs: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotOutputs"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{1}outputs\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{1}outputs\0\u{1}blocks\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2762,6 +2792,7 @@ nonisolated extension Reeve_V1_SnapshotOutputs: SwiftProtobuf.Message, SwiftProt
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedUInt64Field(value: &self.tasks) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.outputs) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.blocks) }()
       default: break
       }
     }
@@ -2774,12 +2805,76 @@ nonisolated extension Reeve_V1_SnapshotOutputs: SwiftProtobuf.Message, SwiftProt
     if !self.outputs.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.outputs, fieldNumber: 2)
     }
+    if !self.blocks.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.blocks, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_SnapshotOutputs, rhs: Reeve_V1_SnapshotOutputs) -> Bool {
     if lhs.tasks != rhs.tasks {return false}
     if lhs.outputs != rhs.outputs {return false}
+    if lhs.blocks != rhs.blocks {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_OutputBlock: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".OutputBlock"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}first_task\0\u{3}first_index\0\u{1}step\0\u{3}base_attempt\0\u{1}forms\0\u{1}lengths\0\u{1}records\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.firstTask) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.firstIndex) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.step) }()
+      case 4: try { try decoder.decodeSingularFixed64Field(value: &self.baseAttempt) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.forms) }()
+      case 6: try { try decoder.decodeSingularBytesField(value: &self.lengths) }()
+      case 7: try { try decoder.decodeSingularBytesField(value: &self.records) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.firstTask != 0 {
+      try visitor.visitSingularUInt64Field(value: self.firstTask, fieldNumber: 1)
+    }
+    if self.firstIndex != 0 {
+      try visitor.visitSingularUInt32Field(value: self.firstIndex, fieldNumber: 2)
+    }
+    if self.step != 0 {
+      try visitor.visitSingularUInt32Field(value: self.step, fieldNumber: 3)
+    }
+    if self.baseAttempt != 0 {
+      try visitor.visitSingularFixed64Field(value: self.baseAttempt, fieldNumber: 4)
+    }
+    if !self.forms.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.forms, fieldNumber: 5)
+    }
+    if !self.lengths.isEmpty {
+      try visitor.visitSingularBytesField(value: self.lengths, fieldNumber: 6)
+    }
+    if !self.records.isEmpty {
+      try visitor.visitSingularBytesField(value: self.records, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_OutputBlock, rhs: Reeve_V1_OutputBlock) -> Bool {
+    if lhs.firstTask != rhs.firstTask {return false}
+    if lhs.firstIndex != rhs.firstIndex {return false}
+    if lhs.step != rhs.step {return false}
+    if lhs.baseAttempt != rhs.baseAttempt {return false}
+    if lhs.forms != rhs.forms {return false}
+    if lhs.lengths != rhs.lengths {return false}
+    if lhs.records != rhs.records {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -119,15 +119,15 @@ import Testing
     begin(job(("fetch", [], []), ("other", [], []), ("use", ["%{fetch.rows}"], [0])))
     end(1, .none, ("rows", "1"), ("more", "3"))
     end(2, .none, ("rows", "2"))
-    #expect(master.core.state.outputs == [1: .of(("rows", "1"))])
+    #expect(master.core.state.outputs.allRecords.rows == [NumberedTask(task: 1, value: .of(("rows", "1")))])
     end(3, .exitCode)
-    #expect(master.core.state.outputs == [1: .of(("rows", "1"))])
+    #expect(master.core.state.outputs.allRecords.rows == [NumberedTask(task: 1, value: .of(("rows", "1")))])
     check()
     master.order(.retry(alsoCancelled: false), "j")
     offer()
     #expect(master.referred[3]?.map(\.value) == ["1"])
     end(3)
-    #expect(master.core.state.outputs == [1: .of(("rows", "1"))])
+    #expect(master.core.state.outputs.allRecords.rows == [NumberedTask(task: 1, value: .of(("rows", "1")))])
     check()
   }
 
@@ -173,7 +173,7 @@ import Testing
     offer()
     #expect(master.referred[2] == [ReferredOutput(name: "north.rows", value: "5")])
     end(2)
-    #expect(master.core.state.outputs == [1: .of(("rows", "5"))])
+    #expect(master.core.state.outputs.allRecords.rows == [NumberedTask(task: 1, value: .of(("rows", "5")))])
     master.order(.close, "j")
     check()
   }

@@ -42,7 +42,7 @@ import Testing
       losses += state.retryStates.values.count { $0.losses > 0 }
       retries += state.retryStates.values.count { $0.retries > 0 }
       orders.insert(state.policy.order)
-      outputs += state.outputs.count
+      outputs += state.outputs.allRecords.rows.count
       for job in state.jobs.jobs {
         for index in 0..<job.count {
           states.insert(job.states[index])
@@ -176,7 +176,13 @@ import Testing
     let retryState = NumberedTask(task: TaskNumber(.max), value: RetryState())
     #expect(throws: SnapshotFlaw.self) { try restore(parts + [.setbacks([retryState])]) }
     let outputs = NumberedTask(task: TaskNumber(.max), value: TaskOutputs())
-    #expect(throws: SnapshotFlaw.self) { try restore(parts + [.outputs([outputs])]) }
+    #expect(throws: SnapshotFlaw.self) { try restore(parts + [.outputs(OutputRecords(rows: [outputs]))]) }
+    var block = OutputBlock(
+      .init(tasks: TaskRange(first: 1, count: 1), firstIndex: 7, step: 7),
+      baseAttempt: .none
+    )
+    _ = block.set(TaskOutputs(), of: 1)
+    #expect(throws: SnapshotFlaw.self) { try restore(parts + [.outputs(OutputRecords(blocks: [block]))]) }
     let start = TaskStart(attempt: AttemptID(1), task: TaskNumber(.max), node: NodeNumber(1), started: .none)
     #expect(throws: SnapshotFlaw.self) { try restore(parts + [.unitGrants([start])]) }
   }

@@ -25,6 +25,7 @@ package struct VirtualTasks: Sendable {
     let task: TaskNumber
     let started: WallTime
     let fails: Bool
+    var paths: [String] = []
   }
 
   private struct VirtualTaskEnd: Comparable, Sendable {
@@ -47,14 +48,26 @@ package struct VirtualTasks: Sendable {
   /// The time of the next end. It may belong to a killed attempt.
   package var nextDeadline: Instant? { ends.min?.due }
 
-  /// Starts an attempt.
+  /// Starts an attempt. If it succeeds, it reports files at `paths`, with the same content in each attempt.
   /// - Returns: its result if it takes no time. `nil`: it runs.
-  package mutating func start(_ attempt: AttemptID, of task: TaskNumber, on node: Int, at now: Now)
+  package mutating func start(
+    _ attempt: AttemptID,
+    of task: TaskNumber,
+    writing paths: [String] = [],
+    on node: Int,
+    at now: Now
+  )
     -> TaskEnd?
   {
     var random = SeededRandom(seed &+ attempt.rawValue)
     let time = runTimes.draw(&random)
-    let row = VirtualTask(node: node, task: task, started: now.wall, fails: random.fraction() < failureRate)
+    let row = VirtualTask(
+      node: node,
+      task: task,
+      started: now.wall,
+      fails: random.fraction() < failureRate,
+      paths: paths
+    )
     guard time > .zero else { return Self.end(of: attempt, row, at: now.wall) }
     running[attempt] = row
     ends.insert(VirtualTaskEnd(due: now.boot + time, attempt: attempt))
@@ -103,14 +116,16 @@ package struct VirtualTasks: Sendable {
   private static let terminationSignal: Int32 = 15
 
   private static func end(of attempt: AttemptID, _ row: VirtualTask, at wall: WallTime) -> TaskEnd {
-    TaskEnd(
+    var outputs = TaskOutputs()
+    outputs.set(files: row.paths.map { WrittenFile(path: $0, origin: attempt, digest: StableHash($0).value) })
+    return TaskEnd(
       attempt: attempt,
       task: row.task,
       reason: row.fails ? .exitCode : .none,
       status: row.fails ? 1 : 0,
       started: row.started,
       ended: wall,
-      detail: row.fails ? TaskEnd.Detail() : nil
+      detail: row.fails ? TaskEnd.Detail() : outputs.isEmpty ? nil : TaskEnd.Detail(outputs: outputs)
     )
   }
 }

@@ -35,7 +35,7 @@ extension ClusterState {
     if parts.contains(where: { !jobs[$0].resized.isEmpty }) {
       job.resizedTemplates = resizedTemplates.rows.filter { jobs[jobs.job(of: $0.number)].head == head }
     }
-    job.outputs = Self.rows(of: tasks, in: outputs)
+    job.outputs = outputs.records(of: tasks)
     job.repeats = Self.rows(of: tasks, in: repeats)
     job.dataSetPins = pinnedVersions[head]?.parts(of: head) ?? []
     job.cancellations = cancellations.records(of: parts, in: jobs)
@@ -78,8 +78,7 @@ extension ClusterState {
 
   mutating func remove(_ heads: [JobNumber]) {
     let (parts, tasks) = (Set(heads.flatMap { jobs.parts(of: $0) }), jobs.tasks(of: heads))
-    // The last writers of a path are the cheapest to remove.
-    for row in Self.rows(of: tasks, in: outputs).reversed() { setOutputs(nil, of: row.task) }
+    removeOutputs(of: tasks)
     for row in Self.rows(of: tasks, in: repeats) { repeats[row.task] = nil }
     for head in heads { pinnedVersions[head] = nil }
     // If the archive loses a job, this receipt keeps a repeat of its submission from running again.
@@ -137,7 +136,7 @@ extension ClusterState {
     templates.insert(numbers.compactMap { byNumber[$0] }, at: numbers)
     kinds.insert(numbers.map { computedKind(ofTemplate: $0) }, at: numbers)
     holdings.insert(numbers.map { computedHolding(ofTemplate: $0) }, at: numbers)
-    for row in archived.outputs { setOutputs(row.value, of: row.task) }
+    insertOutputs(archived.outputs)
     for row in archived.repeats { repeats[row.task] = row.value }
     for pins in archived.dataSetPins { pin(pins) }
     for record in archived.cancellations { cancellations.set(record.user, of: record.cancelled, in: jobs) }

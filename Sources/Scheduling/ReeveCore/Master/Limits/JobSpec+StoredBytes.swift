@@ -29,21 +29,6 @@ extension JobSpec {
     let references = hasDependencies ? (try? OutputReferences(of: self))?.storedBytes ?? 0 : 0
     return storedBytes + references + max(outputBytes, files.values.values.reduce(0) { $0 + $1.storedBytes })
   }
-
-  /// The records of all declared outputs. They arise later, but a job should be rejected before it has run for hours.
-  private var outputBytes: Int {
-    guard templates.contains(where: { !$0.outputs.isEmpty }) else { return 0 }
-    let sizes = templates.map { template in
-      guard !template.outputs.isEmpty else { return 0 }
-      let mayRead = hasDependencies || template.inputs.contains { !DataName.isUpload($0) }
-      let base = TaskOutputs().storedBytes + (mayRead ? Lineage.sourceBytes : 0)
-      return template.outputs.reduce(base) { $0 + WrittenFile.storedBytes(of: $1) }
-    }
-    let layout = TaskLayout(of: self)
-    return (0..<entryCount).reduce(0) {
-      $0 + layout.indices(ofEntry: $1).count * sizes[Int(taskTemplates[$1])]
-    }
-  }
 }
 
 extension Job {
@@ -56,7 +41,7 @@ extension Job {
 
 extension ArchivedJob {
   var storedBytes: Int {
-    parts.reduce(outputs.reduce(0) { $0 + $1.value.storedBytes }) { $0 + $1.job.spec.storedBytes }
+    parts.reduce(outputs.storedBytes) { $0 + $1.job.spec.storedBytes }
   }
 }
 
@@ -100,9 +85,26 @@ extension TaskOutputs {
   }
 }
 
+extension OutputBlock {
+  /// A block in the table, and the headers and the free space of its buffers.
+  static let overheadBytes = 384
+
+  var storedBytes: Int {
+    forms.reduce(Self.overheadBytes + lengths.count + bytes.count) {
+      $0 + WrittenFile.storedBytes(of: $1.text)
+    }
+  }
+}
+
+extension OutputRecords {
+  var storedBytes: Int {
+    blocks.reduce(0) { $0 + $1.storedBytes } + rows.reduce(0) { $0 + $1.value.storedBytes }
+  }
+}
+
 extension Lineage {
   /// The usual size of the sources. A flat rate lets the submission count them, so that no task fails for them later.
-  fileprivate static let sourceBytes = 96
+  static let sourceBytes = 96
 
   var storedBytes: Int { sources.isEmpty ? 0 : Self.sourceBytes }
 }

@@ -83,9 +83,9 @@ extension MasterCore {
 
   /// Fails a task if its user has no room for its values or its retry.
   ///
-  /// `admittedBytes` sums each user's files that aren't committed yet, because one report can exceed any limit.
+  /// `admitted` collects each user's files that aren't committed yet, because one report can exceed any limit.
   /// - Returns: whether the result may be kept as it is.
-  func admit(_ end: inout TaskEnd, after admittedBytes: inout [String: Int]) -> Bool {
+  func admit(_ end: inout TaskEnd, after admitted: inout [String: OutputTable]) -> Bool {
     guard let job = cluster.state.active[end.task]?.job else { return true }
     let user = cluster.state.jobs[job].spec.user
     guard let limit = cluster.state.limits.storedBytesMax(of: user) else { return true }
@@ -94,10 +94,12 @@ extension MasterCore {
       max(0, bytes.finished - limit / Self.historyDivisor),
       cluster.archive.payers.pinnedBytes[user] ?? 0
     )
-    guard bytes.unfinished + pinned + admittedBytes[user, default: 0] > limit + limit / Self.overdraftDivisor
+    guard
+      bytes.unfinished + pinned + (admitted[user]?.storedBytes ?? 0) > limit + limit / Self.overdraftDivisor
     else {
       if let outputs = end.detail?.outputs, !outputs.files.isEmpty {
-        admittedBytes[user, default: 0] += outputs.only([]).storedBytes
+        let extent = cluster.state.jobs.outputExtent(of: end.task)
+        admitted[user, default: OutputTable()].set(outputs.only([]), of: end.task, in: job, extent: extent)
       }
       return true
     }
@@ -121,7 +123,8 @@ extension MasterCore {
   func storedBytesViolations() -> [String] {
     let (state, jobs) = (cluster.state, cluster.state.jobs)
     var parts: [(JobNumber, Int)] = jobs.jobs.map { ($0.number, $0.definitionBytes) }
-    parts += state.outputs.map { (jobs.job(of: $0.key), $0.value.storedBytes) }
+    parts += state.outputs.blocks.map { (jobs.job(of: $0.extent.tasks.first), $0.storedBytes) }
+    parts += state.outputs.rows.map { (jobs.job(of: $0.key), $0.value.storedBytes) }
     parts += state.retryStates.map { (jobs.job(of: $0.key), $0.value.storedBytes) }
     parts += state.pinnedVersions.flatMap { $0.value.parts(of: $0.key) }.map { ($0.job, $0.storedBytes) }
     parts += state.resizedTemplates.rows.map {

@@ -27,7 +27,7 @@ extension Cluster {
           )
           continue
         }
-        let known = state.writers.paths(in: head).min().map { "name a file such as \($0.quoted), or " } ?? ""
+        let known = state.outputs.examplePath(in: head).map { "name a file such as \($0.quoted), or " } ?? ""
         throw Refusal(
           .invalid,
           field: field,
@@ -49,9 +49,11 @@ extension ClusterState {
     func mayOverlap(_ other: String) -> Bool {
       !budget.spend(items: 1) || PathPattern.mayOverlap(path, other, &budget)
     }
-    if isPlain ? !writers[path, in: head].isEmpty : writers.paths(in: head).contains(where: mayOverlap) {
-      return true
-    }
+    let isWritten =
+      isPlain
+      ? !outputs.writers(of: path, in: head, limit: 1, &budget).isEmpty
+      : outputs.hasPath(in: head, where: mayOverlap)
+    if isWritten || budget.isExhausted { return true }
     for part in jobs.parts(of: head) where jobs[part].counts[.succeeded] < jobs[part].count {
       for template in jobs[part].spec.templates {
         guard budget.spend(items: 1) else { return true }

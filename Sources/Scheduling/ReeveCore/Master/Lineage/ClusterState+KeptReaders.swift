@@ -22,7 +22,7 @@ extension ClusterState {
           throw refusal(of: head, because: "too many tasks may have read files that have changed")
         }
         for file in files where jobs[jobs.job(of: file.task)].head != head {
-          guard let since = outputs[file.task]?.lineage.since, since >= end else { continue }
+          guard let since = outputs.lineage(of: file.task)?.since, since >= end else { continue }
           throw refusal(
             of: head,
             because: "\(fullName(of: task)) has read \(file.value.path.quoted) before the results of "
@@ -34,7 +34,9 @@ extension ClusterState {
   }
 
   private func lastChange(in head: JobNumber) -> AttemptID {
-    Self.rows(of: jobs.tasks(of: [head]), in: outputs).reduce(.none) { max($0, $1.value.lineage.since) }
+    outputs.tasks(in: jobs.tasks(of: [head])).reduce(.none) {
+      max($0, outputs.lineage(of: $1)?.since ?? .none)
+    }
   }
 
   private func refusal(of head: JobNumber, because cause: String) -> Refusal {

@@ -127,12 +127,35 @@ struct InputBinder {
     let outputs =
       lastListing.flatMap { $0.producers == producers ? $0.paths : nil }
       ?? Self.outputs(of: producers, state, &listing)
-    let paths = outputs.flatMap {
+    let candidates = outputs.flatMapError { _ in
+      Self.outputs(of: Self.narrow(producers, to: patterns, state, &matching), state, &matching)
+    }
+    let paths = candidates.flatMap {
       Self.match(patterns, in: $0, mayBeEmpty: producers.contains { $0.mayFail }, &matching)
     }
     lastListing = (producers, outputs)
     lastMatch = (producers, patterns, paths)
     return try paths.get()
+  }
+
+  /// Leaves out those parts of large arrays that the patterns can't match.
+  private static func narrow(
+    _ producers: [Producers],
+    to patterns: [String],
+    _ state: ClusterState,
+    _ budget: inout WorkBudget
+  ) -> [Producers] {
+    producers.flatMap { producer in
+      let job = producer.tasks.job
+      let ranges = state.outputs.tasks(
+        in: state.jobs[job].run(producer.tasks.indices),
+        mayMatch: patterns,
+        &budget
+      )
+      return ranges.map {
+        Producers(tasks: ExternalTarget(state.jobs[job].taskIndices($0), of: job), mayFail: producer.mayFail)
+      }
+    }
   }
 
   private static func outputs(of producers: [Producers], _ state: ClusterState, _ budget: inout WorkBudget)
@@ -151,7 +174,8 @@ struct InputBinder {
         guard paths.count <= outputsMax else {
           return .failure(
             Problem(
-              text: "The task's dependencies have more than \(outputsMax) outputs, too many for a pattern."
+              text: "The task's dependencies have more than \(outputsMax) outputs, too many for a pattern. "
+                + "Start it with a longer part of the names."
             )
           )
         }

@@ -44,20 +44,18 @@ struct ProducerSearch {
     outcome: Outcome, isDistant: Bool
   ) {
     guard !budget.isExhausted else { return (.unwritten, true) }
-    let (writers, near) = (state.writers[path, in: head], dependencies(for: path, in: head, state, &budget))
-    var found: [TaskNumber] = []
-    for task in Self.select(writers, in: near, &budget).joined() {
-      guard found.count < 2, budget.spend(items: 1) else { break }
+    let near = dependencies(for: path, in: head, state, &budget)
+    var found = state.outputs.writers(of: path, in: head, among: near, limit: 2, &budget) { task in
       let hasFailedRepeat =
         state.outputs[task]?.file(at: path)?.isOutdated == true && state.state(of: task)?.isTerminal == true
-      if !hasFailedRepeat { found.append(task) }
+      return !hasFailedRepeat
     }
     let isDistant = found.isEmpty
     if isDistant {
       if let task = failedDeclarer(of: path, among: near, in: head, state, &budget) {
         return (.failed(task), false)
       }
-      found = writers.prefix(3).filter { $0 != reader }
+      found = state.outputs.writers(of: path, in: head, limit: 2, &budget) { $0 != reader }
     }
     if found.count > 1 { return (.ambiguous(found[0], found[1]), isDistant) }
     guard let task = found.first, let file = state.outputs[task]?.file(at: path) else {
@@ -81,17 +79,6 @@ struct ProducerSearch {
       ranges = ranges.subtracting([array].subtracting([TaskRange(first: task, count: 1)]))
     }
     return ranges
-  }
-
-  /// The writers in some ranges. It visits the writers or the ranges, whichever are fewer.
-  private static func select(_ writers: [TaskNumber], in ranges: [TaskRange], _ budget: inout WorkBudget)
-    -> [ArraySlice<TaskNumber>]
-  {
-    budget.spend(items: 1, steps: 16 * min(writers.count, ranges.count))
-    if writers.count < ranges.count { return [writers.filter(ranges.hasTask)[...]] }
-    return ranges.map { range in
-      writers[writers.partitioningIndex { $0 >= range.first }..<writers.partitioningIndex { $0 >= range.end }]
-    }
   }
 
   private func failedDeclarer(

@@ -44,7 +44,7 @@ struct ReadVersions {
     in head: JobNumber,
     _ state: ClusterState
   ) {
-    guard let lineage = state.outputs[input.producer]?.lineage else { return }
+    guard let lineage = state.outputs.lineage(of: input.producer) else { return }
     steps += WorkBudget.itemSteps * (1 + lineage.sources.count)
     lastChange = max(lastChange, lineage.since)
     let producerHead = state.jobs[state.jobs.job(of: input.producer)].head
@@ -87,7 +87,7 @@ struct ReadVersions {
       "\(input.path?.quoted ?? "a value") of \(state.fullName(of: input.producer))"
     }
     let identity = max(old.tasks.lowerBound, new.tasks.lowerBound)
-    let isDirect = state.outputs[newInput.producer]?.lineage.identity == identity
+    let isDirect = state.outputs.lineage(of: newInput.producer)?.identity == identity
     let changed = isDirect ? newInput.producer : identity
     let changedName = state.jobs.number(of: changed) == nil ? "an earlier task" : state.fullName(of: changed)
     let stale = state.fullName(of: oldInput.producer)

@@ -85,7 +85,7 @@ struct ResultChange {
   /// A second writer makes a path ambiguous for the distant readers of the first one.
   private mutating func findRival(for path: String, in state: ClusterState) {
     // A third one counts too, because a reader may have written the path itself.
-    let writers = state.writers[path, in: state.jobs[job].head]
+    let writers = state.outputs.writers(of: path, in: state.jobs[job].head, limit: 3)
     for writer in writers.count <= 2 ? writers : [] {
       guard let file = state.outputs[writer]?.file(at: path), !file.distantReaders.isEmpty else { continue }
       markChanged(file)

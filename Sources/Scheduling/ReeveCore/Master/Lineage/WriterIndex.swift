@@ -1,11 +1,13 @@
 import ReeveModel
 
-/// The tasks that have written each path of each job. It follows from `ClusterState.outputs`.
+/// The tasks that have written each path of each job. It is a part of the `OutputTable`.
 struct WriterIndex: Equatable, Sendable {
   private var tasks: [JobNumber: [String: [TaskNumber]]] = [:]
 
   /// The writers in ascending order.
   subscript(path: String, in head: JobNumber) -> [TaskNumber] { tasks[head]?[path] ?? [] }
+
+  func has(_ head: JobNumber) -> Bool { tasks[head] != nil }
 
   func paths(in head: JobNumber) -> some Collection<String> { (tasks[head] ?? [:]).keys }
 
@@ -29,7 +31,7 @@ extension ClusterState {
   /// The current file that a name without an origin means in its whole job. `nil`: there is none, or several.
   func soleFile(named name: DataName) -> NumberedTask<WrittenFile>? {
     guard name.origin == .none, let head = head(ofSet: name.set) else { return nil }
-    let tasks = writers[name.path, in: head]
+    let tasks = outputs.writers(of: name.path, in: head, limit: 2)
     guard tasks.count == 1, let file = outputs[tasks[0]]?.file(at: name.path), !file.isOutdated else {
       return nil
     }

@@ -120,10 +120,11 @@ extension MasterCore {
   /// Deletes the outputs of completed tasks. Those beyond the budget go when their tasks complete again.
   mutating func withdrawOutputs(of tasks: [TaskRange]) {
     var budget = WorkBudget()
-    for row in ClusterState.rows(of: tasks.distinct, in: cluster.state.outputs) {
-      guard budget.spend(steps: LaunchCost.fileSteps * row.value.files.count + 4 * row.value.wireBytesMax)
+    for task in cluster.state.outputs.tasks(in: tasks.distinct) {
+      guard let outputs = cluster.state.outputs[task],
+        budget.spend(steps: LaunchCost.fileSteps * outputs.files.count + 4 * outputs.wireBytesMax)
       else { return }
-      withdraw(row.value.files, of: cluster.state.jobs.job(of: row.task))
+      withdraw(outputs.files, of: cluster.state.jobs.job(of: task))
     }
   }
 }

@@ -16,14 +16,15 @@ extension ClusterState {
   /// Lets the results of some tasks count as versions of those in the resumed job.
   private mutating func continueLineages(of run: RunLengthMap<Int>.ValueRun, in job: JobNumber) {
     let earlier = TaskRange(first: TaskNumber(UInt64(Int(run.first) + run.value)), count: run.count)
-    for row in Self.rows(of: [earlier], in: outputs) {
-      let task = jobs[job].task(row.task.index - run.value)
+    for earlierTask in outputs.tasks(in: [earlier]) {
+      guard let resumed = outputs[earlierTask] else { continue }
+      let task = jobs[job].task(earlierTask.index - run.value)
       var continued = outputs[task] ?? TaskOutputs()
-      continued.lineage = row.value.lineage
-      continued.lineage.identity = row.value.lineage.identity ?? row.task
+      continued.lineage = resumed.lineage
+      continued.lineage.identity = resumed.lineage.identity ?? earlierTask
       if state(of: task) != .succeeded {
         continued.lineage.sources = []
-        if continued.lineage.resumedDigest == 0 { continued.lineage.resumedDigest = row.value.digest }
+        if continued.lineage.resumedDigest == 0 { continued.lineage.resumedDigest = resumed.digest }
       }
       setOutputs(continued, of: task)
     }

@@ -158,12 +158,3 @@ extension ClusterState {
     return ReferredOutput(name: reference.name, value: values.joined(separator: " "))
   }
 }
-
-extension JobTable {
-  /// Whether a task can have these outputs. It has values only if it has completed, possibly in an earlier series.
-  func mayHave(_ outputs: TaskOutputs, _ task: TaskNumber) -> Bool {
-    guard let job = number(of: task) else { return false }
-    return outputs.values.isEmpty || self[job].states[self[job].taskIndex(task)] == .succeeded
-      || self[job].hasRetriedEndedTasks
-  }
-}

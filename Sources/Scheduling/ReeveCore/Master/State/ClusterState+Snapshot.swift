@@ -42,7 +42,12 @@ extension ClusterState {
     }
     try Self.forEachPart(of: awaited, size.tasks) { try body(.awaited($0)) }
     try Self.forEachPart(of: frameworks.unacknowledged, size.tasks) { try body(.unacknowledged($0)) }
-    try Self.forEachPart(of: outputs, size.bytes, weight: { $0.wireBytesMax }) { try body(.outputs($0)) }
+    try Self.forEachPart(of: outputs.blocks, size.bytes, weight: { $0.wireBytesMax }) {
+      try body(.outputs(OutputRecords(blocks: $0)))
+    }
+    try Self.forEachPart(of: outputs.rows, size.bytes, weight: { $0.wireBytesMax }) {
+      try body(.outputs(OutputRecords(rows: $0)))
+    }
     for (job, versions) in pinnedVersions.sorted(by: { $0.key < $1.key }) {
       for pins in versions.parts(of: job) { try body(.dataSetPins(pins)) }
     }
@@ -127,9 +132,18 @@ extension ClusterState {
     _ body: ([NumberedTask<Value>]) throws -> Void
   ) rethrows {
     let rows = table.map { NumberedTask(task: $0.key, value: $0.value) }.sorted { $0.task < $1.task }
+    try forEachPart(of: rows, weightMax, weight: { weight($0.value) }, body)
+  }
+
+  private static func forEachPart<Row>(
+    of rows: [Row],
+    _ weightMax: Int,
+    weight: (Row) -> Int,
+    _ body: ([Row]) throws -> Void
+  ) rethrows {
     var (start, sum) = (0, 0)
     for i in rows.indices {
-      sum += weight(rows[i].value)
+      sum += weight(rows[i])
       guard sum >= weightMax || i == rows.count - 1 else { continue }
       try body(Array(rows[start...i]))
       (start, sum) = (i + 1, 0)

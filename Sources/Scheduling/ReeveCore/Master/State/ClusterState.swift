@@ -25,14 +25,13 @@ package struct ClusterState: Equatable, Sendable {
   /// The starts of the current attempts that have units with IDs. For a gang, that of its first member.
   var unitGrants: [TaskNumber: TaskStart] = [:]
   /// The files of tasks, and the values that other tasks refer to or may refer to later.
-  package private(set) var outputs: [TaskNumber: TaskOutputs] = [:]
+  package internal(set) var outputs = OutputTable()
   package internal(set) var templates = SparseArray<TaskTemplate>()
   var resizedTemplates = ResizedTemplates()
   var repeats: [TaskNumber: RepeatRecord] = [:]
   /// By the first part of each job.
   var pinnedVersions: [JobNumber: PinnedVersions] = [:]
   var inventories = InventoryTable()
-  private(set) var writers = WriterIndex()
   /// Kind of each template. Tasks of one kind are expected to run for about the same time.
   var kinds = SparseArray<TaskKind>()
   /// Resources and anti-affinity of each template, kept apart because whole templates are slow to copy.
@@ -60,7 +59,7 @@ package struct ClusterState: Equatable, Sendable {
     active: [TaskNumber: ActiveTask],
     retryStates: [TaskNumber: RetryState],
     awaited: [TaskNumber: NodeNumber],
-    outputs: [TaskNumber: TaskOutputs],
+    outputs: OutputRecords,
     templates: SparseArray<TaskTemplate>,
     registry: NodeRegistry,
     frameworks: FrameworkTable
@@ -80,7 +79,7 @@ package struct ClusterState: Equatable, Sendable {
     self.frameworks = frameworks
     credentials = CredentialTable(records: head.credentials, blockedNames: head.blockedNames)
     for (task, retryState) in retryStates { changeRetryState(of: task) { $0 = retryState } }
-    for (task, values) in outputs.sorted(by: { $0.key < $1.key }) { setOutputs(values, of: task) }
+    insertOutputs(outputs)
     for template in head.resizedTemplates { resizedTemplates.add(template) }
     for row in head.repeats { repeats[row.task] = row.value }
     noteTemplates(templates.numbers)
@@ -190,38 +189,6 @@ package struct ClusterState: Equatable, Sendable {
     for (job, indexRanges) in jobs.taskIndices(of: runs) {
       endUnstarted(indexRanges, of: job, end, queued: &queued)
     }
-  }
-
-  /// Replaces the values and the files of a task, and counts their size.
-  mutating func setOutputs(_ new: TaskOutputs?, of task: TaskNumber) {
-    let (old, job) = (outputs[task], jobs.job(of: task))
-    let head = jobs[job].head
-    outputs[task] = new
-    for file in old?.files ?? [] where new?.file(at: file.path) == nil {
-      writers.remove(task, for: file.path, in: head)
-    }
-    for file in new?.files ?? [] where old?.file(at: file.path) == nil {
-      writers.insert(task, for: file.path, in: head)
-    }
-    jobs.addBytes((new?.storedBytes ?? 0) - (old?.storedBytes ?? 0), to: job)
-  }
-
-  /// Changes some records in place, because a task can have thousands.
-  private mutating func record(_ files: [WrittenFile], _ lineage: Lineage?, of task: TaskNumber) {
-    if outputs[task] == nil { setOutputs(TaskOutputs(), of: task) }
-    let job = jobs.job(of: task)
-    for file in files where outputs[task]?.file(at: file.path) == nil {
-      writers.insert(task, for: file.path, in: jobs[job].head)
-      jobs.addBytes(WrittenFile.storedBytes(of: file.path), to: job)
-    }
-    outputs[task]?.set(files: files)
-    guard let lineage else { return }
-    jobs.addBytes(lineage.storedBytes - (outputs[task]?.lineage.storedBytes ?? 0), to: job)
-    outputs[task]?.lineage = lineage
-  }
-
-  mutating func outdateFiles(of tasks: [TaskRange]) {
-    for row in Self.rows(of: tasks.distinct, in: outputs) { outputs[row.task]?.outdateFiles() }
   }
 
   /// Changes the earlier attempts of a task, and counts their size.

@@ -24,7 +24,7 @@ package struct Restoration: Sendable {
   private var retryStates: [TaskNumber: RetryState] = [:]
   private var unitGrants: [TaskNumber: TaskStart] = [:]
   private var awaited: [TaskNumber: NodeNumber] = [:]
-  private var outputs: [TaskNumber: TaskOutputs] = [:]
+  private var outputs = OutputRecords()
   private var frameworks = FrameworkTable()
   private var cancellations = CancellationTable()
   private var receipts = ReceiptTable()
@@ -51,7 +51,7 @@ package struct Restoration: Sendable {
     case .unitGrants(let starts): for start in starts { try restore(start) }
     case .awaited(let rows): for row in rows { try restore(row) }
     case .unacknowledged(let rows): for row in rows { try restore(row) }
-    case .outputs(let rows): for row in rows { try restore(row) }
+    case .outputs(let records): try restore(records)
     case .cancellations(let records): for record in records { try restore(record) }
     case .receipts(let rows): for row in rows { receipts.add(row) }
     case .messages(let change): messages.apply(change)
@@ -330,11 +330,13 @@ package struct Restoration: Sendable {
     frameworks.noteEnd(row.task, row.value, of: jobs[job].framework)
   }
 
-  private mutating func restore(_ row: NumberedTask<TaskOutputs>) throws(SnapshotFlaw) {
-    guard jobs.mayHave(row.value, row.task),
-      outputs[row.task] == nil
-    else { throw SnapshotFlaw("task \(row.task) can't have output values") }
-    outputs[row.task] = row.value
+  private mutating func restore(_ records: OutputRecords) throws(SnapshotFlaw) {
+    if let task = jobs.taskWithWrongOutputs(in: records) {
+      throw SnapshotFlaw("task \(task) can't have output values")
+    }
+    guard outputs.append(records) else {
+      throw SnapshotFlaw("its outputs repeat a task, or are out of order")
+    }
   }
 
   private func isRack(_ rack: RackNumber) -> Bool { rack.index >= 1 && rack.index <= registry.racks.count }

@@ -14,14 +14,15 @@ extension MasterCore {
     var ends = reportedEnds
     guard !ends.isEmpty else { return }
     if !cluster.state.outputs.isEmpty { reviewResults(&ends, at: now, into: &effects) }
-    var (retriedEnds, recovery, admittedBytes) = ([TaskEnd](), OutputRecovery(), [String: Int]())
+    var (retriedEnds, recovery) = ([TaskEnd](), OutputRecovery())
+    var admitted: [String: OutputTable] = [:]
     for i in ends.indices {
-      if ends[i].reason != .none, reviewFailure(&ends[i], &recovery, after: &admittedBytes) {
+      if ends[i].reason != .none, reviewFailure(&ends[i], &recovery, after: &admitted) {
         retriedEnds.append(ends[i])
         continue
       }
       if ends[i].reason == .none, ends[i].detail?.outputs.isEmpty == false {
-        _ = admit(&ends[i], after: &admittedBytes)
+        _ = admit(&ends[i], after: &admitted)
       }
       if !cluster.state.retryStates.isEmpty {
         cluster.state.retryStates[ends[i].task]?.addAttempts(to: &ends[i])
@@ -44,7 +45,7 @@ extension MasterCore {
   private mutating func reviewFailure(
     _ end: inout TaskEnd,
     _ recovery: inout OutputRecovery,
-    after admittedBytes: inout [String: Int]
+    after admitted: inout [String: OutputTable]
   ) -> Bool {
     if end.awaitsInputs { recovery.review(&end, in: cluster.state) }
     end.memoryStep = memoryStep(after: end)
@@ -53,7 +54,7 @@ extension MasterCore {
     if end.reason.isRestart { return true }
     guard isToBeRetried(end) else { return false }
     return end.reason.isEviction || end.reason.isNodeLoss || end.awaitsInputs
-      || admit(&end, after: &admittedBytes)
+      || admit(&end, after: &admitted)
   }
 
   private mutating func endTasks(with ends: [TaskEnd], at now: Now, into effects: inout [MasterEffect]) {

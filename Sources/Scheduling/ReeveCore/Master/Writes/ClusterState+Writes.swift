@@ -110,10 +110,10 @@ extension ClusterState {
 
   /// The started tasks that read files of some producers, also without a dependency. Beyond the budget, all may.
   func startedReaders(of producers: [TaskRange]) -> [TaskRange] {
-    let rows = Self.rows(of: producers, in: outputs).filter { row in
-      row.value.files.contains { !$0.distantReaders.isEmpty }
+    let readTasks = outputs.tasks(in: producers).filter { task in
+      outputs[task]?.files.contains { !$0.distantReaders.isEmpty } == true
     }
-    let dataSets = Set(rows.map { jobs[jobs.job(of: $0.task)].spec.fileID.text })
+    let dataSets = Set(readTasks.map { jobs[jobs.job(of: $0)].spec.fileID.text })
     guard !dataSets.isEmpty else { return [] }
     var (budget, values) = (WorkBudget(), ReferredValues())
     var readers: [TaskRange] = []

@@ -10,6 +10,12 @@ import Testing
     attempts.compactMap { tasks.start(AttemptID($0), of: TaskNumber($0), on: Int($0 % 3), at: now) }
   }
 
+  @Test(arguments: [0.0, 1.0]) func `only a successful task reports its files`(failureRate: Double) {
+    var tasks = VirtualTasks(.always(.zero), failureRate: failureRate)
+    let end = tasks.start(AttemptID(7), of: 1, writing: ["out"], on: 0, at: .ms(0))
+    #expect(end?.detail?.outputs.file(at: "out")?.origin == (failureRate == 0 ? AttemptID(7) : nil))
+  }
+
   @Test func `a task without a run time ends when it starts`() {
     var tasks = VirtualTasks(.always(.zero))
     let ends = begin(&tasks, 1...5)
