@@ -11,7 +11,7 @@ package struct ArchivedJob: Hashable, Sendable {
   /// The other jobs whose results this one reuses, or that reuse its results.
   package var relatives: [JobNumber] = []
   package var resizedTemplates: [ResizedTemplate] = []
-  package var outputs: [NumberedTask<TaskOutputs>] = []
+  package var outputs = OutputRecords()
   package var repeats: [NumberedTask<RepeatRecord>] = []
   package var dataSetPins: [DataSetPins] = []
   package var cancellations: [CommandRecord] = []
@@ -34,7 +34,8 @@ package struct ArchivedJob: Hashable, Sendable {
   package mutating func append(_ additions: ArchivedJob) {
     parts += additions.movedParts
     resizedTemplates += additions.resizedTemplates
-    outputs += additions.outputs
+    outputs.blocks += additions.outputs.blocks
+    outputs.rows += additions.outputs.rows
     repeats += additions.repeats
     cancellations += additions.cancellations
     writes += additions.writes

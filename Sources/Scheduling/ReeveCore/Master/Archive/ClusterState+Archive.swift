@@ -42,7 +42,7 @@ extension ClusterState {
       let owners = Set(parts)
       job.resizedTemplates = resizedTemplates.rows.filter { owners.contains(jobs.job(of: $0.number)) }
     }
-    job.outputs = Self.rows(of: tasks, in: outputs)
+    job.outputs = outputs.records(of: tasks)
     job.repeats = Self.rows(of: tasks, in: repeats)
     job.dataSetPins = pinnedVersions[number]?.parts(of: number) ?? []
     job.cancellations = cancellations.records(of: parts, in: jobs)
@@ -89,8 +89,7 @@ extension ClusterState {
     let tasks = jobs.tasks(of: leaving)
     let heads = leaving.filter { !jobs[$0].isAddition }
     keepOutcomes(of: parts)
-    // The last writers of a path are the cheapest to remove.
-    for row in Self.rows(of: tasks, in: outputs).reversed() { setOutputs(nil, of: row.task) }
+    removeOutputs(of: tasks)
     for row in Self.rows(of: tasks, in: repeats) { repeats[row.task] = nil }
     for head in heads { pinnedVersions[head] = nil }
     // If the archive loses a job, this receipt keeps a repeat of its submission from running again.
@@ -164,7 +163,7 @@ extension ClusterState {
     templates.insert(numbers.compactMap { byNumber[$0] }, at: numbers)
     kinds.insert(numbers.map { computedKind(ofTemplate: $0) }, at: numbers)
     holdings.insert(numbers.map { computedHolding(ofTemplate: $0) }, at: numbers)
-    for row in archived.outputs { setOutputs(row.value, of: row.task) }
+    insertOutputs(archived.outputs)
     for row in archived.repeats { repeats[row.task] = row.value }
     for pins in archived.dataSetPins { pin(pins) }
     for record in archived.cancellations { cancellations.set(record.user, of: record.cancelled, in: jobs) }

@@ -13,9 +13,8 @@ extension MissingJobs {
       }
       if !part.unstartedEnds.isEmpty { traits.insert(.hasUnrunTasks) }
     }
-    for file in additions.outputs.lazy.flatMap(\.value.files) {
-      traits.formUnion([.path(file.path), .hasFiles])
-    }
+    let records = additions.outputs.rows + additions.outputs.blocks.flatMap(\.rows)
+    for file in records.lazy.flatMap(\.value.files) { traits.formUnion([.path(file.path), .hasFiles]) }
     return traits
   }
 

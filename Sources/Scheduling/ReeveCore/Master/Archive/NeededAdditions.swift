@@ -85,9 +85,8 @@ struct NeededAdditions {
   }
 
   private mutating func addWriters(of paths: Set<String?>, in head: JobNumber) {
-    let rows = ClusterState.rows(of: state.jobs.tasks(of: [head]), in: state.outputs)
-    let readRows = rows.filter { $0.value.files.contains { paths.contains(nil) || paths.contains($0.path) } }
-    add(readRows.map(\.task))
+    guard !paths.contains(nil) else { return add(state.outputs.tasks(in: state.jobs.tasks(of: [head]))) }
+    for case let path? in paths { add(state.outputs.writers(of: path, in: head, limit: .max / 2)) }
   }
 }
 
