@@ -5,6 +5,8 @@ import Testing
 
 @Suite("Master core: the memory of users") struct StoredBytesTests {
   var master = MasterStory()
+  /// Whether each job is an array and one more task.
+  var submitsArrays = false
 
   init() {
     master.connect()
@@ -24,17 +26,13 @@ import Testing
     of user: String = "eve",
     bytes: Int = 60_000,
     after target: String? = nil,
-    reading input: String? = nil
+    _ kind: DependencyKind = DependencyKind(.ended)
   ) -> Refusal.Code? {
-    var spec = JobSpec.of(1, id: id)
+    var spec = JobSpec.of(submitsArrays ? 2 : 1, id: id)
     (spec.user, spec.isHeld) = (user, true)
     spec.templates[0].command.append(String(repeating: "x", count: bytes))
-    spec.templates[0].inputs = input.map { [$0] } ?? []
-    if let target {
-      spec.externalDependencies = [
-        ExternalDependency(entry: 0, job: JobID(target), task: "", DependencyKind(.ended, isEach: false))
-      ]
-    }
+    if submitsArrays { spec.arrays = [TaskArray(entry: 0, runs: [TaskArray.IndexRun(first: 1, count: 2)])] }
+    if let target { spec.externalDependencies = [ExternalDependency(entry: 0, job: JobID(target), kind)] }
     master.time += 1_000
     master.submit(spec)
     for case .lookUp(let number, _) in master.sent { master.turn(.lookedUp(number, .success([]))) }
@@ -53,8 +51,9 @@ import Testing
 
   @Test(arguments: ["eve", "bob"])
   mutating func `a finished job counts against the user that needs more than its outcome`(owner: String) {
+    submitsArrays = true
     submit("a", of: owner)
-    #expect(submit("waiting", bytes: 0, after: "\(owner)@a", reading: "\(owner)@a:f") == nil)
+    #expect(submit("waiting", bytes: 0, after: "\(owner)@a", DependencyKind(.succeeded, isEach: true)) == nil)
     master.order(.cancel, "a")
     #expect(submit("b") == .denied)
     #expect(submit("c", of: "bob") == nil)
