@@ -68,7 +68,10 @@ class Masters(Archiving):
 
     def halt(self, name):
         self.processes[name].terminate()
-        assert self.processes[name].wait(PATIENCE_SECONDS) == 0
+        status = self.processes[name].wait(PATIENCE_SECONDS)
+        # After a hand-over, a master restarts its program, and has no handler for a moment.
+        was_restarting = "handing over" in self.log(name).rpartition("running as standby")[2].rpartition("became leader")[2]
+        assert status == 0 or status == -signal.SIGTERM and was_restarting
 
     def health(self):
         """By name, the leader first."""
