@@ -46,15 +46,7 @@ struct FragileCluster: Sendable {
     if plan.usesEtcd, try Program(["/bin/sh", "-c", "command -v etcd"]).wait() != 0 {
       throw Refusal(.unavailable, "etcd not found", hint: "install it, as with `apt install etcd-server`")
     }
-    let data = "\(directory)/data"
-    for path in [data, "\(directory)/log"] {
-      try FileManager.default.createDirectory(
-        atPath: path,
-        withIntermediateDirectories: true,
-        attributes: [.posixPermissions: 0o700]
-      )
-    }
-    _ = try Token.readOrCreate("\(data)/token")
+    let data = try makeFiles(in: directory)
     let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
     var wiring = Wiring(setting, data: data, schedulers: schedulers)
     let relays = try await relays(to: plan.hasRelays ? wiring.ports : [], on: group)
@@ -114,6 +106,21 @@ struct FragileCluster: Sendable {
       throw error
     }
     return (bench, cluster)
+  }
+
+  /// Creates the directories and the token.
+  /// - Returns: the data directory.
+  private static func makeFiles(in directory: String) throws -> String {
+    let data = "\(directory)/data"
+    for path in [data, "\(directory)/log"] {
+      try FileManager.default.createDirectory(
+        atPath: path,
+        withIntermediateDirectories: true,
+        attributes: [.posixPermissions: 0o700]
+      )
+    }
+    _ = try Token.readOrCreate("\(data)/token")
+    return data
   }
 
   private static func relays(to ports: [Int], on group: MultiThreadedEventLoopGroup) async throws

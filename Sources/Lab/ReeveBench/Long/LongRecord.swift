@@ -34,7 +34,7 @@ struct LongRecord {
     leaderships[i].firstStart = min(leaderships[i].firstStart ?? end.started, end.started)
   }
 
-  /// - Parameter kills: the times of the plain kill, and of that during a snapshot.
+  /// Returns the figures. `kills` has the times of the plain kill, and of that during a snapshot.
   /// - Throws: a refusal if a task hasn't completed, or if none has started after a kill.
   func figures(_ scenario: String, kills: [WallTime]) throws(Refusal) -> [Figure] {
     guard failures == 0 else { throw Refusal(.conflict, "\(failures) tasks haven't completed") }

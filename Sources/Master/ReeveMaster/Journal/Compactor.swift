@@ -97,6 +97,7 @@ final class Compactor: Sendable {
   /// Searches the journal and the snapshots for damage. It blocks the calling thread.
   /// - Parameter repair: Has `rewrite` called, and waits for its end.
   /// - Returns: Whether they were damaged.
+  /// - Throws: The error of `repair`.
   func scrub(repair: () throws -> Void) throws -> Bool {
     // The first search waits for no snapshot, because that can take minutes.
     if !hasFoundDamage, (try? compaction.verify(through: position)) != nil { return false }
