@@ -104,7 +104,7 @@ extension ClusterTests.ParallelTests {
             try await Reeve_V1_Directory.Client(wrapping: $0).loginTask(request).login
           }
         }
-        #expect(try await login(as: "node-0").contains("token=reeve1.0.user."))
+        #expect(try await login(as: "node-0").contains("token=reeve1.fffffffffffffffe.user."))
         let error = await #expect(throws: RPCError.self) { try await login(as: "node-1") }
         #expect(error?.code == .permissionDenied)
       }

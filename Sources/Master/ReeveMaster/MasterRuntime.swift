@@ -169,7 +169,7 @@ final class MasterRuntime: Sendable {
     }
     try token.checkIsNotRetired(in: core.state)
     activeCredentials.replace(with: Set(core.state.credentials.records.keys))
-    for record in core.state.userRecords.values { budgets.apply(record) }
+    for record in core.state.userRecords.values { apply(record) }
     let term = try files.nextTerm(after: core.state.term, knownTerm)
     Metric.term.meter.set(term.rawValue)
     Metric.storeFull.meter.set(0)
@@ -200,6 +200,11 @@ final class MasterRuntime: Sendable {
       writer.submit(effects)
     }
     return writer
+  }
+
+  private func apply(_ record: UserRecord) {
+    budgets.apply(record)
+    activeCredentials.apply(record)
   }
 
   private func diskChanged(_ shortage: JournalError?) {
@@ -303,7 +308,7 @@ final class MasterRuntime: Sendable {
     // The entries of a turn are performed before its answers, so a new credential works at once.
     case .record(.accessChanged(.recorded(let record))): activeCredentials.insert(record.id)
     case .record(.accessChanged(.dropped(let ids))): activeCredentials.remove(ids)
-    case .record(.limitChanged(.user(let record))): budgets.apply(record)
+    case .record(.limitChanged(.user(let record))): apply(record)
     case .record(.versionSet(let version)):
       archive.file.raiseVersion(to: version)
       upgrade.adopt(version)

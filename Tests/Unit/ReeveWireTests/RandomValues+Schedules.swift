@@ -9,13 +9,15 @@ extension RandomValues {
     rules.change(to: Int64(i32()), at: Int64(u32()))
     guard bool(), let cron = try? CronLine("*/5 1-3 * jan mon") else {
       let changes: [ScheduleChange] = [
-        .zoneSet(rules), .paused(key, bool()), .removed(key), .ran(key, run, changes: Int(u32())),
+        .zoneSet(rules), .paused(key, bool()), .pausedByOperator(key), .removed(key),
+        .ran(key, run, changes: Int(u32())),
       ]
       return one(of: changes)
     }
     var schedule = JobSchedule(name: word(), cron: cron, zone: word(), job: jobSpec(tasks: 1...2))
     (schedule.overlap, schedule.catchUp, schedule.runs) = (.queue, .seconds(9), [run])
     (schedule.isPaused, schedule.isRestricted, schedule.settledUntil) = (bool(), bool(), wall())
+    schedule.isPausedByOperator = bool()
     return .set(schedule)
   }
 }

@@ -34,6 +34,8 @@ extension RandomValues {
   mutating func userRecord() -> UserRecord {
     var record = UserRecord(name: word())
     (record.isDisabled, record.isOrdinary, record.revoked) = (bool(), bool(), wall())
+    record.expires = wall()
+    record.isLocal = bool()
     guard bool() else { return record }
     (record.limits.resources, record.limits.roles, record.limits.priority) = (role().limit, [word()], i32())
     (record.limits.pendingTasks, record.limits.storedBytes) = (amount(), amount())

@@ -56,7 +56,8 @@ struct ScheduleCheck: Checker {
       history.next[step] = (minute(schedule.settledUntil) / step + 1) * step
       history.active.insert(step)
     case .scheduleChanged(.paused(let key, false)): history.active.insert(interval(key))
-    case .scheduleChanged(.paused(let key, true)), .scheduleChanged(.removed(let key)):
+    case .scheduleChanged(.paused(let key, true)), .scheduleChanged(.pausedByOperator(let key)),
+      .scheduleChanged(.removed(let key)):
       history.active.remove(interval(key))
     case .scheduleChanged(.ran(let key, let run, _)):
       let (step, first, last) = (interval(key), minute(run.times.lowerBound), minute(run.times.upperBound))

@@ -22,9 +22,8 @@ extension DirectoryService {
         "task \(selector.description) isn't running on this node, so it gets no login"
       )
     }
-    let owner = task.user
     _ = try await runtime.access(.admitLogin(task.number))
-    let token = UserToken(caller: Caller(user: owner, access: .user), for: UserRecord.taskLoginLifetime)
+    let token = UserToken(forTaskOf: task.user)
     var reply = Reeve_V1_LoginTaskReply()
     reply.login = runtime.logins.login(token, at: [Self.replacedByAgent]).text
     return reply

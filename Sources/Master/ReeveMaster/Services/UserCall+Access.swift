@@ -34,7 +34,9 @@ extension UserCall {
   func tokens() async throws(Refusal) -> [CredentialRecord] { try await runtime.access(.list) }
 
   func revokeToken(_ id: UInt64) async throws(Refusal) -> CredentialRecord? {
-    try await change(.revoke(id), "revoke-token", object: CredentialRecord.text(ofID: id)).first
+    // The core must know whether an operator who revokes their own token has a local login.
+    runtime.post(.callerSeen(caller))
+    return try await change(.revoke(id), "revoke-token", object: CredentialRecord.text(ofID: id)).first
   }
 
   /// A repeat returns the record of the first call.
@@ -68,5 +70,5 @@ extension MasterRuntime {
 }
 
 extension CredentialRecord {
-  static func randomID() -> UInt64 { .random(in: 1 ... .max) }
+  static func randomID() -> UInt64 { .random(in: 1..<UserToken.taskLoginID) }
 }

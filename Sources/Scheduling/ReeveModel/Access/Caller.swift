@@ -20,12 +20,23 @@ package enum AccessLevel: String, CaseIterable, Comparable, Sendable {
 
 /// The authenticated user of a request.
 package struct Caller: Hashable, Sendable {
+  /// The issuer of a login.
+  package enum Origin: Sendable {
+    /// `reeve token create`.
+    case token
+    /// The login socket of a master, or a holder of the cluster's token.
+    case local
+    case task
+  }
+
   /// The name of the user's account on the nodes.
   package var user: String
   package var access: AccessLevel
+  package var origin: Origin
 
-  package init(user: String, access: AccessLevel) {
+  package init(user: String, access: AccessLevel, origin: Origin = .token) {
     self.user = user
     self.access = access
+    self.origin = origin
   }
 }

@@ -91,7 +91,7 @@ package enum AccessRequest: Hashable, Sendable {
   /// Checks that the caller may send commands or input into running tasks.
   case admitInput
   /// Counts an upload towards the caller's limits.
-  case admitUpload(UploadedArchive, AccessLevel)
+  case admitUpload(UploadedArchive, Caller)
   /// Counts the new resources of an attempt towards its owner's limits.
   case admitResize(TaskNumber, AttemptID, Resources, node: String)
   /// Lets other tasks read files of a running attempt.

@@ -80,6 +80,10 @@ package struct UserRecord: Hashable, Sendable {
   package var isOrdinary = false
   /// When the user's last token was revoked. `.none`: it wasn't.
   package var revoked = WallTime.none
+  /// When the user's last token expires. `.none`: the user has never had one.
+  package var expires = WallTime.none
+  /// Whether the user has submitted with a local login. Those can always be renewed.
+  package var isLocal = false
 
   /// The name of the record with the defaults.
   package static let defaultName = "*"

@@ -22,6 +22,8 @@ package struct JobSchedule: Hashable, Sendable {
   /// Whether the schedule was set without the rights of an operator.
   package var isRestricted = false
   package var isPaused = false
+  /// Whether only operators may end the pause.
+  package var isPausedByOperator = false
   /// No planned time up to this one runs any more. It never decreases, even if the clock does.
   package var settledUntil = WallTime.none
   /// The latest runs, oldest first.
@@ -62,6 +64,7 @@ package enum ScheduleChange: Hashable, Sendable {
   case zoneSet(ZoneRules)
   indirect case set(JobSchedule)
   case paused(JobSchedule.Key, Bool)
+  case pausedByOperator(JobSchedule.Key)
   case removed(JobSchedule.Key)
   /// The run has caused the last `changes` entries. They become durable together, so that it has one job.
   case ran(JobSchedule.Key, ScheduleRun, changes: Int)

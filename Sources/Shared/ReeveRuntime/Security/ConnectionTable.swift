@@ -20,6 +20,8 @@ final class ConnectionTable: Sendable {
     var hasHeartbeats = false
     /// The revocable credentials of its calls.
     var credentials: Set<UInt64> = []
+    /// The users whose task logins its calls have had.
+    var taskOwners: Set<String> = []
   }
 
   private struct State {
@@ -58,6 +60,8 @@ final class ConnectionTable: Sendable {
   static let incompleteBytesMax = 4 * messageBytesMax
   /// Calls without a login from one machine.
   static let anonymousCallsMax = 64
+  /// Rights also end by time alone, so no event can replace this check.
+  private static let ownerCheckInterval = TimeAmount.seconds(1)
   /// The header that tells the interceptor the connection of a call.
   static let header = "reeve-connection"
 
@@ -118,10 +122,25 @@ final class ConnectionTable: Sendable {
     }
   }
 
-  /// Otherwise a stream would outlive its token. Clients renew unlisted tokens, so those don't end streams.
+  /// Otherwise a stream would outlive its token. Clients renew unlisted tokens, so their expiry ends no stream.
   private static func abort(_ channel: any NIOCore.Channel, atExpiryOf token: UserToken) {
     let seconds = min(token.expires - WallTime.machine.wholeSeconds, Int64(Int32.max))
     let timer = channel.eventLoop.scheduleTask(in: .seconds(seconds)) { abort(channel) }
+    channel.closeFuture.whenComplete { _ in timer.cancel() }
+  }
+
+  /// Closes a connection with the login of a task when the task's owner has no rights any more.
+  func watchOwner(of token: UserToken, on number: UInt64, in active: ActiveCredentials) {
+    guard token.caller.origin == .task else { return }
+    let channel = state.withLock { state -> (any NIOCore.Channel)? in
+      guard state.entries[number]?.taskOwners.insert(token.caller.user).inserted == true else { return nil }
+      return state.entries[number]?.channel
+    }
+    guard let channel else { return }
+    let interval = Self.ownerCheckInterval
+    let timer = channel.eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { _ in
+      if (try? active.checkOwner(of: token)) == nil { Self.abort(channel) }
+    }
     channel.closeFuture.whenComplete { _ in timer.cancel() }
   }
 

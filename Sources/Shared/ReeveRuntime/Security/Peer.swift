@@ -46,7 +46,7 @@ package struct Peer: Sendable {
   var credential: UInt64 {
     switch identity {
     case .anonymous: 0
-    case .user(let token): token.id
+    case .user(let token): token.credential
     case .process(let process): process.id
     }
   }

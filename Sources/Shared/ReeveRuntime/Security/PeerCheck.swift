@@ -73,6 +73,9 @@ package final class PeerCheck: ServerInterceptor {
       call = try connections.begin(on: connection, by: peer)
       // A revocation during `identify` hasn't found this connection yet.
       try checkIsActive(peer)
+      if case .user(let token) = peer.identity, let active {
+        connections.watchOwner(of: token, on: connection, in: active)
+      }
       if context.descriptor.isInternal { peer.version = request.metadata.version }
       try peer.version?.checkDistance(of: peer.process?.name)
       socket = try connections.channel(of: connection)

@@ -3,15 +3,25 @@ package import ReeveModel
 
 /// The content of a user's token. The cluster's token signs it with HMAC, so every master can verify it.
 package struct UserToken: Hashable, Sendable {
-  /// The number by which the token is listed and revoked. 0: the token is short-lived, and isn't listed.
-  package var id: UInt64
-  package var caller: Caller
+  /// The number by which the token is listed and revoked. 0 and `taskLoginID`: it is short-lived, and isn't listed.
+  package let id: UInt64
+  package let caller: Caller
   /// The end of its validity, in seconds since 1970.
   package var expires: Int64
 
+  /// The ID of the logins of all tasks.
+  package static let taskLoginID = UInt64.max - 1
+
+  /// The ID decides the origin of the caller.
   package init(id: UInt64 = 0, caller: Caller, expires: Int64) {
+    let origin: Caller.Origin =
+      switch id {
+      case 0: .local
+      case Self.taskLoginID: .task
+      default: .token
+      }
     self.id = id
-    self.caller = caller
+    self.caller = Caller(user: caller.user, access: caller.access, origin: origin)
     self.expires = expires
   }
 
@@ -19,6 +29,15 @@ package struct UserToken: Hashable, Sendable {
   package init(caller: Caller, for lifetime: TimeSpan) {
     self.init(caller: caller, expires: WallTime.machine.wholeSeconds + lifetime.microseconds / 1_000_000)
   }
+
+  /// Creates the login for a task of a user.
+  package init(forTaskOf user: String, at now: WallTime = .machine) {
+    let expires = now.wholeSeconds + UserRecord.taskLoginLifetime.microseconds / 1_000_000
+    self.init(id: Self.taskLoginID, caller: Caller(user: user, access: .user), expires: expires)
+  }
+
+  /// The number by which the token can be revoked. 0: it has none.
+  var credential: UInt64 { caller.origin == .token ? id : 0 }
 
   static let prefix = "reeve1."
 
@@ -87,7 +106,7 @@ package struct TokenVerifier: Sendable {
     return presentedToken
   }
 
-  /// Checks that a token with a correct signature has neither expired nor been revoked.
+  /// Checks that a token with a correct signature has neither expired nor lost its rights.
   package func check(_ presentedToken: UserToken, at now: WallTime = .machine) throws(Refusal) {
     guard now.wholeSeconds < presentedToken.expires else {
       throw Self.refusal(
@@ -96,9 +115,10 @@ package struct TokenVerifier: Sendable {
         hint: Self.advice
       )
     }
-    guard active.contains(presentedToken.id) else {
+    guard active.contains(presentedToken.credential) else {
       throw Self.refusal("the token of \(presentedToken.caller.user.quoted) was revoked", hint: Self.advice)
     }
+    try active.checkOwner(of: presentedToken, at: now)
   }
 
   private static let advice = "ask an operator for a new one from `reeve token create`"

@@ -9,6 +9,8 @@ extension Reeve_V1_LimitChange {
     case .user(let record):
       (user.name, user.disabled, user.ordinary) = (record.name, record.isDisabled, record.isOrdinary)
       (user.revokedMicros, user.roles) = (record.revoked.microseconds, record.limits.roles ?? [])
+      user.expiresMicros = record.expires.microseconds
+      user.local = record.isLocal
       if let quota = record.limits.resources { user.resources = Reeve_V1_ResourceSet(quota: quota) }
       if let count = record.limits.pendingTasks { user.pendingTasks = count }
       if let bytes = record.limits.storedBytes { user.storedBytes = bytes }
@@ -31,6 +33,8 @@ extension LimitChange {
       var record = UserRecord(name: user.name)
       (record.isDisabled, record.isOrdinary) = (user.disabled, user.ordinary)
       record.revoked = try WallTime("revoked_micros", wire: user.revokedMicros)
+      record.expires = try WallTime("expires_micros", wire: user.expiresMicros)
+      record.isLocal = user.local
       if user.hasResources { record.limits.resources = try ResourceQuota("resources", quota: user.resources) }
       if user.hasPendingTasks { record.limits.pendingTasks = user.pendingTasks }
       if user.hasStoredBytes { record.limits.storedBytes = user.storedBytes }

@@ -12,10 +12,15 @@ extension Reeve_V1_ScheduleChange {
       (name, schedule.cron, schedule.timeZone) = (row.name, row.cron.text, row.zone)
       (schedule.job, schedule.overlap) = (Reeve_V1_JobSpec(row.job), UInt32(row.overlap.rawValue))
       (schedule.restricted, schedule.paused) = (row.isRestricted, row.isPaused)
+      schedule.pausedByOperator = row.isPausedByOperator
       schedule.catchUpMicros = row.catchUp?.microseconds ?? 0
       schedule.settledMicros = row.settledUntil.microseconds
       schedule.runs = row.runs.map { Reeve_V1_ScheduleRun($0) }
     case .paused(let key, let isPaused): (user, name, paused) = (key.user, key.name, isPaused)
+    case .pausedByOperator(let key):
+      user = key.user
+      name = key.name
+      pausedByOperator = true
     case .removed(let key): (user, name, removed) = (key.user, key.name, true)
     case .ran(let key, let row, let count):
       (user, name, run, changes) = (key.user, key.name, Reeve_V1_ScheduleRun(row), UInt32(count))
@@ -45,11 +50,13 @@ extension ScheduleChange {
         job: try JobSpec(wire: row.job)
       )
       (schedule.overlap, schedule.isRestricted, schedule.isPaused) = (overlap, row.restricted, row.paused)
+      schedule.isPausedByOperator = row.pausedByOperator
       schedule.catchUp = try TimeSpan.limit("schedule.catch_up_micros", wire: row.catchUpMicros)
       schedule.settledUntil = try WallTime("schedule.settled_micros", wire: row.settledMicros)
       schedule.runs = try parts("schedule.runs", row.runs, ScheduleRun.init(wire:))
       self = .set(schedule)
     case .paused(let isPaused): self = .paused(key, isPaused)
+    case .pausedByOperator: self = .pausedByOperator(key)
     case .removed: self = .removed(key)
     case .run(let row): self = .ran(key, try ScheduleRun(wire: row), changes: Int(wire.changes))
     case nil: throw WireError("change", "missing, or unknown to this version")

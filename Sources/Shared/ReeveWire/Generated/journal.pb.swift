@@ -831,6 +831,14 @@ package nonisolated struct Reeve_V1_ScheduleChange: Sendable {
     set {change = .run(newValue)}
   }
 
+  package var pausedByOperator: Bool {
+    get {
+      if case .pausedByOperator(let v)? = change {return v}
+      return false
+    }
+    set {change = .pausedByOperator(newValue)}
+  }
+
   /// the number of facts that the run has caused
   package var changes: UInt32 = 0
 
@@ -842,6 +850,7 @@ package nonisolated struct Reeve_V1_ScheduleChange: Sendable {
     case paused(Bool)
     case removed(Bool)
     case run(Reeve_V1_ScheduleRun)
+    case pausedByOperator(Bool)
 
   }
 
@@ -894,6 +903,8 @@ package nonisolated struct Reeve_V1_JobSchedule: Sendable {
   package var settledMicros: Int64 = 0
 
   package var runs: [Reeve_V1_ScheduleRun] = []
+
+  package var pausedByOperator: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1161,6 +1172,17 @@ package nonisolated struct Reeve_V1_UserRecord: @unchecked Sendable {
   package var hasRequestsPerSecond: Bool {_storage._requestsPerSecond != nil}
   /// Clears the value of `requestsPerSecond`. Subsequent reads from it will return its default value.
   package mutating func clearRequestsPerSecond() {_uniqueStorage()._requestsPerSecond = nil}
+
+  /// of the last token. 0: the user has never had one
+  package var expiresMicros: Int64 {
+    get {_storage._expiresMicros}
+    set {_uniqueStorage()._expiresMicros = newValue}
+  }
+
+  package var local: Bool {
+    get {_storage._local}
+    set {_uniqueStorage()._local = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3284,7 +3306,7 @@ nonisolated extension Reeve_V1_CommandRecord: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_V1_ScheduleChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ScheduleChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}name\0\u{1}rules\0\u{1}schedule\0\u{1}paused\0\u{1}removed\0\u{1}run\0\u{1}changes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}name\0\u{1}rules\0\u{1}schedule\0\u{1}paused\0\u{1}removed\0\u{1}run\0\u{1}changes\0\u{3}paused_by_operator\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3350,6 +3372,14 @@ nonisolated extension Reeve_V1_ScheduleChange: SwiftProtobuf.Message, SwiftProto
         }
       }()
       case 8: try { try decoder.decodeSingularUInt32Field(value: &self.changes) }()
+      case 9: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.change != nil {try decoder.handleConflictingOneOf()}
+          self.change = .pausedByOperator(v)
+        }
+      }()
       default: break
       }
     }
@@ -3387,11 +3417,14 @@ nonisolated extension Reeve_V1_ScheduleChange: SwiftProtobuf.Message, SwiftProto
       guard case .run(let v)? = self.change else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
     }()
-    case nil: break
+    default: break
     }
     if self.changes != 0 {
       try visitor.visitSingularUInt32Field(value: self.changes, fieldNumber: 8)
     }
+    try { if case .pausedByOperator(let v)? = self.change {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 9)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3442,7 +3475,7 @@ nonisolated extension Reeve_V1_ZoneRules: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_JobSchedule: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobSchedule"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cron\0\u{3}time_zone\0\u{1}job\0\u{1}overlap\0\u{3}catch_up_micros\0\u{1}restricted\0\u{1}paused\0\u{3}settled_micros\0\u{1}runs\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cron\0\u{3}time_zone\0\u{1}job\0\u{1}overlap\0\u{3}catch_up_micros\0\u{1}restricted\0\u{1}paused\0\u{3}settled_micros\0\u{1}runs\0\u{3}paused_by_operator\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3459,6 +3492,7 @@ nonisolated extension Reeve_V1_JobSchedule: SwiftProtobuf.Message, SwiftProtobuf
       case 7: try { try decoder.decodeSingularBoolField(value: &self.paused) }()
       case 8: try { try decoder.decodeSingularInt64Field(value: &self.settledMicros) }()
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.runs) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.pausedByOperator) }()
       default: break
       }
     }
@@ -3496,6 +3530,9 @@ nonisolated extension Reeve_V1_JobSchedule: SwiftProtobuf.Message, SwiftProtobuf
     if !self.runs.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.runs, fieldNumber: 9)
     }
+    if self.pausedByOperator != false {
+      try visitor.visitSingularBoolField(value: self.pausedByOperator, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3509,6 +3546,7 @@ nonisolated extension Reeve_V1_JobSchedule: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.paused != rhs.paused {return false}
     if lhs.settledMicros != rhs.settledMicros {return false}
     if lhs.runs != rhs.runs {return false}
+    if lhs.pausedByOperator != rhs.pausedByOperator {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3803,7 +3841,7 @@ nonisolated extension Reeve_V1_LimitChange: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_UserRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".UserRecord"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}disabled\0\u{1}ordinary\0\u{3}revoked_micros\0\u{1}resources\0\u{3}pending_tasks\0\u{3}stored_bytes\0\u{3}default_micros\0\u{3}longest_micros\0\u{1}priority\0\u{1}roles\0\u{3}default_memory\0\u{3}requests_per_second\0\u{3}archived_bytes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}disabled\0\u{1}ordinary\0\u{3}revoked_micros\0\u{1}resources\0\u{3}pending_tasks\0\u{3}stored_bytes\0\u{3}default_micros\0\u{3}longest_micros\0\u{1}priority\0\u{1}roles\0\u{3}default_memory\0\u{3}requests_per_second\0\u{3}archived_bytes\0\u{3}expires_micros\0\u{1}local\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -3820,6 +3858,8 @@ nonisolated extension Reeve_V1_UserRecord: SwiftProtobuf.Message, SwiftProtobuf.
     var _roles: [String] = []
     var _defaultMemory: Int64? = nil
     var _requestsPerSecond: Int64? = nil
+    var _expiresMicros: Int64 = 0
+    var _local: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -3844,6 +3884,8 @@ nonisolated extension Reeve_V1_UserRecord: SwiftProtobuf.Message, SwiftProtobuf.
       _roles = source._roles
       _defaultMemory = source._defaultMemory
       _requestsPerSecond = source._requestsPerSecond
+      _expiresMicros = source._expiresMicros
+      _local = source._local
     }
   }
 
@@ -3876,6 +3918,8 @@ nonisolated extension Reeve_V1_UserRecord: SwiftProtobuf.Message, SwiftProtobuf.
         case 12: try { try decoder.decodeSingularInt64Field(value: &_storage._defaultMemory) }()
         case 13: try { try decoder.decodeSingularInt64Field(value: &_storage._requestsPerSecond) }()
         case 14: try { try decoder.decodeSingularInt64Field(value: &_storage._archivedBytes) }()
+        case 15: try { try decoder.decodeSingularInt64Field(value: &_storage._expiresMicros) }()
+        case 16: try { try decoder.decodeSingularBoolField(value: &_storage._local) }()
         default: break
         }
       }
@@ -3930,6 +3974,12 @@ nonisolated extension Reeve_V1_UserRecord: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._archivedBytes {
         try visitor.visitSingularInt64Field(value: v, fieldNumber: 14)
       } }()
+      if _storage._expiresMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._expiresMicros, fieldNumber: 15)
+      }
+      if _storage._local != false {
+        try visitor.visitSingularBoolField(value: _storage._local, fieldNumber: 16)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3953,6 +4003,8 @@ nonisolated extension Reeve_V1_UserRecord: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._roles != rhs_storage._roles {return false}
         if _storage._defaultMemory != rhs_storage._defaultMemory {return false}
         if _storage._requestsPerSecond != rhs_storage._requestsPerSecond {return false}
+        if _storage._expiresMicros != rhs_storage._expiresMicros {return false}
+        if _storage._local != rhs_storage._local {return false}
         return true
       }
       if !storagesAreEqual {return false}

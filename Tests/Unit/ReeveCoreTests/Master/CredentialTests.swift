@@ -46,7 +46,12 @@ import Testing
   @Test mutating func `a token is listed until it is revoked`() throws {
     ask(.create(token))
     let actor = CommandRecord(user: "root", command: "token create")
-    #expect(master.newEntries == [.accessChanged(.recorded(token)), .commanded(actor)])
+    var ada = UserRecord(name: "ada")
+    ada.expires = Self.expiry
+    let entries: [JournalEntry] = [
+      .accessChanged(.recorded(token)), .limitChanged(.user(ada)), .commanded(actor),
+    ]
+    #expect(master.newEntries == entries)
     #expect(ask(.list) == .success([token]))
     try expectDurable()
     #expect(ask(.revoke(5)) == .success([token]))

@@ -65,6 +65,22 @@ import Testing
     #expect(chosen == ["batch", "batch", "lab"])
   }
 
+  @Test mutating func `a framework gets no offers while its role is withdrawn`() {
+    allow("lab")
+    master.turn(.frameworkSubscribed(100, FrameworkInfo(id: "f", role: "lab", user: "ada")))
+    master.demand(1, of: .cores(1), on: 100)
+    master.offer(.cores(1))
+    let offers = master.offered(on: 100).map(\.id)
+    allow("art")
+    #expect(offers.count == 1 && master.sent.contains(.rescinded(100, offers, .beyondLimit)))
+    #expect(master.offered(on: 100).isEmpty)
+    master.time += 10_000
+    master.offer(.cores(1))
+    #expect(master.offered(on: 100).isEmpty)
+    allow("lab")
+    #expect(master.offered(on: 100).count == 1)
+  }
+
   @Test mutating func `unknown and forbidden roles are rejected`() {
     submit("a", role: "lab")
     #expect(refusal == .denied)

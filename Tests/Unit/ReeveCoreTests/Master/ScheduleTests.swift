@@ -44,6 +44,26 @@ import Testing
     return master.sent.compactMap { if case .deliver(let message, _) = $0 { message } else { nil } }
   }
 
+  @Test(arguments: [Caller.Origin.token, .local])
+  mutating func `runs end with the last token of a remote user, who hears of that once`(origin: Caller.Origin)
+    throws
+  {
+    var channel = MessageChannel(name: "own")
+    channel.ciphertext = [1]
+    master.order(.channel(.set(channel)))
+    let expiry = WallTime(microseconds: 1_700_000_030_000_000)
+    let token = CredentialRecord(id: 5, .user(Caller(user: "ada", access: .user)), expires: expiry)
+    master.turn(.accessRequested(master.request(), .create(token), by: "root"))
+    master.turn(.callerSeen(Caller(user: "ada", access: .user, origin: origin)))
+    try set("s", of: "ada", events: [.failed])
+    let first = messages(atMinute: 0)
+    #expect(master.core.state.jobs.jobs.count == (origin == .local ? 1 : 0))
+    guard origin == .token else { return }
+    #expect(first.count == 1 && first.allSatisfy { $0.text.contains("has expired") })
+    for message in first { master.turn(.deliveryEnded(message, nil)) }
+    #expect(messages(atMinute: 1).isEmpty)
+  }
+
   @Test mutating func `missed runs and the first skip for a job are failures`() throws {
     for (name, events) in [("own", []), ("all", [MessageEvent.failed])] {
       var channel = MessageChannel(name: name)

@@ -26,7 +26,7 @@ extension UserCall {
     -> Reeve_Api_V1_WriteUploadResponse
   {
     let archive = try Self.archive(of: request)
-    _ = try await runtime.access(.admitUpload(archive, caller.access), by: caller.user)
+    _ = try await runtime.access(.admitUpload(archive, caller), by: caller.user)
     let part = Reeve_V1_WriteInputRequest.with {
       ($0.upload, $0.offset, $0.data) = (Reeve_V1_Upload(archive), UInt64(request.offset), request.data)
       $0.owner = caller.user

@@ -40,18 +40,18 @@ extension MasterCore {
       return [try join(node, as: record, with: invitation, at: wall, into: &effects)]
     case .renew(let id): return cluster.state.credentials.records[id].map { [$0] } ?? []
     case .setSecret(let secret, let id):
-      try admit(AddedWork(), of: user)
+      try state.limits[user].checkRights(.login)
       return [try setSecret(secret, id: id, into: &effects)]
     case .listSecrets: return cluster.state.credentials.secrets(of: user)
     case .removeSecret(let name): return [try removeSecret(name, of: user, into: &effects)]
     case .readSecrets(let task, let attempt, let node): return try secrets(of: task, attempt, on: node)
-    case .admitLogin(let task): try admitLogin(of: task)
+    case .admitLogin(let task): try admitLogin(of: task, at: now)
     case .publishFiles(let task, let attempt, let files, let node):
       _ = try verifiedAttempt(task, attempt, on: node)
       try publish(files, of: task, at: now, into: &effects)
-    case .admitInput: try admit(AddedWork(), of: user)
-    case .admitUpload(let archive, let level):
-      noteLevel(of: Caller(user: user, access: level), at: now, into: &effects)
+    case .admitInput: try state.limits[user].checkRights(.login)
+    case .admitUpload(let archive, let caller):
+      noteLevel(of: caller, at: now, into: &effects)
       try admit(archive, of: user, at: wall)
     case .admitResize(let task, let attempt, let resources, let node):
       try admitResize(of: task, try verifiedAttempt(task, attempt, on: node), to: resources, into: &effects)

@@ -8,6 +8,8 @@ struct FrameworkSession: Sendable {
   var session: SessionNumber?
   /// When the last session ended. `nil`: one is open.
   var disconnectedSince: Instant?
+  /// Whether an operator has withdrawn the framework's role from its user. It then gets no offers.
+  var lacksRole = false
   private(set) var demands: [OpenDemand] = []
   private(set) var demandBytes = 0
   /// The index of each demand in `demands`, by the framework's key.
@@ -132,7 +134,7 @@ struct FrameworkSession: Sendable {
   /// Its returned tasks, and the demands that may get an offer now.
   func requests(of framework: FrameworkNumber, at now: Instant) -> [RequestKey] {
     var keys = returned.shapes.map { RequestKey(.returned(framework), $0) }
-    guard session != nil, !isSilenced(at: now) else { return keys }
+    guard takesOffers(at: now) else { return keys }
     for index in demands.indices where demands[index].isOn(at: now) {
       keys.append(RequestKey(.demand(framework, key: demands[index].declared.key), demands[index].shape))
     }
@@ -141,8 +143,10 @@ struct FrameworkSession: Sendable {
 
   /// Whether any demand may get an offer now.
   func hasDemand(at now: Instant) -> Bool {
-    session != nil && !isSilenced(at: now) && demands.contains { $0.isOn(at: now) }
+    takesOffers(at: now) && demands.contains { $0.isOn(at: now) }
   }
+
+  private func takesOffers(at now: Instant) -> Bool { session != nil && !lacksRole && !isSilenced(at: now) }
 
   func isSilenced(at now: Instant) -> Bool { timer.silencedUntil.map { now < $0 } ?? false }
 

@@ -41,6 +41,7 @@ extension MasterCore {
       }
       frameworks.match(cluster.state.frameworks, disconnectedSince: now.boot)
       allocator.takeOffersBack(from: number, &cluster, &frameworks)
+      frameworks[number].lacksRole = cluster.state.roleRefusal(of: number) != nil
       frameworks[number].timer.declare(info.answerTime, limit: settings.answerTimeMax)
       if let olderSession = frameworks.open(session, number) {
         effects.append(.refuseFramework(olderSession, Self.superseded(info.id)))

@@ -7,7 +7,18 @@ extension MasterCore {
     try check(role)
     commit(.roleSet(role), into: &effects)
     rescindBeyondLimit(of: role, into: &effects)
+    suspendOffersInWithdrawnRoles(into: &effects)
     return 0
+  }
+
+  /// Stops the offers to frameworks whose users can't use their role, and resumes those to the others.
+  mutating func suspendOffersInWithdrawnRoles(into effects: inout [MasterEffect]) {
+    for number in cluster.state.frameworks.live where number != .batch {
+      frameworks[number].lacksRole = cluster.state.roleRefusal(of: number) != nil
+      guard frameworks[number].lacksRole else { continue }
+      rescind(allocator.offerIDs { $0.framework == number }, for: .beyondLimit, into: &effects)
+      allocator.dropReservations(&cluster, &frameworks) { $0.framework == number && $0.key != nil }
+    }
   }
 
   /// Rescinds offers beyond a lowered limit, the newest first.
@@ -74,6 +85,7 @@ extension MasterCore {
     }
     if name != Role.batchName { try cluster.state.checkUnused(role: name) }
     commit(.roleForgotten(name), into: &effects)
+    suspendOffersInWithdrawnRoles(into: &effects)
     return 0
   }
 

@@ -22,10 +22,7 @@ extension MasterCore {
   func admit(_ request: AddedWork, of user: String) throws(Refusal) {
     guard !cluster.state.limits.records.isEmpty else { return }
     let record = cluster.state.limits[user]
-    guard !record.isDisabled else {
-      let hint = "ask an operator to run `reeve users set \(user.shellWord) --enable`"
-      throw Refusal(.denied, field: "user", "user \(user.quoted) is disabled", hint: hint)
-    }
+    try record.checkRights(.login)
     let (limits, number) = (cluster.state.limits.limits(of: record), cluster.state.jobs.users[name: user])
     let pending = number.map { cluster.state.jobs.users[$0].pendingCount } ?? 0
     if request.pendingTasks > 0, let limit = limits.pendingTasks, pending + request.pendingTasks > limit {

@@ -35,8 +35,14 @@ extension MasterCore {
 
   /// Commits a record, and applies it to the offers and tasks that exist.
   private mutating func update(_ record: UserRecord, at now: Now, into effects: inout [MasterEffect]) {
-    guard record != cluster.state.limits[record.name] else { return }
+    let old = cluster.state.limits[record.name]
+    guard record != old else { return }
     commit(.limitChanged(.user(record)), into: &effects)
+    guard
+      record.limits != old.limits || record.isDisabled != old.isDisabled
+        || record.isOrdinary != old.isOrdinary
+    else { return }
+    suspendOffersInWithdrawnRoles(into: &effects)
     let isDefault = record.name == UserRecord.defaultName
     for number in cluster.state.frameworks.live where number != .batch {
       guard
@@ -52,7 +58,7 @@ extension MasterCore {
       rescind(allocator.offerIDs { $0.framework == number }, for: .beyondLimit, into: &effects)
       allocator.dropReservations(&cluster, &frameworks) { $0.framework == number }
     }
-    guard isDefault || hasUnfinishedTasks(record.name) else { return }
+    guard isDefault || cluster.state.hasUnfinishedTasks(record.name) else { return }
     limitUnfinishedTasks(into: &effects)
     rebuildQueue(at: now)
     cluster.recallAll()
@@ -64,68 +70,43 @@ extension MasterCore {
     }
   }
 
-  private func hasUnfinishedTasks(_ user: String) -> Bool {
-    cluster.state.jobs.users[name: user].map { cluster.state.jobs.users[$0].unfinishedCount > 0 } ?? false
-  }
-
-  /// Notes the access level with which a user submits work.
+  /// Notes the login with which a user submits work.
   ///
   /// The tasks of an operator log in at the level `user`. Therefore, a user with unfinished tasks stays an operator.
   mutating func noteLevel(of caller: Caller, at now: Now, into effects: inout [MasterEffect]) {
-    let (user, isOperator) = (caller.user, caller.access == .operator)
+    let isOperator = caller.access == .operator
     guard !isOperator || !cluster.state.limits.records.isEmpty else { return }
-    var record = cluster.state.limits[user]
+    var record = cluster.state.limits[caller.user]
+    if caller.origin == .local { record.isLocal = true }
     if isOperator {
-      (record.isOrdinary, record.revoked) = (false, .none)
-    } else if !record.isOrdinary, !hasUnfinishedTasks(user) {
+      // A request with a listed token may have been under way at its revocation.
+      if caller.origin == .local { record.revoked = .none }
+      if record.revoked == .none { record.isOrdinary = false }
+    } else if !record.isOrdinary, !cluster.state.hasUnfinishedTasks(caller.user) {
       record.isOrdinary = true
     }
     update(record, at: now, into: &effects)
   }
 
-  /// Notes that an operator has created or revoked the token of another user.
+  /// Notes that an operator has created or revoked a token.
   mutating func noteToken(
     _ token: CredentialRecord,
     by actor: String,
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
-    guard case .user(let caller) = token.purpose, caller.user != actor else { return }
-    var levels: [AccessLevel] = []
-    for other in cluster.state.credentials.records.values where !other.hasExpired(at: now.wall) {
-      if case .user(let owner) = other.purpose, owner.user == caller.user { levels.append(owner.access) }
-    }
-    var record = cluster.state.limits[caller.user]
-    if levels.contains(where: { $0 >= .user }) { record.revoked = .none }
-    let hasWork = hasUnfinishedTasks(caller.user) || state.schedules.bytesByUser[caller.user] != nil
-    if cluster.state.credentials.records[token.id] == nil, hasWork {
-      if caller.access == .operator, !levels.contains(.operator) { record.isOrdinary = true }
-      if caller.access >= .user, !levels.contains(where: { $0 >= .user }) { record.revoked = now.wall }
-    }
+    guard let record = cluster.state.userRecord(afterChangeOf: token, by: actor, at: now.wall) else { return }
     update(record, at: now, into: &effects)
   }
 
-  /// Denies a login to the jobs of a revoked user, including those that an earlier login could still submit.
-  func admitLogin(of task: TaskNumber) throws(Refusal) {
+  func admitLogin(of task: TaskNumber, at now: Now) throws(Refusal) {
     try cluster.state.credentials.tokenHistory.admitLogin(of: task)
-    guard let job = cluster.state.jobs.number(of: task) else { return }
-    let user = cluster.state.jobs[job].spec.user
-    try admit(AddedWork(), of: user)
-    let revoked = cluster.state.limits[user].revoked
-    guard revoked != .none,
-      cluster.state.jobs[job].submitted.microseconds <= revoked.microseconds
-        + UserRecord.taskLoginLifetime.microseconds
-    else { return }
-    throw Refusal(
-      .denied,
-      "the last token of user \(user.quoted) was revoked, so this task gets no login",
-      hint: "ask an operator for a new token, or to run `reeve users set \(user.shellWord) --enable`"
-    )
+    if let job = cluster.state.jobs.number(of: task) { try cluster.state.checkRights(of: job, at: now) }
   }
 
   mutating func admit(_ archive: UploadedArchive, of user: String, at now: WallTime) throws(Refusal) {
     let bytes = usage.uploads.addedBytes(of: archive, by: user, at: now)
-    try admit(AddedWork(), of: user)
+    try cluster.state.limits[user].checkRights(.login)
     let (earlier, limit) = (
       usage.uploads.bytes(of: user, at: now), cluster.state.limits.uploadBytesMax(of: user)
     )

@@ -4,7 +4,7 @@ extension MasterCore {
   mutating func apply(_ command: ChannelCommand, at now: Now, into effects: inout [MasterEffect])
     throws(Refusal) -> Int
   {
-    if case .test(_, let user) = command { try admit(AddedWork(), of: user) }
+    if case .test(_, let user) = command { try state.limits[user].checkRights(.login) }
     let (change, result) = try composer.change(for: command, in: cluster.state.messages, at: now)
     commit(.messagesChanged(change), into: &effects)
     return result

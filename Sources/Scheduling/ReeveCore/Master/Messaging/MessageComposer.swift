@@ -37,7 +37,10 @@ struct MessageComposer: Sendable {
       return .announced(event, sources: sources, [])
     }
     let (message, spec) = (OutboundMessage(event, of: job), state.jobs[job.number].spec)
-    return .announced(event, sources: sources, address(message, about: spec, in: state.messages, at: now))
+    var refusal: Refusal?
+    do throws(Refusal) { try state.checkRights(of: job.number, at: now) } catch { refusal = error }
+    let messages = address(message, about: spec, refusal: refusal, in: state.messages, at: now)
+    return .announced(event, sources: sources, messages)
   }
 
   /// The messages about a planned time without a job. Only the owner's has the reason, which can name secrets and files.
@@ -45,20 +48,29 @@ struct MessageComposer: Sendable {
     -> [OutboundMessage]
   {
     let message = OutboundMessage(run, of: schedule, state.schedules.rules(of: schedule))
+    var refusal: Refusal?
+    // The owner hears once that the schedule has lost its rights.
+    if schedule.runs.last?.reason == run.reason {
+      do throws(Refusal) { try state.checkRights(of: schedule, at: now) } catch { refusal = error }
+    }
     return address(
       message,
       adding: "\nReason: \(run.reason)",
       about: schedule.job,
+      refusal: refusal,
       in: state.messages,
       at: now
     )
   }
 
   /// Returns the message that a job requests, with `details`, and those of subscriptions.
+  ///
+  /// With `refusal`, the owner has no rights any more, and the job's own message fails.
   private mutating func address(
     _ message: OutboundMessage,
     adding details: String = "",
     about job: JobSpec,
+    refusal: Refusal?,
     in table: MessageTable,
     at now: Now
   ) -> [OutboundMessage] {
@@ -72,6 +84,7 @@ struct MessageComposer: Sendable {
       message.text += details
       do throws(Refusal) {
         (message.channel, message.recipients) = try table.destination(of: rule, user: job.user)
+        if let refusal { throw refusal }
       } catch { (message.state, message.problem) = (.failed, error.message) }
       message = admit(message, of: job.user, to: table, at: now)
       if message.state == .pending {

@@ -122,7 +122,7 @@ extension MasterCore {
   private func frameworkDemands(usageByRole: inout [String: ResourceSet]) -> [MachineDemand] {
     var demands: [MachineDemand] = []
     var planned: [String: ResourceSet] = [:]
-    for number in cluster.state.frameworks.live where number != .batch {
+    for number in cluster.state.frameworks.live where number != .batch && !frameworks[number].lacksRole {
       let role = cluster.state.frameworks.role(of: number)
       var usage =
         usageByRole[role.name] ?? frameworks.usage(ofRole: role.name, in: cluster)

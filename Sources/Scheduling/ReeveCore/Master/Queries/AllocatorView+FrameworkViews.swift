@@ -70,6 +70,10 @@ extension AllocatorView {
         ? (.noDemand, "The framework has no demand.")
         : (.offered, "The whole demand is offered. Waiting for the framework's answer.")
     }
+    if account.lacksRole {
+      let info = cluster.state.frameworks[number].info
+      return (.limit, "User \(info.user.quoted) can't use the role \(info.role.quoted) any more.")
+    }
     if account.isSilenced(at: now) {
       return (
         .resting, "The framework didn't answer offers that others needed. It gets new ones after a delay."

@@ -44,7 +44,7 @@ extension MasterCore {
       return set(try change.applied(to: cluster.state.policy), at: now, into: &effects)
     case .role(let change): return try set(change, into: &effects)
     case .user(let change): return try set(change, at: now, into: &effects)
-    case .schedule(let command): return try apply(command, at: now, into: &effects)
+    case .schedule(let command): return try apply(command, by: user, at: now, into: &effects)
     case .forgetRole(let name): return try forgetRole(name, into: &effects)
     case .removeFramework(let id): return try removeFramework(id, at: now, into: &effects)
     case .drain(let nodes, let span, let reason):

@@ -33,6 +33,7 @@ extension ScheduleTable {
     schedule.settledUntil = now
     guard let old = self[schedule.key] else { return schedule }
     (schedule.runs, schedule.isPaused) = (old.runs, old.isPaused)
+    schedule.isPausedByOperator = old.isPausedByOperator
     if schedule.hasTimes(of: old) || old.settledUntil > now { schedule.settledUntil = old.settledUntil }
     return schedule
   }
@@ -53,22 +54,19 @@ extension ClusterState {
     }
   }
 
+  /// Rejects a command of an ordinary owner that would undo the pause of an operator.
+  func checkMayRun(_ schedule: JobSchedule, by user: String) throws(Refusal) {
+    guard schedule.isPausedByOperator, user == schedule.job.user, limits[user].isOrdinary else { return }
+    let problem = "an operator has paused schedule \(schedule.name.quoted)"
+    throw Refusal(.denied, field: "name", problem, hint: "ask an operator to resume it")
+  }
+
   /// The job of a run, after the checks that precede those of the core for other submissions.
   func job(of schedule: JobSchedule, plannedFor time: String, after predecessors: [JobNumber] = [])
     throws(Refusal) -> JobSpec
   {
     var job = schedule.job(plannedFor: time)
-    let user = limits[job.user]
-    guard user.revoked == .none else {
-      let hint = "ask an operator for a new token, or to run `reeve users set \(job.user.shellWord) --enable`"
-      throw Refusal(
-        .denied,
-        field: "user",
-        "the last token of user \(job.user.quoted) was revoked",
-        hint: hint
-      )
-    }
-    if schedule.isRestricted || user.isOrdinary {
+    if schedule.isRestricted || limits[job.user].isOrdinary {
       job.pinInputSets()
       if let refusal = foreignInput(among: job.templates.flatMap { $0.inputs }, of: job.id, job.user) {
         throw refusal

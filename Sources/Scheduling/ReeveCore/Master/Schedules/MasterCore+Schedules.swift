@@ -2,12 +2,18 @@ import ReeveModel
 
 // Schedules follow the machine's clock. The journal's clock stands still after that one was set back.
 extension MasterCore {
-  mutating func apply(_ command: ScheduleCommand, at now: Now, into effects: inout [MasterEffect])
+  mutating func apply(
+    _ command: ScheduleCommand,
+    by user: String,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  )
     throws(Refusal) -> Int
   {
     let wall = now.machineWall
     switch command {
     case .set(var schedule, let rules):
+      try state.checkRights(of: schedule, at: now)
       let job = try state.job(of: schedule, plannedFor: rules.text(of: wall))
       _ = try submit(job, isDryRun: true, at: now, into: &effects)
       schedule.job = try checkingSecrets(of: schedule.job)
@@ -18,13 +24,24 @@ extension MasterCore {
       }
       if state.schedules.zones[rules.name] != rules { record(.zoneSet(rules), into: &effects) }
       record(.set(state.schedules.continuing(schedule, at: wall)), into: &effects)
-    case .setPaused(let key, let isPaused):
+    case .setPaused(let key, true):
       let schedule = try state.schedules.find(key)
-      guard schedule.isPaused != isPaused else { break }
-      if !isPaused { record(state.schedules.skipping(schedule, through: wall), into: &effects) }
-      record(.paused(key, isPaused), into: &effects)
+      // Only an operator can pause the schedule of another user.
+      if !user.isEmpty, user != key.user {
+        if !schedule.isPausedByOperator { record(.pausedByOperator(key), into: &effects) }
+      } else if !schedule.isPaused {
+        record(.paused(key, true), into: &effects)
+      }
+    case .setPaused(let key, false):
+      let schedule = try state.schedules.find(key)
+      guard schedule.isPaused else { break }
+      try state.checkMayRun(schedule, by: user)
+      record(state.schedules.skipping(schedule, through: wall), into: &effects)
+      record(.paused(key, false), into: &effects)
     case .run(let key):
-      return try startRun(of: try state.schedules.find(key), plannedFor: nil, at: now, into: &effects)
+      let schedule = try state.schedules.find(key)
+      try state.checkMayRun(schedule, by: user)
+      return try startRun(of: schedule, plannedFor: nil, at: now, into: &effects)
     case .remove(let key): record(.removed(try state.schedules.find(key).key), into: &effects)
     case .updateZone(let rules): record(.zoneSet(rules), into: &effects)
     }
@@ -93,6 +110,7 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) throws(Refusal) -> Int {
     let (time, start, number) = (planned ?? now.machineWall, effects.count, state.jobs.next)
+    try state.checkRights(of: schedule, at: now)
     let predecessors = try state.predecessors(in: schedule)
     let text = state.schedules.rules(of: schedule).text(of: time)
     let job = try state.job(of: schedule, plannedFor: text, after: predecessors)

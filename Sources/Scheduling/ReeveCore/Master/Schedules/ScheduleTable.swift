@@ -41,7 +41,12 @@ package struct ScheduleTable: Equatable, Sendable {
       guard let schedule = rows.removeValue(forKey: key) else { return }
       keys.remove(at: index(of: key))
       count(schedule, times: -1)
-    case .paused(let key, let isPaused): rows[key]?.isPaused = isPaused
+    case .paused(let key, let isPaused):
+      rows[key]?.isPaused = isPaused
+      if !isPaused { rows[key]?.isPausedByOperator = false }
+    case .pausedByOperator(let key):
+      rows[key]?.isPaused = true
+      rows[key]?.isPausedByOperator = true
     case .ran(let key, let run, _): rows[key]?.add(run)
     }
   }

@@ -35,7 +35,8 @@ struct ScheduleTimers: Sendable {
     case .zoneSet(let rules):
       for key in table.keys where table[key]?.zone == rules.name { update(key, in: table) }
     case .set(let schedule): update(schedule.key, in: table)
-    case .paused(let key, _), .removed(let key), .ran(let key, _, _): update(key, in: table)
+    case .paused(let key, _), .pausedByOperator(let key), .removed(let key), .ran(let key, _, _):
+      update(key, in: table)
     }
   }
 
