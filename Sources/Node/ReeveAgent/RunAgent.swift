@@ -91,6 +91,7 @@ private struct OpenedNode {
   let recovered: Recovered
   let gpuFilter: GPUFilter?
   let attributes: [TaskTemplate.Variable]
+  let accounts: TaskAccounts
   let fence: FencingRecord
   let windows: WindowRecord
   let sandboxes: Sandboxes
@@ -110,7 +111,7 @@ private struct OpenedNode {
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) throws {
-    let accounts = options.rights.accounts(in: options.data)
+    accounts = options.rights.accounts(in: options.data)
     let archive = try AttemptArchive(directory: options.data) { WallTime(Date()) }
     recovered = Recovered(supervisorState, archive)
     gpuFilter = options.gpuFilter(with: supervisorState.controls)
@@ -215,7 +216,9 @@ extension AgentOptions {
     return makeListener(
       at: reach.address,
       as: membership.certificate,
-      services: [files, node.exec, NodeDataSetsService(shares: node.data.shared.shares)]
+      services: [
+        files, node.exec, NodeDataSetsService(shares: node.data.shared.shares, accounts: node.accounts),
+      ]
         + (node.live.copies.map { [CheckpointService(copies: $0)] } ?? []),
       check: PeerCheck(agentVariables: log),
       acceptor: node.acceptor

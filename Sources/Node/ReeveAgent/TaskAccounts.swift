@@ -52,6 +52,11 @@ final class TaskAccounts: Sendable {
     return nil
   }
 
+  /// The account whose permissions decide which shared files a user gets from this node. `nil`: that of the agent.
+  func reader(for owner: String) -> Account? {
+    do { return try account(of: owner) } catch { return .stranger }
+  }
+
   /// The account with which an attempt was started, perhaps by an earlier agent. `nil`: that of the agent.
   func account(startedWith tag: AttemptMetadata) throws(Unusable) -> Account? {
     try account(startedAs: tag.user)

@@ -3,20 +3,26 @@ import Glibc
 
 // Opens paths that a user has chosen.
 extension Account {
-  /// Opens a file with the rights of this user. Only root can do that. Other threads keep their rights.
+  /// Opens a file with the rights of this user.
   /// - Returns: a descriptor, or -1 with `errno`.
   func open(_ path: String, in directory: Int32, _ flags: Int32) -> Int32 {
+    withRights { openat(directory, path, flags) } ?? -1
+  }
+
+  /// Gives this thread the user's rights to files during `body`. Only root can do that.
+  /// - Returns: `nil` with `errno` if the rights can't be changed.
+  func withRights<Value>(_ body: () -> Value) -> Value? {
     var processGroups = [gid_t](repeating: 0, count: Int(max(0, getgroups(0, nil))))
     guard getgroups(Int32(processGroups.count), &processGroups) == processGroups.count, Self.setGroups(groups)
-    else { return -1 }
+    else { return nil }
     let (ownGroup, ownUser) = (setFileGroup(groups[0]), setFileUser(user))
     // These calls report no errors. They return the previous value.
     let hasChanged = setFileGroup(groups[0]) == groups[0] && setFileUser(user) == user
-    let file = hasChanged ? openat(directory, path, flags) : -1
+    let value = hasChanged ? body() : nil
     let reason = hasChanged ? errno : EPERM
     _ = (setFileUser(ownUser), setFileGroup(ownGroup), Self.setGroups(processGroups))
     errno = reason
-    return file
+    return value
   }
 
   private static func setGroups(_ groups: [gid_t]) -> Bool {

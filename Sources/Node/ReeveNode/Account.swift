@@ -29,6 +29,16 @@ package struct Account: Equatable, Sendable {
   /// The limit of the supervisor.
   private static let groupsMax = 256
 
+  /// Has only the permissions of "others". Distributions leave its ID unused, whereas `nobody` may own files.
+  package static let stranger = Account(withoutName: 65_533)
+
+  private init(withoutName id: UInt32) {
+    name = ""
+    home = "/"
+    user = id
+    groups = [id]
+  }
+
   /// - Returns: `nil` if there is no such user.
   package init?(named name: String) {
     guard let lookupResult = Self.lookUp(name) else { return nil }

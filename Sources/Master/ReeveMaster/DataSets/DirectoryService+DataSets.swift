@@ -25,13 +25,13 @@ extension DirectoryService {
     let likely = sharers.filter { $0.bytes != 0 || sharers.count <= Self.fewNodes }
     // The indexes are as old as the last scans, so only all nodes can list a directory, or say that a file is missing.
     for nodes in [own, likely] where !nodes.isEmpty && nodes.count < sharers.count {
-      let survey = await runtime.survey(question.input, on: nodes, hashing: false, for: request.job)
+      let survey = await runtime.survey(question.input, on: nodes, hashing: false, joining: request)
       guard isPinned || survey.isOneFile else { continue }
-      let reply = try await resolve(question, in: survey, of: nodes, job: request.job, isPinned: isPinned)
+      let reply = try await resolve(question, in: survey, of: nodes, for: request, isPinned: isPinned)
       if reply.state == .found || reply.state == .pending { return reply }
     }
-    let survey = await runtime.survey(question.input, on: sharers, hashing: false, for: request.job)
-    return try await resolve(question, in: survey, of: sharers, job: request.job, isPinned: isPinned)
+    let survey = await runtime.survey(question.input, on: sharers, hashing: false, joining: request)
+    return try await resolve(question, in: survey, of: sharers, for: request, isPinned: isPinned)
   }
 
   @concurrent func recordDataSet(request: Reeve_V1_RecordDataSetRequest, context: ServerContext) async throws
@@ -56,15 +56,22 @@ extension DirectoryService {
     _ question: DataSetRequest,
     in survey: DataSetSurvey,
     of nodes: [SharingNode],
-    job: String,
+    for request: Reeve_V1_ResolveSharedRequest,
     isPinned: Bool,
     hashing: Bool = false
   ) async throws -> Reply {
     let input = question.input
     func hash() async throws -> Reply {
       guard !hashing else { return Reply(.pending) }
-      let later = await runtime.survey(input, on: nodes, hashing: true, for: job)
-      return try await resolve(question, in: later, of: nodes, job: job, isPinned: isPinned, hashing: true)
+      let later = await runtime.survey(input, on: nodes, hashing: true, joining: request)
+      return try await resolve(
+        question,
+        in: later,
+        of: nodes,
+        for: request,
+        isPinned: isPinned,
+        hashing: true
+      )
     }
     guard survey.problem.isEmpty else {
       return Reply(

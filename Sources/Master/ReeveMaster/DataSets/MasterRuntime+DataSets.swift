@@ -52,7 +52,10 @@ extension MasterRuntime {
   }
 
   /// Asks nodes for the files of an input. With `hashing`, they begin to compute the missing checksums.
-  @concurrent func survey(_ input: DataName, on sharers: [SharingNode], hashing: Bool) async -> DataSetSurvey
+  ///
+  /// With `user`, the files that this user can't read on a node have a problem there.
+  @concurrent func survey(_ input: DataName, on sharers: [SharingNode], hashing: Bool, for user: String = "")
+    async -> DataSetSurvey
   {
     var survey = DataSetSurvey(of: input)
     for start in stride(from: 0, to: sharers.count, by: DataSetCalls.callsMax) {
@@ -60,6 +63,7 @@ extension MasterRuntime {
       let results = await callDataSets(on: batch) { client, node, options in
         var request = Reeve_V1_ListSharedRequest()
         (request.input, request.hashing) = (input.description, hashing)
+        request.user = user
         request.directories = node.inventory?.directories(for: input).map(\.path) ?? []
         return try await client.list(request, options: options)
       }
@@ -79,16 +83,21 @@ extension MasterRuntime {
   }
 
   /// Like `survey`, but the tasks of a job join a call that is under way.
-  func survey(_ input: DataName, on sharers: [SharingNode], hashing: Bool, for job: String) async
+  func survey(
+    _ input: DataName,
+    on sharers: [SharingNode],
+    hashing: Bool,
+    joining request: Reeve_V1_ResolveSharedRequest
+  ) async
     -> DataSetSurvey
   {
-    let key = [job, input.description, "\(hashing)"] + sharers.map(\.name)
+    let key = [request.job, request.user, input.description, "\(hashing)"] + sharers.map(\.name)
     let call = dataSetCalls.surveys.withLock { surveys in
       let call =
         surveys[key]
         ?? Task.detached { [self] in
           defer { dataSetCalls.surveys.withLock { $0[key] = nil } }
-          return await survey(input, on: sharers, hashing: hashing)
+          return await survey(input, on: sharers, hashing: hashing, for: request.user)
         }
       surveys[key] = call
       return call

@@ -50,8 +50,16 @@ final class NodeDataSet: Sendable {
   }
 
   /// Lists the files of an input. With `hashing`, a later call has the checksums that this one lacks.
+  ///
+  /// Other nodes fetch only the files that this list permits to `user`. Empty: no task is going to read them.
   /// - Returns: the files, or `nil` if they are too many, and the probes of `directories`.
-  func list(_ input: String, probing directories: [String], hashing: Bool) async throws -> (
+  func list(
+    _ input: String,
+    probing directories: [String],
+    hashing: Bool,
+    for user: String,
+    among accounts: TaskAccounts
+  ) async throws -> (
     files: [SharedFile]?, probes: [DirectoryProbe]
   ) {
     if hashing, let failure = state.withLock({ $0.failures[input] }), .now < failure.until {
@@ -64,10 +72,14 @@ final class NodeDataSet: Sendable {
       guard directory.probe(directories).elementsEqual(probes, by: { $0.identity == $1.identity }) else {
         throw DataError(.damaged, "a directory was replaced while it was listed")
       }
+      if !user.isEmpty, let account = accounts.reader(for: user) {
+        files = directory.restrict(files, to: account)
+      }
       let isHashing = state.withLock { $0.hashing.contains(input) }
       for (i, file) in files.enumerated() where file.checksum == nil && file.problem.isEmpty && !isHashing {
         guard file.size < Self.smallBytes, .now < start + .milliseconds(500) else { continue }
-        files[i] = (try? directory.hash(file.path)) ?? file
+        // The permission was for this stamp.
+        if let hashed = try? directory.hash(file.path), hashed.stamp == file.stamp { files[i] = hashed }
       }
       let paths = files.filter { $0.checksum == nil && $0.problem.isEmpty }.map(\.path)
       if hashing, !paths.isEmpty { hash(paths, of: input) }

@@ -9,6 +9,7 @@ import SwiftProtobuf
 /// Tells the master about the files in the node's data sets.
 struct NodeDataSetsService: Reeve_V1_NodeDataSets.SimpleServiceProtocol {
   let shares: [String: NodeDataSet]
+  let accounts: TaskAccounts
 
   @concurrent func list(request: Reeve_V1_ListSharedRequest, context: ServerContext) async throws
     -> Reeve_V1_ListSharedReply
@@ -20,7 +21,9 @@ struct NodeDataSetsService: Reeve_V1_NodeDataSets.SimpleServiceProtocol {
       let (files, probes) = try await share.list(
         input.path,
         probing: request.directories,
-        hashing: request.hashing
+        hashing: request.hashing,
+        for: request.user,
+        among: accounts
       )
       await share.scanner.awaitRecord(of: files ?? [])
       reply.probes = probes.map { Reeve_V1_DirectoryProbe($0) }

@@ -136,6 +136,7 @@ final class SharedData: Sendable {
           membership.node, spawn.task.rawValue, spawn.attempt.rawValue
         )
         (request.input, request.job, options.timeout) = (input.description, spawn.fileID.text, .seconds(120))
+        request.user = spawn.shared.user
         return (input, try await directory.resolveShared(request, options: options))
       }
     }

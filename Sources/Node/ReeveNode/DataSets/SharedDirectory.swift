@@ -88,6 +88,25 @@ package final class SharedDirectory: Sendable {
     return hasRoom() ? files.sorted { $0.path < $1.path } : nil
   }
 
+  /// Gives a problem to the files that an account can't open. The kernel decides, so ACLs and file servers count too.
+  package func restrict(_ files: [SharedFile], to account: Account) -> [SharedFile] {
+    let opened = account.withRights { files.map { $0.problem.isEmpty ? openedFile(at: $0.path) : $0 } }
+    return files.enumerated().map { i, file in
+      if let permitted = opened?[i] { return permitted }
+      var denied = SharedFile(path: file.path)
+      denied.size = file.size
+      denied.problem = "can't be read by your account there"
+      return denied
+    }
+  }
+
+  /// Describes the file that was opened, because a user may have redirected its path since the listing.
+  private func openedFile(at path: String) -> SharedFile? {
+    guard let (descriptor, status) = try? openFile(path) else { return nil }
+    close(descriptor)
+    return file(path, status)
+  }
+
   /// Computes the checksum of a file, unless it is known. `onProgress` is called for each part.
   /// - Throws: `.damaged` if the file changes meanwhile, or `.system`.
   @discardableResult package func hash(_ path: String, onProgress: () -> Void = {}) throws(DataError)

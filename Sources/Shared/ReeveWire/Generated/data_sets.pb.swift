@@ -68,6 +68,9 @@ package nonisolated struct Reeve_V1_ListSharedRequest: Sendable {
   /// to probe
   package var directories: [String] = []
 
+  /// files that this user can't read get a problem. Empty: no task is going to read them
+  package var user: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -300,6 +303,9 @@ package nonisolated struct Reeve_V1_ResolveSharedRequest: Sendable {
   /// SET:PATH
   package var input: String = String()
 
+  /// the owner of the job
+  package var user: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -466,7 +472,7 @@ nonisolated extension Reeve_V1_SharedFile: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_ListSharedRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListSharedRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}input\0\u{1}hashing\0\u{1}directories\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}input\0\u{1}hashing\0\u{1}directories\0\u{1}user\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -477,6 +483,7 @@ nonisolated extension Reeve_V1_ListSharedRequest: SwiftProtobuf.Message, SwiftPr
       case 1: try { try decoder.decodeSingularStringField(value: &self.input) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.hashing) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.directories) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.user) }()
       default: break
       }
     }
@@ -492,6 +499,9 @@ nonisolated extension Reeve_V1_ListSharedRequest: SwiftProtobuf.Message, SwiftPr
     if !self.directories.isEmpty {
       try visitor.visitRepeatedStringField(value: self.directories, fieldNumber: 3)
     }
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -499,6 +509,7 @@ nonisolated extension Reeve_V1_ListSharedRequest: SwiftProtobuf.Message, SwiftPr
     if lhs.input != rhs.input {return false}
     if lhs.hashing != rhs.hashing {return false}
     if lhs.directories != rhs.directories {return false}
+    if lhs.user != rhs.user {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -948,7 +959,7 @@ nonisolated extension Reeve_V1_DataSetRecord: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_V1_ResolveSharedRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ResolveSharedRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}task\0\u{1}attempt\0\u{1}job\0\u{1}input\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}task\0\u{1}attempt\0\u{1}job\0\u{1}input\0\u{1}user\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -961,6 +972,7 @@ nonisolated extension Reeve_V1_ResolveSharedRequest: SwiftProtobuf.Message, Swif
       case 3: try { try decoder.decodeSingularFixed64Field(value: &self.attempt) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.job) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.input) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.user) }()
       default: break
       }
     }
@@ -982,6 +994,9 @@ nonisolated extension Reeve_V1_ResolveSharedRequest: SwiftProtobuf.Message, Swif
     if !self.input.isEmpty {
       try visitor.visitSingularStringField(value: self.input, fieldNumber: 5)
     }
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -991,6 +1006,7 @@ nonisolated extension Reeve_V1_ResolveSharedRequest: SwiftProtobuf.Message, Swif
     if lhs.attempt != rhs.attempt {return false}
     if lhs.job != rhs.job {return false}
     if lhs.input != rhs.input {return false}
+    if lhs.user != rhs.user {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
