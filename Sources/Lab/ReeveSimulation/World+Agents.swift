@@ -364,7 +364,7 @@ extension World {
     case .resize(let attempt, let resources, _): resize(attempt, to: resources, on: agentIndex)
     case .handOver: handOver(on: agentIndex)
     case .sync(let sync): beginSync(sync, on: agentIndex)
-    case .warn, .signal, .answer, .driver: break
+    case .warn, .signal, .answer, .driver, .stopFetch: break
     case .hook(let hook): runHook(hook, on: agentIndex)
     case .kill(let attempt, let reason, let grace): kill(attempt, reason, grace, on: agentIndex)
     case .forget(let attempts): forget(attempts, on: agentIndex)

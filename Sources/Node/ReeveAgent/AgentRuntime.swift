@@ -106,6 +106,7 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     case .kill(let attempt, let reason, let grace): tasks.kill(attempt, reason, grace: grace)
     case .forget(let attempts): tasks.forget(attempts)
     case .fetch(let item, let address): tasks.fetch(item, from: address)
+    case .stopFetch(let name): tasks.stopFetch(name)
     case .findShared(let spawn, let names): tasks.findShared(names, for: spawn)
     case .findObjects(let attempt, let names): tasks.findObjects(names, for: attempt)
     case .searchStorage(let names): tasks.searchStorage(for: names)

@@ -25,6 +25,7 @@ protocol Executor: Sendable {
   func forget(_ attempts: [AttemptID])
   /// Fetches a file into the node's store.
   func fetch(_ item: DataItem, from address: String)
+  func stopFetch(_ name: DataName)
   /// Asks S3 for the objects that the inputs of a launch name, and informs the core afterwards.
   func findObjects(_ names: [DataName], for attempt: AttemptID)
   func findShared(_ names: [DataName], for spawn: AgentEffect.Spawn)

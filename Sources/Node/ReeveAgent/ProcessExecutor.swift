@@ -244,6 +244,7 @@ final class ProcessExecutor: Executor {
   }
 
   func fetch(_ item: DataItem, from address: String) { data.fetch(item, from: address) }
+  func stopFetch(_ name: DataName) { data.stopFetch(name) }
 
   func findShared(_ names: [DataName], for spawn: AgentEffect.Spawn) {
     Task(name: "find shared") {

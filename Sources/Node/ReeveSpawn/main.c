@@ -31,6 +31,7 @@
 #include "outputs.h"
 #include "protocol.h"
 #include "senders.h"
+#include "signal_queue.h"
 #include "strays.h"
 #include "tasks.h"
 #include "victims.h"
@@ -234,6 +235,7 @@ static bool turn(void) {
   agent_receive(readable);
   if (connecting) agent_accept(poll_set, listener);
   uint64_t next_check = check_owner();
+  signal_queue_serve();
   tasks_carry_out_orders(&agent_out);
   tasks_tick(&agent_out);
   exits_flush();

@@ -29,6 +29,9 @@ enum signal_target { TARGET_NONE, TARGET_COMMAND, TARGET_STEPS, TARGET_ALL };
 // The names of the step server's processes. The second one is that of a member, once it passes signals on.
 #define STEP_NAME "reeve-step"
 #define STEP_MEMBER_NAME "reeve-step-main"
+// The soft RLIMIT_LOCKS of a rank. Linux ignores this limit, and keeps it across exec. A variable can't be the mark,
+// because a user chooses the size of the environment, and can make its pages block their reader.
+#define RANK_MARK(pid) ((1ULL << 30) + (pid))
 
 /// The reaction of a process to a signal.
 enum reaction {

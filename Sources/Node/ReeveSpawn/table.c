@@ -54,6 +54,7 @@ void table_remove(struct task *task, struct task_list *list) {
   *link = task->next_of_attempt;
   list_remove(list, task);
   free(task->sessions.bytes);
+  free(task->signals.bytes);
   free(task->tag);
   free(task->end.bytes);
   free(task);

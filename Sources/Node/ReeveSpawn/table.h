@@ -38,6 +38,7 @@ struct task {
   bool has_wrapped_handler;      // when it was stopped, a process besides the main one handled SIGTERM
   bool has_lost_pid;             // only other sessions have processes left, so `pid` may be reused
   struct buffer sessions;        // the `pid_t` of each session that had its processes at `searched_ms`
+  struct buffer signals;         // see signal_queue.h
   uint64_t searched_ms;          // 0: its sessions were never searched
   pid_t survivor;                // one of its processes at `searched_ms`; 0: none
   bool is_reported_gone;         // GONE was sent

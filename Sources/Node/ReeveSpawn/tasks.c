@@ -21,6 +21,7 @@
 #include "processes.h"
 #include "protocol.h"
 #include "reports.h"
+#include "signal_queue.h"
 #include "table.h"
 
 // The interval for trimming output. In between, a task's output can exceed its limit.
@@ -37,6 +38,7 @@ bool tasks_none_running(void) { return living.count == 0; }
 uint64_t tasks_next_tick(void) {
   uint64_t next = next_kill_ms < next_trim_ms ? next_kill_ms : next_trim_ms;
   if (oom_scores_next_tick() < next) next = oom_scores_next_tick();
+  if (signal_queue_next_tick() < next) next = signal_queue_next_tick();
   if (outputs_next_tick() < next) next = outputs_next_tick();
   return next < endings_next_look() ? next : endings_next_look();
 }
@@ -208,11 +210,11 @@ void tasks_adopt(struct task *task) {
 
 // MARK: Killing
 
-static bool takes_signals(const struct task *task) { return task->state == TASK_RUNNING || task->is_spared || task->is_flushing; }
+bool tasks_takes_signals(const struct task *task) { return task->state == TASK_RUNNING || task->is_spared || task->is_flushing; }
 
 void tasks_order_kill(uint64_t attempt, uint8_t reason, uint32_t grace_ms) {
   struct task *task = table_find(attempt);
-  if (task == NULL || !takes_signals(task)) return;
+  if (task == NULL || !tasks_takes_signals(task)) return;
   task->grace_ms = grace_ms;
   if (!task->order_waits) orders_waiting++;
   task->order_waits = true;
@@ -223,10 +225,16 @@ void tasks_order_kill(uint64_t attempt, uint8_t reason, uint32_t grace_ms) {
 
 void tasks_signal(uint64_t attempt, uint8_t number, uint8_t target) {
   struct task *task = table_find(attempt);
-  if (task == NULL || !takes_signals(task) || number == 0 || number >= NSIG) return;
+  if (task == NULL || !tasks_takes_signals(task) || number == 0 || number >= NSIG) return;
+  bool is_for_all = target == 0 && (number == SIGSTOP || number == SIGCONT || number == SIGKILL);
+  if (!is_for_all) {
+    signal_queue_add(task, number, target);
+    return;
+  }
+  // Earlier signals go first.
+  signal_queue_serve();
   processes_expire();
-  if (target == 0 && (number == SIGSTOP || number == SIGCONT || number == SIGKILL)) processes_signal(task, number);
-  else processes_notify(task, number, target);
+  processes_signal(task, number);
 }
 
 static void watch_grace(const struct task *task, uint64_t now) {
@@ -245,7 +253,7 @@ void tasks_carry_out_orders(struct buffer *out) {
     if (!task->order_waits) continue;
     task->order_waits = false;
     orders_waiting--;
-    if (!takes_signals(task)) continue;
+    if (!tasks_takes_signals(task)) continue;
     // Many programs give up at a second SIGTERM, or start to write their state again.
     if (task->kill_at_ms == 0) processes_stop(task);
     uint64_t kill_at = now + task->grace_ms;

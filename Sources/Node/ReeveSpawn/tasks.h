@@ -20,6 +20,9 @@ void tasks_change(const struct command *command);
 /// Sends a signal as SIGNAL in protocol.h describes. This is not a kill command, so a resulting exit has no reason.
 void tasks_signal(uint64_t attempt, uint8_t number, uint8_t target);
 
+/// Whether signals and kill commands still have an effect on the task.
+bool tasks_takes_signals(const struct task *task);
+
 /// Closes the pipe that is a task's standard input.
 void tasks_end_input(uint64_t attempt);
 

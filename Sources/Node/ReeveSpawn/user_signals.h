@@ -15,25 +15,22 @@ static inline bool process_is_wrapper(pid_t pid) {
   return process_is_called(pid, STEP_NAME) || process_is_called(pid, "reeve-relay\n");
 }
 
-static inline bool process_is_in_step(pid_t pid) {
-  static const char variable[] = "\0SLURM_STEP_ID=";
-  char path[40];
-  snprintf(path, sizeof path, "/proc/%d/environ", (int)pid);
-  FILE *file = fopen(path, "re");
-  if (file == NULL) return false;
-  size_t matched = 1;
-  for (int byte; matched < sizeof variable - 1 && (byte = getc_unlocked(file)) != EOF;) {
-    matched = byte == variable[matched] ? matched + 1 : byte == 0;
-  }
-  fclose(file);
-  return matched == sizeof variable - 1;
+/// The RANK_MARK that a process has set or inherited. 0: none.
+static inline unsigned long long process_rank_mark(pid_t pid) {
+  static const char label[] = "\nMax file locks";
+  char limits[2048];
+  process_read(pid, "limits", limits, sizeof limits);
+  const char *line = strstr(limits, label);
+  unsigned long long value = line == NULL ? 0 : strtoull(line + strlen(label), NULL, 10);
+  return value > RANK_MARK(0) ? value : 0;
 }
 
-/// A rank is the child of a runner. A single local rank has replaced `srun`, and only its variables show that.
+/// A rank is the child of a runner. A single local rank has replaced `srun`, and only its mark shows that.
 static inline bool tree_is_rank(const struct process_tree *tree, const struct tree_process *process) {
   const struct tree_process *parent = tree_find(tree, process->parent);
-  if (parent == NULL || !parent->is_selected) return process_is_in_step(process->pid);
-  return process_is_called(parent->pid, STEP_NAME "\n") || (process_is_in_step(process->pid) && !process_is_in_step(parent->pid));
+  if (parent != NULL && parent->is_selected && process_is_called(parent->pid, STEP_NAME "\n")) return true;
+  unsigned long long mark = process_rank_mark(process->pid);
+  return mark != 0 && mark != process_rank_mark(process->parent);
 }
 
 /// Follows the oldest children from the task's first process to its command. 0: the command is `srun` itself.

@@ -187,6 +187,11 @@ pid_t fork_or_fail(void) {
 }
 
 void execute_rank(char **command) {
+  struct rlimit locks;
+  if (getenv("SLURM_STEP_ID") != NULL && getrlimit(RLIMIT_LOCKS, &locks) == 0) {
+    locks.rlim_cur = RANK_MARK((unsigned)getpid());
+    setrlimit(RLIMIT_LOCKS, &locks);
+  }
   execvp(command[0], command);
   if (errno == ENOENT && getenv("SLURM_STEP_ID") != NULL) execv(command[0], command);
 }

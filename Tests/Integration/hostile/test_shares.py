@@ -1,8 +1,11 @@
 """Eve wants private files of a share, or keeps its node busy."""
 
 import os
+import time
+from pathlib import Path
 
 import pytest
+from api.reflected import Client
 from hostile.strangers import Site
 from support import wait_for
 
@@ -40,3 +43,25 @@ def test_a_private_file_is_private_on_each_node(site):
             assert not ended.stdout and "can't be read by your account" in ended.stderr, ended
     (site.share / "open/file").chmod(0o644)
     assert read(site.eve, "node-0", "open", "open/file").stdout == "salaries"
+
+
+def test_checksums_for_one_user_delay_no_other_and_stop_with_their_tasks(site):
+    def bytes_read():
+        return int(Path(f"/proc/{site.holder.pid}/io").read_text().split()[1])
+
+    def rests():
+        before = bytes_read()
+        time.sleep(1)
+        return bytes_read() - before < 1 << 20
+
+    # An idle node would hash all files by itself.
+    busy = site.bob.submit("--constraint", "node=holder", "--", "sleep", "3000")
+    wait_for("the busy node", lambda: Client().GetJob(job_id=busy)["task_counts"].get("running"))
+    for name, size in [(f"huge-{index}", 1 << 40) for index in range(6)] + [("large", 65 << 20)]:
+        with open(site.share / name, "w") as file:
+            file.truncate(size)
+    job = site.eve.submit("--array", "0-5", "--cpus", "0.1", "--constraint", "node=node-0", "--input", "set:huge-%{index}", "--", "true")
+    wait_for("Eve's checksums", lambda: sum("huge-" in os.path.realpath(link) for link in Path(f"/proc/{site.holder.pid}/fd").iterdir()) >= 4)
+    site.bob.reeve("run", "--constraint", "node=node-0", "--input", "set:large", "--", "true")
+    site.eve.reeve("cancel", job)
+    wait_for("the end of the reads", rests)

@@ -285,7 +285,7 @@ import Testing
       #expect(throws: DataError.self) { _ = try reopen().read("species/1.fa", checksum) }
       try put("mouse", "\(path)/2.fa")
       #expect(throws: DataError.self) { _ = try reopen().read("2.fa", checksum) }
-      #expect(throws: DataError.self) { try reopen().hash("2.fa") { truncate("\(path)/2.fa", 1) } }
+      #expect(throws: DataError.self) { try reopen().hash("2.fa") { truncate("\(path)/2.fa", 1) != 0 } }
     }
   }
 }

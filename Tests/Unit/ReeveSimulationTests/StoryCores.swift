@@ -131,6 +131,7 @@ extension AgentCore: Narrated {
     case .kill(let attempt, let reason, let grace): "kill \(attempt) \(reason) within \(grace)"
     case .forget(let attempts): "forget\(list("", attempts))"
     case .fetch(let item, let address): "fetch \(item.name) from \(address)"
+    case .stopFetch(let name): "stop fetching \(name)"
     case .driver(let effect): "\(effect)"
     case .findShared(let spawn, let names): "find \(names) for \(spawn.attempt)"
     case .findObjects(let attempt, let names): "find \(names) for \(attempt)"

@@ -19,11 +19,8 @@ struct DataFetcher: Sendable {
   let post: @Sendable (AgentEvent) -> Void
   let activity = FetchActivity()
 
-  func fetch(_ item: DataItem, from address: String) {
-    Task(name: "fetch", executorPreference: FileThreads.shared) { await run(item, address) }
-  }
-
-  @concurrent private func run(_ item: DataItem, _ address: String) async {
+  /// - Returns: the result for the core.
+  @concurrent func fetch(_ item: DataItem, from address: String) async -> AgentEvent {
     do {
       if address == DataLocation.storage {
         try await receiveFromStorage(item)
@@ -32,17 +29,17 @@ struct DataFetcher: Sendable {
           try await receive(item, on: $0)
         }
       }
-      post(.fetched(item))
+      return .fetched(item)
     } catch {
       let call = error as? RPCError
       let problem = call?.message ?? "\(error)"
       let isBusy = call?.code == .resourceExhausted
       log.log(
-        level: isBusy ? .debug : .warning,
+        level: isBusy || Task.isCancelled ? .debug : .warning,
         "data fetch failed",
         metadata: ["name": "\(item.name)", "from": "\(address)", "reason": "\(problem)"]
       )
-      post(.fetchFailed(item, from: address, problem, isBusy: isBusy))
+      return .fetchFailed(item, from: address, problem, isBusy: isBusy)
     }
   }
 

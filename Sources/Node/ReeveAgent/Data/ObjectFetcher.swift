@@ -18,12 +18,15 @@ struct ObjectFetcher: Sendable {
     Task(name: "find objects") { post(.objectsFound(attempt, await search(inputs))) }
   }
 
-  func fetch(_ item: DataItem) {
-    Task(name: "fetch object", executorPreference: FileThreads.shared) {
-      do { post(.fetched(try await receive(item))) } catch {
-        log.warning("data fetch failed", metadata: ["name": "\(item.name.url)", "reason": "\(error)"])
-        post(.fetchFailed(item, from: item.name.url, "\(error)"))
-      }
+  /// - Returns: the result for the core.
+  @concurrent func fetch(_ item: DataItem) async -> AgentEvent {
+    do { return .fetched(try await receive(item)) } catch {
+      log.log(
+        level: Task.isCancelled ? .debug : .warning,
+        "data fetch failed",
+        metadata: ["name": "\(item.name.url)", "reason": "\(error)"]
+      )
+      return .fetchFailed(item, from: item.name.url, "\(error)")
     }
   }
 

@@ -6,6 +6,7 @@ import ReeveCore
 import ReeveNode
 import ReeveModel
 import ReeveRuntime
+import Synchronization
 
 /// Links inputs into sandboxes, and publishes outputs from there.
 ///
@@ -23,6 +24,7 @@ final class TaskData: Sendable {
   let objects: ObjectFetcher
   private let manifests: Manifests
   let fetcher: DataFetcher
+  private let transfers = Mutex<[DataName: Task<Void, Never>]>([:])
   private let post: @Sendable (AgentEvent) -> Void
 
   /// - Parameters:
@@ -63,8 +65,20 @@ final class TaskData: Sendable {
   }
 
   func fetch(_ item: DataItem, from address: String) {
-    if item.name.isObject { objects.fetch(item) } else { fetcher.fetch(item, from: address) }
+    transfers.withLock {
+      $0[item.name] = Task(name: "fetch", executorPreference: FileThreads.shared) {
+        await self.transfer(item, from: address)
+      }
+    }
   }
+
+  @concurrent private func transfer(_ item: DataItem, from address: String) async {
+    let event = item.name.isObject ? await objects.fetch(item) : await fetcher.fetch(item, from: address)
+    transfers.withLock { $0[item.name] = nil }
+    post(event)
+  }
+
+  func stopFetch(_ name: DataName) { transfers.withLock { $0[name] }?.cancel() }
 
   /// Links the inputs into a sandbox, and writes the manifest.
   /// - Returns: Whether the task can start. `false`: an input is missing or has changed, and the core was

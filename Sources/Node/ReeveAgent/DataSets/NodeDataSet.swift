@@ -7,11 +7,19 @@ import Synchronization
 
 /// Runs the scans and the reads of a shared directory on threads of their own, because its file system may hang.
 final class NodeDataSet: Sendable {
+  /// The last request for the checksums of an input.
+  private struct Demand {
+    var user: String
+    var time = ContinuousClock.now
+
+    var isActive: Bool { .now < time + NodeDataSet.pauseAfter }
+  }
+
   private struct State {
     /// The last progress of each running call.
     var calls: [UInt64: ContinuousClock.Instant] = [:]
     /// The inputs that are being hashed for tasks, and the errors of those that have failed.
-    var hashing: Set<String> = []
+    var hashing: [String: Demand] = [:]
     var failures: [String: (error: DataError, until: ContinuousClock.Instant)] = [:]
     var lastHashed: [String: (path: String, stamp: UInt64)] = [:]
   }
@@ -23,22 +31,29 @@ final class NodeDataSet: Sendable {
 
   /// Files below this size are hashed when a task names them, so that its result can be reused.
   static let smallBytes: Int64 = 64 << 20
-  /// More readers would only slow each other down.
-  private static let hashingMax = 4
+  /// More readers of one user would only slow each other down.
+  private static let hashingPerUserMax = 4
+  /// A waiting task asks twice per second, so hashing pauses soon after its cancellation.
+  private static let pauseAfter = Duration.seconds(3)
+  /// Hashing keeps its progress for this time, because a node that hangs delays the requests.
+  private static let stopAfter = Duration.seconds(60)
   /// All waiting tasks ask again within this time.
   private static let failureStay = Duration.seconds(3)
 
   init(_ directory: SharedDirectory) { (self.directory, scanner) = (directory, DataSetScanner(directory)) }
 
-  /// Runs `body` on a thread. While an earlier call hangs, it fails at once.
-  func access<Value: Sendable>(_ body: @escaping @Sendable (SharedDirectory) throws -> Value) async throws
+  /// Runs `body` on one of the threads for `user`. While an earlier call hangs, it fails at once.
+  func access<Value: Sendable>(
+    for user: String = "",
+    _ body: @escaping @Sendable (SharedDirectory) throws -> Value
+  ) async throws
     -> Value
   {
     let (timeout, number) = (PathThreads.Timeout(path: directory.path), numbers.next())
     let oldest = state.withLock { $0.calls.values.min() }
     if let oldest, oldest + PathThreads.usualDeadline < .now { throw timeout }
     do {
-      return try await PathThreads.shared.run(on: "\(number)", of: directory.path) { [self] in
+      return try await PathThreads.shared.run(on: "\(number)", of: "\(user):\(directory.path)") { [self] in
         state.withLock { $0.calls[number] = .now }
         defer { state.withLock { $0.calls[number] = nil } }
         guard directory.exists else {
@@ -65,7 +80,7 @@ final class NodeDataSet: Sendable {
     if hashing, let failure = state.withLock({ $0.failures[input] }), .now < failure.until {
       throw failure.error
     }
-    return try await access { [self] directory in
+    return try await access(for: user) { [self] directory in
       let start = ContinuousClock.now
       let probes = directory.probe(directories)
       guard var files = directory.list(input, before: start + .seconds(8)) else { return (nil, probes) }
@@ -75,30 +90,58 @@ final class NodeDataSet: Sendable {
       if !user.isEmpty, let account = accounts.reader(for: user) {
         files = directory.restrict(files, to: account)
       }
-      let isHashing = state.withLock { $0.hashing.contains(input) }
+      let isHashing = state.withLock { $0.hashing[input] != nil }
       for (i, file) in files.enumerated() where file.checksum == nil && file.problem.isEmpty && !isHashing {
         guard file.size < Self.smallBytes, .now < start + .milliseconds(500) else { continue }
         // The permission was for this stamp.
         if let hashed = try? directory.hash(file.path), hashed.stamp == file.stamp { files[i] = hashed }
       }
       let paths = files.filter { $0.checksum == nil && $0.problem.isEmpty }.map(\.path)
-      if hashing, !paths.isEmpty { hash(paths, of: input) }
+      if hashing, !paths.isEmpty { hash(paths, of: input, for: user) }
       if paths.isEmpty { state.withLock { $0.lastHashed[input] = nil } }
       return (files, probes)
     }
   }
 
-  private func hash(_ paths: [String], of input: String) {
-    guard state.withLock({ $0.hashing.count < Self.hashingMax && $0.hashing.insert(input).inserted }) else {
-      return
+  /// Renews the demand for an input, if the user's budget allows that.
+  /// - Returns: whether no thread hashes the input yet.
+  private func demand(_ input: String, for user: String) -> Bool {
+    state.withLock { state in
+      if state.hashing[input]?.isActive == true {
+        state.hashing[input]?.time = .now
+        return false
+      }
+      let count = state.hashing.values.count { $0.user == user && $0.isActive }
+      return count < Self.hashingPerUserMax
+        && state.hashing.updateValue(Demand(user: user), forKey: input) == nil
     }
+  }
+
+  /// Waits while no task needs an input. `number` is that of the call, which doesn't hang meanwhile.
+  /// - Returns: `false` if the demand hasn't returned.
+  private func awaitDemand(for input: String, in number: UInt64) -> Bool {
+    while true {
+      let demand = state.withLock { state in
+        state.calls[number] = .now
+        return state.hashing[input]
+      }
+      guard let demand, .now < demand.time + Self.stopAfter else { return false }
+      if demand.isActive { return true }
+      Thread.sleep(forTimeInterval: 0.2)
+    }
+  }
+
+  private func hash(_ paths: [String], of input: String, for user: String) {
+    guard demand(input, for: user) else { return }
     Thread.detachNewThread { [self] in
       let number = numbers.next()
-      func noteProgress() { state.withLock { $0.calls[number] = .now } }
+      var isStopped = false
       do throws(DataError) {
-        for path in paths {
-          noteProgress()
-          let stamp = try directory.hash(path, onProgress: noteProgress).stamp
+        for path in paths where awaitDemand(for: input, in: number) {
+          let stamp = try directory.hash(path) {
+            isStopped = !awaitDemand(for: input, in: number)
+            return isStopped
+          }.stamp
           // Otherwise tasks would wait forever for a file that changes between any two of their questions.
           let isRepeated = state.withLock {
             $0.lastHashed[input].map { $0.path == path && $0.stamp != stamp }
@@ -106,10 +149,12 @@ final class NodeDataSet: Sendable {
           if path == paths.last { state.withLock { $0.lastHashed[input] = (path, stamp) } }
           if isRepeated == true { throw DataError(.damaged, "\(path.quoted) keeps changing") }
         }
-      } catch { state.withLock { $0.failures[input] = (error, .now + Self.failureStay) } }
+      } catch {
+        if !isStopped { state.withLock { $0.failures[input] = (error, .now + Self.failureStay) } }
+      }
       state.withLock { state in
         state.calls[number] = nil
-        state.hashing.remove(input)
+        state.hashing[input] = nil
         if state.lastHashed.count + state.failures.count > Limits.dataNames {
           (state.lastHashed, state.failures) = ([:], [:])
         }

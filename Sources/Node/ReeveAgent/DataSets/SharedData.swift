@@ -100,7 +100,7 @@ final class SharedData: Sendable {
         case .missing: return .missing(reply.problem)
         case .found: break
         }
-        guard try await add(reply, of: input, to: &found) else {
+        guard try await add(reply, of: input, for: spawn.shared.user, to: &found) else {
           replies.withLock { $0.byInput[JobInput(job: spawn.fileID, input: input)] = nil }
           return .unavailable("The input \(input) keeps changing, or can't be read.")
         }
@@ -151,8 +151,12 @@ final class SharedData: Sendable {
   }
 
   /// - Returns: `false` if only this node had a file, and no longer has it.
-  private func add(_ reply: Reply, of input: DataName, to found: inout SharedInputs) async throws -> Bool {
-    let copies = try? await shares[input.set]?.access { share in reply.files.map { share.file(at: $0.path) } }
+  private func add(_ reply: Reply, of input: DataName, for user: String, to found: inout SharedInputs)
+    async throws -> Bool
+  {
+    let copies = try? await shares[input.set]?.access(for: user) { share in
+      reply.files.map { share.file(at: $0.path) }
+    }
     for (i, wire) in reply.files.enumerated() {
       let (file, name) = (SharedFile(wire: wire), try DataName(set: input.set, path: wire.path))
       var checksum = file.checksum

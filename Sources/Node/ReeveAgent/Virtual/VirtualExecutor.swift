@@ -47,6 +47,7 @@ final class VirtualExecutor: Sendable {
     func notify(_ messages: [TaskMessage]) {}
     func forget(_ attempts: [AttemptID]) {}
     func fetch(_ item: DataItem, from address: String) {}
+    func stopFetch(_ name: DataName) {}
     func findShared(_ names: [DataName], for spawn: AgentEffect.Spawn) {}
     func findObjects(_ names: [DataName], for attempt: AttemptID) {}
     func searchStorage(for names: [DataName]) {}

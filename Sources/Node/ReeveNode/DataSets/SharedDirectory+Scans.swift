@@ -49,7 +49,10 @@ extension SharedDirectory {
     walk { entry, kind, status in
       guard kind == .file, sizes.contains(entry.size), checksums.withLock({ $0[status.dataSetStamp] }) == nil
       else { return }
-      _ = try? hash(entry.path, onProgress: pause)
+      _ = try? hash(entry.path) {
+        pause()
+        return false
+      }
     }
   }
 

@@ -107,19 +107,16 @@ package final class SharedDirectory: Sendable {
     return file(path, status)
   }
 
-  /// Computes the checksum of a file, unless it is known. `onProgress` is called for each part.
+  /// Computes the checksum of a file, unless it is known. `isStopped` is called for each part.
   /// - Throws: `.damaged` if the file changes meanwhile, or `.system`.
-  @discardableResult package func hash(_ path: String, onProgress: () -> Void = {}) throws(DataError)
+  @discardableResult package func hash(_ path: String, isStopped: () -> Bool = { false }) throws(DataError)
     -> SharedFile
   {
     let (descriptor, status) = try openFile(path)
     defer { close(descriptor) }
     var (file, sum) = (file(path, status), RunningChecksum())
     guard file.checksum == nil else { return file }
-    let size = try sum.add(all: descriptor, called: path) {
-      onProgress()
-      return false
-    }
+    let size = try sum.add(all: descriptor, called: path, isStopped: isStopped)
     var later = stat()
     guard fstat(descriptor, &later) == 0, later.dataSetStamp == file.stamp, size == file.size else {
       throw DataError(.damaged, "\(path.quoted) changed while it was read")

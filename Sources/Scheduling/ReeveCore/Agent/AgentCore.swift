@@ -330,6 +330,7 @@ extension AgentCore {
 
   /// Stops an attempt. A launch that hasn't started is returned to the rack instead.
   mutating func kill(_ command: KillCommand, at now: Now) {
+    turn.fetches += files.staging.stopTransfers(for: command.attempt).map { .stopFetch($0) }
     if !handBack(command.attempt, at: now) { turn.kills.append(command) }
   }
 

@@ -94,6 +94,8 @@ package enum AgentEffect: Equatable, Sendable {
   case forget([AttemptID])
   /// Fetches a file into the store. An incomplete file is continued.
   case fetch(DataItem, from: String)
+  /// Stops a fetch. It still ends with `fetched` or `fetchFailed`.
+  case stopFetch(DataName)
   /// Asks S3 for the current objects that the inputs of a launch name.
   case findObjects(AttemptID, [DataName])
   /// Asks the master for the files that these inputs select in shares.

@@ -54,6 +54,27 @@ import Testing
     #expect(story.spawned == [6] && story.reported.refused == [AttemptID(5).named])
   }
 
+  @Test mutating func `a user's first fetch doesn't wait for those of others`() {
+    launch([1], of: "eve", paths(9), at: 1)
+    locate(paths(9), at: 2)
+    launch([2], of: "bob", ["a", "b"], at: 3)
+    locate(["a", "b"], at: 4)
+    #expect(story.effects == [.fetch(.file("a"), from: "n-8:1")])
+  }
+
+  @Test mutating func `a fetch stops with its last launch, and starts again for a new one`() {
+    let file = DataItem.file("a")
+    launch([1, 2], of: "eve", ["a"], at: 1)
+    locate(["a"], at: 2)
+    story.at(3, .rackOrdered(1, .kill(1)))
+    #expect(!story.effects.contains(.stopFetch(file.name)))
+    story.at(4, .rackOrdered(1, .kill(2)))
+    #expect(story.effects.contains(.stopFetch(file.name)))
+    launch([3], of: "eve", ["a"], at: 5)
+    story.at(6, .fetchFailed(file, from: "n-8:1", "cancelled"))
+    #expect(story.effects.contains(.fetch(file, from: "n-8:1")))
+  }
+
   @Test mutating func `the fetches of users take turns`() {
     launch([1], of: "eve", paths(9), at: 1)
     launch([2], of: "bob", ["other"], at: 2)

@@ -257,7 +257,7 @@ struct RackWorld {
         processes[agent][i].kill = reason
       }
     case .forget, .obey, .notify, .warn, .signal, .save, .resize, .answer, .fetch,
-      .findObjects, .findShared,
+      .stopFetch, .findObjects, .findShared,
       .searchStorage,
       .dropData, .driver, .hook, .handOver, .sync, .storeWindows:
       break

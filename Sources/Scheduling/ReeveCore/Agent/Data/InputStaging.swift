@@ -23,6 +23,7 @@ package struct InputStaging: Sendable {
 
   private struct UserFetches: Sendable {
     var count = 0
+    var underWayCount = 0
     /// Files that got an address. Some may have arrived or been given up since.
     var ready = Deque<DataName>()
   }
@@ -50,6 +51,8 @@ package struct InputStaging: Sendable {
     /// The index of the address that is used now or next.
     var nextAddressIndex = 0
     var isUnderWay = false
+    /// Whether the runtime was told to stop the transfer. Its end is then no failure.
+    var isStopping = false
     var failures = 0
     /// The time since which no address has been known.
     var missingSince: Instant
@@ -111,11 +114,26 @@ package struct InputStaging: Sendable {
 
   @discardableResult private mutating func removeFetch(_ name: DataName) -> Fetch? {
     guard let fetch = fetches.removeValue(forKey: name) else { return nil }
-    if fetch.isUnderWay { underWayCount -= 1 }
+    if fetch.isUnderWay { countTransfers(-1, of: fetch.user) }
     users[fetch.user]?.count -= 1
     if users[fetch.user]?.count == 0 { users[fetch.user] = nil }
     if fetches.isEmpty { (timers, questions) = (Heap(), []) }
     return fetch
+  }
+
+  private mutating func countTransfers(_ change: Int, of user: String) {
+    underWayCount += change
+    users[user]?.underWayCount += change
+  }
+
+  /// Stops the transfers that only this launch needs. Call it before `remove`.
+  /// - Returns: their files, sorted.
+  mutating func stopTransfers(for attempt: AttemptID) -> [DataName] {
+    let names = (waitingSpawns[attempt]?.missing ?? []).filter {
+      fetches[$0]?.isUnderWay == true && fetches[$0]?.attempts == [attempt]
+    }
+    for name in names { fetches[name]?.isStopping = true }
+    return names.sorted()
   }
 
   package mutating func remove(_ attempt: AttemptID) -> AgentEffect.Spawn? {
@@ -181,20 +199,24 @@ package struct InputStaging: Sendable {
   }
 
   /// Starts the next fetches.
-  /// - Parameter limit: the maximum number of fetches in progress.
+  /// - Parameter limit: the maximum number of fetches in progress. A user's first one may exceed it.
   /// - Returns: the files to fetch, with their addresses.
   package mutating func takeReady(limit: Int) -> [(item: DataItem, address: String)] {
     var readyFetches: [(item: DataItem, address: String)] = []
-    while underWayCount < limit, let index = users.values.firstIndex(where: { !$0.ready.isEmpty }) {
+    while let index = nextUser(within: limit) {
       let name = users.values[index].ready.removeFirst()
       guard let fetch = fetches[name], !fetch.isUnderWay, let location = fetch.location else { continue }
       fetches[name]?.isUnderWay = true
       readyFetches.append((location.item, location.addresses[fetch.nextAddressIndex]))
-      underWayCount += 1
+      countTransfers(1, of: fetch.user)
       let served = users.remove(at: index)
       users[served.key] = served.value
     }
     return readyFetches
+  }
+
+  private func nextUser(within limit: Int) -> Int? {
+    users.values.firstIndex { !$0.ready.isEmpty && (underWayCount < limit || $0.underWayCount == 0) }
   }
 
   /// Notes the arrival of a file.
@@ -228,13 +250,16 @@ package struct InputStaging: Sendable {
   ) {
     guard var fetch = fetches[name], fetch.isUnderWay else { return }
     fetch.isUnderWay = false
-    underWayCount -= 1
-    // The master soon gets the chance to name other nodes for a shared file.
-    if !isBusy { fetch.failures += fetch.sharers == nil ? 1 : Self.failuresMax / 2 }
-    fetch.nextAddressIndex += 1
-    fetch.problem = "\(address): \(problem)"
-    // The client of S3 has already retried.
-    if name.isObject { (fetch.failures, fetch.problem) = (Self.failuresMax, problem) }
+    countTransfers(-1, of: fetch.user)
+    if !fetch.isStopping {
+      // The master soon gets the chance to name other nodes for a shared file.
+      if !isBusy { fetch.failures += fetch.sharers == nil ? 1 : Self.failuresMax / 2 }
+      fetch.nextAddressIndex += 1
+      fetch.problem = "\(address): \(problem)"
+      // The client of S3 has already retried.
+      if name.isObject { (fetch.failures, fetch.problem) = (Self.failuresMax, problem) }
+    }
+    fetch.isStopping = false
     if fetch.nextAddressIndex >= fetch.location?.addresses.count ?? 0 {
       fetch.location = nil
       fetch.missingSince = now

@@ -36,7 +36,10 @@ struct HookTable: Sendable {
 
   private var phases: [AttemptID: Phase] = [:]
   private var queued: OrderedDictionary<AttemptID, HookEffect> = [:]
+  /// The owner of each attempt. Those of an earlier agent have none.
+  private var users: [AttemptID: String] = [:]
   private var runningCount = 0
+  private var runningByUser: [String: Int] = [:]
   /// Withdrawn launches that the rack has taken back already. A refusal could hit their next launch.
   var takenBack: Set<AttemptID> = []
   /// Attempts that ended under an earlier agent. Their resources are unknown, so the whole node waits for them.
@@ -71,6 +74,7 @@ struct HookTable: Sendable {
 
   mutating func beginProlog(of spawn: AgentEffect.Spawn, at now: Instant) {
     (phases[spawn.attempt], queued[spawn.attempt]) = (.prolog(spawn), .prolog(spawn))
+    users[spawn.attempt] = spawn.shared.user
     waits.begin(spawn.attempt, at: now)
   }
 
@@ -95,15 +99,23 @@ struct HookTable: Sendable {
   }
 
   /// Removes and returns the next program that may start.
+  ///
+  /// If places are scarce, the user with the fewest programs goes first. A user's first one needs no place.
   mutating func takeNext() -> HookEffect? {
-    guard !queued.isEmpty, runningCount < Self.runningMax else { return nil }
+    let isScarce = runningCount + queued.count > Self.runningMax
+    let next = isScarce ? queued.keys.min { programsOfOwner($0) < programsOfOwner($1) } : queued.keys.first
+    guard let next, runningCount < Self.runningMax || programsOfOwner(next) == 0 else { return nil }
     runningCount += 1
-    return queued.removeFirst().value
+    runningByUser[users[next] ?? "", default: 0] += 1
+    return queued.removeValue(forKey: next)
   }
+
+  private func programsOfOwner(_ attempt: AttemptID) -> Int { runningByUser[users[attempt] ?? ""] ?? 0 }
 
   /// Notes the end of a program, and returns the phase in which it ran.
   mutating func finish(_ attempt: AttemptID, _ outcome: HookOutcome) -> Phase? {
     runningCount -= 1
+    runningByUser[users[attempt] ?? ""]? -= 1
     waits.end(attempt)
     let phase = phases.updateValue(.prepared, forKey: attempt)
     if case .epilog? = phase { remove(attempt) }
@@ -113,6 +125,7 @@ struct HookTable: Sendable {
 
   private mutating func remove(_ attempt: AttemptID) {
     (phases[attempt], queued[attempt]) = (nil, nil)
+    users[attempt] = nil
     orphans.remove(attempt)
     waits.end(attempt)
   }
