@@ -5,6 +5,8 @@ import ReeveClient
 enum EnclosingJob {
   /// Agents give this variable to all jobs for Slurm.
   private static let mark = "REEVE_SLURM_COMMANDS"
+  /// `AT_SECURE` of getauxval(3).
+  private static let secureEntry: UInt = 23
   static let clusterVariables = [
     "REEVE_ADDRESS", "REEVE_CLUSTER", "REEVE_DATA", "REEVE_LOGIN_SOCKET", "REEVE_TOKEN_FILE",
   ]
@@ -20,6 +22,7 @@ enum EnclosingJob {
     guard clusterVariables.allSatisfy({ ClusterAddress.variable($0) == nil }) else { return [:] }
     for process in sequence(first: "\(getppid())", next: parent) {
       // Under `sudo`, root could read the caller's variables, and would run the caller's programs.
+      if hasGainedRights(process) { break }
       var status = stat()
       guard stat("/proc/\(process)/environ", &status) == 0, status.st_uid == geteuid() else { continue }
       let pairs = fields(in: "/proc/\(process)/environ", endedBy: 0).map {
@@ -30,6 +33,17 @@ enum EnclosingJob {
     }
     return [:]
   }()
+
+  /// Whether a process has gained rights at its start, as `sudo` does. It belongs to root, but has the caller's variables.
+  private static func hasGainedRights(_ process: String) -> Bool {
+    guard let file = fopen("/proc/\(process)/auxv", "re") else { return false }
+    defer { fclose(file) }
+    var entry: [UInt] = [0, 0]
+    while fread(&entry, MemoryLayout<UInt>.size, 2, file) == 2 {
+      if entry[0] == secureEntry { return entry[1] != 0 }
+    }
+    return false
+  }
 
   private static func parent(of process: String) -> String? {
     fields(in: "/proc/\(process)/status", endedBy: UInt8(ascii: "\n")).first { $0.hasPrefix("PPid:") }?

@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "environment.h"
 
+#include <elf.h>
 #include <sys/stat.h>
 
 #include "gang.h"
@@ -37,7 +38,6 @@ void generate_variable(const char *name, const char *value, bool replaces) {
 // MARK: In the client
 
 /// The variables with which a process has started. Those of another user are empty, also for root.
-/// Otherwise a command under `sudo` would use the sockets and programs that the caller has named.
 static struct words variables_of(pid_t pid) {
   struct words variables = {0};
   FILE *file = fopen(formatted("/proc/%d/environ", pid), "re");
@@ -49,6 +49,16 @@ static struct words variables_of(pid_t pid) {
   return variables;
 }
 
+/// Whether a process has gained rights at its start, as `sudo` does. It belongs to root, but has the caller's variables.
+static bool has_gained_rights(pid_t pid) {
+  FILE *file = fopen(formatted("/proc/%d/auxv", pid), "re");
+  if (file == NULL) return false;
+  bool is_secure = false;
+  for (Elf64_auxv_t entry; fread(&entry, sizeof entry, 1, file) == 1;) is_secure |= entry.a_type == AT_SECURE && entry.a_un.a_val != 0;
+  fclose(file);
+  return is_secure;
+}
+
 static bool describes_job(const char *name) {
   return has_prefix(name, "SLURM_JOB") || has_prefix(name, "SLURM_ARRAY_") || has_prefix(name, "SLURM_SUBMIT_") ||
          is_listed(name, "SLURM_NODELIST SLURMD_NODENAME SLURM_CPUS_ON_NODE SLURM_GPUS_ON_NODE SLURM_CLUSTER_NAME SLURM_RESTART_COUNT");
@@ -58,6 +68,8 @@ void environment_restore(void) {
   bool lacks_task = getenv("REEVE_SANDBOX") == NULL;
   for (struct tree_process above = {.parent = getppid()}; process_describe(above.parent, &above);) {
     if (getenv("REEVE_SANDBOX") != NULL && (getenv("SLURM_JOB_NODELIST") != NULL || getenv(COMMANDS_VARIABLE) == NULL)) return;
+    // Otherwise a command under `sudo` would use the sockets and programs that the caller has named.
+    if (has_gained_rights(above.pid)) return;
     struct words variables = variables_of(above.pid);
     bool is_in_job = false;
     for (int index = 0; index < variables.count; index++) is_in_job |= has_prefix(variables.items[index], COMMANDS_VARIABLE "=");
