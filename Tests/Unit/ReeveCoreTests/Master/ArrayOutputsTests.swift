@@ -112,6 +112,20 @@ import Testing
     #expect(state.outputs == master.core.state.outputs && job.outputs.rows == [])
   }
 
+  @Test mutating func `a snapshot with a repeated or misplaced block is rejected`() throws {
+    step(count: 8, writes: ["out-%{index}"])
+    #expect(submit())
+    try complete(1...8)
+    let extent = OutputBlock.Extent(tasks: TaskRange(first: 2, count: 7), firstIndex: 2, step: 1)
+    var misplaced = OutputBlock(extent, baseAttempt: .none)
+    _ = misplaced.set(TaskOutputs(), of: 2)
+    for records in [master.core.state.outputs.allRecords, OutputRecords(blocks: [misplaced])] {
+      var restoration = Restoration()
+      for part in master.core.state.parts() { try restoration.restore(part) }
+      #expect(throws: SnapshotFlaw.self) { try restoration.restore(.outputs(records)) }
+    }
+  }
+
   @Test(.slow) mutating func `a pattern selects among more outputs than the master can list`() throws {
     step(count: 6_300, writes: "abcdefghijklmnop".map { "out-%{index}.\($0)" })
     step(reads: ["out-612[34].a", "out-7.b"], after: 0)

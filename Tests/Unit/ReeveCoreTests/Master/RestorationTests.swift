@@ -177,12 +177,6 @@ import Testing
     #expect(throws: SnapshotFlaw.self) { try restore(parts + [.setbacks([retryState])]) }
     let outputs = NumberedTask(task: TaskNumber(.max), value: TaskOutputs())
     #expect(throws: SnapshotFlaw.self) { try restore(parts + [.outputs(OutputRecords(rows: [outputs]))]) }
-    var block = OutputBlock(
-      .init(tasks: TaskRange(first: 1, count: 1), firstIndex: 7, step: 7),
-      baseAttempt: .none
-    )
-    _ = block.set(TaskOutputs(), of: 1)
-    #expect(throws: SnapshotFlaw.self) { try restore(parts + [.outputs(OutputRecords(blocks: [block]))]) }
     let start = TaskStart(attempt: AttemptID(1), task: TaskNumber(.max), node: NodeNumber(1), started: .none)
     #expect(throws: SnapshotFlaw.self) { try restore(parts + [.unitGrants([start])]) }
   }

@@ -2,9 +2,7 @@ package import ReeveModel
 
 // Searches by path.
 extension OutputTable {
-  /// The first tasks of a job that have written a path, in ascending order.
-  ///
-  /// The result is invalid if the budget runs out.
+  /// Finds the first tasks of a job that have written a path.
   /// - Parameters:
   ///   - path: the path of the file.
   ///   - head: the first part of the job.
@@ -12,6 +10,7 @@ extension OutputTable {
   ///   - limit: the search ends with this many tasks.
   ///   - budget: counts the work.
   ///   - isWanted: other writers are left out.
+  /// - Returns: the tasks in ascending order. They are invalid if the budget runs out.
   package func writers(
     of path: String,
     in head: JobNumber,
