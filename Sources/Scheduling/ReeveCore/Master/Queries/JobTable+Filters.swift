@@ -12,12 +12,15 @@ extension JobTable {
     return AnySequence((0..<count).reversed().lazy.map { jobs[$0].number })
   }
 
-  /// Applies all filters but the state.
+  /// Applies all filters, except for the exact state.
   func mayMatch(_ number: JobNumber, _ filter: Query.JobFilter, recentSince: WallTime) -> Bool {
     // The counts of a job include its later parts.
     guard self[number].head == number, filter.period.contains(self[number].submitted) else { return false }
     if let user = filter.user, user != self[number].spec.user { return false }
     let endedAt = ended(number)
+    if endedAt != .none, filter.state == TaskState.running.shown || filter.state == TaskState.queued.shown {
+      return false
+    }
     if !filter.all, endedAt != .none, endedAt < recentSince { return false }
     if let label = filter.label, !self[number].spec.labels.contains(label) { return false }
     return filter.reasons.isEmpty || !filter.reasons.isDisjoint(with: reasons(of: number))
