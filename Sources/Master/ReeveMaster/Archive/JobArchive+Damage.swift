@@ -71,7 +71,9 @@ extension JobArchive {
     func has(_ job: Value) throws -> Bool {
       try new.integer("SELECT 1 FROM records WHERE job = ?", [job]) == 1
     }
-    var (isWhole, tasks) = (true, Int64(0))
+    var isWhole = true
+    // An addition can be in a row of its own, and in that of its job.
+    var ranges: Set<TaskRange> = []
     let hasAllRecords = try old.scan("frame", of: "records") { row in
       let number = Value(row.integer(0))
       guard try !has(number) else { return }
@@ -84,7 +86,7 @@ extension JobArchive {
       )
       try describe(described, run: new.run)
       try new.run("INSERT INTO records VALUES(?, ?)", [number, .blob(row.blob(1))])
-      for range in described.tasks { tasks += Int64(range.count) }
+      ranges.formUnion(described.tasks)
     }
     _ = try old.scan("first_task, job, frame, frame_with_files", of: "results") { row in
       let (keys, short, whole) = ((0...2).map { Value(row.integer($0)) }, row.blob(3), row.blob(4))
@@ -101,7 +103,8 @@ extension JobArchive {
       if try !has(Value(row.integer(0))) { isWhole = false }
       if row.integer(1) == 0 { try new.run(markReturned, [Value(row.integer(0))]) }
     }
-    let hasAllResults = try new.integer("SELECT total(next_task - first_task) FROM results") == tasks
+    let hasAllResults =
+      try new.integer("SELECT total(next_task - first_task) FROM results") == Array(ranges).taskCount
     let status = try? old.rows("SELECT is_complete, outdated FROM status") { ($0.integer(0), $0.integer(1)) }
       .first
     let isComplete = isWhole && hasAllRecords && hasAllResults && status?.0 == 1

@@ -64,12 +64,12 @@ extension UserCall {
     }.get()
     var jobs: [JobID: [JobCopy]] = [:]
     for id in Set(spec.externalDependencies.map(\.job) + inputs.map { JobID($0.set) }) {
-      jobs[id] = await allParts(of: id.qualified(by: spec.user))
+      jobs[id] = try await allParts(of: id.qualified(by: spec.user))
       // `nightly.17` is a task of the job `nightly`.
       if jobs[id]?.isEmpty == true, let indexed = TaskSelector.indexed(id.text),
         !inputs.contains(where: { $0.set == id.text })
       {
-        jobs[id] = await allParts(of: JobID(indexed.name).qualified(by: spec.user))
+        jobs[id] = try await allParts(of: JobID(indexed.name).qualified(by: spec.user))
       }
     }
     var storedNames: [DataName: DataName] = [:]
@@ -107,10 +107,10 @@ extension UserCall {
   }
 
   /// Empty: the job doesn't exist.
-  private func allParts(of id: JobID) async -> [JobCopy] {
+  private func allParts(of id: JobID) async throws -> [JobCopy] {
     var parts = await cluster.copies(.job(id, limit: 1))
-    guard let head = parts.first, head.spec.isOpen, let job = try? await job(id.text) else { return parts }
-    await forEachPart(of: job) { part in
+    guard let head = parts.first, head.spec.isOpen else { return parts }
+    try await forEachPart(of: job(id.text)) { part in
       if part.number != head.number { parts.append(part) }
       return true
     }

@@ -9,7 +9,8 @@ private struct ArchivingMaster {
   var story: MasterStory
   /// The effects of the last step, without those for the archive.
   private(set) var sent: [MasterEffect] = []
-  private var rows: [JobNumber: ArchiveRow] = [:]
+  var rows: [JobNumber: ArchiveRow] = [:]
+  var isComplete = true
 
   init(keeping limit: FinishedJobs) {
     var settings = MasterCore.Settings.prompt
@@ -33,7 +34,7 @@ private struct ArchivingMaster {
         for row in batch { rows[row.job.number] = row }
         story.turn(.archived(isStored: true))
       case .lookUp(let number, let keys):
-        story.turn(.lookedUp(number, .success(rows.rows(matching: keys).map(\.job))))
+        story.turn(.lookedUp(number, .success(rows.rows(matching: keys).map(\.job)), isComplete: isComplete))
       case let effect:
         sent.append(effect)
         continue
@@ -234,19 +235,30 @@ private struct ArchivingMaster {
 
   @Test mutating func `a reader brings back all writers of its input, and stays with them`() {
     begin()
-    for (task, path) in zip(3..., ["x", "y", "y"]) {
+    for (task, path) in zip(3..., ["x", "y", "y", "z"]) {
       master.add("w\(task)") { $0.templates[0].outputs = [path] }
       master.end(task, writing: path)
     }
     master.settle()
     #expect(master.additions == ["a", "b"])
     master.add("ambiguous") { $0.templates[0].inputs = ["y"] }
-    #expect(master.story.referred[6]?.first?.problem.contains("both write") == true)
-    master.add("reader") { $0.templates[0].inputs = ["x"] }
-    #expect(master.story.referred[7]?.map(\.problem) == [""])
-    master.end(7)
+    #expect(master.story.referred[7]?.first?.problem.contains("both write") == true)
+    master.add("x") { $0.templates[0].inputs = ["%{task}"] }
+    #expect(master.story.referred[8]?.map(\.problem) == [""])
+    master.end(8)
     master.settle()
-    #expect(master.additions == ["a", "b", "w3", "w4", "w5", "ambiguous", "reader"])
+    #expect(master.additions == ["a", "b", "w3", "w4", "w5", "ambiguous", "x"])
+  }
+
+  @Test mutating func `an incomplete archive lets no lost addition run again`() {
+    begin()
+    master.add("c")
+    master.end(3)
+    master.settle()
+    master.rows = [:]
+    master.isComplete = false
+    master.add("c")
+    #expect(master.refusal?.field == "archive" && master.additions == ["a", "b"])
   }
 
   @Test mutating func `an array can't take the name of an archived task`() {

@@ -59,17 +59,24 @@ extension UserCall {
   /// Passes copies of a job's parts with tasks to `body`, until it returns `false`.
   ///
   /// The job of a framework can have very many parts, so only one page of them is in memory.
-  func forEachPart<Failure: Error>(
+  /// - Throws: a refusal if the archive should have missing parts, and is incomplete or can't be read.
+  func forEachPart(
     of job: JobProgress,
     _ filter: PartFilter = PartFilter(),
-    _ body: (JobCopy) async throws(Failure) -> Bool
-  ) async throws(Failure) {
+    _ body: (JobCopy) async throws -> Bool
+  ) async throws {
     var filter = filter
-    while true {
+    var nextPosition = 0
+    while nextPosition < job.counts.total {
       let page = await cluster.copies(.parts(job.reference, filter))
+      let positionCount = page.last.map { $0.position + $0.layout.count } ?? job.counts.total
+      let hasGaps = page.reduce(nextPosition) { $0 + $1.layout.count } < positionCount
+      if hasGaps, await onThread({ !runtime.archive.isComplete }) {
+        throw Refusal.incompleteArchive(for: job)
+      }
       for part in page { guard try await body(part) else { return } }
-      guard let last = page.last, last.position + last.layout.count < job.counts.total else { return }
-      filter.after = last.lastTask
+      filter.after = page.last?.lastTask ?? filter.after
+      nextPosition = positionCount
     }
   }
 
@@ -194,6 +201,15 @@ extension OperatorCommand {
 }
 
 extension Refusal {
+  fileprivate static func incompleteArchive(for job: JobProgress) -> Refusal {
+    Refusal(
+      .unavailable,
+      field: "archive",
+      "the leader's archive is incomplete, so it may lack tasks of job \"\(job.id)\"",
+      hint: "try again when a healthy master leads"
+    )
+  }
+
   /// The core returned the wrong type of answer. This is a bug.
   static let unexpectedAnswer = Refusal(
     .unavailable,

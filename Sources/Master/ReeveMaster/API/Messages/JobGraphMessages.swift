@@ -5,11 +5,11 @@ import ReeveModel
 import SwiftProtobuf
 
 extension UserCall {
-  func graph(ofJob id: String) async throws(Refusal) -> Reeve_Api_V1_JobGraph {
+  func graph(ofJob id: String) async throws -> Reeve_Api_V1_JobGraph {
     var parts: [JobCopy] = []
     var entryCount = 0
     let job = try await job(id)
-    await forEachPart(of: job) { part in
+    try await forEachPart(of: job) { part in
       parts.append(part)
       entryCount += part.spec.entryCount
       return entryCount < Reeve_Api_V1_JobGraph.entriesMax
@@ -20,14 +20,13 @@ extension UserCall {
   }
 
   /// The states of the tasks at some positions of a job. Positions beyond its end are left out.
-  func stateMap(ofJob id: String, at positions: Range<Int>) async throws(Refusal) -> Reeve_Api_V1_JobStateMap
-  {
+  func stateMap(ofJob id: String, at positions: Range<Int>) async throws -> Reeve_Api_V1_JobStateMap {
     let job = try await job(id)
     var letters = StateLetters(at: positions.clamped(to: 0..<job.counts.total))
     var filter = PartFilter()
     filter.firstPosition = positions.lowerBound
     filter.skipsCompleted = true
-    await forEachPart(of: job, filter) { part in
+    try await forEachPart(of: job, filter) { part in
       letters.fill(from: part)
       return part.position + part.layout.count < positions.upperBound
     }

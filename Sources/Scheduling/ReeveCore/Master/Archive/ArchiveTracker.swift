@@ -27,7 +27,7 @@ struct ArchiveTracker: Sendable {
   struct Lookup: Sendable {
     var event: MasterEvent
     /// Later events of the same session, which must keep their order.
-    var laterEvents: [MasterEvent] = []
+    var laterEvents: ArraySlice<MasterEvent> = []
     var keys: Set<ArchiveKey> = []
     var matches: [JobNumber: ArchivedJob] = [:]
     /// Whether jobs have moved since the look-up began. Its result may lack them.
@@ -67,9 +67,15 @@ struct ArchiveTracker: Sendable {
 
   var nextDeadline: Instant? { needsReview && batch.isEmpty ? reviewAt : cache?.until }
 
+  /// The look-up that an event of the same framework waits for.
+  func lookup(before event: MasterEvent) -> UInt64? {
+    guard let session = event.frameworkSession else { return nil }
+    return lookups.first { $0.value.event.frameworkSession == session }?.key
+  }
+
   /// Call this before the jobs leave the state.
   mutating func recordRemoval(of heads: [JobNumber], in jobs: JobTable) {
-    for head in heads { payers.setPayer(nil, of: head, in: jobs) }
+    for part in heads.flatMap(jobs.parts(of:)) { payers.setPayer(nil, of: part, in: jobs) }
     for number in lookups.keys { lookups[number]?.isOutdated = true }
     cache = nil
   }
@@ -94,8 +100,7 @@ struct ArchiveTracker: Sendable {
     var finished: [(ended: WallTime, head: JobNumber)] = []
     for i in jobs.jobs.indices where jobs.jobs[i].ended != .none {
       let number = jobs.jobs[i].number
-      guard jobs.jobs[i].isAddition ? jobs.isEndedAddition(number) : jobs.isOver(number) else { continue }
-      finished.append((jobs.ended(number), number))
+      if jobs.hasEnded(number) { finished.append((jobs.ended(number), number)) }
     }
     var (room, kept, surplus) = (limit, [JobNumber](), [JobNumber]())
     var (roomByUser, countMin) = (bytesByUser, 0)

@@ -134,7 +134,12 @@ extension ClusterState {
   /// Whether the numbers and the ID of a job are free. An archive from another history may have other jobs.
   func canInsert(_ job: ArchivedJob) -> Bool {
     let spec = job.parts[0].job.spec
-    return (job.isAddition || jobs[spec.id, of: spec.user].map { jobs[$0].spec.id } != spec.id)
+    // An import can bring back a lost row whose name was used again.
+    let isNameFree =
+      job.isAddition
+      ? job.movedParts.allSatisfy { jobs.open(job.head)?.part(named: $0.job.spec.addition) == nil }
+      : jobs[spec.id, of: spec.user].map { jobs[$0].spec.id } != spec.id
+    return isNameFree
       && job.movedParts.allSatisfy { $0.job.number < jobs.next && !jobs.has($0.job.number) }
   }
 
@@ -223,6 +228,11 @@ extension JobTable {
   /// Whether a part can leave without its job. The parts of a finished job leave together.
   func isEndedAddition(_ part: JobNumber) -> Bool {
     self[part].isAddition && isOver(part) && !isOver(self[part].head)
+  }
+
+  /// Whether a number stands for a finished job, or for an addition that can leave without its job.
+  func hasEnded(_ number: JobNumber) -> Bool {
+    self[number].isAddition ? isEndedAddition(number) : isOver(number)
   }
 
   /// The tasks of some jobs or additions in memory, as distinct ranges.

@@ -17,7 +17,7 @@ struct FinishedJobPayers: Sendable {
   /// `nil`: the owner pays.
   mutating func setPayer(_ payer: String?, of head: JobNumber, in jobs: JobTable) {
     if let old = transfers.removeValue(forKey: head) { move(old.bytes, from: old.payer, to: old.owner) }
-    guard let payer, payer != jobs[head].spec.user, jobs.isOver(head) else { return }
+    guard let payer, payer != jobs[head].spec.user, jobs.hasEnded(head) else { return }
     transfers[head] = (jobs[head].spec.user, payer, jobs.storedBytes(of: head))
     move(jobs.storedBytes(of: head), from: jobs[head].spec.user, to: payer)
   }

@@ -9,9 +9,7 @@ extension MasterCore {
   private static let returnBytesMax = 200 << 20
 
   mutating func handleAfterLookup(_ event: MasterEvent, at now: Now, into effects: inout [MasterEffect]) {
-    if let session = event.frameworkSession,
-      let number = cluster.archive.lookups.first(where: { $0.value.event.frameworkSession == session })?.key
-    {
+    if let number = cluster.archive.lookup(before: event) {
       cluster.archive.lookups[number]?.laterEvents.append(event)
       return
     }
@@ -82,6 +80,9 @@ extension MasterCore {
       let keys = missingJobs(of: event).keys
       let additionKeys = event.isQuery ? lookup.state.missingJobs(of: event).additionKeys : []
       if lookUp(keys + additionKeys, for: lookup, into: &effects) { return }
+      if !isComplete, !event.isQuery {
+        try MissingJobs.checkNoAddition(among: keys, isAccept: event.isAccept)
+      }
       if event.isQuery, !keys.isEmpty, !jobs.isEmpty || lookup.pageEnd != nil {
         if !lookup.keys.contains(where: \.isForAdditions) {
           cluster.archive.cache = (Set(keys), lookup, now.boot + Self.cacheTime)
@@ -90,11 +91,42 @@ extension MasterCore {
       } else {
         dispatch(event, at: now, into: &effects)
       }
-    } catch {
-      if case .scheduleDue(let key) = event { settle(key, refusal: error, at: now, into: &effects) }
-      effects += event.effects(refusedWith: error)
+    } catch { refuse(event, with: error, at: now, into: &effects) }
+    resume(lookup.laterEvents, at: now, into: &effects)
+  }
+
+  /// Handles the events of one session, until one of them needs a look-up. The rest then waits for that.
+  private mutating func resume(
+    _ events: ArraySlice<MasterEvent>,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
+    var rest = events
+    while let event = rest.popFirst() {
+      handleAfterLookup(event, at: now, into: &effects)
+      guard let number = cluster.archive.lookup(before: event) else { continue }
+      cluster.archive.lookups[number]?.laterEvents = rest
+      return
     }
-    for later in lookup.laterEvents { handleAfterLookup(later, at: now, into: &effects) }
+  }
+
+  private mutating func refuse(
+    _ event: MasterEvent,
+    with refusal: Refusal,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
+    if case .scheduleDue(let key) = event { settle(key, refusal: refusal, at: now, into: &effects) }
+    guard case .frameworkSaid(let session, let request, .kill(let names)) = event.unrestricted,
+      let framework = frameworks.framework(of: session)
+    else { return effects += event.effects(refusedWith: refusal) }
+    // Archived tasks have ended, so they must not keep the others from being killed.
+    let job = jobReference(of: framework)
+    var entries = EntryFinder()
+    let present = names.filter {
+      (try? state.select(TaskSelector(job: job, task: $0), &entries).get()) != nil
+    }
+    dispatch(.frameworkSaid(session, request, .kill(present)), at: now, into: &effects)
   }
 
   private mutating func unarchive(
@@ -123,8 +155,9 @@ extension MasterCore {
     let payer = try admit(jobs, for: event)
     for job in jobs where cluster.state.canInsert(job) && (!job.isAddition || state.jobs.has(job.head)) {
       commit(.jobUnarchived(job), into: &effects)
-      guard !job.isAddition else { continue }
-      cluster.archive.payers.setPayer(payer, of: job.number, in: cluster.state.jobs)
+      for number in job.rowNumbers {
+        cluster.archive.payers.setPayer(payer, of: number, in: cluster.state.jobs)
+      }
     }
     cluster.archive.cache = nil
     frameworks.match(cluster.state.frameworks, disconnectedSince: now)
@@ -166,10 +199,11 @@ extension ClusterState {
   /// Leaves out the jobs that are present, and joins the additions of each job. Each insertion visits all jobs.
   fileprivate func insertions(of sortedJobs: [ArchivedJob]) -> [ArchivedJob] {
     let wholeJobs = sortedJobs.filter { !$0.isAddition && !jobs.has($0.head) }
-    // An addition that has returned can leave again with its job.
-    let members = Set(wholeJobs.flatMap { $0.parts.map(\.job.number) })
     var additions: [JobNumber: ArchivedJob] = [:]
-    for job in sortedJobs where job.isAddition && !jobs.has(job.number) && !members.contains(job.number) {
+    // An addition that has returned and left again with its job is in two rows.
+    var names = Set(wholeJobs.flatMap(\.additionNames))
+    for job in sortedJobs where job.isAddition && !jobs.has(job.number) {
+      guard names.insert(job.additionNames[0]).inserted else { continue }
       if additions[job.head]?.append(job) == nil { additions[job.head] = job }
     }
     return wholeJobs + additions.values.sorted { $0.head < $1.head }
@@ -204,6 +238,12 @@ extension ClusterState {
   }
 }
 
+extension ArchivedJob {
+  fileprivate var additionNames: [String] {
+    parts.dropFirst().map { AdditionTrait.name($0.job.spec.addition).text(in: head) }
+  }
+}
+
 extension MasterEvent {
   fileprivate var unrestricted: MasterEvent {
     switch self {
@@ -219,7 +259,11 @@ extension MasterEvent {
     }
   }
 
-  fileprivate var frameworkSession: SessionNumber? {
+  fileprivate var isAccept: Bool {
+    if case .frameworkSaid(_, _, .accept) = unrestricted { true } else { false }
+  }
+
+  var frameworkSession: SessionNumber? {
     switch unrestricted {
     case .frameworkSubscribed(let session, _, _), .frameworkSaid(let session, _, _),
       .frameworkDisconnected(let session):

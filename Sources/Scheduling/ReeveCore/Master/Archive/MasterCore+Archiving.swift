@@ -35,7 +35,7 @@ extension MasterCore {
       in: cluster.state.jobs,
       limit: limit,
       bytesByUser: bytesByUser,
-      keeping: unsyncedJobs().union(unsyncedAdditions()).union(pinned.keys)
+      keeping: unsyncedJobs().union(unsyncedParts).union(pinned.keys)
     )
     // The pause grows with the table, so that the searches take about 1 % of the time.
     let pause = TimeSpan.microseconds(200_000 + 20 * Int64(cluster.state.jobs.jobs.count))
@@ -67,8 +67,11 @@ extension MasterCore {
       seenJobs.formUnion(family)
       for member in family where users[member] == nil { users[member] = user }
     }
+    for (part, dependent) in targets where jobs.isEndedAddition(part) {
+      users[part] = jobs.user(of: dependent)
+    }
     let needed = NeededAdditions(in: state, sessions: frameworks, shares: cluster.dataSetNames)
-    for part in needed.parts.union(targets.keys) where jobs.isEndedAddition(part) {
+    for part in needed.parts.union(revocableParts()) where jobs.isEndedAddition(part) {
       users[part] = jobs.user(of: part)
     }
     return users
@@ -82,10 +85,29 @@ extension MasterCore {
     return Set(unsynced + revocable + parts.flatMap { state.awaitedJobs(by: state.jobs[$0]) })
   }
 
-  /// The parts that stay for the same reasons. The other additions of an unsynced job can leave.
-  private func unsyncedAdditions() -> [JobNumber] {
-    state.writes.unsynced.keys.flatMap(unsyncedParts(on:))
-      + revocableJobs().keys.flatMap(state.jobs.parts(of:))
+  /// The other additions of their jobs can leave.
+  private var unsyncedParts: [JobNumber] { state.writes.unsynced.keys.flatMap(unsyncedParts(on:)) }
+
+  /// The parts of revocable jobs that may have used doubtful results. The others can leave while a node is lost.
+  private func revocableParts() -> Set<JobNumber> {
+    let heads = Set(revocableJobs().keys)
+    guard !heads.isEmpty else { return [] }
+    let unsynced = Set(unsyncedParts)
+    let sources = heads.union(unsynced.map { state.jobs[$0].head })
+    var parts: Set<JobNumber> = []
+    for head in heads {
+      var hasDoubts = false
+      for part in state.jobs.parts(of: head).map({ state.jobs[$0] }) {
+        let usedJobs = state.awaitedJobs(by: part) + state.jobsRead(by: part)
+        let usesOthers = usedJobs.contains { $0 != head && sources.contains($0) }
+        let waits = part.externalTargets.contains { unsynced.contains($0.job) || parts.contains($0.job) }
+        // Declared outputs are durable, so reading them matters only after a doubtful task.
+        guard usesOthers || waits || hasDoubts && !part.inputSets.isEmpty else { continue }
+        parts.insert(part.number)
+        hasDoubts = true
+      }
+    }
+    return parts
   }
 
   private func unsyncedJobs(on node: NodeNumber) -> [JobNumber] {
@@ -111,11 +133,10 @@ extension MasterCore {
     let batch = cluster.archive.batch
     cluster.archive.batch = []
     guard isStored else { return cluster.archive.reviewAt = now.boot + Self.archiveRetryDelay }
-    let needed = unsyncedJobs().union(unsyncedAdditions()).union(pinnedJobs().keys)
+    let needed = unsyncedJobs().union(unsyncedParts).union(pinnedJobs().keys)
     var heads = Set(batch.map { $0.number }.filter { cluster.state.jobs.has($0) })
     for job in batch where heads.contains(job.number) {
-      let canLeave =
-        !needed.contains(job.number) && (!job.isAddition || state.jobs.isEndedAddition(job.number))
+      let canLeave = !needed.contains(job.number) && state.jobs.hasEnded(job.number)
       if !canLeave || cluster.state.archivedJob(job.number) != job {
         heads.subtract(cluster.state.jobs.family(of: job.number))
       }

@@ -18,6 +18,19 @@ extension MissingJobs {
     return traits
   }
 
+  /// Rejects an event whose result depends on an addition that an incomplete archive may have lost.
+  ///
+  /// The names in an accept pass. Its offers keep a repeat from running, and the framework can go on.
+  static func checkNoAddition(among keys: [ArchiveKey], isAccept: Bool) throws(Refusal) {
+    guard keys.contains(where: { $0.isForAdditions && !(isAccept && $0.isNameOfAddition) }) else { return }
+    throw Refusal(
+      .unavailable,
+      field: "archive",
+      "the leader's archive is incomplete, so it may lack earlier tasks of the open job",
+      hint: "submit a new job; an operator can start a healthy master, or run `reeve store accept-loss`"
+    )
+  }
+
   private func lacksAdditions(_ head: JobNumber) -> Bool { !jobs.archivedAdditions(of: head).isEmpty }
 
   /// Adds the entry with a name, and the array whose tasks the name could mean.
@@ -49,13 +62,16 @@ extension MissingJobs {
   }
 
   mutating func add(_ request: FrameworkRequest, to head: JobNumber) {
-    add(inputs: request.inputs, of: jobs[head].spec.user, in: head)
+    let user = jobs[head].spec.user
     switch request {
-    case .accept(_, let spec, _, _): add(addition: spec, to: head)
+    case .accept(_, var spec, _, _):
+      spec.id = jobs[head].spec.id
+      add(inputs: spec.expandedInputs, of: user, in: head)
+      add(addition: spec, to: head)
     case .kill(let names), .reconcile(let names):
       for name in names.prefix(MasterCore.namesMax) { add(task: name, of: head) }
     case .message(let name, _): add(task: name, of: head)
-    default: break
+    default: add(inputs: request.inputs, of: user, in: head)
     }
   }
 
@@ -97,6 +113,13 @@ extension MissingJobs {
 }
 
 extension ArchiveKey {
+  fileprivate var isNameOfAddition: Bool {
+    switch self {
+    case .trait(.name, _), .trait(.entry, _), .trait(.stem, _): true
+    default: false
+    }
+  }
+
   var isForAdditions: Bool {
     switch self {
     case .trait, .additions: true

@@ -118,7 +118,7 @@ struct MissingJobs {
       guard let target = dependency.isOwn ? head : jobs[dependency.job, of: spec.user] else { continue }
       add(task: dependency.task, of: target)
     }
-    add(inputs: spec.templates.flatMap { $0.inputs }, of: spec.user, in: head)
+    add(inputs: spec.expandedInputs, of: spec.user, in: head)
   }
 
   /// Adds all that a retry needs: the tasks that may run again, with their dependencies and inputs.
@@ -136,7 +136,7 @@ struct MissingJobs {
     while let head = unvisited.popLast() {
       guard seenJobs.insert(head).inserted else { continue }
       for part in jobs.parts(of: head) {
-        add(inputs: jobs[part].spec.templates.flatMap { $0.inputs }, of: jobs[head].spec.user, in: head)
+        add(inputs: jobs[part].spec.expandedInputs, of: jobs[head].spec.user, in: head)
         // The targets of all parts would bring back the whole history of an open job.
         let hasCompleted = jobs[part].counts[.succeeded] == jobs[part].count
         let isRetried = selected.contains(part) && (repeatsCompleted || !hasCompleted)

@@ -20,7 +20,7 @@ struct NeededAdditions {
     for framework in state.frameworks.live { add(sessions[framework].reportedTasks) }
     add(Array(state.repeats.keys))
     parts.formUnion(state.writes.marked.jobs)
-    let paths = readPaths()
+    let paths = readPaths(in: Set(heads.map { state.jobs[$0].spec.fileID.text }))
     for head in heads {
       addSamples(of: head)
       addRepeatable(of: head)
@@ -71,12 +71,12 @@ struct NeededAdditions {
   }
 
   /// The paths that tasks may still read, by data set. With `nil` among them, that can be any path.
-  private func readPaths() -> [String: Set<String?>] {
+  private func readPaths(in sets: Set<String>) -> [String: Set<String?>] {
     var paths: [String: Set<String?>] = [:]
-    for i in state.jobs.jobs.indices where !state.jobs.jobs[i].inputSets.isEmpty {
+    for i in state.jobs.jobs.indices where state.jobs.jobs[i].inputSets.contains(where: sets.contains) {
       let job = state.jobs.jobs[i]
       guard !state.jobs.isOver(job.framework == .batch ? job.head : job.number) else { continue }
-      for input in job.spec.templates.lazy.flatMap(\.inputs) {
+      for input in job.spec.expandedInputs {
         guard let name = try? DataName(parsing: input, of: job.spec.fileID) else { continue }
         paths[name.set, default: []].insert(name.fixedPath)
       }
@@ -88,6 +88,27 @@ struct NeededAdditions {
     guard !paths.contains(nil) else { return add(state.outputs.tasks(in: state.jobs.tasks(of: [head]))) }
     for case let path? in paths { add(state.outputs.writers(of: path, in: head, limit: .max / 2)) }
   }
+}
+
+extension JobSpec {
+  /// The inputs of all tasks. Those of a large job keep their placeholders, and so do references to values.
+  var expandedInputs: [String] {
+    let inputs = templates.flatMap(\.inputs)
+    guard inputs.contains(where: { $0.utf8.contains(UInt8(ascii: "%")) }) else { return inputs }
+    let layout = TaskLayout(of: self)
+    var budget = WorkBudget(steps: Self.expansionStepsMax)
+    var expanded: [String] = []
+    for taskIndex in 0..<layout.count {
+      let words = templates[Int(taskTemplates[layout.entry(at: taskIndex)])].inputs
+      let paths = placeholders(at: taskIndex, layout).expand(all: words)
+      guard budget.spend(items: 1), budget.spend(on: paths) else { return inputs }
+      expanded += paths
+    }
+    return expanded
+  }
+
+  /// It allows about a thousand tasks.
+  private static let expansionStepsMax = 4_000 * WorkBudget.itemSteps
 }
 
 extension DataName {
