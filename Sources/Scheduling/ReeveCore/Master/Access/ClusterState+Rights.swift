@@ -18,6 +18,20 @@ extension ClusterState {
     return RoleAccess(of: info.user, in: self).refusal(of: info.role, isFramework: true)
   }
 
+  /// The tasks of an operator log in at the level `user`. Therefore, a user with unfinished tasks stays an operator.
+  func userRecord(afterSubmissionBy caller: Caller) -> UserRecord {
+    var record = limits[caller.user]
+    if caller.origin == .local { record.isLocal = true }
+    if caller.access == .operator {
+      // A request with a listed token may have been under way at its revocation.
+      if caller.origin == .local { record.revoked = .none }
+      if record.revoked == .none { record.isOrdinary = false }
+    } else if !record.isOrdinary, !hasUnfinishedTasks(caller.user) {
+      record.isOrdinary = true
+    }
+    return record
+  }
+
   /// The record of a token's user, after the token was created or revoked. `nil`: it doesn't change.
   func userRecord(afterChangeOf token: CredentialRecord, by actor: String, at now: WallTime) -> UserRecord? {
     guard case .user(let owner) = token.purpose, owner.access >= .user else { return nil }

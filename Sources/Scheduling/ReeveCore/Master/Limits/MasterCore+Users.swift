@@ -71,21 +71,9 @@ extension MasterCore {
   }
 
   /// Notes the login with which a user submits work.
-  ///
-  /// The tasks of an operator log in at the level `user`. Therefore, a user with unfinished tasks stays an operator.
   mutating func noteLevel(of caller: Caller, at now: Now, into effects: inout [MasterEffect]) {
-    let isOperator = caller.access == .operator
-    guard !isOperator || !cluster.state.limits.records.isEmpty else { return }
-    var record = cluster.state.limits[caller.user]
-    if caller.origin == .local { record.isLocal = true }
-    if isOperator {
-      // A request with a listed token may have been under way at its revocation.
-      if caller.origin == .local { record.revoked = .none }
-      if record.revoked == .none { record.isOrdinary = false }
-    } else if !record.isOrdinary, !cluster.state.hasUnfinishedTasks(caller.user) {
-      record.isOrdinary = true
-    }
-    update(record, at: now, into: &effects)
+    guard caller.access != .operator || !cluster.state.limits.records.isEmpty else { return }
+    update(cluster.state.userRecord(afterSubmissionBy: caller), at: now, into: &effects)
   }
 
   /// Notes that an operator has created or revoked a token.

@@ -73,10 +73,7 @@ extension AllocatorView {
     if account.awaitsArchive {
       return (.limit, "The user's ended tasks fill --max-stored. Offers continue when they are archived.")
     }
-    if account.lacksRole {
-      let info = cluster.state.frameworks[number].info
-      return (.limit, "User \(info.user.quoted) can't use the role \(info.role.quoted) any more.")
-    }
+    if account.lacksRole { return (.limit, "The framework's user can't use its role any more.") }
     if account.isSilenced(at: now) {
       return (
         .resting, "The framework didn't answer offers that others needed. It gets new ones after a delay."

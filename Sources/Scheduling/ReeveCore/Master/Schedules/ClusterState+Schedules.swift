@@ -54,6 +54,21 @@ extension ClusterState {
     }
   }
 
+  /// The changes that pause or resume a schedule.
+  func changes(pausing isPaused: Bool, _ key: JobSchedule.Key, by user: String, at now: WallTime)
+    throws(Refusal) -> [ScheduleChange]
+  {
+    let schedule = try schedules.find(key)
+    // Only an operator can pause the schedule of another user.
+    if isPaused, !user.isEmpty, user != key.user {
+      return schedule.isPausedByOperator ? [] : [.pausedByOperator(key)]
+    }
+    guard schedule.isPaused != isPaused else { return [] }
+    if isPaused { return [.paused(key, true)] }
+    try checkMayRun(schedule, by: user)
+    return [schedules.skipping(schedule, through: now), .paused(key, false)].compactMap { $0 }
+  }
+
   /// Rejects a command of an ordinary owner that would undo the pause of an operator.
   func checkMayRun(_ schedule: JobSchedule, by user: String) throws(Refusal) {
     guard schedule.isPausedByOperator, user == schedule.job.user, limits[user].isOrdinary else { return }

@@ -24,20 +24,10 @@ extension MasterCore {
       }
       if state.schedules.zones[rules.name] != rules { record(.zoneSet(rules), into: &effects) }
       record(.set(state.schedules.continuing(schedule, at: wall)), into: &effects)
-    case .setPaused(let key, true):
-      let schedule = try state.schedules.find(key)
-      // Only an operator can pause the schedule of another user.
-      if !user.isEmpty, user != key.user {
-        if !schedule.isPausedByOperator { record(.pausedByOperator(key), into: &effects) }
-      } else if !schedule.isPaused {
-        record(.paused(key, true), into: &effects)
+    case .setPaused(let key, let isPaused):
+      for change in try state.changes(pausing: isPaused, key, by: user, at: wall) {
+        record(change, into: &effects)
       }
-    case .setPaused(let key, false):
-      let schedule = try state.schedules.find(key)
-      guard schedule.isPaused else { break }
-      try state.checkMayRun(schedule, by: user)
-      record(state.schedules.skipping(schedule, through: wall), into: &effects)
-      record(.paused(key, false), into: &effects)
     case .run(let key):
       let schedule = try state.schedules.find(key)
       try state.checkMayRun(schedule, by: user)
