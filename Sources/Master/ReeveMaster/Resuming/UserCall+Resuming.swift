@@ -107,13 +107,11 @@ extension UserCall {
   }
 
   /// Empty: the job doesn't exist.
-  private func allParts(of id: JobID) async throws -> [JobCopy] {
+  private func allParts(of id: JobID) async throws(Refusal) -> [JobCopy] {
     var parts = await cluster.copies(.job(id, limit: 1))
     guard let head = parts.first, head.spec.isOpen else { return parts }
-    try await forEachPart(of: job(id.text)) { part in
-      if part.number != head.number { parts.append(part) }
-      return true
-    }
+    var pages = PartPages(of: try await job(id.text), call: self)
+    while let page = try await pages.next() { parts += page.filter { $0.number != head.number } }
     return parts
   }
 

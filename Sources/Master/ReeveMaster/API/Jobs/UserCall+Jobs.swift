@@ -57,26 +57,14 @@ extension UserCall {
   }
 
   /// Passes copies of a job's parts with tasks to `body`, until it returns `false`.
-  ///
-  /// The job of a framework can have very many parts, so only one page of them is in memory.
-  /// - Throws: a refusal if the archive should have missing parts, and is incomplete or can't be read.
   func forEachPart(
     of job: JobProgress,
     _ filter: PartFilter = PartFilter(),
     _ body: (JobCopy) async throws -> Bool
   ) async throws {
-    var filter = filter
-    var nextPosition = 0
-    while nextPosition < job.counts.total {
-      let page = await cluster.copies(.parts(job.reference, filter))
-      let positionCount = page.last.map { $0.position + $0.layout.count } ?? job.counts.total
-      let hasGaps = page.reduce(nextPosition) { $0 + $1.layout.count } < positionCount
-      if hasGaps, await onThread({ !runtime.archive.isComplete }) {
-        throw Refusal.incompleteArchive(for: job)
-      }
+    var pages = PartPages(of: job, filter, call: self)
+    while let page = try await pages.next() {
       for part in page { guard try await body(part) else { return } }
-      filter.after = page.last?.lastTask ?? filter.after
-      nextPosition = positionCount
     }
   }
 
@@ -201,7 +189,7 @@ extension OperatorCommand {
 }
 
 extension Refusal {
-  fileprivate static func incompleteArchive(for job: JobProgress) -> Refusal {
+  static func incompleteArchive(for job: JobProgress) -> Refusal {
     Refusal(
       .unavailable,
       field: "archive",
