@@ -17,8 +17,7 @@ struct LongOffersScenario: Scenario {
 
   private static let id = "long"
   private static let slice = ReeveFramework.Resources(cpus: 1)
-  /// An accept uses up its offer, so many small demands are needed for many small accepts at once.
-  private static let demands = (0..<200).map { Demand(key: UInt32($0), resources: slice, count: $0 % 10 + 1) }
+  private static let demandsMax = 200
 
   @concurrent func run(_ setting: BenchSetting, report: @escaping @Sendable (Figure) -> Void) async throws {
     let run = LongRun(name, setting)
@@ -27,7 +26,7 @@ struct LongOffersScenario: Scenario {
       options.environment = userVariables
       try await Framework.with(options) { framework in
         async let results: Void = Self.acknowledgeResults(setting.tasks, of: framework, in: run)
-        try await launch(setting.tasks, in: framework, report)
+        try await launch(setting.tasks, in: framework, Self.demands(forNodes: run.nodes), report)
         try await results
         try await framework.tearDown()
       }
@@ -37,7 +36,17 @@ struct LongOffersScenario: Scenario {
     }
   }
 
-  private func launch(_ count: Int, in framework: Framework, _ report: @Sendable (Figure) -> Void)
+  /// An accept uses up its offer, so many small accepts at once need many demands. Ten of them fit on a node.
+  private static func demands(forNodes count: Int) -> [Demand] {
+    (0..<min(10 * count, demandsMax)).map { Demand(key: UInt32($0), resources: slice, count: $0 % 10 + 1) }
+  }
+
+  private func launch(
+    _ count: Int,
+    in framework: Framework,
+    _ demands: [Demand],
+    _ report: @Sendable (Figure) -> Void
+  )
     async throws
   {
     var unlaunched = Array((0..<count).reversed())
@@ -45,7 +54,7 @@ struct LongOffersScenario: Scenario {
     var rejections = 0
     var offerBatches = framework.offers.makeAsyncIterator()
     while !unlaunched.isEmpty {
-      try await framework.demand(Self.demands)
+      try await framework.demand(demands)
       guard let offers = await offerBatches.next() else { throw Self.earlyEnd }
       try await withThrowingTaskGroup(of: Answer.self) { group in
         for offer in offers {

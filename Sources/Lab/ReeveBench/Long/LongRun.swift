@@ -43,6 +43,8 @@ final class LongRun: Sendable {
     self.setting = largeSetting
   }
 
+  var nodes: Int { setting.nodes }
+
   func record(ended count: Int) { endedTasks.store(count, ordering: .relaxed) }
 
   /// Runs the work on a new cluster, and checks that each task has ended exactly once.
