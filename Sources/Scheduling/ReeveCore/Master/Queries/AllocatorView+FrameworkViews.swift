@@ -70,10 +70,7 @@ extension AllocatorView {
         ? (.noDemand, "The framework has no demand.")
         : (.offered, "The whole demand is offered. Waiting for the framework's answer.")
     }
-    if account.awaitsArchive {
-      return (.limit, "The user's ended tasks fill --max-stored. Offers continue when they are archived.")
-    }
-    if account.lacksRole { return (.limit, "The framework's user can't use its role any more.") }
+    if let sentence = account.sentenceAboutPause { return (.limit, sentence) }
     if account.isSilenced(at: now) {
       return (
         .resting, "The framework didn't answer offers that others needed. It gets new ones after a delay."
@@ -306,5 +303,15 @@ extension AllocatorView {
     var allowedAmounts = requested
     for (name, millis) in limit.custom { allowedAmounts[name] = min(requested[name], millis) }
     return min(standard ?? .infinity, allowedAmounts.dominantShare(of: total))
+  }
+}
+
+extension FrameworkSession {
+  /// Says why the framework's user gets no offers at present.
+  fileprivate var sentenceAboutPause: String? {
+    if awaitsArchive {
+      return "The user's ended tasks fill --max-stored. Offers continue when they are archived."
+    }
+    return lacksRole ? "The framework's user can't use its role any more." : nil
   }
 }

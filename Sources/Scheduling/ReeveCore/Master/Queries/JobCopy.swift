@@ -91,7 +91,7 @@ extension MasterCore {
       return jobs[cluster.state.jobs.index(after: task)...].prefix(limit).map(copy)
     case .dependent(let ids):
       let heads = Set(ids.compactMap { cluster.state.jobs[$0] })
-      let dependent = state.dependent(needing: heads)?.job ?? revocableJob(needing: heads)?.job
+      let dependent = state.dependent(needing: heads)?.job ?? pinnedJobs.revocableJob(needing: heads)?.job
       return dependent.map { copies(.number($0)) } ?? []
     }
   }

@@ -304,14 +304,6 @@ extension JobTable {
     openJobs[head]?.isOver ?? (self[head].counts.unfinished == 0)
   }
 
-  /// Results of a job's tasks. An open job that was stopped counts as one more cancelled task.
-  func outcomes(of head: JobNumber) -> DependencyOutcome {
-    var outcomes = DependencyOutcome(counts(of: head))
-    if let openJob = openJobs[head], openJob.isStopped { outcomes.count(.cancelled, 1) }
-    outcomes.excuseSkipped(isOver: isOver(head))
-    return outcomes
-  }
-
   mutating func close(_ head: JobNumber, _ reason: FailureReason, at wall: WallTime) {
     openJobs[head]?.close(reason, at: wall)
     addBytes(0, to: head)
