@@ -77,7 +77,7 @@ extension ClusterTests.ParallelTests {
       }
     }
 
-    @Test func `a task that can't get its account fails with the next step`() async throws {
+    @Test func `a task that can't get its account waits, and says the next step`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         chmod(cluster.directory, 0o755)
         let (closed, program) = ("\(cluster.directory)/closed", try Built.reeve())
@@ -91,10 +91,16 @@ extension ClusterTests.ParallelTests {
         let ended = try await cluster.shell(
           Self.prelude(cluster) + #"""
             for i in $(seq 600); do reeve nodes | grep -q 'strict.* up' && break; sleep 0.05; done
-            reeve run --sandbox --constraint node=strict -- id -un
-            as nobody run --sandbox --constraint node=strict -- id -un
+            refused() {
+              "$@" 2>said &
+              until grep -qs ' the tasks of ' said; do sleep 0.05; done
+              cat said >&2; rm said
+            }
+            refused reeve run --sandbox --constraint node=strict -- id -un
+            refused as nobody run --sandbox --constraint node=strict -- id -un
             reeve token create --user no-such-user --access user --expires 1h > login; chmod 600 login
-            REEVE_TOKEN_FILE=$PWD/login reeve run --sandbox -- id -un
+            refused env REEVE_TOKEN_FILE=$PWD/login reeve run --sandbox -- id -un
+            reeve cancel $(reeve ps -o name) >/dev/null; wait
             """#
         )
         #expect(ended.stdout.isEmpty, "\(ended)")

@@ -60,6 +60,9 @@ package enum CoverageMark: Int, Sendable, CaseIterable {
   /// Attempts that got more memory while they ran, and those that had too little.
   case resized
   case ranOutOfMemory
+  // The master's answers to running tasks that ask for other CPUs.
+  case resizeAdmitted
+  case resizeDenied
   // Attempts that were lost or returned, and turns of agents in which launches waited for resources.
   case lost
   case returned

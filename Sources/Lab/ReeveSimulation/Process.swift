@@ -77,6 +77,8 @@ struct MasterProcess: Sendable {
   var requests: [RequestNumber: (connection: ConnectionID, tag: Int)] = [:]
   var nextRequest: UInt64 = 1
   var commandKeys: [RequestNumber: UInt64] = [:]
+  /// The resizes that wait for their admission, with their agents.
+  var resizes: [RequestNumber: (agent: Int, request: ResizeRequest)] = [:]
   /// Unanswered requests of frameworks, with their session and their serial number there.
   var frameworkRequests: [RequestNumber: (session: SessionNumber, serial: UInt64)] = [:]
   /// The longest time that a sync takes.

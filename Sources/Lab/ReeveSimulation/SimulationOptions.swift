@@ -74,6 +74,8 @@ package struct SimulationOptions: Sendable {
   var hasDataSet: Bool { bug == nil ? seed % 17 < 3 : bug == .ignoresDataSetGaps }
   /// Whether supervisors delay results, in case a shutdown has ended the tasks.
   var delaysResults: Bool { bug == nil && seed % 19 < 6 }
+  /// Whether running tasks ask for other CPUs during the faults.
+  var resizesAttempts: Bool { bug == nil && seed % 23 < 6 }
   /// Whether two users compete for a node with equal tasks.
   var hasRivals: Bool { bug == .favoursUser || seed.isMultiple(of: 20) }
   /// Whether the allocator follows the rules of a large cluster.

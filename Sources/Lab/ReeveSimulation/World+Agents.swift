@@ -327,6 +327,7 @@ extension World {
     if options.hasWindows { checkWindows(of: agentIndex) }
     scanDataSet(on: agentIndex)
     if options.hasHooks { resumeAfterHookFailure(agentIndex) }
+    if options.resizesAttempts { requestResize(on: agentIndex) }
     for process in agents[agentIndex].machine.running where process.mayGrowMemory {
       let nearlyAll = process.resources.memory / 100 * 95
       agents[agentIndex].core?.handle(.usesMemory(process.spawn.attempt, nearlyAll), at: time, into: &effects)
@@ -364,6 +365,7 @@ extension World {
     case .resize(let attempt, let resources, _): resize(attempt, to: resources, on: agentIndex)
     case .handOver: handOver(on: agentIndex)
     case .sync(let sync): beginSync(sync, on: agentIndex)
+    case .answer(let ticket, .failure): reportSize(of: AttemptID(ticket), on: agentIndex)
     case .warn, .signal, .answer, .driver, .stopFetch: break
     case .hook(let hook): runHook(hook, on: agentIndex)
     case .kill(let attempt, let reason, let grace): kill(attempt, reason, grace, on: agentIndex)

@@ -17,8 +17,10 @@ extension World {
 
   mutating func recoverHooks(of agentIndex: Int) {
     let machine = agents[agentIndex].machine
+    var owners = machine.hooks.unfinished.mapValues { _ in "" }
+    for process in machine.running { owners[process.spawn.attempt]? = process.spawn.shared.user }
     agents[agentIndex].core?.useHooks(
-      unfinished: machine.hooks.unfinished.keys.sorted(),
+      unfinished: owners,
       ended: Set(machine.ends.map(\.attempt)),
       failure: machine.hooks.failure
     )
@@ -61,12 +63,22 @@ extension World {
     reportViolation(SimulatedHooks.invariant, "\(spawn.attempt) starts outside them")
   }
 
-  /// Runs at each tick of an agent. Sooner or later, an operator resumes a node that a hook has drained.
+  /// Runs at each tick of an agent. Sooner or later, an operator resumes a node that a hook has drained, and releases
+  /// the jobs that it has held.
   mutating func resumeAfterHookFailure(_ agentIndex: Int) {
-    guard let node = agents[agentIndex].location?.node,
-      master.core.state.registry.drains[node]?.record.reason == Self.hookFailure, random.chance(0.3)
-    else { return }
-    let request = Request.order(.resume([agents[agentIndex].name]), [])
-    clients[0].plannedRequests.append(Client.PlannedRequest(request: request, time: now, mayBeUnknown: true))
+    var requests: [Request] = []
+    if let node = agents[agentIndex].location?.node,
+      master.core.state.registry.drains[node]?.record.reason.hasSuffix(Self.hookFailure) == true
+    {
+      requests.append(.order(.resume([agents[agentIndex].name]), []))
+    }
+    if agentIndex == 0 {
+      requests += master.core.state.jobsHeldForProlog.map { .order(.release, [TaskSelector(job: $0.text)]) }
+    }
+    for request in requests where random.chance(0.3) {
+      clients[0].plannedRequests.append(
+        Client.PlannedRequest(request: request, time: now, mayBeUnknown: true)
+      )
+    }
   }
 }

@@ -148,6 +148,7 @@ extension World {
     }
     agents[agentIndex].machine.running[index].resources = resources
     invariants.tally[.resized] += 1
+    reportSize(of: attempt, on: agentIndex)
   }
 
   /// Records the reason and signals an attempt. A later kill command can only shorten the grace period.

@@ -15,6 +15,7 @@ extension World {
     master.sessions.removeAll()
     master.requests.removeAll()
     master.frameworkRequests.removeAll()
+    master.resizes.removeAll()
     var effects: [MasterEffect] = []
     let term = Term(max(replayedState.term.rawValue, bitFlips.highestTerm) + 1)
     addTrace(.master, 10, "leads in term \(term), with \(master.disk.durable.count) facts")
@@ -182,12 +183,14 @@ extension World {
       notify(sentRequest.session, .reply(sentRequest.serial, result))
     case .answered(let request, let answer) where share.calls[request] != nil:
       endDataSetCall(request, with: answer)
+    case .accessAnswered(let request, let result):
+      endAdmission(request, isGranted: (try? result.get()) != nil)
     case .located(let request, let nodeLocation):
       guard let pendingRequest = master.requests.removeValue(forKey: request) else { return }
       send(.located(nodeLocation), on: pendingRequest.connection, from: .master)
     case .submitted(let request, _), .obeyed(let request, _), .forgotten(let request, _),
       .answered(let request, _), .copied(let request, _), .holdersFound(let request, _),
-      .watchEnded(let request, _), .followRefused(let request, _), .accessAnswered(let request, _):
+      .watchEnded(let request, _), .followRefused(let request, _):
       guard let pendingRequest = master.requests.removeValue(forKey: request) else { return }
       send(.answer(pendingRequest.tag, effect), on: pendingRequest.connection, from: .master)
     case .progress(let request, _), .followed(let request, _):

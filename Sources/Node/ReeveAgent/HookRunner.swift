@@ -13,7 +13,7 @@ import ReeveRuntime
 /// |---|---|
 /// | `ATTEMPT` | the variables of an attempt that still needs its epilog |
 /// | `ATTEMPT-process` | the stamp of its last program |
-/// | `failure` | a failure that the master hasn't confirmed |
+/// | `failure` | a failure that the master hasn't answered |
 struct HookRunner: Sendable {
   private let options: HealthOptions
   private let node: String
@@ -48,7 +48,8 @@ struct HookRunner: Sendable {
   /// Tells a new core about the unfinished work of an earlier agent.
   func recover(_ core: inout AgentCore, _ state: SupervisorState) {
     let ended = (state.ended.map(\.attempt) + state.failed.map(\.attempt)).map { AttemptID($0) }
-    core.useHooks(unfinished: variables.all.keys.sorted(), ended: Set(ended), failure: read("failure"))
+    let owners = variables.all.mapValues { $0["REEVE_JOB_USER"] ?? "" }
+    core.useHooks(unfinished: owners, ended: Set(ended), failure: read("failure"))
   }
 
   func perform(_ effect: HookEffect) {

@@ -36,7 +36,13 @@ extension ProcessExecutor {
           let killReason = restoring.withLock { $0.removeValue(forKey: spawn.attempt) } ?? .none
           guard killReason == .none else { return abandon(spawn, on: node, killReason, "") }
           guard error is PathThreads.Timeout else {
-            return abandon(spawn, on: node, .couldNotStart, "\(error)")
+            return abandon(
+              spawn,
+              on: node,
+              .couldNotStart,
+              "\(error)",
+              isRefusal: error is TaskAccounts.Unusable
+            )
           }
           abandon(spawn, on: node, .dataUnavailable, "An input can't be read: \(error).")
         }
@@ -144,7 +150,8 @@ extension ProcessExecutor {
     _ spawn: AgentEffect.Spawn,
     on node: NodeNumber,
     _ reason: FailureReason,
-    _ message: String
+    _ message: String,
+    isRefusal: Bool = false
   ) {
     let name = spawn.keptAs
     live.remove(spawn.attempt)
@@ -154,7 +161,7 @@ extension ProcessExecutor {
     UploadMark.removeUploads(from: work)
     sandboxes.giveBack(spawn.attempt, [.stdout, .stderr, .work], name: name, hasFailed: true)
     let now = WallTime(Date())
-    let end = TaskEnd(
+    var end = TaskEnd(
       attempt: spawn.attempt,
       task: spawn.task,
       node: node,
@@ -163,6 +170,7 @@ extension ProcessExecutor {
       ended: now,
       detail: TaskEnd.Detail(message: message)
     )
+    end.detail?.isRefusal = isRefusal
     post([.ended(end)])
   }
 }

@@ -93,7 +93,7 @@ final class ProcessExecutor: Executor {
           guard spawn.needsFiles else { return request }
           fillSandbox(of: spawn, on: node, for: request)
         } catch {
-          abandon(spawn, on: node, .couldNotStart, "\(error)")
+          abandon(spawn, on: node, .couldNotStart, "\(error)", isRefusal: error is TaskAccounts.Unusable)
         }
         return nil
       }
@@ -177,6 +177,7 @@ final class ProcessExecutor: Executor {
     }
     let limit = Self.supervisorLimit(of: new.metadata)
     supervisor.change(attempt.rawValue, new.limits, timeLimit: limit, tag: new.metadata.bytes)
+    live.resizing.noteSize(of: attempt)
   }
 
   func answer(_ ticket: UInt64, _ result: Result<Resources, Refusal>) { live.resizing.answer(ticket, result) }

@@ -85,6 +85,7 @@ extension TaskEnd {
       ended: now,
       detail: Detail(message: isShutdown ? "The node was shut down." : message)
     )
+    detail?.isRefusal = failure.step == .fork && [EUSERS, EAGAIN].contains(failure.errno)
     guard tag.image != nil, failure.step == .program, !isShutdown else { return }
     // The supervisor starts `reeve-driver --prepare`, which itself reports a driver that can't be started.
     let advice =

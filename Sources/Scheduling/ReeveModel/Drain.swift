@@ -5,6 +5,8 @@ package struct Drain: Hashable, Sendable {
   package var record: DrainRecord
   /// Whether the drain belongs to a maintenance window, and ends with it.
   package var isMaintenance: Bool
+  /// The user for whose task a prolog or an epilog has failed. Empty: none.
+  package var culprit = ""
 
   package init(endsAt: WallTime? = nil, record: DrainRecord = DrainRecord(), isMaintenance: Bool = false) {
     (self.endsAt, self.record, self.isMaintenance) = (endsAt, record, isMaintenance)
@@ -60,14 +62,21 @@ package enum WindowChange: Hashable, Sendable {
   }
 }
 
-/// Tells a rack whether a node is drained, and its maintenance windows.
+/// Tells a rack whether a node is drained, its maintenance windows, and the users that it refuses.
 package struct ServiceChange: Hashable, Sendable {
   package var node: NodeNumber
   package var isDrained: Bool
   /// Sorted by start.
   package var windows: [Range<WallTime>]
+  /// Sorted.
+  package var barredUsers: [String] = []
+  /// The node returns to service, if the failure of this task has taken it out.
+  package var excusedTask: TaskNumber?
 
   package init(node: NodeNumber, isDrained: Bool, windows: [Range<WallTime>] = []) {
     (self.node, self.isDrained, self.windows) = (node, isDrained, windows)
   }
+
+  /// Whether the node takes the tasks of all users, now and later.
+  package var isUnrestricted: Bool { !isDrained && windows.isEmpty && barredUsers.isEmpty }
 }

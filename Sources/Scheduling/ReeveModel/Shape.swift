@@ -30,6 +30,13 @@ package struct Shape: Hashable, Sendable {
   }
 
   package var isGang: Bool { nodes > 1 }
+
+  /// The shape for which a node is also suitable if it refuses the task's user at present.
+  package var ignoringBars: Shape {
+    var shape = self
+    shape.constraints.removeAll { $0.attribute == NodeBar.attribute }
+    return shape
+  }
 }
 
 extension TaskTemplate {

@@ -68,7 +68,7 @@ package enum LocalClusterNotice {
 
   /// Names the nodes that are up and take no tasks, with the reason.
   package static func unhealthy(_ nodes: [Reeve_Api_V1_Node]) -> [String] {
-    nodes.filter { !$0.problem.isEmpty && $0.state != .failing }.prefix(namesMax).map {
+    nodes.filter { !$0.problem.isEmpty && $0.state != .failing && $0.state != .up }.prefix(namesMax).map {
       "reeve: \($0.name) gets no tasks: \($0.problem)"
     }
   }

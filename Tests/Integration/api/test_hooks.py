@@ -157,7 +157,7 @@ def test_a_task_keeps_its_result_if_its_node_is_lost_during_the_epilog():
     for pid in agents:
         send_signal(pid, signal.SIGSTOP)
     try:
-        site.await_phase("done", "completed")
+        site.await_phase("done", "succeeded")
     finally:
         for pid in agents:
             send_signal(pid, signal.SIGCONT)

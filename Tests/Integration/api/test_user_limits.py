@@ -164,10 +164,9 @@ def test_each_way_to_add_work_meets_the_limits():
     await_start("growing")
     assert "requests 2h1m" in eve.denied("resize", "growing", "--time", "+61m")
     cluster.reeve("resize", "growing", "--time", "3h")
-    # An agent lets a task grow if the master doesn't answer in time.
-    wait_for("the counted growth", lambda: [eve("resize", "growing", "--cpus", cpus) for cpus in ["1", "1.5"]] and eve.cpus() == 1.5)
-    grow = lambda: cluster.try_reeve("resize", "growing", "--cpus", "+0.01", env=eve.environment).stderr
-    wait_for("the rejected growth", lambda: "uses 1.5 CPUs" in grow())
+    eve("resize", "growing", "--cpus", "1.5")
+    assert eve.cpus() == 1.5
+    assert "uses 1.5 CPUs" in eve.denied("resize", "growing", "--cpus", "+0.01")
     eve("submit", "--id", "small", "--cpus", "0.5", *SLEEP)
     os.kill(cluster.masters()[0], signal.SIGKILL)
     wait_for("the next master", lambda: "limited to 1.5 CPUs and uses 1.5" in cluster.try_reeve("explain", "small").stdout)

@@ -97,10 +97,12 @@ def test_all_tasks_and_guests_of_a_user_share_one_limit_of_processes(site):
         start(site.eve, "forks", 1, "--cpus=0.5", "--", "perl", "-e", FORK_UNTIL_REJECTED, site.public / "full")
         support.wait_for("the last fork", (site.public / "full").exists)
         assert figure(site, site.eve, "pids.current") == PROCESSES
-        assert "too many processes" in site.eve.try_reeve("run", "--", "true").stderr
+        sweep = site.eve.submit(*TINY, "--array=1-20", "--", "true")
+        support.wait_for("the reason", lambda: "too many processes" in site.eve.reeve("explain", sweep))
         assert "too many processes" in site.eve.try_reeve("exec", "idle", "--", "true").stderr
         site.bob.reeve("run", "--", "sh", "-c", "true | cat")
         stop(site.eve, "idle", "forks")
+    site.eve.reeve("wait", "-q", sweep)
     site.eve.reeve("run", "--", "sh", "-c", "true | cat")
 
 

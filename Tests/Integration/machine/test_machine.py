@@ -121,7 +121,7 @@ def test_the_tasks_of_a_user_share_a_limit_of_processes(guest):
         guest.start("idle", ": >idle; exec sleep 9999")
         guest.start("forks", forks)
         assert guest.output(f"cat {group_of('alice')}/pids.current") == "20"
-        assert "too many processes" in guest.run("alice reeve run -n --cpus 0.1 -- true").stderr
+        assert "too many processes" in guest.run("alice timeout 60 reeve run -n --cpus 0.1 -- true").stderr
         assert guest.output(f"{AS_DAEMON} reeve run -n --sandbox --cpus 0.1 -- sh -c 'id -un | cat'") == "daemon"
     finally:
         guest.run("for job in idle forks; do reeve cancel $job || true; done; reeve wait -q idle forks")

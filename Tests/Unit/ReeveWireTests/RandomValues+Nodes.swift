@@ -8,7 +8,7 @@ extension RandomValues {
       interruption: some { $0.one(of: InterruptionStage.allCases) },
       stopTime: wall()
     )
-    health.requestsDrain = bool()
+    health.hookFailure = some { HookFailure($0.bool() ? .prolog : .epilog, task: $0.task(), user: $0.word()) }
     return health
   }
 
@@ -78,6 +78,7 @@ extension RandomValues {
     orders.acknowledged = list { $0.attempt() }
     orders.recalled = list { $0.attempt() }
     orders.confirmsDrain = bool()
+    orders.excusedTask = some { TaskNumber($0.bits(62) + 1) }
     orders.promisedMemory = some { $0.list { $0.promise() } }
     orders.windows = some { $0.list { $0.window().period } }
     orders.recordedPowerCut = WriteEpoch(u32())

@@ -161,6 +161,7 @@ extension RandomValues {
     setback.retries = UInt16(bits(16))
     setback.retriedAt = wall()
     setback.lostAt = wall()
+    setback.lostSize = bits(1) == 0 ? nil : AttemptSize(resources(), since: wall())
     setback.reason = reason()
     setback.status = i32()
     setback.preemptions = UInt8(bits(8))

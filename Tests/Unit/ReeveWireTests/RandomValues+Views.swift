@@ -28,7 +28,24 @@ extension RandomValues {
   }
 
   mutating func serviceChange() -> ServiceChange {
-    ServiceChange(node: node(), isDrained: bool(), windows: list(0...2) { $0.window().period })
+    var change = ServiceChange(node: node(), isDrained: bool(), windows: list(0...2) { $0.window().period })
+    change.barredUsers = list(0...2) { $0.word() }
+    change.excusedTask = some { TaskNumber($0.bits(62) + 1) }
+    return change
+  }
+
+  mutating func limitChange() -> LimitChange {
+    if bool() {
+      var size = AttemptSize(resources(), since: wall())
+      size.earlierExcess = UsageSum.ResourceTime(cpu: Double(i32()), memory: Double(i32()))
+      return .size(task(), size)
+    }
+    guard bool() else { return bool() ? .user(userRecord()) : .prologHold(JobNumber(u32()), reason: word()) }
+    var bar = NodeBar(node: node(), user: word(), cause: one(of: NodeBar.Cause.allCases), reason: word())
+    bar.job = JobNumber(u32())
+    bar.duration = .milliseconds(Int64(u32()))
+    bar.phase = one(of: NodeBar.Phase.allCases)
+    return .bar(bar)
   }
 
   mutating func userRecord() -> UserRecord {
@@ -106,7 +123,7 @@ extension RandomValues {
     case 49: .jobUnarchived(archivedJob())
     case 59: .scheduleChanged(scheduleChange())
     case 50: .jobsForgotten(list { JobNumber($0.u32()) })
-    case 51: .limitChanged(.user(userRecord()))
+    case 51: .limitChanged(limitChange())
     case 52: .gangAssigned(task(), first: AttemptID(bits(60)), nodes: list(2...5) { $0.node() })
     case 53: .membersStarted(list { $0.start() })
     case 54: .membersEnded(list { $0.end() })
@@ -125,6 +142,7 @@ extension RandomValues {
     detail.awaitsEpilog = bool()
     (detail.members, detail.isDisconnected) = (list(0...2) { $0.memberResult() }, bool())
     detail.exceedsLosses = bool()
+    detail.isRefusal = bool()
     detail.gpuUse = some { GPUUse(loadMillis: 250, peakMebibytes: $0.u32()) }
     return detail
   }

@@ -35,12 +35,26 @@ struct RunJob: ForegroundJob {
 
   /// Tells people at a terminal that the job is queued, if it doesn't start soon.
   func reportStart(of id: JobID) {
-    guard StandardError.isTerminal else { return }
     Task {
-      try? await Task.sleep(for: Self.silentQueueTime)
-      let task = try? await client.task(TaskSelector(job: id, task: job.taskNames[0]), details: false)
-      guard let task, let notice = RunNotice.queue(task) else { return }
-      StandardError.write("reeve: \(notice)\n")
+      try await Task.sleep(for: Self.silentQueueTime)
+      let task = try await client.task(TaskSelector(job: id, task: taskName), details: false)
+      guard let notice = RunNotice.queue(task) else { return }
+      if StandardError.isTerminal { StandardError.write("reeve: \(notice)\n") }
+      try await reportRefusal(of: id)
+    }
+  }
+
+  /// Says why the nodes refuse the task, or why it is held. Such a wait may never end by itself.
+  private func reportRefusal(of id: JobID) async throws {
+    var pause = Self.silentQueueTime
+    while true {
+      let explanation = try await client.explain(taskName, in: id.text)
+      guard RunNotice.queue(explanation.task) != nil else { return }
+      if [.failing, .held].contains(explanation.code) {
+        return StandardError.write("reeve: job \(id) waits: \(explanation.message)\n")
+      }
+      try await Task.sleep(for: pause)
+      pause *= 2
     }
   }
 

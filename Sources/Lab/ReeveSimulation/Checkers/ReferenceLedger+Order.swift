@@ -17,9 +17,9 @@ extension ReferenceLedger {
   var tasksAtLimit: Set<Int> {
     var limited: Set<Int> = []
     for user in users.values {
-      let used = usage(of: user.name)
+      let used = limitedUse(of: user.name)
       for index in tasks.indices where tasks[index].state == .queued && tasks[index].user == user.name {
-        if !user.allows(used + tasks[index].amounts) { limited.insert(index) }
+        if !user.allows(used + tasks[index].limitedAmounts) { limited.insert(index) }
       }
     }
     return limited
@@ -83,7 +83,16 @@ extension ReferenceLedger {
     tasks.indices.reduce(into: .zero) { sum, index in
       guard tasks[index].state.hasAttempt, tasks[index].user == user
       else { return }
-      sum += tasks[index].assignedAmounts
+      sum += tasks[index].heldAmounts
+    }
+  }
+
+  /// The resources of a user's attempts, as its limit counts them.
+  func limitedUse(of user: String) -> ResourceSet { limitedUse { tasks[$0].user == user } }
+
+  func limitedUse(ofTasksAt isCounted: (Int) -> Bool) -> ResourceSet {
+    tasks.indices.reduce(into: .zero) { sum, index in
+      if tasks[index].state.hasAttempt, isCounted(index) { sum += tasks[index].limitedUse }
     }
   }
 

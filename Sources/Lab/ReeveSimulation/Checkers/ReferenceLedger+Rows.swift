@@ -61,6 +61,8 @@ extension ReferenceLedger {
     /// The resources of both templates. They are stored, because computed properties copy the whole task.
     var amounts: ResourceSet
     var assignedAmounts: ResourceSet
+    /// The last journaled size of its last attempt. `nil`: it has its request.
+    var size: Resources?
     var edges: [LedgerDependency]
     var dependents: [Int] = []
     var priority: Int32
@@ -88,6 +90,14 @@ extension ReferenceLedger {
     var reason = FailureReason.none
 
     var isEndOrdered: Bool { isCancelOrdered || isRestartOrdered }
+    var heldAmounts: ResourceSet {
+      var amounts = assignedAmounts
+      amounts.standard = size ?? amounts.standard
+      return amounts
+    }
+    /// The amounts that its next attempt adds to limits, and those of its last one.
+    var limitedAmounts: ResourceSet { amounts.withMaximum(of: template) }
+    var limitedUse: ResourceSet { heldAmounts.withMaximum(of: assignedTemplate) }
     var readsData: Bool { !template.inputs.isEmpty }
     var shape: Shape {
       var shape = template.shape
@@ -104,6 +114,15 @@ extension ReferenceLedger {
       missing = attempt
       requeue()
     }
+  }
+}
+
+extension ResourceSet {
+  /// Limits count the memory to which a task can grow.
+  fileprivate func withMaximum(of template: borrowing TaskTemplate) -> ResourceSet {
+    var amounts = self
+    amounts.standard.memory = Swift.max(standard.memory, template.memoryMax ?? 0)
+    return amounts
   }
 }
 

@@ -132,6 +132,7 @@ struct ReferenceLedger: Sendable {
       updateUrgencies()
     case .resized(let runs, let change): for task in tasks(in: runs) { resize(task.index - 1, by: change) }
     case .seriesBegan(let runs): beginSeries(tasks(in: runs))
+    case .limitChanged(.size(let task, let size)): tasks[task.index - 1].size = size.resources
     case .limitChanged(let change):
       if case .user(let record) = change { users[record.name] = record }
       updateUrgencies()
@@ -169,6 +170,7 @@ struct ReferenceLedger: Sendable {
     tasks[task.index - 1].state = .assigned
     tasks[task.index - 1].attempt = attempt
     tasks[task.index - 1].isRestartOrdered = false
+    tasks[task.index - 1].size = nil
     tasks[task.index - 1].assignedTemplate = tasks[task.index - 1].template
     for rank in 0..<members { taskOf[attempt.advanced(by: rank)] = task.index }
     highestAttempt = max(highestAttempt, attempt.advanced(by: members - 1))

@@ -87,7 +87,7 @@ struct InvariantChecks: Sendable {
 
   init(_ options: SimulationOptions) {
     checkers = [
-      Attempts(), SingleEndCheck(), Dependencies(), PolicyOrder(), UserOrder(), UserLimitCheck(),
+      Attempts(), SingleEndCheck(), Dependencies(), PolicyOrder(), UserOrder(), LimitCheck(),
       Cancellation(), SingleEffectCheck(),
       CapacityCheck(),
       Launches(), Matching(),

@@ -1,13 +1,14 @@
 import ReeveCore
 import ReeveModel
 
-/// Compares the usage in the state of each leader with the attempts in the journal.
+/// Compares the usage in the state of each leader with the integral of the sizes of the attempts in the journal.
 struct UsageSums: Checker {
   static let invariant = "the usage sums count each attempt once"
 
   private var starts: [AttemptID: WallTime] = [:]
   private var losses: [AttemptID: TaskEnd] = [:]
-  private var addedCPUMillis: [TaskNumber: Int64] = [:]
+  /// The sizes of each attempt, with the request at their time.
+  private var sizes: [AttemptID: [(since: WallTime, cpuMillis: Int64, requestedMillis: Int64)]] = [:]
   /// The requested and the wasted CPU seconds of each user.
   private var expected: [String: SIMD2<Double>] = [:]
   private var unsyncedEntries = 0
@@ -41,11 +42,12 @@ struct UsageSums: Checker {
         if let end = losses.removeValue(forKey: start.attempt) { count(end, isResumed: true, ledger) }
       }
     case .ended(let ends), .retried(let ends): for end in ends { count(end, ledger) }
-    case .limitChanged(.growth(let task, let resources)): addedCPUMillis[task] = resources.cpuMillis
-    case .returned(let attempts): for attempt in attempts { addedCPUMillis[attempt.task] = nil }
+    case .limitChanged(.size(let task, let size)):
+      guard let task = ledger.task(task) else { return }
+      let requested = task.assignedAmounts.standard.cpuMillis
+      sizes[task.attempt, default: []].append((size.since, size.resources.cpuMillis, requested))
     case .lost(let attempts, let wall):
       for lost in attempts {
-        addedCPUMillis[lost.task] = nil
         let started = starts[lost.attempt] ?? WallTime.none
         let end = TaskEnd(
           attempt: lost.attempt,
@@ -62,12 +64,25 @@ struct UsageSums: Checker {
   }
 
   private mutating func count(_ end: TaskEnd, isResumed: Bool = false, _ ledger: ReferenceLedger) {
-    let added = addedCPUMillis.removeValue(forKey: end.task) ?? 0
-    guard let task = ledger.task(end.task), end.started != .none else { return }
-    let cpuMillis = isResumed ? -task.template.resources.cpuMillis : task.assignedTemplate.resources.cpuMillis
-    let cpu = Double(cpuMillis * Int64(task.template.nodes) + added) / 1_000 * max(0, end.runTime.seconds)
+    guard let task = ledger.task(end.task), end.started != .none, end.runTime > .zero else { return }
+    // A resumed attempt takes over the task's present request.
+    let requested = (isResumed ? task.amounts : task.assignedAmounts).standard.cpuMillis
+    let milliSeconds = Double(requested) * end.runTime.seconds + excess(of: end, over: requested)
+    let cpu = (isResumed ? -milliSeconds : milliSeconds) / 1_000
     let isWasted = ![FailureReason.none, .cancelled, .jobStopped, .notNeeded].contains(end.reason)
     expected[task.user, default: .zero] += SIMD2(cpu, isWasted ? cpu : 0)
+  }
+
+  /// The integral of the CPU millis that an attempt has held beyond its request.
+  private func excess(of end: TaskEnd, over requested: Int64) -> Double {
+    guard let sizes = sizes[end.attempt], let last = sizes.last else { return 0 }
+    var sum = 0.0
+    for (size, next) in zip(sizes, sizes.dropFirst()) {
+      let seconds = Double(next.since.microseconds - size.since.microseconds) / 1e6
+      sum += Double(size.cpuMillis - next.requestedMillis) * seconds
+    }
+    let rest = Double(end.ended.microseconds - last.since.microseconds) / 1e6
+    return sum + Double(last.cpuMillis - requested) * min(max(0, rest), end.runTime.seconds)
   }
 
   private func violations(in ledger: UsageLedger) -> [String] {

@@ -84,9 +84,11 @@ struct PassingCheck: Sendable {
     // A launch may be on a silent node. It returns to the queue only when that node is lost.
     guard task.state != .assigned || !cluster.hasUnsettledNode else { return false }
     return !task.state.isTerminal
-      && cluster.ledger.users[task.user]?.allows(cluster.ledger.usage(of: task.user) + task.amounts) != false
+      && cluster.ledger.users[task.user]?.allows(
+        cluster.ledger.limitedUse(of: task.user) + task.limitedAmounts
+      ) != false
       && cluster.queueRoles.allSatisfy {
-        $0.name != task.role || $0.allows(endlessUsage(of: $0, in: cluster), and: task.amounts)
+        $0.name != task.role || $0.allows(endlessUsage(of: $0, in: cluster), and: task.limitedAmounts)
       }
       && cluster.suitableNodes(for: task.shape).filter {
         $0.fits(task.shape, beside: $0.processes.filter(\.isEndless))
@@ -115,7 +117,7 @@ struct PassingCheck: Sendable {
 }
 
 extension SimulatedMachine.Process {
-  fileprivate var isEndless: Bool {
+  var isEndless: Bool {
     spawn.template.timeLimit == nil
       && Behaviour(arguments: spawn.arguments).milliseconds >= Behaviour.nearlyEndless.milliseconds
   }

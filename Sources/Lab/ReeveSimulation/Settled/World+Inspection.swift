@@ -78,7 +78,7 @@ extension World {
       let health = agents[agentIndex].core?.health, health.isHealthy, health.interruption == nil,
       master.core.state.registry.has(location.node),
       master.core.state.registry[location.node].rack == location.rack,
-      master.core.state.registry.drains[location.node] == nil
+      master.core.state.registry.drains[location.node] == nil, !master.core.state.hasBars(on: location.node)
     else { return nil }
     return SettledNode(
       number: location.node,

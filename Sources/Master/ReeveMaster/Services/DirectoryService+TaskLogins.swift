@@ -29,7 +29,7 @@ extension DirectoryService {
     return reply
   }
 
-  /// Counts the new resources of an attempt on the calling node towards the limit of its owner.
+  /// Counts the new resources of an attempt on the calling node towards the limits of its owner and its role.
   @concurrent func admitResize(request: Reeve_V1_AdmitResizeRequest, context: ServerContext) async throws
     -> Reeve_V1_AdmitResizeReply
   {

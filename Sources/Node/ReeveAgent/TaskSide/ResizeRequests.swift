@@ -5,7 +5,7 @@ import ReeveNode
 import ReeveRuntime
 import ReeveWire
 
-/// Requests to change the resources of running attempts. The agent's core decides about them.
+/// Requests to change the resources of running attempts. The master admits them, and the agent's core finds the room.
 struct ResizeRequests: Sendable {
   let membership: AgentMembership
   let running: LockedDictionary<AttemptID, AttemptMetadata>
@@ -17,10 +17,15 @@ struct ResizeRequests: Sendable {
   private let turns = AsyncSemaphore(1)
   /// The keys of the last changes of each attempt. A new leader repeats the command of one that has died.
   private let appliedKeys = LatestValue<[AttemptID: [UInt64]]>()
+  /// The attempts whose size the master may not know.
+  private let unreported = AsyncStream<AttemptID>.makeStream()
 
   /// More than the changes that an attempt gets during a fail-over.
   private static let keysMax = 100
   private static let admissionTimeout = TimeSpan.seconds(3)
+  /// Longer than a fail-over.
+  private static let masterWait = Duration.seconds(30)
+  private static let retryPause = Duration.milliseconds(200)
 
   /// - Returns: The new resources of the attempt, after its limits have changed.
   func resize(_ attempt: AttemptID, _ change: ResourceChange, key: UInt64 = 0) async throws(Refusal)
@@ -40,25 +45,57 @@ struct ResizeRequests: Sendable {
   private func admitAndApply(_ change: ResourceChange, to attempt: AttemptID) async throws(Refusal)
     -> Resources
   {
-    guard let old = running[attempt], change.applied(to: old.resources) != old.resources else {
-      return try await apply(change, to: attempt)
-    }
-    // The master counts the larger amounts until the result is known.
+    guard let old = running[attempt] else { return try await apply(change, to: attempt) }
     let requested = change.applied(to: old.resources)
     try requested.validate(at: "")
+    defer { noteSize(of: attempt) }
+    // The master counts the larger amounts until the result is known.
     let counted = requested.maximum(old.resources)
-    if counted != old.resources { try await admit(counted, for: attempt, of: old.task) }
-    do throws(Refusal) {
-      let resources = try await apply(change, to: attempt)
-      if resources != counted { try? await admit(resources, for: attempt, of: old.task) }
-      return resources
-    } catch {
-      try? await admit(old.resources, for: attempt, of: old.task)
-      throw error
+    if counted != old.resources { try await awaitAdmission(counted, for: attempt, of: old.task) }
+    // The memory may have grown meanwhile.
+    var admitted = change
+    if change.memory != nil { admitted.memory = .to(requested.memory) }
+    return try await apply(admitted, to: attempt)
+  }
+
+  /// Makes sure that the master learns the size of an attempt.
+  func noteSize(of attempt: AttemptID) { unreported.continuation.yield(attempt) }
+
+  /// Reports the noted sizes, and those that an earlier agent may have left unreported.
+  func runUntilCancelled() async {
+    for attempt in running.all.keys { noteSize(of: attempt) }
+    for await attempt in unreported.stream where await !reportSize(of: attempt) {
+      try? await Task.sleep(for: Self.retryPause)
+      noteSize(of: attempt)
     }
   }
 
-  /// Lets the master check the owner's limit. Without an answer the request passes, because tasks outlive masters.
+  /// - Returns: `false` if no master has answered.
+  private func reportSize(of attempt: AttemptID) async -> Bool {
+    let pass = await turns.pass()
+    defer { pass.release() }
+    guard let current = running[attempt] else { return true }
+    do throws(Refusal) {
+      try await admit(current.resources, for: attempt, of: current.task)
+      return true
+    } catch { return error.code != .unavailable }
+  }
+
+  /// Repeats `admit` until a master answers. No attempt grows without that, because it could exceed a limit.
+  private func awaitAdmission(_ resources: Resources, for attempt: AttemptID, of task: TaskNumber)
+    async throws(Refusal)
+  {
+    let deadline = ContinuousClock.now + Self.masterWait
+    while true {
+      do throws(Refusal) { return try await admit(resources, for: attempt, of: task) } catch {
+        guard error.code == .unavailable, .now < deadline,
+          (try? await Task.sleep(for: Self.retryPause)) != nil
+        else { throw error }
+      }
+    }
+  }
+
+  /// Lets the master check the limits, and journal the new size.
   @concurrent private func admit(_ resources: Resources, for attempt: AttemptID, of task: TaskNumber)
     async throws(Refusal)
   {
@@ -72,8 +109,12 @@ struct ResizeRequests: Sendable {
         try await $0.admitResize(request, options: options)
       }
     } catch {
-      let refusal = MasterEndpoints.isGone(error) ? nil : Refusal(error)
-      if let refusal, refusal.code == .denied { throw refusal }
+      if !MasterEndpoints.isGone(error), let refusal = Refusal(error) { throw refusal }
+      throw Refusal(
+        .unavailable,
+        "no master has admitted the new size",
+        hint: "try again when a master leads"
+      )
     }
   }
 
@@ -89,14 +130,12 @@ struct ResizeRequests: Sendable {
     return resources
   }
 
-  /// The memory that an attempt uses, in bytes. A change that may lower the limit needs a new measurement.
+  /// The memory that an attempt uses, in bytes. A change of its limit needs a new measurement.
   private func memoryUsed(by attempt: AttemptID, before change: ResourceChange) async -> Int64 {
-    switch change.memory {
-    case nil, .by(0...): break
-    case .to, .by:
-      if let usage = await usageSampler.measureNow()?.first(where: { $0.attempt == attempt.rawValue }) {
-        return Int64(clamping: usage.memoryBytes)
-      }
+    if change.memory != nil,
+      let usage = await usageSampler.measureNow()?.first(where: { $0.attempt == attempt.rawValue })
+    {
+      return Int64(clamping: usage.memoryBytes)
     }
     return usageSampler[attempt]?.live.memory.last ?? 0
   }

@@ -107,6 +107,7 @@ struct RunningTasks: Sendable {
     await withDiscardingTaskGroup { group in
       group.addTask { await usageSampler.runUntilCancelled { !running.isEmpty } }
       group.addTask { await supervision.runUntilCancelled(running) }
+      group.addTask { await resizing.runUntilCancelled() }
       group.addTask { await interruptions.runUntilCancelled() }
       group.addTask(executorPreference: FileThreads.shared) { await limiter?.runUntilCancelled() }
       group.addTask(executorPreference: FileThreads.shared) { await copies?.sweep() }

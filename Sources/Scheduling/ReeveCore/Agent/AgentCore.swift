@@ -258,7 +258,8 @@ extension AgentCore {
     for template in commands.launches.newTemplates { rack.add(template) }
     for i in commands.launches.launches.indices { launch(i, of: commands.launches, at: now) }
     // The launches above were placed before the drain.
-    if commands.confirmsDrain { confirmDrain() }
+    if commands.confirmsDrain { endHookFailures { _ in true } }
+    if let task = commands.excusedTask { endHookFailures { $0.task == task } }
     for killCommand in commands.kills { kill(killCommand, at: now) }
     for attempt in commands.recalled { _ = handBack(attempt, at: now) }
     if !commands.kills.isEmpty || !commands.recalled.isEmpty { stopUnwantedFetches() }

@@ -2,7 +2,7 @@ package import ReeveModel
 
 /// A check that an agent makes of its node.
 package enum HealthCheck: UInt8, Sendable, CaseIterable {
-  /// No prolog or epilog has failed since the master last drained the node. This problem takes precedence.
+  /// The master has answered each failed prolog and epilog. This problem takes precedence.
   case hook
   /// The agent's directory is writable.
   case directory
@@ -34,6 +34,8 @@ package struct HealthTracker: Sendable {
   /// Set while the machine is about to be taken away. The checks don't matter then.
   var interruption: InterruptionSchedule?
   var maintenance = MaintenanceSchedule()
+  /// The cause of the problem of the check `hook`.
+  var hookFailure: HookFailure?
 
   package var health: NodeHealth { interruption?.health ?? healthFromChecks }
 
@@ -79,7 +81,7 @@ package struct HealthTracker: Sendable {
     streaks[Int(check.rawValue)] = streak
     let previousHealth = health
     healthFromChecks = NodeHealth(problem: streaks.first(where: \.isFailing)?.problem ?? "")
-    healthFromChecks.requestsDrain = isFailing(.hook)
+    healthFromChecks.hookFailure = hookFailure
     return health != previousHealth
   }
 }

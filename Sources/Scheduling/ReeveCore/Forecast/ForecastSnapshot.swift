@@ -101,7 +101,7 @@ package struct ForecastSnapshot: Sendable {
       address: node.address,
       incarnation: max(1, node.incarnation),
       total: node.total,
-      attributes: node.attributes.filter { $0 != timeLeft },
+      attributes: node.attributes.filter { $0 != timeLeft && $0.name != NodeBar.attribute },
       units: node.units,
       running: attempts,
       settings: settings,

@@ -114,7 +114,9 @@ struct ObstacleSearch {
     }
     let template = cluster.state.templates[cluster.state.template(of: task).index]
     let (shape, role) = (template.shape, cluster.state.frameworks.role(named: cluster.state.role(ofJob: job)))
-    if run.isHeld || cluster.isStuckAtLimit(task) || !role.allows(.zero, and: shape.amounts) { return .never }
+    let exceedsLimit =
+      cluster.isStuckAtLimit(task) || !role.allows(.zero, and: cluster.limitedAmounts(of: task))
+    if run.isHeld || exceedsLimit { return .never }
     // A task that is still blocked waits for the closing of a job.
     guard run.state == .queued, isComplete else { return nil }
     if let begin = template.beginTime, now.machineWall < begin { return .notBefore(begin) }

@@ -17,7 +17,7 @@ extension MasterCore {
       if attempt.hasStarted { runningCounts[rack] += 1 } else { waitingCounts[rack] += 1 }
       assigned[rack] += cluster.state.templates[attempt.template.index].shape.amounts.standard
       let user = cluster.state.jobs.user(of: attempt.job)
-      usageByUser[user, default: .zero] += cluster.state.templates[attempt.template.index].shape.amounts
+      usageByUser[user, default: .zero] += cluster.state.resources(of: task, attempt)
       let state = cluster.state.state(of: task)
       if state != (attempt.hasStarted ? .running : .assigned) {
         problems.append(

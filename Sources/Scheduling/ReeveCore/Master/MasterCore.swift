@@ -189,6 +189,7 @@ package struct MasterCore: Core {
     answerPendingNodeLookups(at: now, into: &effects)
     balanceRacks(at: now, into: &effects)
     balanceNodes(into: &effects)
+    reviewFaults(at: now, into: &effects)
     followDrains(at: now, into: &effects)
     forgetInterruptedNodes(at: now, into: &effects)
     removeExpiredFrameworks(at: now, into: &effects)
@@ -231,7 +232,7 @@ package struct MasterCore: Core {
       queue.beginTimes.nextDeadline, (nextReassignment?.due).map(leadership.clock.step), frameworkDeadline,
       allocator.nextDeadline, queue.powerCuts.nextDeadline, cluster.archive.nextDeadline,
       membership.nextEviction, membership.windows.nextDeadline, membership.nextLookupDeadline,
-      timers.nextDeadline,
+      timers.nextDeadline, membership.blame.nextDeadline,
       membership.scaler.nextDeadline, composer.nextDeadline, deliveries.nextDeadline,
     ]
     var earliest: Instant?
@@ -272,6 +273,7 @@ package struct MasterCore: Core {
     closeJobsOfRemoved(at: now, into: &effects)
     noteUnacknowledged()
     for key in state.schedules.keys { timers.update(key, in: cluster.state.schedules) }
+    for bar in state.limits.bars.all { membership.blame.schedule(bar, at: now.boot) }
     rebuildQueue(at: now)
     // The journal groups an end with the ends of dependent tasks, but a group has a limit. This adds the
     // missing ones.

@@ -255,8 +255,11 @@ extension RackCore {
   /// running attempts.
   private mutating func apply(_ change: ServiceChange) {
     serve(change)
-    guard change.isDrained, let node = nodes.index(of: change.node) else { return }
-    if nodes[node].health.requestsDrain, nodes[node].isConnected { outbox.confirmDrain(on: node) }
+    guard let node = nodes.index(of: change.node) else { return }
+    if let task = change.excusedTask { excuse(task, on: node) }
+    if !change.barredUsers.isEmpty { recheckReservations(on: node) }
+    guard change.isDrained else { return }
+    if nodes[node].health.hookFailure != nil, nodes[node].isConnected { outbox.confirmDrain(on: node) }
     dropReservations(on: node)
     takeBackUnstarted(on: node)
   }

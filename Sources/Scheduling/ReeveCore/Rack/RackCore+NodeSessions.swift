@@ -159,8 +159,9 @@ extension RackCore {
     else { return }
     let wasAhead = !nodes.rooms[node].free.isNonNegative
     let wasKillRequested = attempts[index].kill != .none
-    // Only the master knows which tasks end before a maintenance window.
-    takeBack(index, toMaster: !wasAhead && !nodes.windows(of: node).isEmpty)
+    // Only the master knows which tasks end before a maintenance window, and how often a prolog has failed.
+    let mayMissWindow = !wasAhead && !nodes.windows(of: node).isEmpty
+    takeBack(index, toMaster: mayMissWindow || nodes[node].health.hookFailure?.task == name.task)
     guard !wasKillRequested else { return }
     if wasAhead { nodes.wasTooSlow(node) } else { nodes.pause(node, until: now + settings.refusalPause) }
   }

@@ -121,6 +121,10 @@ package enum LimitChange: Hashable, Sendable {
   case user(UserRecord)
   /// Only operators may release these held tasks.
   case operatorHold([TaskRange])
-  /// The attempt of a task holds this much more than at its start.
-  case growth(TaskNumber, Resources)
+  /// The attempt of a task has a new size.
+  case size(TaskNumber, AttemptSize)
+  /// Replaces the bar of its user and node.
+  case bar(NodeBar)
+  /// The job is held because of its prolog, until a user releases it.
+  case prologHold(JobNumber, reason: String)
 }

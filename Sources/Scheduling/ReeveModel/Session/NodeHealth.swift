@@ -6,8 +6,8 @@ package struct NodeHealth: Hashable, Sendable {
   package let interruption: InterruptionStage?
   /// The time from which the interruption stops attempts, by the node's clock. `.none`: no interruption.
   package let stopTime: WallTime
-  /// Whether the problem needs an operator, so that the master must drain the node.
-  package var requestsDrain = false
+  /// Set if the problem lasts until the master drains the node, or excuses it.
+  package var hookFailure: HookFailure?
 
   /// Maximum length of a problem in bytes. Longer texts are cut off.
   package static let problemMax = 200

@@ -168,8 +168,10 @@ package struct NodeCommands: Hashable, Sendable {
   package var data = NodeDataCommands()
   /// The last lost epoch of a power cut that the master has journaled. `.none`: no news.
   package var recordedPowerCut = WriteEpoch.none
-  /// Answers `NodeHealth.requestsDrain`.
+  /// Answers all failed prologs and epilogs.
   package var confirmsDrain = false
+  /// Answers the `HookFailure` of this task without a drain.
+  package var excusedTask: TaskNumber?
   /// The maintenance windows of the node, sorted by start. `nil`: unchanged.
   package var windows: [Range<WallTime>]?
   /// Replaces the promises of this session. `nil`: unchanged.
@@ -185,6 +187,6 @@ package struct NodeCommands: Hashable, Sendable {
   package var isEmpty: Bool {
     launches.isEmpty && kills.isEmpty && acknowledged.isEmpty && recalled.isEmpty && messages.isEmpty
       && data.isEmpty && recordedPowerCut == .none && !confirmsDrain && signals.isEmpty && windows == nil
-      && promisedMemory == nil
+      && promisedMemory == nil && excusedTask == nil
   }
 }

@@ -183,6 +183,8 @@ package struct NodeStatus: Hashable, Sendable {
   ///
   /// A node is avoided if tasks fail there and not elsewhere. It gets no tasks, or one at a time.
   package var trialReason: String
+  /// The tasks whose failures have made the rack avoid the node, oldest first.
+  package var failedTasks: [TaskNumber] = []
   /// The last contact with a lost node. `.none`: unknown.
   package var silentSince = WallTime.none
   /// A higher generation that the agent has obeyed in another rack, so that it rejects this one. `nil`: none.

@@ -49,6 +49,9 @@ package struct TaskEnd: Hashable, Sendable {
     }
   }
 
+  /// See `Detail.isRefusal`.
+  package var isRefusal: Bool { reason == .couldNotStart && detail?.isRefusal == true }
+
   /// See `Detail.exceedsLosses`.
   package var exceedsLosses: Bool {
     get { detail?.exceedsLosses ?? false }
@@ -122,6 +125,8 @@ package struct TaskEnd: Hashable, Sendable {
     /// Whether the epilog still runs. The node then reports the end again, and the rack uses this one only if
     /// it loses the node first.
     package var awaitsEpilog = false
+    /// Whether the node can't start the tasks of this user at present. The task then waits for a node again.
+    package var isRefusal = false
     /// Whether the task has lost too many nodes, so that this loss counts as a failure. Set by the master.
     package var exceedsLosses = false
     /// `nil`: no GPUs were measured.

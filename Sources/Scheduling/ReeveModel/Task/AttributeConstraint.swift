@@ -156,6 +156,10 @@ extension [TaskTemplate.Variable] {
           hint: "choose another name"
         )
       }
+      if attribute.name == NodeBar.attribute {
+        let message = "the attribute \(attribute.name.quoted) is reserved for the users that a node refuses"
+        throw Refusal(.invalid, field: field, message, hint: "choose another name")
+      }
       try validateAttributeValue(attribute.value, of: attribute.name, field: field)
     }
     var seenAttributes: Set<Element> = []

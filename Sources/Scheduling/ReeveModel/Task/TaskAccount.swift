@@ -47,6 +47,8 @@ package struct RetryState: Hashable, Sendable {
   package var retriedAt = WallTime.none
   /// The time up to which the last lost attempt is in the usage sums.
   package var lostAt = WallTime.none
+  /// The size of the last lost attempt. `nil`: it had its request.
+  package var lostSize: AttemptSize?
   package var reason = FailureReason.none
   package var status: Int32 = 0
   /// Number of preemptions.
@@ -102,6 +104,7 @@ package struct RetryState: Hashable, Sendable {
     guard let missing else { preconditionFailure("no attempt is missing") }
     pastAttempts.removeLast()
     lostAt = .none
+    lostSize = nil
     attempts &-= 1
     if missing.node != NodeNumber(0), losses > 0 { losses -= 1 }
   }

@@ -51,6 +51,8 @@ package struct NodeView: Hashable, Sendable {
   /// `nil`: the node isn't drained.
   package var drain: Drain?
   package var windows: [MaintenanceWindow] = []
+  /// The active ones, sorted by user.
+  package var bars: [NodeBar] = []
   /// The task on several nodes that waits for the node, as `JOB/TASK`, or its framework. Empty: none.
   package var plannedFor = ""
   /// Only the query `nodeLoads` sets them.

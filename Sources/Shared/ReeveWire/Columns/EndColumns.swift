@@ -125,6 +125,7 @@ extension Reeve_V1_EndDetail {
     members = detail.members.map { Reeve_V1_MemberResult($0) }
     disconnected = detail.isDisconnected
     awaitsEpilog = detail.awaitsEpilog
+    refusal = detail.isRefusal
     exceedsLosses = detail.exceedsLosses
     stdoutTail = Data(detail.stdoutTail)
     stderrTail = Data(detail.stderrTail)
@@ -151,6 +152,7 @@ extension TaskEnd.Detail {
     members = try parts("members", Array(wire.members.prefix(Limits.gangNodes)), MemberResult.init(wire:))
     isDisconnected = wire.disconnected
     awaitsEpilog = wire.awaitsEpilog
+    isRefusal = wire.refusal
     exceedsLosses = wire.exceedsLosses
     if wire.hasGpu { gpuUse = GPUUse(wire: wire.gpu) }
     if wire.hasImage { image = ImageUse(wire: wire.image) }

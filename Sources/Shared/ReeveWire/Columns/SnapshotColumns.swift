@@ -242,6 +242,7 @@ extension Reeve_V1_SnapshotSetbacks {
     losses = rows.map { UInt32($0.value.losses) }
     retries = rows.map { UInt32($0.value.retries) }
     lostMicros = rows.map { $0.value.lostAt.microseconds }
+    lostSizes = rows.compactMap { row in row.value.lostSize.map { Reeve_V1_AttemptSize($0, of: row.task) } }
     retriedMicros = rows.map { $0.value.retriedAt.microseconds }
     reasons = rows.map { UInt32($0.value.reason.rawValue) }
     statuses = rows.map(\.value.status)
@@ -278,12 +279,15 @@ extension Array where Element == NumberedTask<RetryState> {
     let lost = try check("lost_micros", amounts: wire.lostMicros)
     try check("preemptors", preemptors, bits: Limits.numberBits)
     let reasons = try [FailureReason]("reasons", wire: wire.reasons)
+    var lostSizes: [UInt64: AttemptSize] = [:]
+    for size in wire.lostSizes { lostSizes[size.task] = try AttemptSize(wire: size) }
     self = tasks.indices.map { i in
       var retryState = RetryState()
       retryState.attempts = UInt16(attempts[i])
       retryState.losses = UInt8(losses[i])
       retryState.retries = UInt16(retries[i])
       retryState.lostAt = WallTime(microseconds: lost[i])
+      retryState.lostSize = lostSizes[tasks[i]]
       retryState.retriedAt = WallTime(microseconds: retried[i])
       retryState.reason = reasons[i]
       retryState.status = statuses[i]

@@ -5,6 +5,7 @@ extension Reeve_V1_Drain {
     self.init()
     endsMicros = drain.endsAt?.microseconds ?? 0
     (record, maintenance) = (Reeve_V1_DrainRecord(drain.record), drain.isMaintenance)
+    culprit = drain.culprit
   }
 }
 
@@ -12,6 +13,7 @@ extension Drain {
   package init(wire: Reeve_V1_Drain) throws(WireError) {
     self.init(endsAt: wire.endsMicros == 0 ? nil : try WallTime("ends_micros", wire: wire.endsMicros))
     (record, isMaintenance) = (try DrainRecord(wire: wire.record), wire.maintenance)
+    culprit = wire.culprit
   }
 }
 
@@ -21,6 +23,8 @@ extension Reeve_V1_ServiceChange {
     node = change.node.rawValue
     drained = change.isDrained
     windows = change.windows.map { Reeve_V1_WallPeriod($0) }
+    barredUsers = change.barredUsers
+    excusedTask = change.excusedTask?.rawValue ?? 0
   }
 }
 
@@ -28,6 +32,8 @@ extension ServiceChange {
   package init(wire: Reeve_V1_ServiceChange) throws(WireError) {
     self.init(node: NodeNumber(wire.node), isDrained: wire.drained)
     windows = try parts("windows", wire.windows, Range<WallTime>.init(period:))
+    barredUsers = wire.barredUsers
+    if wire.excusedTask != 0 { excusedTask = TaskNumber(wire.excusedTask) }
   }
 }
 

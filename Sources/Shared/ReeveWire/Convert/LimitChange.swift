@@ -5,7 +5,11 @@ extension Reeve_V1_LimitChange {
     self.init()
     switch change {
     case .operatorHold(let runs): operatorHold = Reeve_V1_TaskRuns(runs)
-    case .growth(let number, let resources): (task, growth) = (number.rawValue, Reeve_V1_Resources(resources))
+    case .size(let task, let attemptSize): size = Reeve_V1_AttemptSize(attemptSize, of: task)
+    case .bar(let nodeBar): bar = Reeve_V1_NodeBar(nodeBar)
+    case .prologHold(let job, let reason):
+      prologHold.job = job.rawValue
+      prologHold.reason = reason
     case .user(let record):
       (user.name, user.disabled, user.ordinary) = (record.name, record.isDisabled, record.isOrdinary)
       (user.revokedMicros, user.roles) = (record.revoked.microseconds, record.limits.roles ?? [])
@@ -28,7 +32,9 @@ extension LimitChange {
   init(wire: Reeve_V1_LimitChange) throws(WireError) {
     switch wire.change {
     case .operatorHold(let runs): self = .operatorHold(try [TaskRange]("operator_hold", wire: runs))
-    case .growth(let resources): self = .growth(TaskNumber(wire.task), try Resources(wire: resources))
+    case .size(let row): self = .size(TaskNumber(row.task), try AttemptSize(wire: row))
+    case .bar(let bar): self = .bar(try NodeBar(wire: bar))
+    case .prologHold(let hold): self = .prologHold(JobNumber(hold.job), reason: hold.reason)
     case .user(let user):
       var record = UserRecord(name: user.name)
       (record.isDisabled, record.isOrdinary) = (user.disabled, user.ordinary)
@@ -48,5 +54,50 @@ extension LimitChange {
       self = .user(record)
     case nil: throw WireError("limit_changed", "missing, or unknown to this version")
     }
+  }
+}
+
+extension Reeve_V1_AttemptSize {
+  init(_ size: AttemptSize, of number: TaskNumber) {
+    self.init()
+    task = number.rawValue
+    resources = Reeve_V1_Resources(size.resources)
+    sinceMicros = size.since.microseconds
+    excessCpuSeconds = size.earlierExcess.cpu
+    excessByteSeconds = size.earlierExcess.memory
+  }
+}
+
+extension AttemptSize {
+  init(wire: Reeve_V1_AttemptSize) throws(WireError) {
+    self.init(
+      try Resources(wire: wire.resources),
+      since: try WallTime("since_micros", wire: wire.sinceMicros)
+    )
+    earlierExcess = UsageSum.ResourceTime(cpu: wire.excessCpuSeconds, memory: wire.excessByteSeconds)
+  }
+}
+
+extension Reeve_V1_NodeBar {
+  fileprivate init(_ bar: NodeBar) {
+    self.init()
+    node = bar.node.rawValue
+    user = bar.user
+    cause = bar.cause.rawValue
+    job = bar.job.rawValue
+    reason = bar.reason
+    durationMillis = UInt32(clamping: bar.duration.microseconds / 1_000)
+    phase = bar.phase.rawValue
+  }
+}
+
+extension NodeBar {
+  fileprivate init(wire: Reeve_V1_NodeBar) throws(WireError) {
+    guard let cause = Cause(rawValue: wire.cause) else { throw WireError("bar.cause", "unknown value") }
+    guard let phase = Phase(rawValue: wire.phase) else { throw WireError("bar.phase", "unknown value") }
+    self.init(node: NodeNumber(wire.node), user: wire.user, cause: cause, reason: wire.reason)
+    job = JobNumber(wire.job)
+    duration = .milliseconds(Int64(wire.durationMillis))
+    self.phase = phase
   }
 }

@@ -8,9 +8,7 @@ extension Reeve_V1_NodeReport {
     if !report.ends.isEmpty { ends = Reeve_V1_EndColumns(report.ends) }
     if !report.refused.isEmpty { refused = Reeve_V1_AttemptColumns(report.refused) }
     if !report.data.isEmpty { data = Reeve_V1_NodeData(report.data) }
-    if let reportedHealth = report.health {
-      (health.problem, health.interruption, health.stopMicros, health.requestsDrain) = reportedHealth.wire
-    }
+    if let reportedHealth = report.health { health = Reeve_V1_NodeHealth(reportedHealth) }
     if let nodeUsage = report.usage { use = Reeve_V1_NodeUse(nodeUsage) }
     resized = report.resized.map { Reeve_V1_ResizedAttempt($0) }
     sharedGpus = report.sharedGPUs.map { grant in
@@ -28,15 +26,21 @@ extension Reeve_V1_NodeReport {
   }
 }
 
-extension NodeHealth {
-  /// The fields that each message about a node has for its health.
-  typealias WireFields = (problem: String, interruption: String, stopMicros: Int64, requestsDrain: Bool)
-
-  var wire: WireFields {
-    (problem, interruption?.rawValue ?? "", stopTime.microseconds, requestsDrain)
+extension Reeve_V1_NodeHealth {
+  init(_ health: NodeHealth) {
+    self.init()
+    problem = health.problem
+    interruption = health.interruption?.rawValue ?? ""
+    stopMicros = health.stopTime.microseconds
+    guard let failure = health.hookFailure else { return }
+    hookFailure.prolog = failure.hook == .prolog
+    hookFailure.task = failure.task.rawValue
+    hookFailure.user = failure.user
   }
+}
 
-  init(wire: WireFields) throws(WireError) {
+extension NodeHealth {
+  init(wire: Reeve_V1_NodeHealth) throws(WireError) {
     let stage = InterruptionStage(rawValue: wire.interruption)
     guard stage != nil || wire.interruption.isEmpty else {
       throw WireError("interruption", "unknown stage \(wire.interruption.quoted)")
@@ -46,7 +50,13 @@ extension NodeHealth {
       interruption: stage,
       stopTime: try WallTime("stop_micros", wire: wire.stopMicros)
     )
-    requestsDrain = wire.requestsDrain
+    guard wire.hasHookFailure else { return }
+    let failure = wire.hookFailure
+    hookFailure = HookFailure(
+      failure.prolog ? .prolog : .epilog,
+      task: TaskNumber(failure.task),
+      user: failure.user
+    )
   }
 }
 
@@ -73,12 +83,7 @@ extension NodeReport {
       starts: wire.hasStarts ? try [TaskStart]("starts", wire: wire.starts) : [],
       ends: wire.hasEnds ? try [TaskEnd]("ends", wire: wire.ends) : [],
       refused: wire.hasRefused ? try [TaskAttempt]("refused", wire: wire.refused) : [],
-      health: wire.hasHealth
-        ? try NodeHealth(
-          wire: (
-            wire.health.problem, wire.health.interruption, wire.health.stopMicros, wire.health.requestsDrain
-          )
-        ) : nil
+      health: wire.hasHealth ? try NodeHealth(wire: wire.health) : nil
     )
     if wire.hasData { data = try NodeData("data", wire: wire.data) }
     if wire.hasUse { usage = NodeUse(wire: wire.use) }
@@ -103,6 +108,7 @@ extension Reeve_V1_NodeOrders {
     recalled = commands.recalled.map { $0.rawValue }
     recordedPowerCut = commands.recordedPowerCut.rawValue
     confirmsDrain = commands.confirmsDrain
+    excusedTask = commands.excusedTask?.rawValue ?? 0
     if let periods = commands.windows { windows.periods = periods.map { Reeve_V1_WallPeriod($0) } }
     if let promises = commands.promisedMemory { promisedMemory.promises = promises.map { .init($0) } }
     signals = commands.signals.map { Reeve_V1_AttemptSignal($0) }
@@ -120,6 +126,7 @@ extension NodeCommands {
     recalled = wire.recalled.map { AttemptID($0) }
     recordedPowerCut = WriteEpoch(wire.recordedPowerCut)
     confirmsDrain = wire.confirmsDrain
+    if wire.excusedTask != 0 { excusedTask = TaskNumber(wire.excusedTask) }
     if wire.hasWindows { windows = try parts("windows", wire.windows.periods, Range<WallTime>.init(period:)) }
     if wire.hasPromisedMemory { promisedMemory = wire.promisedMemory.promises.map { .init(wire: $0) } }
     signals = try parts("signals", wire.signals, AttemptSignal.init(wire:))

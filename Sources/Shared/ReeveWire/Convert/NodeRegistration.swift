@@ -23,7 +23,7 @@ extension Reeve_V1_NodeStatement {
     }
     if !registration.ends.isEmpty { ends = Reeve_V1_EndColumns(registration.ends) }
     obeyed = Reeve_V1_Generation(registration.obeyed)
-    (problem, interruption, stopMicros, requestsDrain) = registration.health.wire
+    health = Reeve_V1_NodeHealth(registration.health)
     (knowsWindows, version) = (registration.knowsWindows, registration.version)
     if let nodeWrites = registration.writes { writes = Reeve_V1_NodeWrites(nodeWrites) }
   }
@@ -46,7 +46,7 @@ extension NodeRegistration {
       running: try Self.held(wire),
       ends: try [TaskEnd]("ends", wire: wire.ends),
       obeyed: try Generation("obeyed", wire: wire.obeyed),
-      health: try NodeHealth(wire: (wire.problem, wire.interruption, wire.stopMicros, wire.requestsDrain))
+      health: try NodeHealth(wire: wire.health)
     )
     knowsWindows = wire.knowsWindows
     version = ReleaseVersion(wire.version)?.description ?? ""

@@ -60,7 +60,8 @@ extension Reeve_V1_NodeState {
     if status.data != DataFigures() { data = Reeve_V1_DataFigures(status.data) }
     if let newImages = status.images { images = Reeve_V1_NodeImages(newImages) }
     if let nodeUsage = status.usage { use = Reeve_V1_NodeUse(nodeUsage) }
-    (problem, interruption, stopMicros, requestsDrain) = status.health.wire
+    if status.health != .healthy { health = Reeve_V1_NodeHealth(status.health) }
+    failedTasks = status.failedTasks.map(\.rawValue)
     doubt = status.trialReason
     awaitingHook = status.awaitingHook.map(\.rawValue)
     incarnation = status.incarnation
@@ -85,13 +86,14 @@ extension NodeStatus {
       running: Int(wire.running),
       address: wire.address,
       attributes: wire.attributes.map { TaskTemplate.Variable(wire: $0) },
-      health: try NodeHealth(wire: (wire.problem, wire.interruption, wire.stopMicros, wire.requestsDrain)),
+      health: try NodeHealth(wire: wire.health),
       trialReason: wire.doubt,
       units: try parts("units", wire.units, CustomResourceAmount.init(wire:)),
       unitsFree: try parts("units_free", wire.unitsFree, CustomResourceAmount.init(wire:))
     )
     version = wire.version
     silentSince = WallTime(microseconds: wire.silentSinceMicros)
+    failedTasks = wire.failedTasks.map { TaskNumber($0) }
     gpuRemainders = wire.gpuRemainders.map { Int64($0) }
     awaitingHook = wire.awaitingHook.map { AttemptID($0) }
     incarnation = wire.incarnation

@@ -508,6 +508,12 @@ package nonisolated struct Reeve_V1_EndDetail: @unchecked Sendable {
     set {_uniqueStorage()._awaitsEpilog = newValue}
   }
 
+  /// the node can't start the tasks of this user at present
+  package var refusal: Bool {
+    get {_storage._refusal}
+    set {_uniqueStorage()._refusal = newValue}
+  }
+
   /// the loss of the node counts as a failure; set by the master
   package var exceedsLosses: Bool {
     get {_storage._exceedsLosses}
@@ -1721,7 +1727,7 @@ nonisolated extension Reeve_V1_EndColumns: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".EndDetail"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{2}$past\0\u{1}outputs\0\u{1}image\0\u{1}locality\0\u{4}\u{7}missing_inputs\0\u{4}\u{14}input_digest\0\u{1}members\0\u{1}disconnected\0\u{3}awaits_epilog\0\u{4}\u{4}exceeds_losses\0\u{2}g\u{1}gpu\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{2}$past\0\u{1}outputs\0\u{1}image\0\u{1}locality\0\u{4}\u{7}missing_inputs\0\u{4}\u{14}input_digest\0\u{1}members\0\u{1}disconnected\0\u{3}awaits_epilog\0\u{1}refusal\0\u{4}\u{3}exceeds_losses\0\u{2}g\u{1}gpu\0")
 
   fileprivate class _StorageClass {
     var _place: UInt32 = 0
@@ -1737,6 +1743,7 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
     var _members: [Reeve_V1_MemberResult] = []
     var _disconnected: Bool = false
     var _awaitsEpilog: Bool = false
+    var _refusal: Bool = false
     var _exceedsLosses: Bool = false
     var _gpu: Reeve_V1_GpuUse? = nil
 
@@ -1762,6 +1769,7 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
       _members = source._members
       _disconnected = source._disconnected
       _awaitsEpilog = source._awaitsEpilog
+      _refusal = source._refusal
       _exceedsLosses = source._exceedsLosses
       _gpu = source._gpu
     }
@@ -1795,6 +1803,7 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
         case 71: try { try decoder.decodeRepeatedMessageField(value: &_storage._members) }()
         case 72: try { try decoder.decodeSingularBoolField(value: &_storage._disconnected) }()
         case 73: try { try decoder.decodeSingularBoolField(value: &_storage._awaitsEpilog) }()
+        case 74: try { try decoder.decodeSingularBoolField(value: &_storage._refusal) }()
         case 77: try { try decoder.decodeSingularBoolField(value: &_storage._exceedsLosses) }()
         case 180: try { try decoder.decodeSingularMessageField(value: &_storage._gpu) }()
         default: break
@@ -1848,6 +1857,9 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
       if _storage._awaitsEpilog != false {
         try visitor.visitSingularBoolField(value: _storage._awaitsEpilog, fieldNumber: 73)
       }
+      if _storage._refusal != false {
+        try visitor.visitSingularBoolField(value: _storage._refusal, fieldNumber: 74)
+      }
       if _storage._exceedsLosses != false {
         try visitor.visitSingularBoolField(value: _storage._exceedsLosses, fieldNumber: 77)
       }
@@ -1876,6 +1888,7 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._members != rhs_storage._members {return false}
         if _storage._disconnected != rhs_storage._disconnected {return false}
         if _storage._awaitsEpilog != rhs_storage._awaitsEpilog {return false}
+        if _storage._refusal != rhs_storage._refusal {return false}
         if _storage._exceedsLosses != rhs_storage._exceedsLosses {return false}
         if _storage._gpu != rhs_storage._gpu {return false}
         return true

@@ -104,11 +104,64 @@ package nonisolated struct Reeve_V1_Drain: Sendable {
   /// it ends with its window
   package var maintenance: Bool = false
 
+  /// the user for whose task a prolog or an epilog has failed; empty: none
+  package var culprit: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _record: Reeve_V1_DrainRecord? = nil
+}
+
+package nonisolated struct Reeve_V1_NodeHealth: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// why the node accepts no tasks; empty: it is healthy
+  package var problem: String = String()
+
+  /// draining, handed-over; empty: the machine stays
+  package var interruption: String = String()
+
+  /// wall time from which an interruption stops attempts; 0: none
+  package var stopMicros: Int64 = 0
+
+  /// absent: the problem has another cause
+  package var hookFailure: Reeve_V1_HookFailure {
+    get {_hookFailure ?? Reeve_V1_HookFailure()}
+    set {_hookFailure = newValue}
+  }
+  /// Returns true if `hookFailure` has been explicitly set.
+  package var hasHookFailure: Bool {self._hookFailure != nil}
+  /// Clears the value of `hookFailure`. Subsequent reads from it will return its default value.
+  package mutating func clearHookFailure() {self._hookFailure = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _hookFailure: Reeve_V1_HookFailure? = nil
+}
+
+/// A failed prolog or epilog that the master hasn't answered yet.
+package nonisolated struct Reeve_V1_HookFailure: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var prolog: Bool = false
+
+  /// 0: unknown
+  package var task: UInt64 = 0
+
+  /// empty: unknown
+  package var user: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct Reeve_V1_DrainRecord: Sendable {
@@ -1370,7 +1423,7 @@ nonisolated extension Reeve_V1_CustomSum: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_Drain: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Drain"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}ends_micros\0\u{2}i\u{2}record\0\u{1}maintenance\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}ends_micros\0\u{2}i\u{2}record\0\u{1}maintenance\0\u{1}culprit\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1381,6 +1434,7 @@ nonisolated extension Reeve_V1_Drain: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 1: try { try decoder.decodeSingularInt64Field(value: &self.endsMicros) }()
       case 170: try { try decoder.decodeSingularMessageField(value: &self._record) }()
       case 171: try { try decoder.decodeSingularBoolField(value: &self.maintenance) }()
+      case 172: try { try decoder.decodeSingularStringField(value: &self.culprit) }()
       default: break
       }
     }
@@ -1400,6 +1454,9 @@ nonisolated extension Reeve_V1_Drain: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.maintenance != false {
       try visitor.visitSingularBoolField(value: self.maintenance, fieldNumber: 171)
     }
+    if !self.culprit.isEmpty {
+      try visitor.visitSingularStringField(value: self.culprit, fieldNumber: 172)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1407,6 +1464,96 @@ nonisolated extension Reeve_V1_Drain: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.endsMicros != rhs.endsMicros {return false}
     if lhs._record != rhs._record {return false}
     if lhs.maintenance != rhs.maintenance {return false}
+    if lhs.culprit != rhs.culprit {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_NodeHealth: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".NodeHealth"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}problem\0\u{1}interruption\0\u{3}stop_micros\0\u{3}hook_failure\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.problem) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.interruption) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.stopMicros) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._hookFailure) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.problem.isEmpty {
+      try visitor.visitSingularStringField(value: self.problem, fieldNumber: 1)
+    }
+    if !self.interruption.isEmpty {
+      try visitor.visitSingularStringField(value: self.interruption, fieldNumber: 2)
+    }
+    if self.stopMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.stopMicros, fieldNumber: 3)
+    }
+    try { if let v = self._hookFailure {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_NodeHealth, rhs: Reeve_V1_NodeHealth) -> Bool {
+    if lhs.problem != rhs.problem {return false}
+    if lhs.interruption != rhs.interruption {return false}
+    if lhs.stopMicros != rhs.stopMicros {return false}
+    if lhs._hookFailure != rhs._hookFailure {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_HookFailure: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".HookFailure"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}prolog\0\u{1}task\0\u{1}user\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.prolog) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.user) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.prolog != false {
+      try visitor.visitSingularBoolField(value: self.prolog, fieldNumber: 1)
+    }
+    if self.task != 0 {
+      try visitor.visitSingularUInt64Field(value: self.task, fieldNumber: 2)
+    }
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_HookFailure, rhs: Reeve_V1_HookFailure) -> Bool {
+    if lhs.prolog != rhs.prolog {return false}
+    if lhs.task != rhs.task {return false}
+    if lhs.user != rhs.user {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

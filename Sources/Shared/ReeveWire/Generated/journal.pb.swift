@@ -1038,25 +1038,114 @@ package nonisolated struct Reeve_V1_LimitChange: Sendable {
     set {change = .operatorHold(newValue)}
   }
 
-  package var growth: Reeve_V1_Resources {
+  package var size: Reeve_V1_AttemptSize {
     get {
-      if case .growth(let v)? = change {return v}
-      return Reeve_V1_Resources()
+      if case .size(let v)? = change {return v}
+      return Reeve_V1_AttemptSize()
     }
-    set {change = .growth(newValue)}
+    set {change = .size(newValue)}
   }
 
-  /// only with `growth`
-  package var task: UInt64 = 0
+  package var bar: Reeve_V1_NodeBar {
+    get {
+      if case .bar(let v)? = change {return v}
+      return Reeve_V1_NodeBar()
+    }
+    set {change = .bar(newValue)}
+  }
+
+  package var prologHold: Reeve_V1_PrologHold {
+    get {
+      if case .prologHold(let v)? = change {return v}
+      return Reeve_V1_PrologHold()
+    }
+    set {change = .prologHold(newValue)}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Change: Equatable, Sendable {
     case user(Reeve_V1_UserRecord)
     case operatorHold(Reeve_V1_TaskRuns)
-    case growth(Reeve_V1_Resources)
+    case size(Reeve_V1_AttemptSize)
+    case bar(Reeve_V1_NodeBar)
+    case prologHold(Reeve_V1_PrologHold)
 
   }
+
+  package init() {}
+}
+
+/// The resources that the attempt of a task holds, as a total.
+package nonisolated struct Reeve_V1_AttemptSize: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var task: UInt64 = 0
+
+  package var resources: Reeve_V1_Resources {
+    get {_resources ?? Reeve_V1_Resources()}
+    set {_resources = newValue}
+  }
+  /// Returns true if `resources` has been explicitly set.
+  package var hasResources: Bool {self._resources != nil}
+  /// Clears the value of `resources`. Subsequent reads from it will return its default value.
+  package mutating func clearResources() {self._resources = nil}
+
+  /// 0: since its start
+  package var sinceMicros: Int64 = 0
+
+  /// held beyond the request before that time
+  package var excessCpuSeconds: Double = 0
+
+  package var excessByteSeconds: Double = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _resources: Reeve_V1_Resources? = nil
+}
+
+/// Keeps the tasks of one user off a node for a while.
+package nonisolated struct Reeve_V1_NodeBar: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var node: UInt32 = 0
+
+  package var user: String = String()
+
+  /// NodeBar.Cause
+  package var cause: UInt32 = 0
+
+  /// whose prolog has failed; 0: none
+  package var job: UInt32 = 0
+
+  package var reason: String = String()
+
+  package var durationMillis: UInt32 = 0
+
+  /// NodeBar.Phase
+  package var phase: UInt32 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_PrologHold: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var job: UInt32 = 0
+
+  package var reason: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 }
@@ -3758,7 +3847,7 @@ nonisolated extension Reeve_V1_CommandReceipt: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Reeve_V1_LimitChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LimitChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{3}operator_hold\0\u{1}growth\0\u{1}task\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{3}operator_hold\0\u{1}size\0\u{2}\u{2}bar\0\u{3}prolog_hold\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3793,19 +3882,44 @@ nonisolated extension Reeve_V1_LimitChange: SwiftProtobuf.Message, SwiftProtobuf
         }
       }()
       case 3: try {
-        var v: Reeve_V1_Resources?
+        var v: Reeve_V1_AttemptSize?
         var hadOneofValue = false
         if let current = self.change {
           hadOneofValue = true
-          if case .growth(let m) = current {v = m}
+          if case .size(let m) = current {v = m}
         }
         try decoder.decodeSingularMessageField(value: &v)
         if let v = v {
           if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .growth(v)
+          self.change = .size(v)
         }
       }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
+      case 5: try {
+        var v: Reeve_V1_NodeBar?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .bar(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .bar(v)
+        }
+      }()
+      case 6: try {
+        var v: Reeve_V1_PrologHold?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .prologHold(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .prologHold(v)
+        }
+      }()
       default: break
       }
     }
@@ -3825,21 +3939,174 @@ nonisolated extension Reeve_V1_LimitChange: SwiftProtobuf.Message, SwiftProtobuf
       guard case .operatorHold(let v)? = self.change else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     }()
-    case .growth?: try {
-      guard case .growth(let v)? = self.change else { preconditionFailure() }
+    case .size?: try {
+      guard case .size(let v)? = self.change else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     }()
+    case .bar?: try {
+      guard case .bar(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    }()
+    case .prologHold?: try {
+      guard case .prologHold(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    }()
     case nil: break
-    }
-    if self.task != 0 {
-      try visitor.visitSingularUInt64Field(value: self.task, fieldNumber: 4)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_LimitChange, rhs: Reeve_V1_LimitChange) -> Bool {
     if lhs.change != rhs.change {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_AttemptSize: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AttemptSize"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}resources\0\u{3}since_micros\0\u{3}excess_cpu_seconds\0\u{3}excess_byte_seconds\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._resources) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.sinceMicros) }()
+      case 4: try { try decoder.decodeSingularDoubleField(value: &self.excessCpuSeconds) }()
+      case 5: try { try decoder.decodeSingularDoubleField(value: &self.excessByteSeconds) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.task != 0 {
+      try visitor.visitSingularUInt64Field(value: self.task, fieldNumber: 1)
+    }
+    try { if let v = self._resources {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.sinceMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.sinceMicros, fieldNumber: 3)
+    }
+    if self.excessCpuSeconds.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.excessCpuSeconds, fieldNumber: 4)
+    }
+    if self.excessByteSeconds.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.excessByteSeconds, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_AttemptSize, rhs: Reeve_V1_AttemptSize) -> Bool {
     if lhs.task != rhs.task {return false}
+    if lhs._resources != rhs._resources {return false}
+    if lhs.sinceMicros != rhs.sinceMicros {return false}
+    if lhs.excessCpuSeconds != rhs.excessCpuSeconds {return false}
+    if lhs.excessByteSeconds != rhs.excessByteSeconds {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_NodeBar: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".NodeBar"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}user\0\u{1}cause\0\u{1}job\0\u{1}reason\0\u{3}duration_millis\0\u{1}phase\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.node) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.user) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.cause) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.job) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      case 6: try { try decoder.decodeSingularUInt32Field(value: &self.durationMillis) }()
+      case 7: try { try decoder.decodeSingularUInt32Field(value: &self.phase) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.node != 0 {
+      try visitor.visitSingularUInt32Field(value: self.node, fieldNumber: 1)
+    }
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 2)
+    }
+    if self.cause != 0 {
+      try visitor.visitSingularUInt32Field(value: self.cause, fieldNumber: 3)
+    }
+    if self.job != 0 {
+      try visitor.visitSingularUInt32Field(value: self.job, fieldNumber: 4)
+    }
+    if !self.reason.isEmpty {
+      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 5)
+    }
+    if self.durationMillis != 0 {
+      try visitor.visitSingularUInt32Field(value: self.durationMillis, fieldNumber: 6)
+    }
+    if self.phase != 0 {
+      try visitor.visitSingularUInt32Field(value: self.phase, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_NodeBar, rhs: Reeve_V1_NodeBar) -> Bool {
+    if lhs.node != rhs.node {return false}
+    if lhs.user != rhs.user {return false}
+    if lhs.cause != rhs.cause {return false}
+    if lhs.job != rhs.job {return false}
+    if lhs.reason != rhs.reason {return false}
+    if lhs.durationMillis != rhs.durationMillis {return false}
+    if lhs.phase != rhs.phase {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_PrologHold: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".PrologHold"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}reason\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.job) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.job != 0 {
+      try visitor.visitSingularUInt32Field(value: self.job, fieldNumber: 1)
+    }
+    if !self.reason.isEmpty {
+      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_PrologHold, rhs: Reeve_V1_PrologHold) -> Bool {
+    if lhs.job != rhs.job {return false}
+    if lhs.reason != rhs.reason {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -256,23 +256,14 @@ package nonisolated struct Reeve_V1_NodeStatement: @unchecked Sendable {
     set {_uniqueStorage()._extras = newValue}
   }
 
-  /// why the node accepts no tasks; empty: it is healthy
-  package var problem: String {
-    get {_storage._problem}
-    set {_uniqueStorage()._problem = newValue}
+  package var health: Reeve_V1_NodeHealth {
+    get {_storage._health ?? Reeve_V1_NodeHealth()}
+    set {_uniqueStorage()._health = newValue}
   }
-
-  /// draining, handed-over; empty: the machine stays
-  package var interruption: String {
-    get {_storage._interruption}
-    set {_uniqueStorage()._interruption = newValue}
-  }
-
-  /// wall time from which an interruption stops attempts; 0: none
-  package var stopMicros: Int64 {
-    get {_storage._stopMicros}
-    set {_uniqueStorage()._stopMicros = newValue}
-  }
+  /// Returns true if `health` has been explicitly set.
+  package var hasHealth: Bool {_storage._health != nil}
+  /// Clears the value of `health`. Subsequent reads from it will return its default value.
+  package mutating func clearHealth() {_uniqueStorage()._health = nil}
 
   /// absent: the node has no files to lose
   package var writes: Reeve_V1_NodeWrites {
@@ -283,12 +274,6 @@ package nonisolated struct Reeve_V1_NodeStatement: @unchecked Sendable {
   package var hasWrites: Bool {_storage._writes != nil}
   /// Clears the value of `writes`. Subsequent reads from it will return its default value.
   package mutating func clearWrites() {_uniqueStorage()._writes = nil}
-
-  /// the problem needs an operator
-  package var requestsDrain: Bool {
-    get {_storage._requestsDrain}
-    set {_uniqueStorage()._requestsDrain = newValue}
-  }
 
   /// from the master's LocateReply
   package var ticket: String {
@@ -541,28 +526,6 @@ package nonisolated struct Reeve_V1_ResizedAttempt: Sendable {
   fileprivate var _resources: Reeve_V1_Resources? = nil
 }
 
-package nonisolated struct Reeve_V1_NodeHealth: Sendable {
-  // SwiftProtobuf.Message conformance is added in an extension below. See the
-  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-  // methods supported on all messages.
-
-  /// why the node accepts no tasks; empty: it is healthy
-  package var problem: String = String()
-
-  /// draining, handed-over; empty: the machine stays
-  package var interruption: String = String()
-
-  /// wall time from which an interruption stops attempts; 0: none
-  package var stopMicros: Int64 = 0
-
-  /// the problem needs an operator
-  package var requestsDrain: Bool = false
-
-  package var unknownFields = SwiftProtobuf.UnknownStorage()
-
-  package init() {}
-}
-
 package nonisolated struct Reeve_V1_NodeData: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -716,10 +679,16 @@ package nonisolated struct Reeve_V1_NodeOrders: @unchecked Sendable {
     set {_uniqueStorage()._recordedPowerCut = newValue}
   }
 
-  /// the master has journaled the requested drain
+  /// the master has drained the node after a hook failure
   package var confirmsDrain: Bool {
     get {_storage._confirmsDrain}
     set {_uniqueStorage()._confirmsDrain = newValue}
+  }
+
+  /// answers its hook failure without a drain; 0: none
+  package var excusedTask: UInt64 {
+    get {_storage._excusedTask}
+    set {_uniqueStorage()._excusedTask = newValue}
   }
 
   /// absent: unchanged
@@ -1822,7 +1791,7 @@ nonisolated extension Reeve_V1_NodeDown: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatement"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}cluster\0\u{1}node\0\u{1}name\0\u{1}incarnation\0\u{1}address\0\u{1}total\0\u{1}running\0\u{1}held\0\u{1}ends\0\u{1}obeyed\0\u{1}rack\0\u{1}serial\0\u{1}attributes\0\u{1}units\0\u{1}extras\0\u{2}\u{18}problem\0\u{2}\u{4}interruption\0\u{1}writes\0\u{3}stop_micros\0\u{2}\u{4}ticket\0\u{4}x\u{1}knows_windows\0\u{4}\u{a}requests_drain\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}cluster\0\u{1}node\0\u{1}name\0\u{1}incarnation\0\u{1}address\0\u{1}total\0\u{1}running\0\u{1}held\0\u{1}ends\0\u{1}obeyed\0\u{1}rack\0\u{1}serial\0\u{1}attributes\0\u{1}units\0\u{1}extras\0\u{2}\u{18}health\0\u{2}\u{5}writes\0\u{2}\u{5}ticket\0\u{4}x\u{1}knows_windows\0")
 
   fileprivate class _StorageClass {
     var _version: String = String()
@@ -1841,11 +1810,8 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
     var _attributes: [Reeve_V1_Variable] = []
     var _units: [Reeve_V1_Units] = []
     var _extras: [Reeve_V1_HeldExtras] = []
-    var _problem: String = String()
-    var _interruption: String = String()
-    var _stopMicros: Int64 = 0
+    var _health: Reeve_V1_NodeHealth? = nil
     var _writes: Reeve_V1_NodeWrites? = nil
-    var _requestsDrain: Bool = false
     var _ticket: String = String()
     var _knowsWindows: Bool = false
 
@@ -1874,11 +1840,8 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
       _attributes = source._attributes
       _units = source._units
       _extras = source._extras
-      _problem = source._problem
-      _interruption = source._interruption
-      _stopMicros = source._stopMicros
+      _health = source._health
       _writes = source._writes
-      _requestsDrain = source._requestsDrain
       _ticket = source._ticket
       _knowsWindows = source._knowsWindows
     }
@@ -1915,13 +1878,10 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
         case 14: try { try decoder.decodeRepeatedMessageField(value: &_storage._attributes) }()
         case 15: try { try decoder.decodeRepeatedMessageField(value: &_storage._units) }()
         case 16: try { try decoder.decodeRepeatedMessageField(value: &_storage._extras) }()
-        case 40: try { try decoder.decodeSingularStringField(value: &_storage._problem) }()
-        case 44: try { try decoder.decodeSingularStringField(value: &_storage._interruption) }()
+        case 40: try { try decoder.decodeSingularMessageField(value: &_storage._health) }()
         case 45: try { try decoder.decodeSingularMessageField(value: &_storage._writes) }()
-        case 46: try { try decoder.decodeSingularInt64Field(value: &_storage._stopMicros) }()
         case 50: try { try decoder.decodeSingularStringField(value: &_storage._ticket) }()
         case 170: try { try decoder.decodeSingularBoolField(value: &_storage._knowsWindows) }()
-        case 180: try { try decoder.decodeSingularBoolField(value: &_storage._requestsDrain) }()
         default: break
         }
       }
@@ -1982,26 +1942,17 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
       if !_storage._extras.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._extras, fieldNumber: 16)
       }
-      if !_storage._problem.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._problem, fieldNumber: 40)
-      }
-      if !_storage._interruption.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._interruption, fieldNumber: 44)
-      }
+      try { if let v = _storage._health {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
+      } }()
       try { if let v = _storage._writes {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 45)
       } }()
-      if _storage._stopMicros != 0 {
-        try visitor.visitSingularInt64Field(value: _storage._stopMicros, fieldNumber: 46)
-      }
       if !_storage._ticket.isEmpty {
         try visitor.visitSingularStringField(value: _storage._ticket, fieldNumber: 50)
       }
       if _storage._knowsWindows != false {
         try visitor.visitSingularBoolField(value: _storage._knowsWindows, fieldNumber: 170)
-      }
-      if _storage._requestsDrain != false {
-        try visitor.visitSingularBoolField(value: _storage._requestsDrain, fieldNumber: 180)
       }
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -2028,11 +1979,8 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
         if _storage._attributes != rhs_storage._attributes {return false}
         if _storage._units != rhs_storage._units {return false}
         if _storage._extras != rhs_storage._extras {return false}
-        if _storage._problem != rhs_storage._problem {return false}
-        if _storage._interruption != rhs_storage._interruption {return false}
-        if _storage._stopMicros != rhs_storage._stopMicros {return false}
+        if _storage._health != rhs_storage._health {return false}
         if _storage._writes != rhs_storage._writes {return false}
-        if _storage._requestsDrain != rhs_storage._requestsDrain {return false}
         if _storage._ticket != rhs_storage._ticket {return false}
         if _storage._knowsWindows != rhs_storage._knowsWindows {return false}
         return true
@@ -2376,51 +2324,6 @@ nonisolated extension Reeve_V1_ResizedAttempt: SwiftProtobuf.Message, SwiftProto
   }
 }
 
-nonisolated extension Reeve_V1_NodeHealth: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".NodeHealth"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}problem\0\u{1}interruption\0\u{3}stop_micros\0\u{4}q\u{2}requests_drain\0")
-
-  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.problem) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.interruption) }()
-      case 3: try { try decoder.decodeSingularInt64Field(value: &self.stopMicros) }()
-      case 180: try { try decoder.decodeSingularBoolField(value: &self.requestsDrain) }()
-      default: break
-      }
-    }
-  }
-
-  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if !self.problem.isEmpty {
-      try visitor.visitSingularStringField(value: self.problem, fieldNumber: 1)
-    }
-    if !self.interruption.isEmpty {
-      try visitor.visitSingularStringField(value: self.interruption, fieldNumber: 2)
-    }
-    if self.stopMicros != 0 {
-      try visitor.visitSingularInt64Field(value: self.stopMicros, fieldNumber: 3)
-    }
-    if self.requestsDrain != false {
-      try visitor.visitSingularBoolField(value: self.requestsDrain, fieldNumber: 180)
-    }
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  package static func ==(lhs: Reeve_V1_NodeHealth, rhs: Reeve_V1_NodeHealth) -> Bool {
-    if lhs.problem != rhs.problem {return false}
-    if lhs.interruption != rhs.interruption {return false}
-    if lhs.stopMicros != rhs.stopMicros {return false}
-    if lhs.requestsDrain != rhs.requestsDrain {return false}
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
 nonisolated extension Reeve_V1_NodeData: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeData"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stored\0\u{1}dropped\0\u{1}wanted\0\u{1}figures\0\u{1}images\0\u{3}data_set_pages\0")
@@ -2516,7 +2419,7 @@ nonisolated extension Reeve_V1_NodeWelcome: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeOrders"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalled\0\u{2}\u{b}messages\0\u{2}\u{5}data\0\u{3}recorded_power_cut\0\u{2}1signals\0\u{2}d\u{1}windows\0\u{4}\u{a}confirms_drain\0\u{4}\u{1e}promised_memory\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalled\0\u{2}\u{b}messages\0\u{2}\u{5}data\0\u{3}recorded_power_cut\0\u{2}1signals\0\u{2}d\u{1}windows\0\u{4}\u{a}confirms_drain\0\u{3}excused_task\0\u{4}\u{1d}promised_memory\0")
 
   fileprivate class _StorageClass {
     var _launches: Reeve_V1_LaunchColumns? = nil
@@ -2528,6 +2431,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
     var _data: Reeve_V1_NodeDataOrders? = nil
     var _recordedPowerCut: UInt32 = 0
     var _confirmsDrain: Bool = false
+    var _excusedTask: UInt64 = 0
     var _windows: Reeve_V1_NodeWindows? = nil
     var _promisedMemory: Reeve_V1_MemoryPromises? = nil
 
@@ -2549,6 +2453,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
       _data = source._data
       _recordedPowerCut = source._recordedPowerCut
       _confirmsDrain = source._confirmsDrain
+      _excusedTask = source._excusedTask
       _windows = source._windows
       _promisedMemory = source._promisedMemory
     }
@@ -2579,6 +2484,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
         case 70: try { try decoder.decodeRepeatedMessageField(value: &_storage._signals) }()
         case 170: try { try decoder.decodeSingularMessageField(value: &_storage._windows) }()
         case 180: try { try decoder.decodeSingularBoolField(value: &_storage._confirmsDrain) }()
+        case 181: try { try decoder.decodeSingularUInt64Field(value: &_storage._excusedTask) }()
         case 210: try { try decoder.decodeSingularMessageField(value: &_storage._promisedMemory) }()
         default: break
         }
@@ -2622,6 +2528,9 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
       if _storage._confirmsDrain != false {
         try visitor.visitSingularBoolField(value: _storage._confirmsDrain, fieldNumber: 180)
       }
+      if _storage._excusedTask != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._excusedTask, fieldNumber: 181)
+      }
       try { if let v = _storage._promisedMemory {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 210)
       } }()
@@ -2643,6 +2552,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._data != rhs_storage._data {return false}
         if _storage._recordedPowerCut != rhs_storage._recordedPowerCut {return false}
         if _storage._confirmsDrain != rhs_storage._confirmsDrain {return false}
+        if _storage._excusedTask != rhs_storage._excusedTask {return false}
         if _storage._windows != rhs_storage._windows {return false}
         if _storage._promisedMemory != rhs_storage._promisedMemory {return false}
         return true

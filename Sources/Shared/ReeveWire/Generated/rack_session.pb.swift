@@ -634,28 +634,26 @@ package nonisolated struct Reeve_V1_NodeState: @unchecked Sendable {
   /// Clears the value of `data`. Subsequent reads from it will return its default value.
   package mutating func clearData() {_uniqueStorage()._data = nil}
 
-  /// why it accepts no tasks, from its agent; empty: it is healthy
-  package var problem: String {
-    get {_storage._problem}
-    set {_uniqueStorage()._problem = newValue}
+  /// from its agent; absent: it is healthy
+  package var health: Reeve_V1_NodeHealth {
+    get {_storage._health ?? Reeve_V1_NodeHealth()}
+    set {_uniqueStorage()._health = newValue}
   }
-
-  /// draining, handed-over; empty: the machine stays
-  package var interruption: String {
-    get {_storage._interruption}
-    set {_uniqueStorage()._interruption = newValue}
-  }
-
-  /// wall time from which an interruption stops attempts; 0: none
-  package var stopMicros: Int64 {
-    get {_storage._stopMicros}
-    set {_uniqueStorage()._stopMicros = newValue}
-  }
+  /// Returns true if `health` has been explicitly set.
+  package var hasHealth: Bool {_storage._health != nil}
+  /// Clears the value of `health`. Subsequent reads from it will return its default value.
+  package mutating func clearHealth() {_uniqueStorage()._health = nil}
 
   /// why its rack gives it one task at a time; empty: no such limit
   package var doubt: String {
     get {_storage._doubt}
     set {_uniqueStorage()._doubt = newValue}
+  }
+
+  /// the causes of `doubt`, oldest first
+  package var failedTasks: [UInt64] {
+    get {_storage._failedTasks}
+    set {_uniqueStorage()._failedTasks = newValue}
   }
 
   /// absent: not measured yet
@@ -667,12 +665,6 @@ package nonisolated struct Reeve_V1_NodeState: @unchecked Sendable {
   package var hasUse: Bool {_storage._use != nil}
   /// Clears the value of `use`. Subsequent reads from it will return its default value.
   package mutating func clearUse() {_uniqueStorage()._use = nil}
-
-  /// the problem needs an operator
-  package var requestsDrain: Bool {
-    get {_storage._requestsDrain}
-    set {_uniqueStorage()._requestsDrain = newValue}
-  }
 
   /// attempts in a slow prolog or epilog
   package var awaitingHook: [UInt64] {
@@ -943,6 +935,12 @@ package nonisolated struct Reeve_V1_ServiceChange: Sendable {
   package var drained: Bool = false
 
   package var windows: [Reeve_V1_WallPeriod] = []
+
+  /// sorted
+  package var barredUsers: [String] = []
+
+  /// its failure no longer keeps the node out of service; 0: none
+  package var excusedTask: UInt64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2126,7 +2124,7 @@ nonisolated extension Reeve_V1_NodeProfile: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeState"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{3}gpu_remainders\0\u{1}version\0\u{1}incarnation\0\u{3}foreign_generation\0\u{2}\u{6}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{3}awaiting_driver\0\u{1}interruption\0\u{1}writes\0\u{3}stop_micros\0\u{4}T\u{1}silent_since_micros\0\u{4}2requests_drain\0\u{3}awaiting_hook\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{3}gpu_remainders\0\u{1}version\0\u{1}incarnation\0\u{3}foreign_generation\0\u{2}\u{6}data\0\u{2}\u{b}images\0\u{2}\u{9}health\0\u{1}doubt\0\u{1}use\0\u{3}awaiting_driver\0\u{2}\u{2}writes\0\u{4}U\u{1}silent_since_micros\0\u{4}3awaiting_hook\0\u{3}failed_tasks\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -2142,12 +2140,10 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
     var _gpuRemainders: [UInt32] = []
     var _silentSinceMicros: Int64 = 0
     var _data: Reeve_V1_DataFigures? = nil
-    var _problem: String = String()
-    var _interruption: String = String()
-    var _stopMicros: Int64 = 0
+    var _health: Reeve_V1_NodeHealth? = nil
     var _doubt: String = String()
+    var _failedTasks: [UInt64] = []
     var _use: Reeve_V1_NodeUse? = nil
-    var _requestsDrain: Bool = false
     var _awaitingHook: [UInt64] = []
     var _images: Reeve_V1_NodeImages? = nil
     var _awaitingDriver: [UInt64] = []
@@ -2178,12 +2174,10 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       _gpuRemainders = source._gpuRemainders
       _silentSinceMicros = source._silentSinceMicros
       _data = source._data
-      _problem = source._problem
-      _interruption = source._interruption
-      _stopMicros = source._stopMicros
+      _health = source._health
       _doubt = source._doubt
+      _failedTasks = source._failedTasks
       _use = source._use
-      _requestsDrain = source._requestsDrain
       _awaitingHook = source._awaitingHook
       _images = source._images
       _awaitingDriver = source._awaitingDriver
@@ -2225,16 +2219,14 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         case 14: try { try decoder.decodeSingularMessageField(value: &_storage._foreignGeneration) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._data) }()
         case 31: try { try decoder.decodeSingularMessageField(value: &_storage._images) }()
-        case 40: try { try decoder.decodeSingularStringField(value: &_storage._problem) }()
+        case 40: try { try decoder.decodeSingularMessageField(value: &_storage._health) }()
         case 41: try { try decoder.decodeSingularStringField(value: &_storage._doubt) }()
         case 42: try { try decoder.decodeSingularMessageField(value: &_storage._use) }()
         case 43: try { try decoder.decodeRepeatedFixed64Field(value: &_storage._awaitingDriver) }()
-        case 44: try { try decoder.decodeSingularStringField(value: &_storage._interruption) }()
         case 45: try { try decoder.decodeSingularMessageField(value: &_storage._writes) }()
-        case 46: try { try decoder.decodeSingularInt64Field(value: &_storage._stopMicros) }()
         case 130: try { try decoder.decodeSingularInt64Field(value: &_storage._silentSinceMicros) }()
-        case 180: try { try decoder.decodeSingularBoolField(value: &_storage._requestsDrain) }()
         case 181: try { try decoder.decodeRepeatedFixed64Field(value: &_storage._awaitingHook) }()
+        case 182: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._failedTasks) }()
         default: break
         }
       }
@@ -2295,9 +2287,9 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       try { if let v = _storage._images {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 31)
       } }()
-      if !_storage._problem.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._problem, fieldNumber: 40)
-      }
+      try { if let v = _storage._health {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
+      } }()
       if !_storage._doubt.isEmpty {
         try visitor.visitSingularStringField(value: _storage._doubt, fieldNumber: 41)
       }
@@ -2307,23 +2299,17 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       if !_storage._awaitingDriver.isEmpty {
         try visitor.visitPackedFixed64Field(value: _storage._awaitingDriver, fieldNumber: 43)
       }
-      if !_storage._interruption.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._interruption, fieldNumber: 44)
-      }
       try { if let v = _storage._writes {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 45)
       } }()
-      if _storage._stopMicros != 0 {
-        try visitor.visitSingularInt64Field(value: _storage._stopMicros, fieldNumber: 46)
-      }
       if _storage._silentSinceMicros != 0 {
         try visitor.visitSingularInt64Field(value: _storage._silentSinceMicros, fieldNumber: 130)
       }
-      if _storage._requestsDrain != false {
-        try visitor.visitSingularBoolField(value: _storage._requestsDrain, fieldNumber: 180)
-      }
       if !_storage._awaitingHook.isEmpty {
         try visitor.visitPackedFixed64Field(value: _storage._awaitingHook, fieldNumber: 181)
+      }
+      if !_storage._failedTasks.isEmpty {
+        try visitor.visitPackedUInt64Field(value: _storage._failedTasks, fieldNumber: 182)
       }
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -2347,12 +2333,10 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._gpuRemainders != rhs_storage._gpuRemainders {return false}
         if _storage._silentSinceMicros != rhs_storage._silentSinceMicros {return false}
         if _storage._data != rhs_storage._data {return false}
-        if _storage._problem != rhs_storage._problem {return false}
-        if _storage._interruption != rhs_storage._interruption {return false}
-        if _storage._stopMicros != rhs_storage._stopMicros {return false}
+        if _storage._health != rhs_storage._health {return false}
         if _storage._doubt != rhs_storage._doubt {return false}
+        if _storage._failedTasks != rhs_storage._failedTasks {return false}
         if _storage._use != rhs_storage._use {return false}
-        if _storage._requestsDrain != rhs_storage._requestsDrain {return false}
         if _storage._awaitingHook != rhs_storage._awaitingHook {return false}
         if _storage._images != rhs_storage._images {return false}
         if _storage._awaitingDriver != rhs_storage._awaitingDriver {return false}
@@ -2637,7 +2621,7 @@ nonisolated extension Reeve_V1_RecordedPowerCut: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_V1_ServiceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ServiceChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}drained\0\u{2}h\u{2}windows\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}drained\0\u{3}barred_users\0\u{3}excused_task\0\u{2}f\u{2}windows\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2647,6 +2631,8 @@ nonisolated extension Reeve_V1_ServiceChange: SwiftProtobuf.Message, SwiftProtob
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt32Field(value: &self.node) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.drained) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.barredUsers) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.excusedTask) }()
       case 170: try { try decoder.decodeRepeatedMessageField(value: &self.windows) }()
       default: break
       }
@@ -2660,6 +2646,12 @@ nonisolated extension Reeve_V1_ServiceChange: SwiftProtobuf.Message, SwiftProtob
     if self.drained != false {
       try visitor.visitSingularBoolField(value: self.drained, fieldNumber: 2)
     }
+    if !self.barredUsers.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.barredUsers, fieldNumber: 3)
+    }
+    if self.excusedTask != 0 {
+      try visitor.visitSingularUInt64Field(value: self.excusedTask, fieldNumber: 4)
+    }
     if !self.windows.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.windows, fieldNumber: 170)
     }
@@ -2670,6 +2662,8 @@ nonisolated extension Reeve_V1_ServiceChange: SwiftProtobuf.Message, SwiftProtob
     if lhs.node != rhs.node {return false}
     if lhs.drained != rhs.drained {return false}
     if lhs.windows != rhs.windows {return false}
+    if lhs.barredUsers != rhs.barredUsers {return false}
+    if lhs.excusedTask != rhs.excusedTask {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -887,6 +887,9 @@ package nonisolated struct Reeve_V1_SnapshotSetbacks: Sendable {
 
   package var lostMicros: [Int64] = []
 
+  /// sparse
+  package var lostSizes: [Reeve_V1_AttemptSize] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2747,7 +2750,7 @@ nonisolated extension Reeve_V1_SnapshotActive: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Reeve_V1_SnapshotSetbacks: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotSetbacks"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{1}attempts\0\u{1}losses\0\u{1}retries\0\u{3}retried_micros\0\u{1}reasons\0\u{1}statuses\0\u{1}preemptions\0\u{1}preemptors\0\u{2}\u{1f}past\0\u{3}lost_micros\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{1}attempts\0\u{1}losses\0\u{1}retries\0\u{3}retried_micros\0\u{1}reasons\0\u{1}statuses\0\u{1}preemptions\0\u{1}preemptors\0\u{2}\u{1f}past\0\u{3}lost_micros\0\u{3}lost_sizes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2766,6 +2769,7 @@ nonisolated extension Reeve_V1_SnapshotSetbacks: SwiftProtobuf.Message, SwiftPro
       case 9: try { try decoder.decodeRepeatedUInt64Field(value: &self.preemptors) }()
       case 40: try { try decoder.decodeRepeatedMessageField(value: &self.past) }()
       case 41: try { try decoder.decodeRepeatedInt64Field(value: &self.lostMicros) }()
+      case 42: try { try decoder.decodeRepeatedMessageField(value: &self.lostSizes) }()
       default: break
       }
     }
@@ -2805,6 +2809,9 @@ nonisolated extension Reeve_V1_SnapshotSetbacks: SwiftProtobuf.Message, SwiftPro
     if !self.lostMicros.isEmpty {
       try visitor.visitPackedInt64Field(value: self.lostMicros, fieldNumber: 41)
     }
+    if !self.lostSizes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.lostSizes, fieldNumber: 42)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2820,6 +2827,7 @@ nonisolated extension Reeve_V1_SnapshotSetbacks: SwiftProtobuf.Message, SwiftPro
     if lhs.preemptors != rhs.preemptors {return false}
     if lhs.past != rhs.past {return false}
     if lhs.lostMicros != rhs.lostMicros {return false}
+    if lhs.lostSizes != rhs.lostSizes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

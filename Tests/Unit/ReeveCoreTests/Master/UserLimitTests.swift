@@ -114,20 +114,16 @@ import Testing
     #expect(launched == [1, 3, 4])
   }
 
-  @Test(arguments: [false, true])
-  mutating func `growth and exclusive nodes count as usage`(isExclusive: Bool) {
+  @Test mutating func `an exclusive node counts as usage`() {
     _ = master.place("n1")
     master.offer(.cores(8))
-    submit(1, of: "eve", isExclusive: isExclusive)
-    let growth = AccessRequest.admitResize(TaskNumber(1), master.attempt(1), .cores(3), node: "n1")
-    master.turn(.accessRequested(master.request(), growth))
+    submit(1, of: "eve", isExclusive: true)
     var end = master.end(1)
     (end.started, end.ended) = (WallTime(microseconds: 5_000_000), WallTime(microseconds: 15_000_000))
     master.report { $0.ends = [end] }
     var sum = UsageSum()
     for series in master.core.state.ledger.series { for period in series.periods { sum.add(period.total) } }
-    let cpus: Double = isExclusive ? 8 : 3
-    #expect((sum.requested.cpu / sum.seconds).rounded() == cpus)
+    #expect((sum.requested.cpu / sum.seconds).rounded() == 8)
   }
 
   @Test mutating func `growth and holds are part of a snapshot`() throws {

@@ -11,6 +11,9 @@ extension Reeve_Api_V1_Node {
     address = (try? NodeAddress(parsing: status.address))?.direct.description ?? ""
     state = Reeve_Api_V1_NodeState(node)
     problem = status.health.isHealthy || status.state == .lost ? status.trialReason : status.health.problem
+    if state == .up, let bar = node.bars.first {
+      problem = "refuses \(node.bars.map(\.user).joined(separator: ", ")): \(bar.reason)"
+    }
     (version, outdated) = (status.version, ReleaseVersion.current.isNewer(than: status.version))
     drained = node.drain != nil
     if let end = node.drain?.endsAt { drainDeadlineTime = Google_Protobuf_Timestamp(end) }

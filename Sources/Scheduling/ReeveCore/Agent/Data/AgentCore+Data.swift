@@ -154,6 +154,8 @@ extension AgentCore {
       detail: TaskEnd.Detail(message: message)
     )
     end.detail?.missingInputs = missing
+    // The core never sees the command, so the cause is on the node.
+    end.detail?.isRefusal = reason == .couldNotStart
     if awaitsEpilog(end, at: now.boot) { return }
     _ = attempts.end(spawn.attempt)
     outbox.end(end, at: now.boot)

@@ -5,23 +5,28 @@ package import ReeveModel
 extension AgentCore {
   /// Turns both programs on, and continues the work of an earlier agent.
   /// - Parameters:
-  ///   - unfinished: the attempts that still need their epilog.
+  ///   - unfinished: the attempts that still need their epilog, with their owners.
   ///   - ended: the attempts with a result that follows as an event.
   ///   - failure: a failure that the master hasn't confirmed.
-  package mutating func useHooks(unfinished: [AttemptID], ended: Set<AttemptID>, failure: String?) {
+  package mutating func useHooks(unfinished: [AttemptID: String], ended: Set<AttemptID>, failure: String?) {
     var table = HookTable()
-    for attempt in unfinished {
-      table.recover(attempt, isRunning: attempts[attempt] != nil)
+    for (attempt, user) in unfinished.sorted(by: { $0.key < $1.key }) {
+      table.recover(attempt, of: user, isRunning: attempts[attempt] != nil)
       if attempts[attempt] == nil, !ended.contains(attempt) { _ = table.withdraw(attempt) }
     }
+    if let failure { table.failures = [(HookFailure(.epilog), failure)] }
     hooks = table
-    checked(.hook, failure)
+    reportHookFailure()
     checked(.earlierEpilogs, table.orphans.isEmpty ? nil : "waiting for the epilog of earlier tasks")
   }
 
   mutating func hookEnded(_ attempt: AttemptID, _ outcome: HookOutcome, at now: Now) {
     // This comes first, because it withdraws all launches that could get the attempt's resources.
-    if case .failed(let problem) = outcome, !record.isFailing(.hook) { checked(.hook, problem) }
+    if case .failed(let problem) = outcome {
+      let task = attempts[attempt]?.task
+      hooks?.recordFailure(problem, of: attempt, task: task)
+      reportHookFailure()
+    }
     switch (hooks?.finish(attempt, outcome), outcome) {
     case (.prolog(let spawn)?, .rejected(let message)): abandon(spawn, .couldNotStart, message, at: now)
     case (.prolog(let spawn)?, .passed): prepareAgain(spawn, at: now)
@@ -67,9 +72,16 @@ extension AgentCore {
     hooks?.waits.beginSession()
   }
 
-  /// From now on, the master's drain keeps tasks away, until an operator ends it.
-  mutating func confirmDrain() {
-    checked(.hook, nil)
-    turn.fetches.append(.hook(.forgetFailure))
+  /// Ends the failures that the master has answered. After a drain, that keeps tasks away.
+  mutating func endHookFailures(where isAnswered: (HookFailure) -> Bool) {
+    hooks?.failures.removeAll { isAnswered($0.cause) }
+    reportHookFailure()
+    if hooks?.failures.isEmpty == true { turn.fetches.append(.hook(.forgetFailure)) }
+  }
+
+  private mutating func reportHookFailure() {
+    let failure = hooks?.failures.first
+    record.hookFailure = failure?.cause
+    checked(.hook, failure?.problem)
   }
 }

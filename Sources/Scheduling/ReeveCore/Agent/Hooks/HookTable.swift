@@ -5,7 +5,7 @@ package import ReeveModel
 package enum HookEffect: Equatable, Sendable {
   case prolog(AgentEffect.Spawn)
   case epilog(AttemptID, AttemptResult)
-  /// Deletes the stored failure, because the master has drained the node.
+  /// Deletes the stored failure, because the master has answered it.
   case forgetFailure
 
   package enum AttemptResult: Equatable, Sendable {
@@ -36,7 +36,7 @@ struct HookTable: Sendable {
 
   private var phases: [AttemptID: Phase] = [:]
   private var queued: OrderedDictionary<AttemptID, HookEffect> = [:]
-  /// The owner of each attempt. Those of an earlier agent have none.
+  /// The owner of each attempt.
   private var users: [AttemptID: String] = [:]
   private var runningCount = 0
   private var runningByUser: [String: Int] = [:]
@@ -45,6 +45,8 @@ struct HookTable: Sendable {
   /// Attempts that ended under an earlier agent. Their resources are unknown, so the whole node waits for them.
   private(set) var orphans: Set<AttemptID> = []
   var waits = SlowWaits()
+  /// The failures that the master hasn't answered, oldest first. Each user has at most one.
+  var failures: [(cause: HookFailure, problem: String)] = []
 
   /// Otherwise a user could make the programs time out with many small tasks.
   private static let runningMax = 16
@@ -67,7 +69,8 @@ struct HookTable: Sendable {
       .sorted { $0.attempt < $1.attempt }
   }
 
-  mutating func recover(_ attempt: AttemptID, isRunning: Bool) {
+  mutating func recover(_ attempt: AttemptID, of user: String, isRunning: Bool) {
+    users[attempt] = user
     phases[attempt] = .prepared
     if !isRunning { orphans.insert(attempt) }
   }
@@ -111,6 +114,15 @@ struct HookTable: Sendable {
   }
 
   private func programsOfOwner(_ attempt: AttemptID) -> Int { runningByUser[users[attempt] ?? ""] ?? 0 }
+
+  /// Notes that the running program of an attempt has failed.
+  mutating func recordFailure(_ problem: String, of attempt: AttemptID, task: TaskNumber?) {
+    let user = users[attempt] ?? ""
+    guard !failures.contains(where: { $0.cause.user == user }) else { return }
+    let hook: TaskHook = if case .epilog? = phases[attempt] { .epilog } else { .prolog }
+    let cause = task.map { HookFailure(hook, task: $0, user: user) } ?? HookFailure(hook)
+    failures.append((cause, problem))
+  }
 
   /// Notes the end of a program, and returns the phase in which it ran.
   mutating func finish(_ attempt: AttemptID, _ outcome: HookOutcome) -> Phase? {

@@ -12,10 +12,7 @@ extension AgentCore {
     else {
       return
     }
-    var free = attempts.free.memory
-    for promise in rack.promisedMemory where !promise.ending.contains(attempt) {
-      free = min(free, attempts.freeMemory(after: promise.ending) - promise.bytes)
-    }
+    let free = freeMemory(for: attempt)
     switch MemoryGrowth.next(having: row.resources.memory, using: bytes, upTo: memoryLimit, of: free) {
     case .nothing: break
     case .grow(let memory):
@@ -25,6 +22,15 @@ extension AgentCore {
     case .leave:
       if checkpoints.has(attempt) { turn.kills.append(KillCommand(attempt: attempt, reason: .outOfMemory)) }
     }
+  }
+
+  /// The free memory that is promised to no task that an attempt would be in the way of.
+  func freeMemory(for attempt: AttemptID) -> Int64 {
+    var free = attempts.free.memory
+    for promise in rack.promisedMemory where !promise.ending.contains(attempt) {
+      free = min(free, attempts.freeMemory(after: promise.ending) - promise.bytes)
+    }
+    return free
   }
 }
 

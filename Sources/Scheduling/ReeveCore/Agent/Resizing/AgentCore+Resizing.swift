@@ -71,7 +71,8 @@ extension AgentCore {
     let newResources = request.change.applied(to: row.resources)
     try newResources.validate(at: "")
     let growth = (newResources - row.resources).orZero
-    let free = attempts.free.orZero
+    var free = attempts.free.orZero
+    free.memory = max(0, freeMemory(for: request.attempt))
     if !growth.fits(in: free) {
       throw Refusal(
         .unavailable,

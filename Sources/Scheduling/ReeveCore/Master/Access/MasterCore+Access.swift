@@ -54,7 +54,8 @@ extension MasterCore {
       noteLevel(of: caller, at: now, into: &effects)
       try admit(archive, of: user, at: wall)
     case .admitResize(let task, let attempt, let resources, let node):
-      try admitResize(of: task, try verifiedAttempt(task, attempt, on: node), to: resources, into: &effects)
+      let active = try verifiedAttempt(task, attempt, on: node)
+      try admitResize(of: task, active, to: resources, at: now, into: &effects)
     }
     return []
   }

@@ -154,8 +154,9 @@ extension Allocator {
     guard pending < min(countMax, queue.ready.count(at: run.laneIndex)) else { return [] }
     let readiness = queue.readiness(as: run.shape, in: cluster)
     let allowedCount = countWithinLimit(
-      of: cluster.chargedAmounts(of: run.front.first),
+      of: cluster.limitedAmounts(of: run.front.first),
       inRole: queue.ready.queues[run.laneIndex.queue].member.role,
+      cluster,
       queue
     )
     var seenTasks: Set<TaskNumber> = []
@@ -284,7 +285,8 @@ extension Allocator {
     guard let lane = row.lane else { return true }
     guard let run = queue.firstReady(at: lane, in: cluster), run.shape == row.shape,
       queue.ready.queues[lane.queue].member.role == queue.ready.shares.accounts[row.account].role,
-      countWithinLimit(of: run, cluster, queue, frameworks) > 0
+      countWithinLimit(of: run, cluster, queue, frameworks) > 0,
+      frameworks.roleAllows(cluster.limitedAmounts(of: run.front.first), of: run.front.job, in: cluster)
     else { return false }
     return row.preemption.map {
       cluster.state.policy.preempts && priority(of: run.front, cluster, queue) >= $0.below

@@ -30,9 +30,9 @@ extension AllocatorView {
   /// Checks the use and offers of frameworks, and the charges of their slices.
   func sharingViolations() -> [String] {
     var usageByFramework = [ResourceSet](repeating: .zero, count: cluster.state.frameworks.next.index)
-    for attempt in cluster.state.active.values {
+    for (task, attempt) in cluster.state.active {
       let framework = cluster.state.jobs[attempt.job].framework
-      usageByFramework[framework.index] += cluster.state.templates[attempt.template.index].shape.amounts
+      usageByFramework[framework.index] += cluster.state.resources(of: task, attempt)
     }
     var offered = usageByFramework.map { _ in ResourceSet.zero }
     var chargedCounts: [UInt64: Int] = [:]

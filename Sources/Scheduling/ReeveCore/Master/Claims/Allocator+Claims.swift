@@ -72,6 +72,8 @@ extension Allocator {
     _ frameworks: FrameworkSessions
   ) throws(WaitReason) {
     request.nodes = suitability.suitableNodes(for: request.shape, in: cluster)
+    // The shapes of tasks have a constraint for bars, but those of demands don't.
+    if request.key.demandKey != nil { request.nodes.subtract(cluster.barredNodes(forOwnerOf: request.job)) }
     guard claims.hasBarriers else { return }
     let need = timeNeed(of: request, cluster, queue, frameworks)
     var barredNodes = claims.nodes(barring: request.task, at: round.now)

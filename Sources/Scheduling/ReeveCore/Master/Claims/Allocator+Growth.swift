@@ -2,6 +2,26 @@ import ReeveModel
 
 // Growth follows the rule of backfilling: the attempt ends before a known start, or it fits next to that task.
 extension Allocator {
+  /// Rejects the growth of an attempt that would delay a task that waits for its node.
+  mutating func checkClaims(
+    against growth: Resources,
+    of task: TaskNumber,
+    _ attempt: ActiveTask,
+    _ cluster: Cluster
+  ) throws(Refusal) {
+    guard let node = cluster.nodes.index(of: attempt.node, in: attempt.rack), claims.awaitedNodes[node] else {
+      return
+    }
+    updateClaims(on: node, cluster)
+    let end = timeline(of: node, cluster).occupants.first { $0.name.task == task }?.latestEnd
+    guard claims.delaysWaitingTask(TaskNeeds(growth), on: node, until: end) else { return }
+    throw Refusal(
+      .conflict,
+      "the task requests \(growth.words) more, but its node is reserved for a waiting task",
+      hint: "try again when that task has started"
+    )
+  }
+
   /// Tells racks which memory the first waiting task of each node counts on.
   ///
   /// The promises of other nodes than the `reviewed` ones stay, as long as a task waits for them.

@@ -98,6 +98,13 @@ package struct ClaimTable: Sendable {
     return admission
   }
 
+  /// Whether some room is missing at the start of a waiting task, if it is taken until `end`. `nil`: for ever.
+  func delaysWaitingTask(_ needs: TaskNeeds, on node: Int, until end: Instant?) -> Bool {
+    zip(rows[node].claims, rows[node].windows).contains { claim, window in
+      claim.requestRank != nil && window.admittedCount(of: needs, until: end) == 0
+    }
+  }
+
   /// The latest start of a claim, as of the last `update`. `nil`: unknown.
   func start(ofClaim index: Int, on node: Int) -> Instant? {
     index < rows[node].windows.count ? rows[node].windows[index].start : nil

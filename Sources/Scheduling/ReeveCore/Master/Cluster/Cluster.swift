@@ -53,6 +53,6 @@ extension Cluster {
     guard state.limits.hasQuotas else { return false }
     let user = state.jobs[state.jobs.job(of: task)].spec.user
     return state.limits[user].isDisabled
-      || state.limits.quota(of: user)?.count(of: chargedAmounts(of: task), usage: .zero) == 0
+      || state.limits.quota(of: user)?.count(of: limitedAmounts(of: task), usage: .zero) == 0
   }
 }

@@ -24,7 +24,7 @@ extension MasterCore {
   /// Rescinds offers beyond a lowered limit, the newest first.
   private mutating func rescindBeyondLimit(of role: Role, into effects: inout [MasterEffect]) {
     var ids = allocator.offerIDs { cluster.state.frameworks[$0.framework].info.role == role.name }.sorted()
-    while Self.amounts(frameworks.usage(ofRole: role.name, in: cluster), role.limit)
+    while Self.amounts(frameworks.limitedUse(ofRole: role.name, in: cluster), role.limit)
       .contains(where: { $0.1 > $0.2 }),
       let newest = ids.popLast()
     {

@@ -39,8 +39,14 @@ extension MasterCore {
     }
     evictGangs(fromInterrupted: report.nodes)
     cluster.racks.acknowledge(report.ends, on: rack)
-    var ends = returnedMembers(report.returned, from: rack, at: now.boot)
-    for var end in report.ends where cluster.state.member(end.task, end.attempt)?.node == end.node {
+    let reportedEnds = report.ends.filter { cluster.state.member($0.task, $0.attempt)?.node == $0.node }
+    let refusals = reportedEnds.filter {
+      $0.isRefusal && state.member($0.task, $0.attempt)?.hasStarted == false
+    }
+    for end in refusals { membership.blame.noteRefusal(end, in: cluster.state) }
+    let refused = refusals.map { TaskAttempt(attempt: $0.attempt, task: $0.task) }
+    var ends = returnedMembers(report.returned + refused, from: rack, at: now.boot)
+    for var end in reportedEnds where !refusals.contains(end) {
       // A member that lacked its inputs never had a process, so it must not start its task.
       if end.started == end.ended, [.dataMissing, .dataUnavailable, .driverFailed].contains(end.reason) {
         end.started = .none

@@ -52,7 +52,7 @@ extension Allocator {
     _ frameworks: FrameworkSessions
   ) throws(WaitReason) -> Int {
     guard let (quota, used) = limit(of: owner, cluster, queue, frameworks) else { throw .limit(owner) }
-    let amounts = chargedAmounts(of: request, cluster)
+    let amounts = limitedAmounts(of: request, cluster)
     let count = quota.count(of: amounts, usage: used)
     guard count > 0 else {
       guard quota.count(of: amounts, usage: .zero) > 0, !request.nodes.isEmpty
@@ -78,6 +78,14 @@ extension Allocator {
     pass.keptLimits[owner] ?? (round.kind == .short ? pass.formerKeptLimits[owner] : nil)
   }
 
+  /// The part of a role's limit that is kept for a waiting request.
+  func keptAmounts(ofRole name: String, _ queue: SchedulingQueue) -> ResourceSet {
+    guard let role = queue.ready.shares.roles.firstIndex(where: { $0.role.name == name }) else {
+      return .zero
+    }
+    return (pass.keptLimits[.role(role)] ?? pass.formerKeptLimits[.role(role)])?.amounts ?? .zero
+  }
+
   /// The part of a limit that a request must leave.
   private func keptLimit(of owner: LimitOwner, from request: RequestKey, rank: Double) -> KeptLimit? {
     keptLimit(of: owner).flatMap { $0.owner != request && $0.rank < rank ? $0 : nil }
@@ -95,7 +103,8 @@ extension Allocator {
       round.lastLimit = (owner, limit(of: owner, cluster, queue, frameworks))
     }
     guard let (quota, used) = round.lastLimit?.limit else { return false }
-    let amounts = queue.ready.queues[lane.queue].lanes[lane.lane].resources
+    let memoryMax = queue.ready.queues[lane.queue].lanes[lane.lane].kind.memoryMax
+    let amounts = queue.ready.queues[lane.queue].lanes[lane.lane].resources.grown(to: memoryMax)
     guard quota.count(of: amounts, usage: used) > 0 else { return false }
     let head = queue.ready.head(at: lane)
     let kept = keptLimit(of: owner, from: RequestKey(.lane(lane), head.shape), rank: head.position.rank)
@@ -182,7 +191,9 @@ extension Allocator {
             in: cluster.state.role(ofJob: occupant.job)
           )
         else { continue }
-        let amounts = cluster.chargedAmounts(of: template, in: occupant.job)
+        var amounts = cluster.chargedAmounts(of: template, in: occupant.job)
+        if let size = cluster.state.limits.sizes[task] { amounts.standard = size.resources }
+        amounts = amounts.grown(to: cluster.state.holdings[template.index].memoryMax)
         sums[.user(user), default: .zero] += amounts
         sums[.role(queue.ready.shares.accounts[account].role), default: .zero] += amounts
       }
@@ -199,7 +210,7 @@ extension Allocator {
   ) -> (quota: ResourceQuota, used: ResourceSet)? {
     switch owner {
     case .role(let role):
-      return (queue.ready.shares.roles[role].role.limit, queue.ready.shares.roles[role].committed)
+      return (queue.ready.shares.roles[role].role.limit, limitedUse(ofRole: role, cluster, queue))
     case .user(let user):
       let name = cluster.state.jobs.users[user].name
       guard !cluster.state.limits.disabledUsers.contains(name) else { return nil }
@@ -207,7 +218,7 @@ extension Allocator {
     }
   }
 
-  /// The resources that each task of a request adds to its limits and its guarantee.
+  /// The resources that each task of a request adds to its share and its guarantee.
   func chargedAmounts(of request: AllocationRequest, _ cluster: Cluster) -> ResourceSet {
     guard cluster.shapes.needs(of: request.shape).isExclusive, let run = request.run else {
       return cluster.shapes.amounts(of: request.shape)
@@ -215,9 +226,21 @@ extension Allocator {
     return cluster.chargedAmounts(of: run.front.first)
   }
 
-  /// The attempts and offers of a user.
+  /// The resources that each task of a request adds to its limits.
+  private func limitedAmounts(of request: AllocationRequest, _ cluster: Cluster) -> ResourceSet {
+    request.run.map { cluster.limitedAmounts(of: $0.front.first) }
+      ?? cluster.shapes.amounts(of: request.shape)
+  }
+
+  func limitedUse(ofRole role: Int, _ cluster: Cluster, _ queue: SchedulingQueue) -> ResourceSet {
+    queue.ready.shares.roles[role].committed
+      + cluster.state.limits.headroom[role: queue.ready.shares.roles[role].role.name]
+  }
+
+  /// The attempts and offers of a user, as its limit counts them.
   func limitedUse(of user: UserNumber, _ cluster: Cluster, _ frameworks: FrameworkSessions) -> ResourceSet {
     var used = cluster.chargedUse(of: user)
+    used += cluster.state.limits.headroom[user: cluster.state.jobs.users[user].name]
     for number in cluster.state.frameworks.live
     where number != .batch && cluster.state.jobs.user(of: cluster.state.frameworks[number].job) == user {
       used += frameworks[number].offered
@@ -248,10 +271,8 @@ extension Allocator {
     _ frameworks: FrameworkSessions
   ) -> Int {
     guard cluster.state.limits.hasQuotas else { return .max }
-    let taskIndex = cluster.state.jobs[run.front.job].taskIndex(run.front.first)
-    let template = cluster.state.jobs.template(at: taskIndex, of: run.front.job)
     return countWithinLimit(
-      of: cluster.chargedAmounts(of: template, in: run.front.job),
+      of: cluster.limitedAmounts(of: run.front.first),
       in: run.front.job,
       besides: planned,
       cluster,
@@ -272,7 +293,7 @@ extension Allocator {
     var owners: [LimitOwner] = cluster.state.limitedUser(of: request.job).map { [.user($0)] } ?? []
     if queue.ready.shares.roles[request.role].role.limit != .unlimited { owners.append(.role(request.role)) }
     guard !owners.isEmpty else { return countMax }
-    let amounts = chargedAmounts(of: request, cluster)
+    let amounts = limitedAmounts(of: request, cluster)
     var count = countMax
     for owner in owners {
       guard let (quota, used) = limit(of: owner, cluster, queue, frameworks) else { return 0 }
@@ -284,11 +305,14 @@ extension Allocator {
   }
 
   /// The number of further tasks that the limit of a role allows.
-  func countWithinLimit(of amounts: ResourceSet, inRole role: Int, _ queue: SchedulingQueue) -> Int {
-    queue.ready.shares.roles[role].role.countWithinLimit(
-      of: amounts,
-      usage: queue.ready.shares.roles[role].committed
-    )
+  func countWithinLimit(
+    of amounts: ResourceSet,
+    inRole role: Int,
+    _ cluster: Cluster,
+    _ queue: SchedulingQueue
+  ) -> Int {
+    let usage = limitedUse(ofRole: role, cluster, queue)
+    return queue.ready.shares.roles[role].role.countWithinLimit(of: amounts, usage: usage)
   }
 
   /// Number of tasks of a request that need a node, within its limits. Preemptors have one.
@@ -298,15 +322,10 @@ extension Allocator {
     _ queue: SchedulingQueue,
     _ frameworks: FrameworkSessions
   ) -> Int {
-    let roleCount = countWithinLimit(of: chargedAmounts(of: request, cluster), inRole: request.role, queue)
+    let amounts = limitedAmounts(of: request, cluster)
+    let roleCount = countWithinLimit(of: amounts, inRole: request.role, cluster, queue)
     guard let run = request.run else {
-      let userCount = countWithinLimit(
-        of: cluster.shapes.amounts(of: request.shape),
-        in: request.job,
-        cluster,
-        queue,
-        frameworks
-      )
+      let userCount = countWithinLimit(of: amounts, in: request.job, cluster, queue, frameworks)
       return min(frameworks[request.key.framework].waitingCount(of: request.key), userCount, roleCount)
     }
     let count = min(

@@ -2,12 +2,11 @@ import ReeveModel
 
 /// The journaled limits of users, and the holds of operators.
 struct LimitTable: Equatable, Sendable {
-  /// The resources that a user's attempts hold beyond their requests.
+  /// The resources that a user's exclusive attempts hold beyond their requests.
   struct Surcharge: Equatable, Sendable {
     /// The number of exclusive attempts. Each counts as a whole node.
     var nodeCount = 0
-    /// The growth of resized attempts, minus the requests of exclusive ones.
-    var resources = Resources.zero
+    var requested = Resources.zero
   }
 
   private(set) var records: [String: UserRecord] = [:]
@@ -16,7 +15,10 @@ struct LimitTable: Equatable, Sendable {
   private(set) var disabledUsers: Set<String> = []
   /// Distinct ranges of held tasks. Tasks that end stay in them, so that a retry holds them again.
   private(set) var operatorHolds: [TaskRange] = []
-  private(set) var growth: [TaskNumber: Resources] = [:]
+  var bars = BarTable()
+  /// The sums of users, roles and frameworks include these.
+  var sizes: [TaskNumber: AttemptSize] = [:]
+  var headroom = MemoryHeadroom()
   /// By user and role. Frameworks have no role here, because they can change it.
   private(set) var surcharges: [String: [String?: Surcharge]] = [:]
   /// Whether any user is disabled or has a limit for resources. If not, the allocator skips its look-ups.
@@ -72,10 +74,10 @@ struct LimitTable: Equatable, Sendable {
     records.isEmpty ? nil : limits(of: self[user]).effectiveDefaultMemory
   }
 
-  /// Whether exclusive nodes and growth count towards a user's share and limit.
+  /// Whether exclusive nodes count towards a user's share and limit.
   func hasSurcharges(_ user: String) -> Bool { self[user].isOrdinary || quota(of: user) != nil }
 
-  mutating func apply(_ change: LimitChange, in jobs: JobTable) {
+  mutating func apply(_ change: LimitChange) {
     switch change {
     case .user(let record):
       records[record.name] = record == UserRecord(name: record.name) ? nil : record
@@ -86,10 +88,9 @@ struct LimitTable: Equatable, Sendable {
         min($0, $1.limits.storedBytes ?? .max)
       }
     case .operatorHold(let runs): operatorHolds = (operatorHolds + runs).distinct
-    case .growth(let task, let resources):
-      guard let job = jobs.number(of: task) else { return }
-      surcharge(job, in: jobs, nodeCount: 0, resources - (growth[task] ?? .zero))
-      growth[task] = resources == .zero ? nil : resources
+    case .bar(let bar): bars.set(bar)
+    case .prologHold(let job, let reason): bars.prologHolds[job] = reason
+    case .size(let task, let size): sizes[task] = size
     }
   }
 
@@ -100,15 +101,10 @@ struct LimitTable: Equatable, Sendable {
     of job: JobNumber,
     in jobs: JobTable
   ) {
-    surcharge(job, in: jobs, nodeCount: count, resources * -count)
-  }
-
-  private mutating func surcharge(_ job: JobNumber, in jobs: JobTable, nodeCount: Int, _ resources: Resources)
-  {
     let (user, role) = (jobs[job].spec.user, jobs.queueRole(of: job))
     var sum = surcharges[user]?[role] ?? Surcharge()
-    sum.nodeCount += nodeCount
-    sum.resources += resources
+    sum.nodeCount += count
+    sum.requested += resources * count
     surcharges[user, default: [:]][role] = sum == Surcharge() ? nil : sum
     if surcharges[user]?.isEmpty == true { surcharges[user] = nil }
   }
@@ -125,14 +121,18 @@ struct LimitTable: Equatable, Sendable {
   var snapshot: [LimitChange] {
     var changes = records.sorted { $0.key < $1.key }.map { LimitChange.user($0.value) }
     if !operatorHolds.isEmpty { changes.append(.operatorHold(operatorHolds)) }
-    return changes + growth.sorted { $0.key < $1.key }.map { LimitChange.growth($0.key, $0.value) }
+    changes += bars.snapshot
+    return changes + sizes.sorted { $0.key < $1.key }.map { LimitChange.size($0.key, $0.value) }
   }
 }
 
 extension ClusterState {
   mutating func restoreLimits(_ changes: [LimitChange]) {
-    for change in changes { limits.apply(change, in: jobs) }
-    for attempt in active.values { countExclusive(1, of: attempt.template, in: attempt.job) }
+    for attempt in active.values {
+      countExclusive(1, of: attempt.template, in: attempt.job)
+      countHeadroom(1, of: attempt.template, in: attempt.job)
+    }
+    for change in changes { apply(change) }
   }
 
   @inline(__always) mutating func countExclusive(_ count: Int, of template: TemplateNumber, in job: JobNumber)
@@ -170,7 +170,7 @@ extension Cluster {
     state.jobs.users[user].used + ResourceSet(surcharge(of: user))
   }
 
-  /// The resources that a user's attempts take beyond their requests, in some roles.
+  /// The resources that a user's exclusive attempts take beyond their requests, in some roles.
   func surcharge(of user: UserNumber, inRoles isCounted: (String?) -> Bool = { _ in true }) -> Resources {
     guard !state.limits.surcharges.isEmpty else { return .zero }
     let name = state.jobs.users[user].name
@@ -179,8 +179,7 @@ extension Cluster {
     }
     var sum = Resources.zero
     for (role, surcharge) in surcharges where isCounted(role) {
-      sum += surcharge.resources
-      if surcharge.nodeCount > 0 { sum += largestNodeSize * surcharge.nodeCount }
+      sum += largestNodeSize * surcharge.nodeCount - surcharge.requested
     }
     return sum
   }
@@ -199,5 +198,10 @@ extension Cluster {
       amounts.standard = amounts.standard.maximum(largestNodeSize * state.templates[template.index].nodes)
     }
     return amounts
+  }
+
+  /// The resources that a task counts with in limits.
+  func limitedAmounts(of task: TaskNumber) -> ResourceSet {
+    chargedAmounts(of: task).grown(to: state.holdings[state.template(of: task).index].memoryMax)
   }
 }

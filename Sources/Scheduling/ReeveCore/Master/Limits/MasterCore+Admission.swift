@@ -129,7 +129,7 @@ extension MasterCore {
     try admit(role: info.role, of: info.user, isFramework: true)
     if let known, table[known].used != .zero,
       !table.role(named: info.role).allows(
-        frameworks.usage(ofRole: info.role, in: cluster),
+        frameworks.limitedUse(ofRole: info.role, in: cluster),
         and: table[known].used
       )
     {
@@ -229,9 +229,8 @@ extension MasterCore {
       guard let active = cluster.state.active[task],
         !cluster.state.holdings[active.template.index].isExclusive
       else { continue }
-      var current = cluster.state.templates[active.template.index].resources
-      current += cluster.state.limits.growth[task] ?? Resources.zero
-      sum += (change.applied(to: current).minimum(largest) - current).orZero
+      let current = cluster.state.resources(of: task, active).standard
+      sum += cluster.state.growth(of: task, active, to: change.applied(to: current).minimum(largest))
     }
     return sum
   }

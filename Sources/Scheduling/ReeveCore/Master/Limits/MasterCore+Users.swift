@@ -111,28 +111,32 @@ extension MasterCore {
     usage.uploads.add(archive, by: user, at: now)
   }
 
-  /// Counts the resources that an attempt has from now on. It never counts less than at its start.
+  /// Journals the resources that an attempt has from now on. Its growth must pass the same checks as a launch.
   mutating func admitResize(
     of task: TaskNumber,
     _ active: ActiveTask,
     to resources: Resources,
+    at now: Now,
     into effects: inout [MasterEffect]
   ) throws(Refusal) {
-    if cluster.state.isActiveGang(task), resources != cluster.state.templates[active.template.index].resources
-    {
-      throw Refusal(resizingGang: "the task")
+    let request = state.templates[active.template.index].resources
+    let current = state.limits.sizes[task] ?? AttemptSize(request, since: now.wall)
+    guard resources != current.resources else { return }
+    if state.isActiveGang(task) { throw Refusal(resizingGang: "the task") }
+    // An exclusive attempt already counts as its whole node.
+    guard !state.holdings[active.template.index].isExclusive else { return }
+    let growth = state.growth(of: task, active, to: resources)
+    if growth != .zero {
+      try admit(AddedWork(growth: growth), of: state.owner(of: active.job))
+      let kept = allocator.keptAmounts(ofRole: state.role(ofJob: active.job), queue)
+      try frameworks.checkRoleLimit(of: active.job, adding: ResourceSet(growth), kept: kept, in: cluster)
+      try allocator.checkClaims(against: growth, of: task, active, cluster)
     }
-    let user = cluster.state.jobs[active.job].spec.user
-    let growth = (resources - cluster.state.templates[active.template.index].resources).orZero
-    let counted = cluster.state.limits.growth[task] ?? .zero
-    guard growth != counted, cluster.state.limits.hasSurcharges(user),
-      !cluster.state.holdings[active.template.index].isExclusive
-    else { return }
-    if !growth.fits(in: counted) { try admit(AddedWork(growth: (growth - counted).orZero), of: user) }
-    commit(.limitChanged(.growth(task, growth)), into: &effects)
+    let size = current.replaced(by: resources, at: now.wall, request: request)
+    commit(.limitChanged(.size(task, size)), into: &effects)
   }
 
-  /// Journals the rest of the node as the growth of exclusive attempts that end. The ledger knows no node sizes.
+  /// Journals the rest of the node as a part of exclusive attempts that end. The ledger knows no node sizes.
   mutating func chargeExclusiveNodes(of ends: [TaskEnd], into effects: inout [MasterEffect]) {
     for end in ends {
       guard let active = cluster.state.active[end.task],
@@ -147,7 +151,9 @@ extension MasterCore {
           if let node { cluster.nodes.rows[node].total.standard } else { cluster.largestNodeSize }
         growth += (size - cluster.state.templates[active.template.index].resources).orZero
       }
-      if growth != .zero { commit(.limitChanged(.growth(end.task, growth)), into: &effects) }
+      guard growth != .zero else { continue }
+      let size = AttemptSize(state.holdings[active.template.index].resources.standard + growth)
+      commit(.limitChanged(.size(end.task, size)), into: &effects)
     }
   }
 

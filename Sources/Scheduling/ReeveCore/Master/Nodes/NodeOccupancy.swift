@@ -161,6 +161,9 @@ struct NodeOccupancy: Sendable {
         since: entry.since,
         latestEnd: duration.limit.map { entry.since + $0 }
       )
+      if !state.limits.sizes.isEmpty, let size = state.limits.sizes[entry.name.task] {
+        occupant.needs.resources = size.resources
+      }
       occupant.name = entry.name
       occupant.job = active.job
       // An attempt about which nothing is known is expected to run as long again as it has.

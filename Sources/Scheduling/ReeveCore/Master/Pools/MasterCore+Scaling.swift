@@ -38,7 +38,8 @@ extension MasterCore {
       // Both calls only fail for unknown nodes, and the scaler has just observed these.
       case .drain(let node):
         _ = try? drain([node], within: nil, reason: "idle", by: Drain.poolAuthor, at: now, into: &effects)
-      case .resume(let node): if cluster.isDrainedByPool(node) { _ = try? resume([node], into: &effects) }
+      case .resume(let node):
+        if cluster.isDrainedByPool(node) { _ = try? resume([node], at: now, into: &effects) }
       case .remove(let node): _ = expel(node, at: now, into: &effects)
       }
     }
@@ -93,8 +94,8 @@ extension MasterCore {
       let (lane, sum) = (work(in: run), sums[run.shape] ?? (count: 0, seconds: 0))
       let user = cluster.state.jobs.user(of: run.front.job)
       let role = cluster.state.frameworks.role(named: cluster.state.role(ofJob: run.front.job))
-      let usage = usageByRole[role.name] ?? frameworks.usage(ofRole: role.name, in: cluster)
-      let amounts = cluster.chargedAmounts(of: run.front.first)
+      let usage = usageByRole[role.name] ?? frameworks.limitedUse(ofRole: role.name, in: cluster)
+      let amounts = cluster.limitedAmounts(of: run.front.first)
       let count = min(
         lane.count,
         countMax(of: cluster.shapes[run.shape]) - sum.count,
@@ -108,8 +109,9 @@ extension MasterCore {
     }
     return shapes.compactMap { number in
       guard let sum = sums[number], sum.count > 0 else { return nil }
+      // A new machine would refuse the user, too.
       return MachineDemand(
-        cluster.shapes[number],
+        cluster.shapes[number].ignoringBars,
         count: sum.count,
         time: .microseconds(Int64(sum.seconds / Double(sum.count) * 1e6))
       )
@@ -125,7 +127,7 @@ extension MasterCore {
     for number in cluster.state.frameworks.live where number != .batch && !frameworks[number].lacksRole {
       let role = cluster.state.frameworks.role(of: number)
       var usage =
-        usageByRole[role.name] ?? frameworks.usage(ofRole: role.name, in: cluster)
+        usageByRole[role.name] ?? frameworks.limitedUse(ofRole: role.name, in: cluster)
       for demand in frameworks[number].demands where demand.declines == 0 && demands.count < Self.demandsMax {
         let shape = cluster.shapes[demand.shape]
         let (job, user) = (cluster.state.frameworks[number].job, cluster.state.frameworks[number].info.user)

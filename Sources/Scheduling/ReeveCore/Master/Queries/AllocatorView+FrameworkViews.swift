@@ -89,7 +89,7 @@ extension AllocatorView {
       )
     }
     let role = cluster.state.frameworks.role(of: number)
-    let usage = frameworks.usage(ofRole: role.name, in: cluster)
+    let usage = frameworks.limitedUse(ofRole: role.name, in: cluster)
     if !shapes.contains(where: { role.allows(usage, and: cluster.shapes.amounts(of: $0)) }) {
       return (.limit, "Role \(role.name.quoted) has reached its limit.")
     }

@@ -82,10 +82,10 @@ extension AllocatorView {
   func words(for reason: WaitReason, of view: TaskView) -> (code: Explanation.ReasonCode, sentence: String)? {
     switch reason {
     case .limit(.user(let user)):
-      return (.limit, sentence(aboutLimitOf: user, needing: cluster.chargedAmounts(of: view.number)))
+      return (.limit, sentence(aboutLimitOf: user, needing: cluster.limitedAmounts(of: view.number)))
     case .keptLimit(.user(let user), _): return (.limit, sentence(aboutLimitOf: user, needing: nil))
     case .limit(.role(let role)):
-      return (.limit, sentence(aboutLimitOfRole: role, needing: cluster.chargedAmounts(of: view.number)))
+      return (.limit, sentence(aboutLimitOfRole: role, needing: cluster.limitedAmounts(of: view.number)))
     case .keptLimit(.role(let role), let owner):
       let name = queue.ready.shares.roles[role].role.name.quoted
       return (
@@ -175,7 +175,8 @@ extension AllocatorView {
   }
 
   private func sentence(aboutLimitOfRole index: Int, needing amounts: ResourceSet) -> String {
-    let (role, usage) = (queue.ready.shares.roles[index].role, queue.ready.shares.roles[index].committed)
+    let role = queue.ready.shares.roles[index].role
+    let usage = allocator.limitedUse(ofRole: index, cluster, queue)
     let change = "Change the limit with `reeve roles set \(role.name) --limit`."
     return role.allows(.zero, and: amounts)
       ? "Role \(role.name.quoted) is limited to \(role.limit.words) and uses \(role.limit.words(of: usage)). \(change)"

@@ -34,7 +34,7 @@ extension AllocatorView {
 
   private func exceedsLimit(_ lane: ReadyQueue.LaneRun) -> Bool {
     let role = cluster.state.frameworks.role(named: cluster.state.role(ofJob: lane.front.job))
-    return !role.allows(.zero, and: cluster.shapes.amounts(of: lane.shape))
+    return !role.allows(.zero, and: cluster.limitedAmounts(of: lane.front.first))
       || cluster.isStuckAtLimit(lane.front.first)
   }
 }

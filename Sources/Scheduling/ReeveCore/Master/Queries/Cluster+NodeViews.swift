@@ -16,12 +16,14 @@ extension Cluster {
     if let index, status.running > 0, nodes.rows[index].offer.extras.exclusiveCount > 0 {
       (status.free, status.unitsFree, status.gpuRemainders) = (Resources(disk: status.free.disk), [], [])
     }
-    return NodeView(
+    var view = NodeView(
       status: status,
       rack: state.registry[node.rack].name,
       drain: state.registry.drains[number],
       usableDisk: index.map { nodes.rows[$0].total.standard.disk } ?? .max
     )
+    view.bars = state.limits.bars.activeBars(on: number)
+    return view
   }
 
   var rackViews: [RackView] {

@@ -41,16 +41,7 @@ extension MasterCore {
     case .assigned: return atRack(view)
     case .blocked, .queued: break
     }
-    if view.isHeld {
-      let releaseCommand = "reeve release \(cluster.state.fullName(of: task))"
-      let advice =
-        cluster.state.limits.operatorHolds.hasTask(task) ? "Only an operator can release" : "Release"
-      return Explanation(
-        task: view,
-        code: .held,
-        sentence: "The task is held. \(advice) it with `\(releaseCommand)`."
-      )
-    }
+    if view.isHeld { return cluster.state.explainHold(view, in: job) }
     if view.state == .blocked { return explainWait(view, job, taskIndex) }
     if let begin = view.beginTime, now.machineWall < begin {
       return explainWait(view, until: begin, at: now.machineWall)
@@ -226,6 +217,8 @@ extension MasterCore {
     var view = taskView
     let isAlone = queue.suspicion.covers(view.number, in: cluster.state)
     if isAlone { view.placement.isExclusive = true }
+    let barConstraint = state.barConstraint(of: state.template(of: view.number))
+    if let barConstraint { view.constraints = (view.constraints + [barConstraint]).normalised }
     let (task, user) = (
       cluster.state.candidate(view.number, in: job, queue.factors), cluster.state.jobs.user(of: job)
     )
@@ -247,11 +240,12 @@ extension MasterCore {
     let allocation = allocation
     let funnels = cluster.state.registry.rackList.map { allocation.funnel(of: $0, for: view.shape) }
     var explanation = allocation.queueExplanation(view, in: job, tasksAhead: tasksAhead, funnels)
+    if barConstraint != nil { allocation.addBars(of: state.owner(of: job), to: &explanation, funnels) }
     if range.excessPriority > 0, cluster.state.policy.looksAtPriorities {
       explanation.sentence +=
         " Against other users, its priority counts as \(cappedPriority), the highest of its user."
     }
-    explanation = withPools(explanation, for: view.shape, at: now)
+    explanation = withPools(explanation, for: view.shape.ignoringBars, at: now)
     switch cluster.state.retryStates[view.number] {
     case .some where !cluster.state.templates[cluster.state.template(of: view.number).index].mayRunAgain:
       break
@@ -289,21 +283,5 @@ extension MasterCore {
     let name = cluster.state.fullName(of: retryState.preemptor)
     return
       "The task was preempted for \(name) (priority \(allocator.urgency(at: taskIndex, of: job, cluster, queue)))\(times)."
-  }
-}
-
-extension ResourceSet {
-  /// The amounts as part of a sentence.
-  var words: String { ([standard.words] + custom.map(\.text)).joined(separator: ", ") }
-}
-
-extension Resources {
-  /// A text for users.
-  var words: String {
-    var parts = [
-      Quantity.words(cpuMillis: cpuMillis), "\(Quantity.text(bytes: memory)) of memory",
-    ]
-    if disk > 0 { parts.append("\(Quantity.text(bytes: disk)) of disk") }
-    return parts.joined(separator: ", ")
   }
 }

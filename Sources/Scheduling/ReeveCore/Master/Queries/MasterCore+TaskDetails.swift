@@ -24,7 +24,7 @@ extension MasterCore {
     details.prioritySource = prioritySource(at: taskIndex, of: job)
     details.repeats = cluster.state.repeats[job.task(taskIndex)]
     if job.states[taskIndex] == .failed, job.framework == .batch, job.unstartedEnds[taskIndex] == nil {
-      details.largestRequest = largestRequest(like: cluster.state.shape(of: job.template(at: taskIndex)))
+      details.largestRequest = largestRequest(like: state.shape(of: job.template(at: taskIndex)).ignoringBars)
     }
     // A cancel can come too late for a container.
     if job.states[taskIndex] != .succeeded, job.states[taskIndex] != .failed {

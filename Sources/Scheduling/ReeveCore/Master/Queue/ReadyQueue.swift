@@ -83,6 +83,7 @@ package struct ReadyQueue: Sendable {
   ///   - hasAffinity: whether the tasks have an `Affinity`.
   ///   - isLimited: whether the tasks can wait for their user's limit or pace, so that they need their own lane.
   ///   - timeNeed: the time that each task needs before a maintenance window.
+  ///   - memoryMax: the memory to which each task can grow, in bytes. 0: it can't.
   package mutating func add(
     _ run: ReadyTaskRange,
     shape: ShapeNumber,
@@ -92,11 +93,13 @@ package struct ReadyQueue: Sendable {
     limit: TimeSpan?,
     hasAffinity: Bool = false,
     isLimited: Bool = false,
-    timeNeed: TimeNeed? = nil
+    timeNeed: TimeNeed? = nil,
+    memoryMax: Int64 = 0
   ) {
     let queue = queue(of: shares.account(of: distinguishesUsers ? user : UserNumber(0), in: role))
     var kind = UserQueue.LaneKey(shape: shape, limit: backfills ? limit : nil, hasAffinity: hasAffinity)
     kind.timeNeed = timeNeed
+    kind.memoryMax = memoryMax
     if isLimited { kind.limitedUser = user }
     queues[queue].add(run, of: kind, resources)
     while readyCountsByShape.count <= shape.index { readyCountsByShape.append(0) }

@@ -181,7 +181,8 @@ extension SchedulingQueue {
       limit: kind.limit,
       hasAffinity: kind.hasAffinity,
       isLimited: kind.limitedUser != nil,
-      timeNeed: kind.timeNeed
+      timeNeed: kind.timeNeed,
+      memoryMax: kind.memoryMax
     )
   }
 
@@ -200,7 +201,8 @@ extension SchedulingQueue {
         || cluster.state.templates[index].preferredImage(under: cluster.state.policy.placement ?? .pack)
           != nil,
       limitedUser: isLimited ? cluster.state.jobs.user(of: job) : nil,
-      timeNeed: ready.distinguishesTimeNeeds ? cluster.state.templates[index].timeNeed : nil
+      timeNeed: ready.distinguishesTimeNeeds ? cluster.state.templates[index].timeNeed : nil,
+      memoryMax: cluster.state.holdings[index].memoryMax
     )
   }
 }

@@ -70,6 +70,9 @@ extension ClusterState {
   func shape(of template: TemplateNumber) -> Shape {
     var shape = templates[template.submitted.index].shape
     if template.isAlone { shape.placement.isExclusive = true }
+    if let constraint = barConstraint(of: template.submitted) {
+      shape.constraints = (shape.constraints + [constraint]).normalised
+    }
     return shape
   }
 
@@ -77,6 +80,9 @@ extension ClusterState {
   func launched(_ template: TemplateNumber) -> TaskTemplate {
     var launched = templates[template.submitted.index]
     if template.isAlone { launched.placement.isExclusive = true }
+    if let constraint = barConstraint(of: template.submitted) {
+      launched.constraints = (launched.constraints + [constraint]).normalised
+    }
     return launched
   }
 }

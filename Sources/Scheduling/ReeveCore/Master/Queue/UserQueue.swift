@@ -16,6 +16,8 @@ struct UserQueue: Sendable {
     var limitedUser: UserNumber?
     /// `nil`: the cluster has no maintenance windows.
     var timeNeed: TimeNeed?
+    /// The memory with which each task counts in limits. 0: its request.
+    var memoryMax: Int64 = 0
   }
 
   struct Lane: Sendable {

@@ -16,35 +16,33 @@ extension MasterCore {
     let nodes = try cluster.state.registry.numbers(of: names)
     let end = span.map { WallTime(microseconds: now.wall.microseconds + $0.microseconds) }
     let drain = Drain(endsAt: end, record: DrainRecord(reason: reason, author: author, time: now.machineWall))
+    begin(drain, of: nodes, into: &effects)
+    return cluster.state.taskCount(on: Set(nodes))
+  }
+
+  mutating func begin(_ drain: Drain, of nodes: [NodeNumber], into effects: inout [MasterEffect]) {
     for node in nodes { serve(node, cluster.state.registry.entries(draining: node, drain), into: &effects) }
     let drained = Set(nodes)
     evict { drained.contains($0.node) }
-    return cluster.state.taskCount(on: drained)
   }
 
-  /// Reports an unhealthy node, and drains it at its own request.
-  ///
-  /// The rack confirms the drain to the agent, also if nothing has changed.
-  mutating func followHealth(of node: NodeStatus, at now: Now, into effects: inout [MasterEffect]) {
-    if let event = composer.recordHealth(of: node, in: cluster.state) {
-      commit(.messagesChanged(event), into: &effects)
+  /// Returns nodes to service, and ends their bars and their windows that include a time.
+  /// - Returns: the number of nodes that were drained or had a bar.
+  mutating func resume(
+    _ names: [String],
+    endingWindowsAt time: WallTime = .none,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) throws(Refusal) -> Int {
+    let nodes = try state.registry.numbers(of: names).filter {
+      state.registry.drains[$0] != nil || !state.limits.bars.activeBars(on: $0).isEmpty
     }
-    guard node.health.requestsDrain, node.state == .up else { return }
-    let (name, problem) = (cluster.state.registry[node.number].name, node.health.problem)
-    _ = try? drain([name], within: nil, reason: problem, by: Drain.agentAuthor, at: now, into: &effects)
-    sendService(of: node.number)
-  }
-
-  /// Returns nodes to service, and ends their windows that include a time.
-  /// - Returns: the number of nodes that were drained.
-  mutating func resume(_ names: [String], at time: WallTime = .none, into effects: inout [MasterEffect])
-    throws(Refusal) -> Int
-  {
-    let nodes = try cluster.state.registry.numbers(of: names).filter {
-      cluster.state.registry.drains[$0] != nil
-    }
-    for node in nodes {
+    for node in nodes where state.registry.drains[node] != nil {
       serve(node, cluster.state.registry.entries(resuming: node, endingWindowsAt: time), into: &effects)
+    }
+    for var bar in nodes.flatMap(state.limits.bars.bars(on:)) {
+      bar.phase = .forgotten
+      set(bar, at: now, into: &effects)
     }
     return nodes.count
   }
@@ -78,9 +76,11 @@ extension MasterCore {
     sendService(of: node)
   }
 
-  /// Tells a node's rack about its drain and its windows. Each new session repeats it.
-  mutating func sendService(of node: NodeNumber) {
-    cluster.racks.announce(cluster.state.registry.service(of: node), on: cluster.state.registry[node].rack)
+  /// Tells a node's rack about its drain, its windows and its bars. Each new session repeats it.
+  mutating func sendService(of node: NodeNumber, excusing task: TaskNumber? = nil) {
+    var service = state.service(of: node)
+    service.excusedTask = task
+    cluster.racks.announce(service, on: cluster.state.registry[node].rack)
   }
 
   /// Begins and ends windows, and stops all attempts on nodes whose drain has reached its deadline.

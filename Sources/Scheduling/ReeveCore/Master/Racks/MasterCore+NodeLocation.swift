@@ -73,9 +73,7 @@ extension MasterCore {
         .nodePlaced(RegisteredNode(number: node, name: name, isVirtual: isVirtual), rack),
         into: &effects
       )
-      if cluster.state.registry.service(of: node) != .init(node: node, isDrained: false) {
-        sendService(of: node)
-      }
+      if !cluster.state.service(of: node).isUnrestricted { sendService(of: node) }
     }
     membership.noteLocated(node, isPinned: label != nil || keepsRack)
     let location = NodeLocation(

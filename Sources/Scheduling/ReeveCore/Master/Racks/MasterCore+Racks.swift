@@ -107,7 +107,7 @@ extension MasterCore {
           term: cluster.state.term,
           generation: cluster.state.registry[rack].generation,
           nodes: cluster.state.registry.expected(in: rack),
-          services: cluster.state.registry.services(in: rack),
+          services: cluster.state.services(in: rack),
           placement: cluster.state.policy.placement ?? .pack,
           nodeTimeout: settings.nodeTimeout,
           removed: cluster.state.registry.removed
@@ -133,6 +133,7 @@ extension MasterCore {
     cluster.racks[rack].isSynchronized = true
     queue.powerCuts.needsReview = true
     membership.mayBeUneven = true
+    membership.blame.forgetAnswers(for: registration.nodes)
     // The rack may have inputs of the waiting tasks.
     data.windows = [:]
     expectMembers(cluster.state.members { cluster.state.registry[$0].rack == rack })
@@ -291,6 +292,7 @@ extension MasterCore {
       on: rack,
       into: &effects
     )
+    var refused: [TaskAttempt] = []
     var counting: [TaskEnd] = []
     counting.reserveCapacity(ends.count)
     var seenTasks = Set<TaskNumber>(minimumCapacity: ends.count)
@@ -300,6 +302,11 @@ extension MasterCore {
         !isForged(activeTask, by: end.node, on: rack),
         ends.count == 1 || seenTasks.insert(end.task).inserted
       else { continue }
+      if end.isRefusal, !activeTask.hasStarted {
+        membership.blame.noteRefusal(end, in: cluster.state)
+        refused.append(TaskAttempt(attempt: end.attempt, task: end.task))
+        continue
+      }
       var end = end
       if activeTask.killReason != .none, !outranksCancel(end, of: activeTask) {
         end.override(by: activeTask.killReason)
@@ -314,6 +321,7 @@ extension MasterCore {
     cluster.noteRunTimes(of: counting, on: rack, at: now.boot)
     if !cluster.state.pools.table.isEmpty { membership.observer.recordEnds(counting) }
     finish(consume counting, at: now, into: &effects)
+    takeBack(refused, at: now, into: &effects)
   }
 
   /// The attempts that the journal assigns to a rack, except those of the reported tasks.
@@ -362,11 +370,14 @@ extension MasterCore {
       if let foreign = node.foreignGeneration {
         raiseGeneration(of: node.number, above: foreign, into: &effects)
       }
+      membership.blame.noteStatus(node, in: cluster.state)
       cluster.racks[rack].recordStatus(node)
       noteReset(of: node, into: &effects)
       membership.noteInterruption(of: node)
       frameworks.evictions.recordStatus(node)
-      followHealth(of: node, at: now, into: &effects)
+      if let event = composer.recordHealth(of: node, in: cluster.state) {
+        commit(.messagesChanged(event), into: &effects)
+      }
       noteWrites(of: node, on: rack, at: now, into: &effects)
       if nodeEntry.isLost != (node.state == .lost) || nodeEntry.isReturning {
         commit(.nodeMarked(node.number, lost: node.state == .lost), into: &effects)

@@ -5,6 +5,7 @@ struct Membership: Sendable {
   var scaler = ScalerCore()
   var observer = NodeObserver()
   var windows = WindowTimer()
+  var blame = Blame()
   /// Nodes that have asked this leader for their rack without naming one. The master may move them.
   private var unpinned: Set<NodeNumber> = []
   /// Whether nodes have changed since the racks were last found even. This avoids a check in each turn.

@@ -20,20 +20,15 @@ extension NodeRegistry {
     return nodes
   }
 
-  func service(of node: NodeNumber) -> ServiceChange {
-    ServiceChange(node: node, isDrained: drains[node] != nil, windows: windows[node]?.map { $0.period } ?? [])
-  }
-
-  func services(in rack: RackNumber) -> [ServiceChange] {
-    Set(drains.keys).union(windows.keys).filter { self[$0].rack == rack }.sorted().map { service(of: $0) }
-  }
-
   /// A drained node keeps its deadline and its record, unless it gets another deadline or reason.
   func entries(draining node: NodeNumber, _ drain: Drain) -> [JournalEntry] {
     var drain = drain
     if let former = drains[node], !former.isMaintenance, former.record.author != Drain.poolAuthor {
       drain.endsAt = drain.endsAt ?? former.endsAt
-      if ["", former.record.reason].contains(drain.record.reason) { drain.record = former.record }
+      if ["", former.record.reason].contains(drain.record.reason) {
+        drain.record = former.record
+        drain.culprit = former.culprit
+      }
     }
     return drains[node] == drain ? [] : [.nodeDrained(node, drain)]
   }

@@ -39,6 +39,7 @@ extension ClusterState {
     frameworks.hold(resources, times: count, jobs[job].framework)
     jobs.addAttempts(count, unstarted: count, of: resources, in: job)
     countExclusive(count, of: template, in: job)
+    countHeadroom(count, of: template, in: job)
   }
 
   mutating func begin(_ starts: [TaskStart], queued: inout [TaskRange]) {
@@ -90,6 +91,7 @@ extension ClusterState {
     let job = jobs.job(of: start.task)
     let (taskIndex, rack) = (jobs[job].taskIndex(start.task), registry[start.node].rack)
     let lostAt = retryStates[start.task]?.lostAt ?? .none
+    let lostSize = retryStates[start.task]?.lostSize
     changeRetryState(of: start.task) {
       $0?.resume()
       if $0 == RetryState() { $0 = nil }
@@ -100,6 +102,7 @@ extension ClusterState {
     let template = jobs.template(at: taskIndex, of: job)
     active[start.task] = ActiveTask(attempt: start.attempt, job: job, template: template, rack: rack)
     hold(1, of: template, on: rack)
+    if let lostSize { apply(.size(start.task, lostSize)) }
     // The attempt wasn't wasted after all, and its end will count its whole run time.
     countLoss(of: start.task, from: missingAttempt.started, to: lostAt, times: -1)
     if jobs[jobs[job].head].requeues > 0 { jobs[jobs[job].head].requeues -= 1 }
@@ -133,6 +136,7 @@ extension ClusterState {
   }
 
   mutating func putBack(_ task: TaskNumber, lost: Bool, queued: inout [TaskRange]) {
+    let size = limits.sizes[task]
     let attempt = release(task)
     jobs[attempt.job].move(jobs[attempt.job].taskIndex(task), to: .queued)
     // Attempts that were returned before their start don't count as lost.
@@ -141,6 +145,7 @@ extension ClusterState {
       changeRetryState(of: task) {
         $0 = $0 ?? RetryState()
         $0?.lose(PastAttempt(lost: attempt))
+        $0?.lostSize = size
       }
     }
     queued.append(task)
@@ -276,12 +281,13 @@ extension ClusterState {
     if !awaited.isEmpty { awaited[task] = nil }
     if !gangs.isEmpty { gangs[task] = nil }
     if !unitGrants.isEmpty { unitGrants[task] = nil }
+    if !limits.sizes.isEmpty { removeSize(of: task, attempt) }
     let holding = holdings[attempt.template.index]
     registry[attempt.rack].release(holding, hasStarted: attempt.hasStarted)
     frameworks.release(holding.resources, jobs[attempt.job].framework)
     jobs.addAttempts(-1, unstarted: attempt.hasStarted ? 0 : -1, of: holding.resources, in: attempt.job)
     if holding.isExclusive { countExclusive(-1, of: attempt.template, in: attempt.job) }
-    if !limits.growth.isEmpty, limits.growth[task] != nil { limits.apply(.growth(task, .zero), in: jobs) }
+    countHeadroom(-1, of: attempt.template, in: attempt.job)
     return attempt
   }
 

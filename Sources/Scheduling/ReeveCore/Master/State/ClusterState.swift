@@ -129,7 +129,7 @@ package struct ClusterState: Equatable, Sendable {
     case .frameworkRemoved(let number, let end):
       frameworks.remove(number, end) { jobs[jobs.job(of: $0)].framework == number }
     case .endsAcknowledged(let tasks): for task in tasks { frameworks.acknowledge(task) }
-    case .limitChanged(let change): limits.apply(change, in: jobs)
+    case .limitChanged(let change): apply(change)
     case .scheduleChanged(let change): schedules.apply(change)
     case .roleSet(let role): frameworks.set(role)
     case .roleForgotten(let name): frameworks.forgetRole(name)
@@ -181,6 +181,7 @@ package struct ClusterState: Equatable, Sendable {
 
   private mutating func endHolds(of runs: [TaskRange], queued: inout [TaskRange]) {
     limits.endHolds(of: runs)
+    for (part, _) in jobs.taskIndices(of: runs) { limits.bars.prologHolds[jobs[part].head] = nil }
     for run in runs { jobs.setHeld(false, run) }
     queued += runs
   }

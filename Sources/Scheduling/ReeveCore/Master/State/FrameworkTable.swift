@@ -89,6 +89,12 @@ package struct FrameworkTable: Equatable, Sendable {
     if resources.hasGPUs { rows[number.index].withGPUs.add(resources, times: count) }
   }
 
+  /// Counts the change in size of an attempt.
+  mutating func add(_ growth: Resources, hasGPUs: Bool, to number: FrameworkNumber) {
+    rows[number.index].used.standard += growth
+    if hasGPUs { rows[number.index].withGPUs.standard += growth }
+  }
+
   @inline(__always) mutating func release(_ resources: ResourceSet, _ number: FrameworkNumber) {
     hold(resources, times: -1, number)
     if number != .batch, rows[number.index].isRemoved { leaveIfDone(number) }

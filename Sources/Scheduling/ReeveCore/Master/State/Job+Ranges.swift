@@ -43,3 +43,10 @@ extension Job {
     return runs
   }
 }
+
+extension JobTable {
+  /// Arrays in all parts of a job.
+  func arrays(of head: JobNumber) -> [(part: JobNumber, array: Int)] {
+    parts(of: head).flatMap { part in self[part].spec.arrays.indices.map { (part, $0) } }
+  }
+}

@@ -260,6 +260,11 @@ package struct JobTable: Equatable, Sendable {
     users[user].addAttempts(count, unstarted: unstarted, of: resources, in: role)
   }
 
+  mutating func add(_ growth: Resources, hasGPUs: Bool, to job: JobNumber) {
+    let role = queueRole(of: job)
+    users[user(of: job)].add(growth, hasGPUs: hasGPUs, in: role)
+  }
+
   /// The role of a job in the queue. `nil`: the job belongs to a framework.
   @inline(__always) func queueRole(of job: JobNumber) -> String? {
     guard rows[job.index].framework == .batch else { return nil }
@@ -280,11 +285,6 @@ extension JobTable {
 
   /// The parts of a job in memory, by number. A job that was never open is its only part.
   package func parts(of head: JobNumber) -> [JobNumber] { openJobs[head]?.parts ?? [head] }
-
-  /// Arrays in all parts of a job.
-  func arrays(of head: JobNumber) -> [(part: JobNumber, array: Int)] {
-    parts(of: head).flatMap { part in self[part].spec.arrays.indices.map { (part, $0) } }
-  }
 
   package func counts(of head: JobNumber) -> TaskCounts { openJobs[head]?.counts ?? self[head].counts }
 

@@ -9,8 +9,11 @@ package struct NodeRegistry: Equatable, Sendable {
     let antiAffinity: String?
     let isExclusive: Bool
     let isGang: Bool
+    /// The memory to which an attempt can grow without a master. 0: it can't, or it has its whole node.
+    let memoryMax: Int64
 
     init(of template: TaskTemplate) {
+      memoryMax = template.placement.isExclusive ? 0 : template.memoryMax ?? 0
       (resources, antiAffinity) = (template.shape.amounts, template.placement.rackAntiAffinity)
       (isExclusive, isGang) = (template.placement.isExclusive, template.isGang)
     }

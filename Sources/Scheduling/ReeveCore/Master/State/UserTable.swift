@@ -29,7 +29,7 @@ struct JobUse: Equatable, Sendable {
 struct UserTable: Equatable, Sendable {
   struct RegisteredUser: Equatable, Sendable {
     var name: String
-    /// Requested resources of the user's attempts.
+    /// The resources that the user's attempts hold.
     var used = ResourceSet.zero
     /// The part of `used` that belongs to jobs, sorted by role.
     private(set) var jobUses: [JobUse] = []
@@ -49,6 +49,14 @@ struct UserTable: Equatable, Sendable {
       if resources.hasGPUs { jobUses[index].withGPUs.add(resources, times: count) }
       if unstarted != 0 { jobUses[index].unstarted.add(resources, times: unstarted) }
       if jobUses[index].count == 0 { jobUses.remove(at: index) }
+    }
+
+    /// Counts the change in size of an attempt. Those of frameworks have no role here.
+    mutating func add(_ growth: Resources, hasGPUs: Bool, in role: String?) {
+      used.standard += growth
+      guard let index = jobUses.firstIndex(where: { $0.role == role }) else { return }
+      jobUses[index].used.standard += growth
+      if hasGPUs { jobUses[index].withGPUs.standard += growth }
     }
 
     private mutating func addUse(of role: String) -> Int {

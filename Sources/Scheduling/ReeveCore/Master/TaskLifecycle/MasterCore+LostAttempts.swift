@@ -259,6 +259,7 @@ extension MasterCore {
       if let retryState = cluster.state.retryStates[a.task] { queue.suspicion.recordRetryState(retryState) }
       _ = usage.takePreemptor(of: a.attempt)
     }
+    if !state.limits.bars.prologHolds.isEmpty { extendPrologHolds(to: attempts, into: &effects) }
   }
 
   private func end(

@@ -7,7 +7,8 @@ extension ClusterState {
     var job = JobNumber(0)
     var template = TemplateNumber(0)
     var day: Int64 = 0
-    var growth = Resources.zero
+    /// The mean amounts beyond the request.
+    var excess = UsageSum.ResourceTime()
     var seconds = 0.0
     var wastedSeconds = 0.0
     var usedCPU = 0.0
@@ -28,12 +29,13 @@ extension ClusterState {
     // The span avoids a copy of each element.
     let ends = ends.span
     for i in ends.indices {
-      let growth: Resources? = limits.growth.isEmpty ? nil : limits.growth[ends[i].task]
+      let size: AttemptSize? = limits.sizes.isEmpty ? nil : limits.sizes[ends[i].task]
       let attempt = body(&self, ends[i])
-      if let growth {
-        var grown = UsageRun(growth: growth)
-        addUsage(of: ends[i], attempt, times: 1, to: &grown)
-        record(grown)
+      if let size {
+        let request = holdings[attempt.template.index].resources.standard
+        var resized = UsageRun(excess: size.meanExcess(over: request, until: ends[i]))
+        addUsage(of: ends[i], attempt, times: 1, to: &resized)
+        record(resized)
       } else {
         addUsage(of: ends[i], attempt, times: 1, to: &run)
       }
@@ -42,8 +44,6 @@ extension ClusterState {
   }
 
   /// Counts the current attempt of a task as lost. The factor -1 takes this back.
-  ///
-  /// Growth is left out, because it is unknown when the attempt returns.
   mutating func countLoss(
     of task: TaskNumber,
     from started: WallTime,
@@ -53,6 +53,9 @@ extension ClusterState {
     guard let attempt = active[task] else { return }
     let end = TaskEnd(attempt: attempt.attempt, task: task, reason: .nodeLost, started: started, ended: lost)
     var run = UsageRun()
+    if let size = limits.sizes[task] {
+      run.excess = size.meanExcess(over: holdings[attempt.template.index].resources.standard, until: end)
+    }
     addUsage(of: end, attempt, times: factor, to: &run)
     record(run)
   }
@@ -78,7 +81,7 @@ extension ClusterState {
       let day = (last - 1) / dayLength
       if run.job != attempt.job || run.template != attempt.template || run.day != day {
         record(run)
-        run = UsageRun(job: attempt.job, template: attempt.template, day: day, growth: run.growth)
+        run = UsageRun(job: attempt.job, template: attempt.template, day: day, excess: run.excess)
       }
       let seconds = factor * Double(last - max(first, day * dayLength)) / 1e6
       run.seconds += seconds
@@ -95,9 +98,9 @@ extension ClusterState {
 
   private mutating func record(_ run: UsageRun) {
     guard run.seconds != 0 else { return }
-    var resources = holdings[run.template.index].resources
-    resources.standard += run.growth
-    let (head, rate) = (jobs[run.job].head, UsageSum.ResourceTime(resources))
+    let head = jobs[run.job].head
+    var rate = UsageSum.ResourceTime(holdings[run.template.index].resources)
+    rate.add(run.excess, times: 1)
     var sum = UsageSum()
     (sum.seconds, sum.usedCPU, sum.usedMemory) = (run.seconds, run.usedCPU, run.usedMemory)
     (sum.usedGPU, sum.idleGPU) = (rate.gpu * run.busyGPUSeconds, rate.gpu * run.idleGPUSeconds)

@@ -97,6 +97,9 @@ package struct FailureTracker: Sendable {
   /// Number of recent failures in a row on a node.
   package func streak(on node: Int) -> Int { node < nodes.count ? nodes[node].streak.count : 0 }
 
+  /// The tasks of a node's streak, oldest first.
+  func failedTasks(on node: Int) -> [TaskNumber] { node < nodes.count ? nodes[node].streak.map(\.task) : [] }
+
   /// Number of failures in the streak for which the node is at fault.
   package func blamedFailureCount(against node: Int) -> Int {
     guard node < nodes.count, !(totalOutcomes - nodes[node].outcomes - nodes[node].othersBefore).failsOften

@@ -11,7 +11,7 @@ extension RackCore {
         return
       }
       restoreTrust(in: node)
-    } else if end.reason.mayBeNodeFault {
+    } else if end.reason.mayBeNodeFault, !end.isRefusal {
       // The command of a gang fails on its first node, whichever node is the cause.
       let isOfGang = row.taskNodes > 1 && (end.reason == .exitCode || end.reason == .signal)
       let isComparable = !isOfGang && mayRunElsewhere(row, than: node)
@@ -72,6 +72,12 @@ extension RackCore {
     )
     dropReservations(on: node)
     takeBackUnstarted(on: node)
+  }
+
+  /// Returns a node to service that the failure of a task has taken out. The master keeps its user away instead.
+  mutating func excuse(_ task: TaskNumber, on node: Int) {
+    if nodes[node].failedTasks.last == task { restoreTrust(in: node) }
+    if nodes[node].health.hookFailure?.task == task, nodes[node].isConnected { outbox.excuse(task, on: node) }
   }
 
   private mutating func restoreTrust(in node: Int) {

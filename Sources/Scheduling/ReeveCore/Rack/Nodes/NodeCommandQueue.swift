@@ -61,6 +61,11 @@ package struct NodeCommandQueue: Sendable {
     hasCommands[node] = true
   }
 
+  mutating func excuse(_ task: TaskNumber, on node: Int) {
+    commands[node].excusedTask = task
+    hasCommands[node] = true
+  }
+
   /// Adds a message for a task. If too many are waiting, the message is dropped.
   package mutating func send(_ message: TaskMessage, on node: Int) {
     if commands[node].messages.add(message) { hasCommands[node] = true }
@@ -136,7 +141,8 @@ package struct NodeCommandQueue: Sendable {
     if commands[node].launches.isEmpty, commands[node].kills.isEmpty, commands[node].messages.isEmpty,
       commands[node].data.isEmpty, commands[node].recalled.isEmpty, commands[node].recordedPowerCut == .none,
       commands[node].signals.isEmpty, commands[node].windows == nil, !commands[node].confirmsDrain,
-      commands[node].promisedMemory == nil, commands[node].acknowledged.count < Self.acknowledgementsMax
+      commands[node].excusedTask == nil, commands[node].promisedMemory == nil,
+      commands[node].acknowledged.count < Self.acknowledgementsMax
     {
       let last = acknowledgementDeadlines[node] ?? now + acknowledgeWithin
       acknowledgementDeadlines[node] = last

@@ -4,15 +4,18 @@ package import ReeveModel
 extension NodeTable {
   /// Drains a node or returns it to service.
   package mutating func serve(_ change: ServiceChange) {
-    services[change.node] = change.isDrained || !change.windows.isEmpty ? change : nil
-    guard let node = indexOf[change.node], rows[node].isDrained != change.isDrained else { return }
+    let changesBars = change.barredUsers != services[change.node]?.barredUsers ?? []
+    services[change.node] = change.isUnrestricted ? nil : change
+    guard let node = indexOf[change.node] else { return }
+    if changesBars { record(attributes: rows[node].attributes, of: node) }
+    guard rows[node].isDrained != change.isDrained else { return }
     rows[node].isDrained = change.isDrained
     refreshOpen(node)
     // Waiting launches must be checked again, because they may no longer fit on any node.
     hasGrown = true
   }
 
-  /// The changes after which only some nodes have drains and windows.
+  /// The changes after which only some nodes have drains, windows and bars.
   func changes(to wanted: [ServiceChange]) -> [ServiceChange] {
     let others = Set(services.keys).subtracting(wanted.map { $0.node }).sorted()
     return others.map { ServiceChange(node: $0, isDrained: false) } + wanted
@@ -43,9 +46,13 @@ extension NodeTable {
     changed(node, .state)
   }
 
-  /// Replaces the attributes of a node that has lost or regained a driver.
+  /// Replaces the attributes from a node's agent, and adds those for its bars.
   mutating func record(attributes: [TaskTemplate.Variable], of node: Int) {
-    constraints.recordNode(node, name: rows[node].name, attributes: attributes)
+    rows[node].attributes = attributes
+    let barredUsers = services[rows[node].number]?.barredUsers ?? []
+    let bars = barredUsers.map { TaskTemplate.Variable(name: NodeBar.attribute, value: $0) }
+    let allAttributes = bars.isEmpty ? attributes : (attributes + bars).normalisedAttributes
+    constraints.recordNode(node, name: rows[node].name, attributes: allAttributes)
     hasGrown = true
     changed(node, .state)
   }
@@ -75,6 +82,7 @@ extension NodeTable {
 
   /// Excludes a node for a while, because tasks fail there that don't fail elsewhere.
   mutating func distrust(_ node: Int, until end: Instant, pause: TimeSpan, because reason: String) {
+    rows[node].failedTasks = failures.failedTasks(on: node)
     rows[node].exclusionTime = pause
     rows[node].trialReason = reason
     trust(.resting(until: end), in: node)
@@ -83,7 +91,11 @@ extension NodeTable {
   mutating func trust(_ trust: NodeExclusion, in node: Int) {
     distrusted += (trust == .trusted ? 0 : 1) - (rows[node].trust == .trusted ? 0 : 1)
     rows[node].trust = trust
-    if trust == .trusted { (rows[node].exclusionTime, rows[node].trialReason) = (.zero, "") }
+    if trust == .trusted {
+      rows[node].exclusionTime = .zero
+      rows[node].trialReason = ""
+      rows[node].failedTasks = []
+    }
     changed(node, .state)
     refreshOpen(node)
   }

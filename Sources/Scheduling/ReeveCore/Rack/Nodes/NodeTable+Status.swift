@@ -75,6 +75,7 @@ extension NodeTable {
     status.incarnation = row.incarnation
     if row.welcomed != .none, row.welcomed < row.obeyed { status.foreignGeneration = row.obeyed }
     status.writes = row.writes
+    status.failedTasks = row.failedTasks
     status.awaitingDriver = row.state == .lost ? [] : row.awaitingDriver
     status.awaitingHook = row.state == .lost ? [] : row.awaitingHook
     status.usage = row.state == .lost ? nil : row.usage

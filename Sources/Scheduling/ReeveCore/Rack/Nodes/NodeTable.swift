@@ -8,7 +8,7 @@ package struct NodeTable: Sendable {
   package internal(set) var rooms = CapacityIndex()
   var rows: [Node] = []
   var indexOf: [NodeNumber: Int] = [:]
-  /// Drains and maintenance windows, also of nodes that haven't connected yet.
+  /// Drains, maintenance windows and bars, also of nodes that haven't connected yet.
   var services: [NodeNumber: ServiceChange] = [:]
   /// Number of nodes that are excluded or on trial.
   package internal(set) var distrusted = 0
@@ -61,6 +61,10 @@ package struct NodeTable: Sendable {
     package internal(set) var exclusionTime = TimeSpan.zero
     /// Why the node is excluded.
     package internal(set) var trialReason = ""
+    /// The tasks whose failures have caused the exclusion, oldest first.
+    var failedTasks: [TaskNumber] = []
+    /// The attributes that its agent reports.
+    var attributes: [TaskTemplate.Variable] = []
     /// Why the node was last lost.
     package fileprivate(set) var loss = (reason: "", silentSince: WallTime.none)
     /// Number of attempts on the node, including those that wait there for resources.
@@ -183,7 +187,7 @@ package struct NodeTable: Sendable {
     rows[node].obeyed = registration.obeyed
     record(registration.health, of: node)
     rooms[node].resize(to: registration.total, units: registration.units)
-    constraints.recordNode(node, name: registration.name, attributes: registration.attributes)
+    record(attributes: registration.attributes, of: node)
     (rows[node].units, rows[node].diskBytes) = (registration.units, registration.total.disk)
     setLiveness(.up, node)
     return node
