@@ -155,8 +155,6 @@ package enum CoverageMark: Int, Sendable, CaseIterable {
   // Jobs that moved to the archive, and that returned.
   case archived
   case unarchived
-  /// Additions that returned to their open job.
-  case additionReturned
   // Runs of schedules.
   case runSubmitted
   case runSkipped

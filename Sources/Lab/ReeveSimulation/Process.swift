@@ -184,6 +184,8 @@ struct SimulatedMachine: Sendable {
   var changedAt = Instant(microseconds: 0)
   /// The files in the node's store.
   var data: [DataName: HeldData] = [:]
+  /// The files that have vanished since the agent's last turn. It may still start a task for them.
+  var unnoticedLosses: [DataName] = []
   /// The time until which health checks fail.
   var unhealthyUntil: Instant?
   /// The time until which all new attempts fail at once.

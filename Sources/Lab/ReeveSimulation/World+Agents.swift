@@ -128,6 +128,7 @@ extension World {
       if diesBeforeEffect(.agent(agentIndex)) { return }
       perform(effect, by: agentIndex)
     }
+    agents[agentIndex].machine.unnoticedLosses = []
     if options.checksEachStep {
       for violation in agents[agentIndex].core?.violations() ?? [] {
         reportViolation("the agent's books balance", "node \(agentIndex): \(violation)")

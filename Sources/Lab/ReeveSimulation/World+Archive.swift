@@ -6,8 +6,8 @@ extension World {
   mutating func store(_ rows: [ArchiveRow]) {
     let isStored = faults.isHealed || random.chance(0.9)
     for row in rows where isStored {
-      master.archive[row.job.number] = row
-      if let leader = replicas?.leader { replicas?.all[leader].archive[row.job.number] = row }
+      master.archive.store(row)
+      if let leader = replicas?.leader { replicas?.all[leader].archive.store(row) }
     }
     answerLater(.archived(isStored: isStored), within: .seconds(3))
   }
@@ -29,6 +29,11 @@ extension World {
 }
 
 extension [JobNumber: ArchiveRow] {
+  package mutating func store(_ row: ArchiveRow) {
+    for number in row.job.movedParts.map(\.job.number) { self[number] = nil }
+    self[row.job.number] = row
+  }
+
   /// Searches like the real archive, but through all rows.
   package func rows(matching keys: [ArchiveKey]) -> [ArchiveRow] {
     let all = sorted { $0.key < $1.key }.map(\.value)

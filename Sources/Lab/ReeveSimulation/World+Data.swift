@@ -36,6 +36,7 @@ extension World {
       let names = agents[i].machine.data.keys.sorted().filter { $0.set == job.text && random.chance(0.5) }
       guard !names.isEmpty else { continue }
       for name in names { agents[i].machine.data[name] = nil }
+      agents[i].machine.unnoticedLosses += names
       if agents[i].lifecycle.isUp { post(.dataLost(names), to: .agent(i)) }
     }
   }
@@ -71,7 +72,8 @@ extension World {
     if spawn.template.inputs == [SimulatedDataSet.input] {
       return checkSharedInputs(of: spawn, on: agentIndex)
     }
-    for name in names where agents[agentIndex].machine.data[name] == nil {
+    let machine = agents[agentIndex].machine
+    for name in names where machine.data[name] == nil && !machine.unnoticedLosses.contains(name) {
       reportViolation(
         "a task starts with its inputs there",
         "\(spawn.attempt) starts on node \(agentIndex), which does not have \(name)"

@@ -121,7 +121,7 @@ extension World {
     }
     for entry in master.disk.durable.dropFirst(group.all[i].followed.position) {
       if case .jobsArchived(let heads) = entry, i != group.leader {
-        for head in heads { group.all[i].archive[head] = group.all[i].followed.state.archiveRow(of: head) }
+        for head in heads { group.all[i].archive.store(group.all[i].followed.state.archiveRow(of: head)) }
       }
       group.all[i].followed.state.apply(entry)
     }

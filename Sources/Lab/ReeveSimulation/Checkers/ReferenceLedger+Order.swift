@@ -42,10 +42,14 @@ extension ReferenceLedger {
     tasks[a].shapeIndex == tasks[b].shapeIndex
       && tasks[a].template.inputs.isEmpty == tasks[b].template.inputs.isEmpty
       && tasks[a].runsAlone == tasks[b].runsAlone
+      && tasks[a].template.memoryMax == tasks[b].template.memoryMax
       && tasks[a].role == tasks[b].role
+      && (tasks[a].user == tasks[b].user || !hasBars(tasks[a].user) && !hasBars(tasks[b].user))
       && (!policy.backfills || tasks[a].template.timeLimit == tasks[b].template.timeLimit)
       && (nodesWithWindows.isEmpty || endAlike(tasks[a].template, tasks[b].template))
   }
+
+  private func hasBars(_ user: String) -> Bool { barredNodes[user]?.isEmpty == false }
 
   /// Before a maintenance window, a task passes those that take longer to run or to stop.
   private func endAlike(_ a: TaskTemplate, _ b: TaskTemplate) -> Bool {

@@ -118,8 +118,9 @@ extension ReferenceLedger {
 }
 
 extension ResourceSet {
-  /// Limits count the memory to which a task can grow.
+  /// Limits count the memory to which a task can grow. An exclusive one has its node from the start.
   fileprivate func withMaximum(of template: borrowing TaskTemplate) -> ResourceSet {
+    guard !template.placement.isExclusive else { return self }
     var amounts = self
     amounts.standard.memory = Swift.max(standard.memory, template.memoryMax ?? 0)
     return amounts

@@ -14,6 +14,8 @@ struct ReferenceLedger: Sendable {
   private(set) var highestGeneration = Generation.none
   private(set) var policy = PolicySetting()
   private(set) var users: [String: UserRecord] = [:]
+  /// The nodes that refuse each user, or have lately.
+  private(set) var barredNodes: [String: Set<NodeNumber>] = [:]
   /// Whether only priorities count. Simulated operators then give all users the same weight.
   private(set) var hasPlainCriteria = true
   /// The effective priority of each task: its own, or that of the most urgent dependent.
@@ -132,10 +134,7 @@ struct ReferenceLedger: Sendable {
       updateUrgencies()
     case .resized(let runs, let change): for task in tasks(in: runs) { resize(task.index - 1, by: change) }
     case .seriesBegan(let runs): beginSeries(tasks(in: runs))
-    case .limitChanged(.size(let task, let size)): tasks[task.index - 1].size = size.resources
-    case .limitChanged(let change):
-      if case .user(let record) = change { users[record.name] = record }
-      updateUrgencies()
+    case .limitChanged(let change): apply(change)
     case .policySet(let policy):
       (self.policy, hasPlainCriteria) = (policy, policy.criteria.terms == PriorityCriteria.plain.terms)
     case .jobClosed(let number, let reason, let wall):
@@ -163,6 +162,18 @@ struct ReferenceLedger: Sendable {
       .commanded, .receiptIssued, .poolChanged, .messagesChanged, .scheduleChanged, .writesSettled,
       .repeatsCounted:
       break
+    }
+  }
+
+  private mutating func apply(_ change: LimitChange) {
+    switch change {
+    case .size(let task, let size): tasks[task.index - 1].size = size.resources
+    case .bar(let bar) where bar.phase == .forgotten: barredNodes[bar.user]?.remove(bar.node)
+    case .bar(let bar): barredNodes[bar.user, default: []].insert(bar.node)
+    case .user(let record):
+      users[record.name] = record
+      updateUrgencies()
+    case .operatorHold, .prologHold: break
     }
   }
 

@@ -178,7 +178,7 @@ extension InvariantChecks {
       guard case .ran(_, let run, _) = change else { break }
       tally[run.outcome == .submitted ? .runSubmitted : run.outcome == .missed ? .runMissed : .runSkipped] +=
         1
-    case .jobUnarchived(let job): tally[job.isAddition ? .additionReturned : .unarchived] += 1
+    case .jobUnarchived: tally[.unarchived] += 1
     case .released, .jobsForgotten, .gangAssigned, .membersStarted, .membersEnded: break
     case .nodeAwaited(let attempts): tally[.awaitedNode] += attempts.count
     case .nodeReturned(let tasks): tally[.nodeReturned] += tasks.count

@@ -70,7 +70,7 @@ struct UserOrder: Checker {
       }
       previous = i
       if ledger.tasks[i].state.hasAttempt {
-        let amounts = ledger.tasks[i].assignedAmounts
+        let amounts = ledger.tasks[i].heldAmounts
         use.assigned += amounts
         if ledger.tasks[i].state == .running { use.started += amounts }
       } else if !ledger.tasks[i].isHeld {

@@ -151,7 +151,8 @@ struct PreemptionCheck: Sendable {
 
   private mutating func takeStart(for preemption: WatchedPreemption) -> Bool {
     let index = uncreditedStarts.firstIndex {
-      $0.time > preemption.requestedAt && $0.priority >= preemption.priority && $0.shape == preemption.shape
+      $0.time > preemption.requestedAt && $0.priority >= preemption.priority
+        && $0.shape == preemption.shape.ignoringBars
     }
     if let index { uncreditedStarts.remove(at: index) }
     return index != nil

@@ -135,6 +135,10 @@ final class JobArchive: Sendable {
     for row in rows {
       let position = UInt64(row.job.number.rawValue)
       let number = Value(position)
+      // An addition has a row of its own if it has returned from the archive, or if its move was called off.
+      for part in row.job.movedParts.dropFirst() {
+        try statements.add(Self.deleteJob, [Value(part.job.number.rawValue)])
+      }
       try Self.describe(row, summary: Self.summary(of: row, history: history)) { try statements.add($0, $1) }
       let record = try codec.encode(encodeArchivedJob(row.job), position: position)
       try statements.add("INSERT INTO records VALUES(?, ?)", [number], blobs: [record])
