@@ -161,7 +161,7 @@ extension RandomValues {
     setback.retries = UInt16(bits(16))
     setback.retriedAt = wall()
     setback.lostAt = wall()
-    setback.lostSize = bits(1) == 0 ? nil : AttemptSize(resources(), since: wall())
+    setback.lostSize = some { AttemptSize($0.resources(), since: $0.wall()) }
     setback.reason = reason()
     setback.status = i32()
     setback.preemptions = UInt8(bits(8))
@@ -277,7 +277,7 @@ extension RandomValues {
       )
     }
     head.blockedNames = list { $0.word() }
-    head.limits = [.user(userRecord()), .operatorHold(runs()), .growth(task(), resources())]
+    head.limits = [.user(userRecord()), .operatorHold(runs()), .size(task(), AttemptSize(resources()))]
     return head
   }
 }

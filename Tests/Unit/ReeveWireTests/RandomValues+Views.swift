@@ -10,11 +10,13 @@ extension RandomValues {
   }
 
   mutating func drain() -> Drain {
-    Drain(
+    var drain = Drain(
       endsAt: some { WallTime(microseconds: max(1, $0.amount())) },
       record: window().record,
       isMaintenance: bool()
     )
+    drain.culprit = word()
+    return drain
   }
 
   mutating func window() -> MaintenanceWindow {

@@ -308,6 +308,7 @@ extension RandomValues {
     status.data = some { $0.dataFigures() } ?? DataFigures()
     status.usage = some { $0.nodeUse() }
     status.images = some { $0.list { $0.nodeImage() } }
+    status.failedTasks = list { $0.task() }
     status.awaitingHook = list { $0.attempt() }
     status.incarnation = bits(64)
     status.awaitingDriver = list { $0.attempt() }

@@ -242,16 +242,16 @@ extension Reeve_V1_SnapshotSetbacks {
     losses = rows.map { UInt32($0.value.losses) }
     retries = rows.map { UInt32($0.value.retries) }
     lostMicros = rows.map { $0.value.lostAt.microseconds }
-    lostSizes = rows.compactMap { row in row.value.lostSize.map { Reeve_V1_AttemptSize($0, of: row.task) } }
     retriedMicros = rows.map { $0.value.retriedAt.microseconds }
     reasons = rows.map { UInt32($0.value.reason.rawValue) }
     statuses = rows.map(\.value.status)
     preemptions = sparse(rows) { UInt32($0.value.preemptions) }
     preemptors = sparse(rows) { $0.value.preemptor.rawValue }
-    for (i, row) in rows.enumerated() where !row.value.pastAttempts.isEmpty {
+    for (i, row) in rows.enumerated() where !row.value.pastAttempts.isEmpty || row.value.lostSize != nil {
       var sparse = Reeve_V1_SnapshotPast()
       sparse.place = UInt32(i)
       sparse.attempts = row.value.pastAttempts.map { Reeve_V1_PastAttempt($0) }
+      if let size = row.value.lostSize { sparse.lostSize = Reeve_V1_AttemptSize(size, of: row.task) }
       past.append(sparse)
     }
   }
@@ -279,15 +279,12 @@ extension Array where Element == NumberedTask<RetryState> {
     let lost = try check("lost_micros", amounts: wire.lostMicros)
     try check("preemptors", preemptors, bits: Limits.numberBits)
     let reasons = try [FailureReason]("reasons", wire: wire.reasons)
-    var lostSizes: [UInt64: AttemptSize] = [:]
-    for size in wire.lostSizes { lostSizes[size.task] = try AttemptSize(wire: size) }
     self = tasks.indices.map { i in
       var retryState = RetryState()
       retryState.attempts = UInt16(attempts[i])
       retryState.losses = UInt8(losses[i])
       retryState.retries = UInt16(retries[i])
       retryState.lostAt = WallTime(microseconds: lost[i])
-      retryState.lostSize = lostSizes[tasks[i]]
       retryState.retriedAt = WallTime(microseconds: retried[i])
       retryState.reason = reasons[i]
       retryState.status = statuses[i]
@@ -300,6 +297,8 @@ extension Array where Element == NumberedTask<RetryState> {
       self[Int(pastAttempt.place)].value.pastAttempts = try part("past[\(i)]") { () throws(WireError) in
         try parts("attempts", pastAttempt.attempts, PastAttempt.init(wire:))
       }
+      guard pastAttempt.hasLostSize else { continue }
+      self[Int(pastAttempt.place)].value.lostSize = try AttemptSize(wire: pastAttempt.lostSize)
     }
   }
 }

@@ -887,9 +887,6 @@ package nonisolated struct Reeve_V1_SnapshotSetbacks: Sendable {
 
   package var lostMicros: [Int64] = []
 
-  /// sparse
-  package var lostSizes: [Reeve_V1_AttemptSize] = []
-
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -905,9 +902,21 @@ package nonisolated struct Reeve_V1_SnapshotPast: Sendable {
 
   package var attempts: [Reeve_V1_PastAttempt] = []
 
+  /// of the last lost attempt, if it was resized
+  package var lostSize: Reeve_V1_AttemptSize {
+    get {_lostSize ?? Reeve_V1_AttemptSize()}
+    set {_lostSize = newValue}
+  }
+  /// Returns true if `lostSize` has been explicitly set.
+  package var hasLostSize: Bool {self._lostSize != nil}
+  /// Clears the value of `lostSize`. Subsequent reads from it will return its default value.
+  package mutating func clearLostSize() {self._lostSize = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _lostSize: Reeve_V1_AttemptSize? = nil
 }
 
 /// Columns of tasks that have set values to which others may refer.
@@ -2750,7 +2759,7 @@ nonisolated extension Reeve_V1_SnapshotActive: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Reeve_V1_SnapshotSetbacks: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotSetbacks"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{1}attempts\0\u{1}losses\0\u{1}retries\0\u{3}retried_micros\0\u{1}reasons\0\u{1}statuses\0\u{1}preemptions\0\u{1}preemptors\0\u{2}\u{1f}past\0\u{3}lost_micros\0\u{3}lost_sizes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{1}attempts\0\u{1}losses\0\u{1}retries\0\u{3}retried_micros\0\u{1}reasons\0\u{1}statuses\0\u{1}preemptions\0\u{1}preemptors\0\u{2}\u{1f}past\0\u{3}lost_micros\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2769,7 +2778,6 @@ nonisolated extension Reeve_V1_SnapshotSetbacks: SwiftProtobuf.Message, SwiftPro
       case 9: try { try decoder.decodeRepeatedUInt64Field(value: &self.preemptors) }()
       case 40: try { try decoder.decodeRepeatedMessageField(value: &self.past) }()
       case 41: try { try decoder.decodeRepeatedInt64Field(value: &self.lostMicros) }()
-      case 42: try { try decoder.decodeRepeatedMessageField(value: &self.lostSizes) }()
       default: break
       }
     }
@@ -2809,9 +2817,6 @@ nonisolated extension Reeve_V1_SnapshotSetbacks: SwiftProtobuf.Message, SwiftPro
     if !self.lostMicros.isEmpty {
       try visitor.visitPackedInt64Field(value: self.lostMicros, fieldNumber: 41)
     }
-    if !self.lostSizes.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.lostSizes, fieldNumber: 42)
-    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2827,7 +2832,6 @@ nonisolated extension Reeve_V1_SnapshotSetbacks: SwiftProtobuf.Message, SwiftPro
     if lhs.preemptors != rhs.preemptors {return false}
     if lhs.past != rhs.past {return false}
     if lhs.lostMicros != rhs.lostMicros {return false}
-    if lhs.lostSizes != rhs.lostSizes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2835,7 +2839,7 @@ nonisolated extension Reeve_V1_SnapshotSetbacks: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_V1_SnapshotPast: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotPast"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{1}attempts\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{1}attempts\0\u{3}lost_size\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2845,24 +2849,33 @@ nonisolated extension Reeve_V1_SnapshotPast: SwiftProtobuf.Message, SwiftProtobu
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt32Field(value: &self.place) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.attempts) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._lostSize) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.place != 0 {
       try visitor.visitSingularUInt32Field(value: self.place, fieldNumber: 1)
     }
     if !self.attempts.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.attempts, fieldNumber: 2)
     }
+    try { if let v = self._lostSize {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_SnapshotPast, rhs: Reeve_V1_SnapshotPast) -> Bool {
     if lhs.place != rhs.place {return false}
     if lhs.attempts != rhs.attempts {return false}
+    if lhs._lostSize != rhs._lostSize {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -200,6 +200,21 @@ extension Cluster {
     return amounts
   }
 
+  /// The nodes of an exclusive attempt that ends. `nil`: it counts with its request.
+  func exclusiveSize(of end: TaskEnd) -> AttemptSize? {
+    guard let active = state.active[end.task], state.holdings[active.template.index].isExclusive,
+      state.limits.hasSurcharges(state.jobs[active.job].spec.user)
+    else { return nil }
+    var growth = Resources.zero
+    let members = state.gangs[end.task]?.nodes.map { ($0, state.registry[$0].rack) }
+    for (number, rack) in members ?? [(active.hasStarted ? active.node : end.node, active.rack)] {
+      let size = nodes.index(of: number, in: rack).map { nodes.rows[$0].total.standard } ?? largestNodeSize
+      growth += (size - state.templates[active.template.index].resources).orZero
+    }
+    guard growth != .zero else { return nil }
+    return AttemptSize(state.holdings[active.template.index].resources.standard + growth)
+  }
+
   /// The resources that a task counts with in limits.
   func limitedAmounts(of task: TaskNumber) -> ResourceSet {
     chargedAmounts(of: task).grown(to: state.holdings[state.template(of: task).index].memoryMax)

@@ -139,20 +139,7 @@ extension MasterCore {
   /// Journals the rest of the node as a part of exclusive attempts that end. The ledger knows no node sizes.
   mutating func chargeExclusiveNodes(of ends: [TaskEnd], into effects: inout [MasterEffect]) {
     for end in ends {
-      guard let active = cluster.state.active[end.task],
-        cluster.state.holdings[active.template.index].isExclusive,
-        cluster.state.limits.hasSurcharges(cluster.state.jobs[active.job].spec.user)
-      else { continue }
-      var growth = Resources.zero
-      let members = cluster.state.gangs[end.task]?.nodes.map { ($0, cluster.state.registry[$0].rack) }
-      for (number, rack) in members ?? [(active.hasStarted ? active.node : end.node, active.rack)] {
-        let node = cluster.nodes.index(of: number, in: rack)
-        let size: Resources =
-          if let node { cluster.nodes.rows[node].total.standard } else { cluster.largestNodeSize }
-        growth += (size - cluster.state.templates[active.template.index].resources).orZero
-      }
-      guard growth != .zero else { continue }
-      let size = AttemptSize(state.holdings[active.template.index].resources.standard + growth)
+      guard let size = cluster.exclusiveSize(of: end) else { continue }
       commit(.limitChanged(.size(end.task, size)), into: &effects)
     }
   }

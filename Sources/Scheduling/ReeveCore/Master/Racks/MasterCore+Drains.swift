@@ -26,17 +26,18 @@ extension MasterCore {
     evict { drained.contains($0.node) }
   }
 
-  /// Returns nodes to service, and ends their bars and their windows that include a time.
+  /// Returns nodes to service, and ends their bars. With `endsWindows`, it also ends their current windows.
   /// - Returns: the number of nodes that were drained or had a bar.
   mutating func resume(
     _ names: [String],
-    endingWindowsAt time: WallTime = .none,
+    endsWindows: Bool = false,
     at now: Now,
     into effects: inout [MasterEffect]
   ) throws(Refusal) -> Int {
     let nodes = try state.registry.numbers(of: names).filter {
       state.registry.drains[$0] != nil || !state.limits.bars.activeBars(on: $0).isEmpty
     }
+    let time: WallTime = endsWindows ? now.machineWall : .none
     for node in nodes where state.registry.drains[node] != nil {
       serve(node, cluster.state.registry.entries(resuming: node, endingWindowsAt: time), into: &effects)
     }

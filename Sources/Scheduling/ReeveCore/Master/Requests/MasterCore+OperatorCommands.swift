@@ -51,8 +51,7 @@ extension MasterCore {
       return try drain(nodes, within: span, reason: reason, by: user, at: now, into: &effects)
     case .windows(let nodes, let change):
       return try apply(change, to: nodes, by: user, at: now, into: &effects)
-    case .resume(let nodes):
-      return try resume(nodes, endingWindowsAt: now.machineWall, at: now, into: &effects)
+    case .resume(let nodes): return try resume(nodes, endsWindows: true, at: now, into: &effects)
     case .moveNodes(let nodes, let rack): return try moveNodes(nodes, to: rack, at: now, into: &effects)
     case .moveRack(let rack, let address): return try moveRack(rack, to: address, at: now, into: &effects)
     case .removeNode(let node): return try removeNode(node, at: now, into: &effects)
