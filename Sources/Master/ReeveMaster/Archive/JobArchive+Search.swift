@@ -48,6 +48,11 @@ extension JobArchive {
         filter.before &- 1,
         filter.period.upperBound.microseconds == .max ? UInt64.max : UInt64(newest)
       )
+      // The search for recent jobs reads all of them, but a first page mostly needs none.
+      let lastArchived = try database.integer(
+        "SELECT max(number) FROM jobs INDEXED BY jobs_whole WHERE head = 0"
+      )
+      guard low <= lastArchived else { return [] }
       let index = filter.user == nil ? "jobs_whole" : "jobs_user"
       var sql =
         "SELECT \(Self.checkedColumns) FROM jobs INDEXED BY \(index) WHERE head = 0 AND number BETWEEN ?1 AND ?2"
