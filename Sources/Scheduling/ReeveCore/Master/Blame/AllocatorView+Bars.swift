@@ -1,19 +1,35 @@
 import ReeveModel
 
 extension AllocatorView {
-  /// Names the nodes that refuse the user of a queued task. If it has no others, they are the reason of its wait.
-  func addBars(of user: String, to explanation: inout Explanation, _ racks: [Explanation.RackFunnel]) {
-    let shape = explanation.task.shape.ignoringBars
-    explanation.task.constraints = shape.constraints
-    guard let sentence = cluster.state.sentence(aboutBarsOf: user) else { return }
-    let suitableCount = cluster.state.registry.rackList.reduce(0) {
-      $0 + funnel(of: $1, for: shape).largeEnough
+  /// Explains a queued task, and names the nodes that refuse its user if these would otherwise suit it.
+  func explanationWithBars(_ view: TaskView, in job: JobNumber, tasksAhead: Int) -> Explanation {
+    let racks = cluster.state.registry.rackList
+    let funnels = racks.map { funnel(of: $0, for: view.shape) }
+    let suitableCount = funnels.reduce(0) { $0 + $1.largeEnough }
+    guard suitableCount >= view.nodes,
+      let constraint = cluster.state.barConstraint(of: cluster.state.template(of: view.number))
+    else {
+      var explanation = queueExplanation(view, in: job, tasksAhead: tasksAhead, funnels)
+      explanation.racks = funnels
+      return explanation
     }
-    let acceptingCount = racks.reduce(0) { $0 + $1.largeEnough }
-    guard acceptingCount < suitableCount else { return }
-    guard acceptingCount < shape.nodes else { return explanation.sentence += " \(sentence)" }
-    explanation.code = .failing
-    explanation.sentence = sentence
+    var barredView = view
+    barredView.constraints = (view.constraints + [constraint]).normalised
+    let barredFunnels = racks.map { funnel(of: $0, for: barredView.shape) }
+    var explanation = queueExplanation(barredView, in: job, tasksAhead: tasksAhead, barredFunnels)
+    explanation.task.constraints = view.constraints
+    explanation.racks = barredFunnels
+    let acceptingCount = barredFunnels.reduce(0) { $0 + $1.largeEnough }
+    guard acceptingCount < suitableCount,
+      let sentence = cluster.state.sentence(aboutBarsOf: cluster.state.owner(of: job))
+    else { return explanation }
+    if acceptingCount < view.nodes {
+      explanation.code = .failing
+      explanation.sentence = sentence
+    } else {
+      explanation.sentence += " \(sentence)"
+    }
+    return explanation
   }
 }
 

@@ -80,9 +80,11 @@ extension ClusterState {
     return nodes.filter { registry[$0].rack == rack }.sorted().map(service(of:))
   }
 
-  /// Says which nodes refuse a user, and why. `nil`: none does.
+  /// Says which nodes in service refuse a user, and why. `nil`: none does.
   func sentence(aboutBarsOf user: String) -> String? {
-    let bars = limits.bars.bars(of: user).filter { $0.phase == .active && registry.has($0.node) }
+    let bars = limits.bars.bars(of: user).filter {
+      $0.phase == .active && registry.has($0.node) && registry.drains[$0.node] == nil
+    }
     guard let first = bars.first else { return nil }
     let name = registry[first.node].name.quoted
     let subject = bars.count == 1 ? "Node \(name) refuses" : "Node \(name) and \(bars.count - 1) more refuse"

@@ -217,8 +217,6 @@ extension MasterCore {
     var view = taskView
     let isAlone = queue.suspicion.covers(view.number, in: cluster.state)
     if isAlone { view.placement.isExclusive = true }
-    let barConstraint = state.barConstraint(of: state.template(of: view.number))
-    if let barConstraint { view.constraints = (view.constraints + [barConstraint]).normalised }
     let (task, user) = (
       cluster.state.candidate(view.number, in: job, queue.factors), cluster.state.jobs.user(of: job)
     )
@@ -237,15 +235,13 @@ extension MasterCore {
       queue.ready.queue(of: user, in: role).map {
         queue.ready.count(before: range, needsGPUs: view.shape.amounts.hasGPUs, in: $0)
       } ?? 0
-    let allocation = allocation
-    let funnels = cluster.state.registry.rackList.map { allocation.funnel(of: $0, for: view.shape) }
-    var explanation = allocation.queueExplanation(view, in: job, tasksAhead: tasksAhead, funnels)
-    if barConstraint != nil { allocation.addBars(of: state.owner(of: job), to: &explanation, funnels) }
+    var explanation = allocation.explanationWithBars(view, in: job, tasksAhead: tasksAhead)
+    let funnels = explanation.racks
     if range.excessPriority > 0, cluster.state.policy.looksAtPriorities {
       explanation.sentence +=
         " Against other users, its priority counts as \(cappedPriority), the highest of its user."
     }
-    explanation = withPools(explanation, for: view.shape.ignoringBars, at: now)
+    explanation = withPools(explanation, for: view.shape, at: now)
     switch cluster.state.retryStates[view.number] {
     case .some where !cluster.state.templates[cluster.state.template(of: view.number).index].mayRunAgain:
       break

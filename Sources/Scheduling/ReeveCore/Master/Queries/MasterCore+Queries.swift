@@ -210,6 +210,9 @@ extension MasterCore {
         shownTasks.views.append(view)
         shownTasks.countCommon(of: view)
       }
+      if !state.limits.sizes.isEmpty, let size = state.limits.sizes[task] {
+        shownTasks.views[shownTasks.views.count - 1].resources = size.resources
+      }
       fill(&shownTasks.views[shownTasks.views.count - 1], taskIndex, of: job, &lookup)
       shownTasks.countDetails(steps: lookup?.steps ?? 0)
     }
