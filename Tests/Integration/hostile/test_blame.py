@@ -80,6 +80,9 @@ def test_tasks_go_to_the_nodes_that_accept_their_user(site):
     wait_for("the node", lambda: len(site.json("nodes")) > NODES)
     site.reeve("submit", "--id=picky", "--sandbox", "--constraint=node=strict", "--on-node-loss=fail", "--", "true")
     wait_for("the reason", lambda: "start the agent with --allow-root" in site.reeve("explain", "picky"))
+    site.reeve("submit", "--id=huge", "--sandbox", "--allow-pending", "--cpus=500", "--", "true")
+    assert "No node is large enough" in site.reeve("explain", "huge")
+    site.reeve("cancel", "huge")
     site.reeve("submit", "--id=many", "--sandbox", "--array=1-100", "--", "true")
     site.reeve("wait", "-q", "many")
     assert {task["attempts"] for task in site.json("ps", "many")} == {1}

@@ -17,7 +17,15 @@ def eve(site):
 
 def large_job(user):
     """A held job of 600 KB, which the archive can only halve."""
-    return user.write("large.json", {"hold": True, "tasks": [{"command": ["true", os.urandom(50_000).hex()]} for _ in range(6)]})
+    tasks = [{"command": ["true", os.urandom(50_000).hex()]} for _ in range(6)]
+    return user.write("large.json", {"hold": True, "tasks": [*tasks, {"id": "pair", "array": "1-2", "command": ["true"]}]})
+
+
+def keep_in_memory(job, user):
+    """Submits a job that needs the state of single tasks of another one, unless these complete."""
+    after = [{"job": job, "task": "pair", "each": True}]
+    tasks = [{"id": "waits", "array": "1-2", "after": after, "command": ["true"]}, {"id": "stays", "command": ["true"]}]
+    return user.submit("-f", user.write("waiter.json", {"hold": True, "tasks": tasks}))
 
 
 def test_a_finished_job_counts_against_the_user_that_keeps_it_in_memory(site, eve):
@@ -25,7 +33,7 @@ def test_a_finished_job_counts_against_the_user_that_keeps_it_in_memory(site, ev
     with site.attack("finished-jobs"):
         for owner in eve, site.bob:
             job = owner.submit("-f", large_job(owner))
-            waiting = eve.submit("--hold", "--after", f"{job}:ended", "--", "true")
+            waiting = keep_in_memory(job, eve)
             owner.reeve("cancel", job)
             wait_for("the charge", lambda: eve.json("users", "show", "nobody")["stored"] > 400_000)
             assert "--max-stored" in eve.try_reeve("submit", "-f", large_job(eve)).stderr

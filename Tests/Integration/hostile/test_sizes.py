@@ -30,6 +30,7 @@ def test_the_limit_of_a_role_counts_the_current_sizes(site, team):
     start(site, "first", "--", "sleep", "3000")
     assert 'role "team" is limited to 2 CPUs, uses 1 CPU' in site.eve.try_reeve("resize", "first", "--cpus=8").stderr
     site.eve.reeve("resize", "first", "--cpus=2")
+    assert "2 CPUs" in site.eve.reeve("ps", "first", "-o", "wide")
     site.eve.submit("--id=second", "--cpus=1", "--", "sleep", "3000")
     wait_for("the limit", lambda: "limited to 2 CPUs and uses 2" in site.eve.reeve("explain", "second"))
     site.eve.reeve("resize", "first", "--cpus=1")

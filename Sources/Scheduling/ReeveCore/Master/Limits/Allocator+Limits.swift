@@ -228,8 +228,7 @@ extension Allocator {
 
   /// The resources that each task of a request adds to its limits.
   private func limitedAmounts(of request: AllocationRequest, _ cluster: Cluster) -> ResourceSet {
-    request.run.map { cluster.limitedAmounts(of: $0.front.first) }
-      ?? cluster.shapes.amounts(of: request.shape)
+    chargedAmounts(of: request, cluster).grown(to: request.run?.memoryMax ?? 0)
   }
 
   func limitedUse(ofRole role: Int, _ cluster: Cluster, _ queue: SchedulingQueue) -> ResourceSet {
@@ -271,8 +270,10 @@ extension Allocator {
     _ frameworks: FrameworkSessions
   ) -> Int {
     guard cluster.state.limits.hasQuotas else { return .max }
+    let taskIndex = cluster.state.jobs[run.front.job].taskIndex(run.front.first)
+    let template = cluster.state.jobs.template(at: taskIndex, of: run.front.job)
     return countWithinLimit(
-      of: cluster.limitedAmounts(of: run.front.first),
+      of: cluster.chargedAmounts(of: template, in: run.front.job).grown(to: run.memoryMax),
       in: run.front.job,
       besides: planned,
       cluster,

@@ -22,6 +22,7 @@ extension ReadyQueue {
       shape: kind.shape,
       hasAffinity: kind.hasAffinity,
       limit: kind.limit,
+      memoryMax: kind.memoryMax,
       front: frontRange,
       laneIndex: laneIndex,
       globalPosition: globalPosition(rank: rank, in: laneIndex.queue),

@@ -32,6 +32,8 @@ package struct ReadyQueue: Sendable {
     var hasAffinity: Bool
     /// Time limit of each task. `nil`: no limit, or the queue doesn't use backfilling.
     package var limit: TimeSpan?
+    /// The memory with which each task counts in limits. 0: its request.
+    var memoryMax: Int64
     package var front: ReadyTaskRange
     /// First position in the user's other lanes. Only tasks before it belong to the run.
     var endPosition: QueuePosition?
