@@ -44,8 +44,8 @@ def are_stopped(starts):
 
 
 def test_a_script_requeues_itself_and_keeps_its_output(cluster):
-    script = """trap : TERM; echo start $SLURM_RESTART_COUNT
-    [ $SLURM_RESTART_COUNT ] || { scontrol requeue $SLURM_JOB_ID; echo answer $?; }"""
+    script = """trap stopped=1 TERM; echo start $SLURM_RESTART_COUNT
+    [ $SLURM_RESTART_COUNT ] || { scontrol requeue $SLURM_JOB_ID; echo answer $?; until [ $stopped ]; do :; done; }"""
     job = sbatch(cluster, script, "--output=again", "--wait")
     cluster.output("bin/scontrol", "requeue", job)
     output = lines(cluster, "again", 5)
