@@ -113,10 +113,8 @@ struct ObstacleSearch {
       return max(end, .notBefore(now.wall))
     }
     let template = cluster.state.templates[cluster.state.template(of: task).index]
-    let (shape, role) = (template.shape, cluster.state.frameworks.role(named: cluster.state.role(ofJob: job)))
-    let exceedsLimit =
-      cluster.isStuckAtLimit(task) || !role.allows(.zero, and: cluster.limitedAmounts(of: task))
-    if run.isHeld || exceedsLimit { return .never }
+    let shape = template.shape
+    if run.isHeld || cluster.exceedsLimit(task, in: job) { return .never }
     // A task that is still blocked waits for the closing of a job.
     guard run.state == .queued, isComplete else { return nil }
     if let begin = template.beginTime, now.machineWall < begin { return .notBefore(begin) }

@@ -37,8 +37,7 @@ extension Cluster {
   func barredNodes(forOwnerOf job: JobNumber) -> NodeBitset {
     var refusing = NodeBitset()
     guard !state.limits.bars.isEmpty else { return refusing }
-    for bar in state.limits.bars.bars(of: state.owner(of: job))
-    where bar.phase == .active && state.registry.has(bar.node) {
+    for bar in state.activeBars(of: state.owner(of: job)) {
       if let index = nodes.index(of: bar.node, in: state.registry[bar.node].rack) { refusing[index] = true }
     }
     return refusing

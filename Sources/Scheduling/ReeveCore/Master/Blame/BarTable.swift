@@ -80,11 +80,14 @@ extension ClusterState {
     return nodes.filter { registry[$0].rack == rack }.sorted().map(service(of:))
   }
 
+  /// The active bars of a user on the nodes of the registry, sorted by node.
+  func activeBars(of user: String) -> [NodeBar] {
+    limits.bars.bars(of: user).filter { $0.phase == .active && registry.has($0.node) }
+  }
+
   /// Says which nodes in service refuse a user, and why. `nil`: none does.
   func sentence(aboutBarsOf user: String) -> String? {
-    let bars = limits.bars.bars(of: user).filter {
-      $0.phase == .active && registry.has($0.node) && registry.drains[$0.node] == nil
-    }
+    let bars = activeBars(of: user).filter { registry.drains[$0.node] == nil }
     guard let first = bars.first else { return nil }
     let name = registry[first.node].name.quoted
     let subject = bars.count == 1 ? "Node \(name) refuses" : "Node \(name) and \(bars.count - 1) more refuse"

@@ -215,6 +215,12 @@ extension Cluster {
     return AttemptSize(state.holdings[active.template.index].resources.standard + growth)
   }
 
+  /// Whether a task can't start until an operator changes the settings of its user or its role.
+  func exceedsLimit(_ task: TaskNumber, in job: JobNumber) -> Bool {
+    let role = state.frameworks.role(named: state.role(ofJob: job))
+    return !role.allows(.zero, and: limitedAmounts(of: task)) || isStuckAtLimit(task)
+  }
+
   /// The resources that a task counts with in limits.
   func limitedAmounts(of task: TaskNumber) -> ResourceSet {
     chargedAmounts(of: task).grown(to: state.holdings[state.template(of: task).index].memoryMax)

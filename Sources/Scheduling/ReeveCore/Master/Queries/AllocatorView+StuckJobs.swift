@@ -28,13 +28,8 @@ extension AllocatorView {
       if fittingShapes[lane.shape] == nil, feasibility.examinedNodeCount < Self.examinedNodesMax {
         fittingShapes[lane.shape] = feasibility.canStart(cluster.shapes[lane.shape])
       }
-      return fittingShapes[lane.shape] == false || mayHaveLimits && exceedsLimit(lane)
+      return fittingShapes[lane.shape] == false
+        || mayHaveLimits && cluster.exceedsLimit(lane.front.first, in: lane.front.job)
     }
-  }
-
-  private func exceedsLimit(_ lane: ReadyQueue.LaneRun) -> Bool {
-    let role = cluster.state.frameworks.role(named: cluster.state.role(ofJob: lane.front.job))
-    return !role.allows(.zero, and: cluster.limitedAmounts(of: lane.front.first))
-      || cluster.isStuckAtLimit(lane.front.first)
   }
 }

@@ -35,7 +35,7 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) throws(Refusal) -> Int {
     let nodes = try state.registry.numbers(of: names).filter {
-      state.registry.drains[$0] != nil || !state.limits.bars.activeBars(on: $0).isEmpty
+      state.registry.drains[$0] != nil || state.hasBars(on: $0)
     }
     let time: WallTime = endsWindows ? now.machineWall : .none
     for node in nodes where state.registry.drains[node] != nil {
