@@ -371,7 +371,7 @@ extension World {
     case .hook(let hook): runHook(hook, on: agentIndex)
     case .kill(let attempt, let reason, let grace): kill(attempt, reason, grace, on: agentIndex)
     case .forget(let attempts): forget(attempts, on: agentIndex)
-    case .fetch(let item, let address): fetch(item, from: address, to: agentIndex)
+    case .fetch(let item, let address, _): fetch(item, from: address, to: agentIndex)
     case .findObjects: preconditionFailure("simulated tasks have no inputs in S3")
     case .findShared(let spawn, let names): findShared(names, for: spawn, on: agentIndex)
     case .searchStorage(let names): searchStorage(for: names, by: agentIndex)

@@ -105,7 +105,7 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     case .signal(let attempt, let signal): tasks.signal(attempt, signal)
     case .kill(let attempt, let reason, let grace): tasks.kill(attempt, reason, grace: grace)
     case .forget(let attempts): tasks.forget(attempts)
-    case .fetch(let item, let address): tasks.fetch(item, from: address)
+    case .fetch(let item, let address, let user): tasks.fetch(item, from: address, for: user)
     case .stopFetch(let name): tasks.stopFetch(name)
     case .findShared(let spawn, let names): tasks.findShared(names, for: spawn)
     case .findObjects(let attempt, let names): tasks.findObjects(names, for: attempt)

@@ -24,7 +24,7 @@ protocol Executor: Sendable {
   /// The master has stored these results. Deletes the local copies.
   func forget(_ attempts: [AttemptID])
   /// Fetches a file into the node's store.
-  func fetch(_ item: DataItem, from address: String)
+  func fetch(_ item: DataItem, from address: String, for user: String)
   func stopFetch(_ name: DataName)
   /// Asks S3 for the objects that the inputs of a launch name, and informs the core afterwards.
   func findObjects(_ names: [DataName], for attempt: AttemptID)

@@ -15,7 +15,7 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
   let live: RunningTasks
   let cleaner: FileCleaner
   let post: @Sendable (AgentEvent) -> Void
-  private let readers = Readers()
+  private let transfers = Transfers()
   private let startedAt = WallTime(Date())
 
   var store: DataStore { fetcher.store }
@@ -160,11 +160,8 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     }
   }
 
-  /// The maximum number of concurrent readers of data. More of them would only slow each other down.
-  private static let readersMax = 16
-
-  private final class Readers: Sendable {
-    let count = Mutex(0)
+  private final class Transfers: Sendable {
+    let slots = Mutex(TransferSlots())
   }
 
   @concurrent func readData(
@@ -186,18 +183,15 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     do { try await share?.access { _ in } } catch {
       throw RPCError(code: .failedPrecondition, message: "\(error)")
     }
-    try readers.count.withLock { count in
-      guard count < Self.readersMax else {
-        throw RPCError(code: .resourceExhausted, message: "the node is already serving \(count) transfers")
-      }
-      count += 1
+    guard transfers.slots.withLock({ $0.admit(request.user) }) else {
+      throw RPCError(code: .resourceExhausted, message: "the node is serving too many transfers")
     }
     var offset = start
     defer {
-      readers.count.withLock { $0 -= 1 }
+      transfers.slots.withLock { $0.release(request.user) }
       if offset > start { post(.served(offset - start)) }
     }
-    // The file system of a shared directory may not answer. `readersMax` limits the blocked threads.
+    // The file system of a shared directory may not answer. `TransferSlots` limits the blocked threads.
     try await withTaskExecutorPreference(FileThreads.shared) {
       try await send(name, checksum, in: share?.directory, to: response, from: &offset)
     }

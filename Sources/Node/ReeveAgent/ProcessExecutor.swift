@@ -244,7 +244,9 @@ final class ProcessExecutor: Executor {
     steps.forget(attempts)
   }
 
-  func fetch(_ item: DataItem, from address: String) { data.fetch(item, from: address) }
+  func fetch(_ item: DataItem, from address: String, for user: String) {
+    data.fetch(item, from: address, for: user)
+  }
   func stopFetch(_ name: DataName) { data.stopFetch(name) }
 
   func findShared(_ names: [DataName], for spawn: AgentEffect.Spawn) {

@@ -31,6 +31,7 @@ const phaseWords = {
   assigned: 'assigned',
   'backing-off': 'back-off',
   'fetching-image': 'fetching image',
+  'fetching-inputs': 'fetching inputs',
 };
 
 // Shows the task's state, or its phase if that is more informative.

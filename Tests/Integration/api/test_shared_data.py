@@ -324,7 +324,8 @@ def test_resuming_compares_the_content_of_directories():
 def test_a_pending_task_waits_for_its_share():
     site = Site(["bare"])
     site.reeve("submit", "--id=early", "--allow-pending", "--input=set:file", "--", "cat", "file")
-    wait_for("the end of an attempt", lambda: "data-missing" in site.reeve("explain", "early"))
+    wait_for("the search", lambda: "searching for the task's inputs" in site.reeve("explain", "early"))
+    wait_for("the end of an attempt", lambda: 'a node with the share "set"' in site.reeve("explain", "early"))
     (site.disk("bare") / "file").touch()
     site.commands["bare"].append(f"--share=set={site.disk('bare')}")
     site.restart("bare")

@@ -130,7 +130,7 @@ extension AgentCore: Narrated {
     case .warn(let attempt, let signal): "warn \(attempt) \(signal)"
     case .kill(let attempt, let reason, let grace): "kill \(attempt) \(reason) within \(grace)"
     case .forget(let attempts): "forget\(list("", attempts))"
-    case .fetch(let item, let address): "fetch \(item.name) from \(address)"
+    case .fetch(let item, let address, _): "fetch \(item.name) from \(address)"
     case .stopFetch(let name): "stop fetching \(name)"
     case .driver(let effect): "\(effect)"
     case .findShared(let spawn, let names): "find \(names) for \(spawn.attempt)"

@@ -61,8 +61,7 @@ extension RandomValues {
     )
     report.data = nodeData()
     report.attributes = some { _ in [TaskTemplate.Variable(name: "driver", value: "jail")] }
-    report.awaitingHook = some { $0.list { $0.attempt() } }
-    report.awaitingDriver = some { $0.list { $0.attempt() } }
+    report.waits = some { $0.list { AttemptWait($0.attempt(), for: $0.one(of: AttemptWait.Cause.allCases)) } }
     report.usage = some { $0.nodeUse() }
     report.usableDisk = some { Int64($0.count(1...9)) << 30 }
     report.writes = some { $0.nodeWrites() }

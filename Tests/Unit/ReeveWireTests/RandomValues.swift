@@ -309,9 +309,8 @@ extension RandomValues {
     status.usage = some { $0.nodeUse() }
     status.images = some { $0.list { $0.nodeImage() } }
     status.failedTasks = list { $0.task() }
-    status.awaitingHook = list { $0.attempt() }
     status.incarnation = bits(64)
-    status.awaitingDriver = list { $0.attempt() }
+    status.waits = list { AttemptWait($0.attempt(), for: $0.one(of: AttemptWait.Cause.allCases)) }
     status.writes = some { $0.nodeWrites() }
     return status
   }

@@ -10,7 +10,7 @@ struct RoundTripTests {
   /// fetches as the phase of each task, the locality as counts of the job, and writes as marks of tasks.
   /// Racks never get the shapes of gangs.
   private static let unsentInViews = [
-    ".failedDependency", ".details.end.image", ".status.awaitingDriver", ".details.end.locality",
+    ".failedDependency", ".details.end.image", ".details.end.locality",
     ".status.writes", ".shapes[].shape.sameRack",
   ]
 

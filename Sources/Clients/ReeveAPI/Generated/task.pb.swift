@@ -109,6 +109,9 @@ public nonisolated enum Reeve_Api_V1_PendingPhase: SwiftProtobuf.Enum, Swift.Cas
 
   /// A node fetches the task's image. This time doesn't count towards the time limit.
   case fetchingImage // = 5
+
+  /// A node has searched or fetched the task's inputs for over a second. This time doesn't count either.
+  case fetchingInputs // = 6
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -123,6 +126,7 @@ public nonisolated enum Reeve_Api_V1_PendingPhase: SwiftProtobuf.Enum, Swift.Cas
     case 3: self = .assigned
     case 4: self = .backingOff
     case 5: self = .fetchingImage
+    case 6: self = .fetchingInputs
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -135,6 +139,7 @@ public nonisolated enum Reeve_Api_V1_PendingPhase: SwiftProtobuf.Enum, Swift.Cas
     case .assigned: return 3
     case .backingOff: return 4
     case .fetchingImage: return 5
+    case .fetchingInputs: return 6
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -147,6 +152,7 @@ public nonisolated enum Reeve_Api_V1_PendingPhase: SwiftProtobuf.Enum, Swift.Cas
     .assigned,
     .backingOff,
     .fetchingImage,
+    .fetchingInputs,
   ]
 
 }
@@ -1425,7 +1431,7 @@ nonisolated extension Reeve_Api_V1_TaskState: SwiftProtobuf._ProtoNameProviding 
 }
 
 nonisolated extension Reeve_Api_V1_PendingPhase: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0PENDING_PHASE_UNSPECIFIED\0\u{1}PENDING_PHASE_BLOCKED\0\u{1}PENDING_PHASE_QUEUED\0\u{1}PENDING_PHASE_ASSIGNED\0\u{1}PENDING_PHASE_BACKING_OFF\0\u{1}PENDING_PHASE_FETCHING_IMAGE\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0PENDING_PHASE_UNSPECIFIED\0\u{1}PENDING_PHASE_BLOCKED\0\u{1}PENDING_PHASE_QUEUED\0\u{1}PENDING_PHASE_ASSIGNED\0\u{1}PENDING_PHASE_BACKING_OFF\0\u{1}PENDING_PHASE_FETCHING_IMAGE\0\u{1}PENDING_PHASE_FETCHING_INPUTS\0")
 }
 
 nonisolated extension Reeve_Api_V1_ExplanationCode: SwiftProtobuf._ProtoNameProviding {

@@ -48,7 +48,7 @@ extension VirtualCluster: VirtualHost {
 
   package func perform(_ effect: AgentEffect, on node: Int) {
     switch effect {
-    case .fetch(let item, let address):
+    case .fetch(let item, let address, _):
       guard let source = Int(address) else { preconditionFailure("no node has the address \(address)") }
       let transfer = ObservedTransfer(item: item, source: source, target: node)
       transfers.append(transfer)

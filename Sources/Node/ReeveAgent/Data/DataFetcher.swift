@@ -20,13 +20,13 @@ struct DataFetcher: Sendable {
   let activity = FetchActivity()
 
   /// - Returns: the result for the core.
-  @concurrent func fetch(_ item: DataItem, from address: String) async -> AgentEvent {
+  @concurrent func fetch(_ item: DataItem, from address: String, for user: String) async -> AgentEvent {
     do {
       if address == DataLocation.storage {
         try await receiveFromStorage(item)
       } else {
         try await membership.dialer.withChannel(to: NodeAddress(parsing: address)) {
-          try await receive(item, on: $0)
+          try await receive(item, on: $0, for: user)
         }
       }
       return .fetched(item)
@@ -60,9 +60,11 @@ struct DataFetcher: Sendable {
   @concurrent private func receive(
     _ item: DataItem,
     on channel: GRPCClient<NodeTransport>,
+    for user: String = "",
     isKept: Bool = false
   ) async throws {
-    let request = request(for: item, isKept: isKept)
+    var request = request(for: item, isKept: isKept)
+    request.user = user
     try await Reeve_V1_NodeFiles.Client(wrapping: channel).readData(request, options: callOptions) {
       try await write($0, of: item, isKept: isKept)
     }

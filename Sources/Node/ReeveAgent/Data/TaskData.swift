@@ -64,16 +64,17 @@ final class TaskData: Sendable {
     !template.inputs.isEmpty || !template.outputs.isEmpty
   }
 
-  func fetch(_ item: DataItem, from address: String) {
+  func fetch(_ item: DataItem, from address: String, for user: String) {
     transfers.withLock {
       $0[item.name] = Task(name: "fetch", executorPreference: FileThreads.shared) {
-        await self.transfer(item, from: address)
+        await self.transfer(item, from: address, for: user)
       }
     }
   }
 
-  @concurrent private func transfer(_ item: DataItem, from address: String) async {
-    let event = item.name.isObject ? await objects.fetch(item) : await fetcher.fetch(item, from: address)
+  @concurrent private func transfer(_ item: DataItem, from address: String, for user: String) async {
+    let event =
+      item.name.isObject ? await objects.fetch(item) : await fetcher.fetch(item, from: address, for: user)
     transfers.withLock { $0[item.name] = nil }
     post(event)
   }

@@ -46,7 +46,7 @@ final class VirtualExecutor: Sendable {
     }
     func notify(_ messages: [TaskMessage]) {}
     func forget(_ attempts: [AttemptID]) {}
-    func fetch(_ item: DataItem, from address: String) {}
+    func fetch(_ item: DataItem, from address: String, for user: String) {}
     func stopFetch(_ name: DataName) {}
     func findShared(_ names: [DataName], for spawn: AgentEffect.Spawn) {}
     func findObjects(_ names: [DataName], for attempt: AttemptID) {}

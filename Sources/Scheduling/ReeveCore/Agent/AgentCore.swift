@@ -352,8 +352,7 @@ extension AgentCore {
     guard let session = rack.session, rack.isSynchronized, let dueAt = reportDue, dueAt <= now else { return }
     var report = outbox.takeReport(at: now)
     report.data = files.takeReport(at: now)
-    report.awaitingDriver = files.takeAwaitingDriver(at: now)
-    if hooks?.waits.takeChange(at: now) == true { report.awaitingHook = hooks?.waits.slow.sorted() }
+    report.waits = takeWaits(at: now)
     effects.append(.report(session, report))
     searchStorage(for: report.data.missingInputs, at: now, into: &effects)
     while files.cache.hasChanges {

@@ -93,7 +93,7 @@ package enum AgentEffect: Equatable, Sendable {
   /// Deletes the supervisor's records of results that the master has stored.
   case forget([AttemptID])
   /// Fetches a file into the store. An incomplete file is continued.
-  case fetch(DataItem, from: String)
+  case fetch(DataItem, from: String, user: String)
   /// Stops a fetch. It still ends with `fetched` or `fetchFailed`.
   case stopFetch(DataName)
   /// Asks S3 for the current objects that the inputs of a launch name.

@@ -1,6 +1,6 @@
 import ReeveModel
 
-/// The attempts that wait for a program of the node, such as a driver's clean-up or a prolog.
+/// The attempts that wait for one cause, such as a driver's clean-up or a prolog.
 struct SlowWaits: Sendable {
   /// The instants at which the waits count as slow.
   private var becomesSlowAt: [AttemptID: Instant] = [:]
@@ -10,7 +10,11 @@ struct SlowWaits: Sendable {
   /// Shorter waits aren't reported, because each task would cost two more reports.
   private static let slowAfter = TimeSpan.seconds(1)
 
-  mutating func begin(_ attempt: AttemptID, at now: Instant) { becomesSlowAt[attempt] = now + Self.slowAfter }
+  /// Does nothing if the attempt already waits.
+  mutating func begin(_ attempt: AttemptID, at now: Instant) {
+    guard becomesSlowAt[attempt] == nil, !slow.contains(attempt) else { return }
+    becomesSlowAt[attempt] = now + Self.slowAfter
+  }
 
   mutating func end(_ attempt: AttemptID) {
     guard !becomesSlowAt.isEmpty || !slow.isEmpty else { return }
@@ -33,5 +37,21 @@ struct SlowWaits: Sendable {
     }
     defer { hasChanged = false }
     return hasChanged
+  }
+}
+
+extension AgentCore {
+  /// All waits that the rack must know, sorted. `nil`: they haven't changed.
+  mutating func takeWaits(at now: Instant) -> [AttemptWait]? {
+    let changes = [
+      files.imageStaging.takeChange(), files.cleanUps.takeChange(at: now),
+      files.inputWaits.takeChange(at: now),
+      hooks?.waits.takeChange(at: now) == true,
+    ]
+    guard changes.contains(true) else { return nil }
+    var waits = (files.imageStaging.attempts + files.cleanUps.slow).map { AttemptWait($0, for: .driver) }
+    waits += files.inputWaits.slow.map { AttemptWait($0, for: .inputs) }
+    waits += (hooks?.waits.slow ?? []).map { AttemptWait($0, for: .hook) }
+    return waits.sorted { ($0.attempt, $0.cause.rawValue) < ($1.attempt, $1.cause.rawValue) }
   }
 }

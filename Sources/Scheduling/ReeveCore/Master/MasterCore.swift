@@ -232,7 +232,7 @@ package struct MasterCore: Core {
       queue.beginTimes.nextDeadline, (nextReassignment?.due).map(leadership.clock.step), frameworkDeadline,
       allocator.nextDeadline, queue.powerCuts.nextDeadline, cluster.archive.nextDeadline,
       membership.nextEviction, membership.windows.nextDeadline, membership.nextLookupDeadline,
-      timers.nextDeadline, membership.blame.nextDeadline,
+      timers.nextDeadline, membership.blame.nextDeadline, queue.shareWaits.nextDeadline,
       membership.scaler.nextDeadline, composer.nextDeadline, deliveries.nextDeadline,
     ]
     var earliest: Instant?

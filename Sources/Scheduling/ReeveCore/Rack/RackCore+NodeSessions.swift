@@ -77,8 +77,7 @@ extension RackCore {
       nodes.record(attributes: attributes, of: node)
       recheckReservations(on: node)
     }
-    if let awaitingDriver = report.awaitingDriver { nodes.record(awaitingDriver: awaitingDriver, of: node) }
-    if let awaitingHook = report.awaitingHook { nodes.record(awaitingHook: awaitingHook, of: node) }
+    if let waits = report.waits { nodes.record(waits, of: node) }
     if let writes = report.writes { nodes.record(writes, of: node) }
     if let usage = report.usage { nodes.record(usage, of: node) }
     if let bytes = report.usableDisk {

@@ -96,11 +96,8 @@ package struct NodeReport: Hashable, Sendable {
   package var usage: NodeUse?
   /// All attributes, after the node has lost or regained a driver. `nil`: unchanged.
   package var attributes: [TaskTemplate.Variable]?
-  /// All attempts that wait for their images or for a slow clean-up, sorted. `nil`: unchanged. A session
-  /// starts with none.
-  package var awaitingDriver: [AttemptID]?
-  /// The attempts in a slow prolog or epilog. `nil`: as before.
-  package var awaitingHook: [AttemptID]?
+  /// All waits, sorted by attempt. `nil`: unchanged. A session starts with none.
+  package var waits: [AttemptWait]?
   /// The bytes of disk that all attempts together can request now, including the running ones. `nil`:
   /// unchanged. A session starts with the node's total.
   package var usableDisk: Int64?
@@ -121,8 +118,7 @@ package struct NodeReport: Hashable, Sendable {
 
   package var isEmpty: Bool {
     starts.isEmpty && ends.isEmpty && refused.isEmpty && data.isEmpty && health == nil
-      && usage == nil && resized.isEmpty && attributes == nil && awaitingDriver == nil && awaitingHook == nil
-      && sharedGPUs.isEmpty
+      && usage == nil && resized.isEmpty && attributes == nil && waits == nil && sharedGPUs.isEmpty
       && usableDisk == nil && writes == nil
   }
 

@@ -169,10 +169,7 @@ package struct NodeStatus: Hashable, Sendable {
   package var images: [NodeImage]?
   /// The last reported usage. `nil`: never measured.
   package var usage: NodeUse?
-  /// Attempts that wait on the node for their images or for a slow clean-up, sorted.
-  package var awaitingDriver: [AttemptID] = []
-  /// The attempts in a slow prolog or epilog.
-  package var awaitingHook: [AttemptID] = []
+  package var waits: [AttemptWait] = []
   /// From the last registration of its agent. 0: the rack scheduler has had none.
   package var incarnation: UInt64 = 0
   /// `nil`: never reported.

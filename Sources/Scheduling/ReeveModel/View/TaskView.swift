@@ -46,6 +46,8 @@ package struct TaskView: Hashable, Sendable {
   package var isInBackOff = false
   /// Whether the task waits on a node for its image.
   package var isFetchingImage = false
+  /// Whether the task waits on a node for its inputs.
+  package var isFetchingInputs = false
   /// The operator's program for which the task waits on its node.
   package var hook: TaskHook?
   /// Whether the node went down after the end of the task, before its files were synced.

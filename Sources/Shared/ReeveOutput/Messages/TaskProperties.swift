@@ -6,7 +6,8 @@ extension Reeve_Api_V1_Task {
   package var fullName: String { jobID + "/" + taskID }
 
   /// Whether a rack has the task, and hasn't started it yet.
-  package var isAssigned: Bool { pendingPhase == .assigned || pendingPhase == .fetchingImage }
+  package var isAssigned: Bool { pendingPhase == .assigned || isFetching }
+  package var isFetching: Bool { pendingPhase == .fetchingImage || pendingPhase == .fetchingInputs }
 
   /// Whether an attempt has started since the task was submitted or retried by a user.
   package var hasRun: Bool { hasStartTime || attemptCount > (isAssigned ? 1 : 0) }

@@ -170,6 +170,7 @@ package struct TaskRow: Row {
     case .assigned: "assigned"
     case .backingOff: "back-off"
     case .fetchingImage: "fetching image"
+    case .fetchingInputs: "fetching inputs"
     case .unspecified, .UNRECOGNIZED: state
     }
   }
@@ -197,7 +198,7 @@ package struct TaskRow: Row {
       task.usage.cpuTime.span == .zero ? "-" : Amounts.span(task.usage.cpuTime.span),
       task.usage.peakMemoryBytes == 0 ? "-" : Amounts.size(task.usage.peakMemoryBytes),
       // The reason of a running task belongs to an earlier attempt.
-      task.pendingPhase == .fetchingImage || task.hook != .unspecified
+      task.isFetching || task.hook != .unspecified
         ? phase : Cell.word(task.state == .running ? "" : task.failure.code),
     ]
   }

@@ -17,10 +17,7 @@ extension Reeve_V1_NodeReport {
     if let allAttributes = report.attributes {
       attributes.attributes = allAttributes.map { Reeve_V1_Variable($0) }
     }
-    if let waitingAttempts = report.awaitingDriver {
-      awaitingDriver.attempts = waitingAttempts.map(\.rawValue)
-    }
-    if let attempts = report.awaitingHook { awaitingHook.attempts = attempts.map(\.rawValue) }
+    if let allWaits = report.waits { waits.waits = allWaits.map { Reeve_V1_AttemptWait($0) } }
     if let bytes = report.usableDisk { usableDisk = bytes }
     if let nodeWrites = report.writes { writes = Reeve_V1_NodeWrites(nodeWrites) }
   }
@@ -92,8 +89,7 @@ extension NodeReport {
       SharedGPUGrant(attempt: AttemptID($0.attempt), device: Int($0.device))
     }
     if wire.hasAttributes { attributes = try NodeRegistration.attributes(wire.attributes.attributes) }
-    if wire.hasAwaitingDriver { awaitingDriver = wire.awaitingDriver.attempts.map { AttemptID($0) } }
-    if wire.hasAwaitingHook { awaitingHook = wire.awaitingHook.attempts.map { AttemptID($0) } }
+    if wire.hasWaits { waits = wire.waits.waits.compactMap { AttemptWait(wire: $0) } }
     if wire.hasUsableDisk { usableDisk = wire.usableDisk.clamped(to: Limits.nodeAmounts) }
     if wire.hasWrites { writes = try NodeWrites("writes", wire: wire.writes) }
   }
@@ -132,5 +128,21 @@ extension NodeCommands {
     signals = try parts("signals", wire.signals, AttemptSignal.init(wire:))
     if wire.hasMessages { messages = try TaskMessages("messages", wire: wire.messages) }
     if wire.hasData { data = try NodeDataCommands("data", wire: wire.data) }
+  }
+}
+
+extension Reeve_V1_AttemptWait {
+  init(_ wait: AttemptWait) {
+    self.init()
+    attempt = wait.attempt.rawValue
+    cause = wait.cause.rawValue
+  }
+}
+
+extension AttemptWait {
+  /// `nil`: the cause is unknown. A wait only informs users, so it can be left out.
+  init?(wire: Reeve_V1_AttemptWait) {
+    guard let cause = Cause(rawValue: wire.cause) else { return nil }
+    self.init(AttemptID(wire.attempt), for: cause)
   }
 }

@@ -63,10 +63,9 @@ extension Reeve_V1_NodeState {
     if status.health != .healthy { health = Reeve_V1_NodeHealth(status.health) }
     failedTasks = status.failedTasks.map(\.rawValue)
     doubt = status.trialReason
-    awaitingHook = status.awaitingHook.map(\.rawValue)
     incarnation = status.incarnation
     if let generation = status.foreignGeneration { foreignGeneration = Reeve_V1_Generation(generation) }
-    awaitingDriver = status.awaitingDriver.map(\.rawValue)
+    waits = status.waits.map { Reeve_V1_AttemptWait($0) }
     if let nodeWrites = status.writes { writes = Reeve_V1_NodeWrites(nodeWrites) }
     units = status.units.map { Reeve_V1_Units($0) }
     unitsFree = status.unitsFree.map { Reeve_V1_Units($0) }
@@ -95,9 +94,8 @@ extension NodeStatus {
     silentSince = WallTime(microseconds: wire.silentSinceMicros)
     failedTasks = wire.failedTasks.map { TaskNumber($0) }
     gpuRemainders = wire.gpuRemainders.map { Int64($0) }
-    awaitingHook = wire.awaitingHook.map { AttemptID($0) }
     incarnation = wire.incarnation
-    awaitingDriver = wire.awaitingDriver.map { AttemptID($0) }
+    waits = wire.waits.compactMap { AttemptWait(wire: $0) }
     if wire.hasForeignGeneration {
       foreignGeneration = try Generation("foreign_generation", wire: wire.foreignGeneration)
     }

@@ -407,14 +407,14 @@ package nonisolated struct Reeve_V1_NodeReport: @unchecked Sendable {
   package mutating func clearAttributes() {_uniqueStorage()._attributes = nil}
 
   /// absent: as before; a session starts with none
-  package var awaitingDriver: Reeve_V1_AwaitingAttempts {
-    get {_storage._awaitingDriver ?? Reeve_V1_AwaitingAttempts()}
-    set {_uniqueStorage()._awaitingDriver = newValue}
+  package var waits: Reeve_V1_AttemptWaits {
+    get {_storage._waits ?? Reeve_V1_AttemptWaits()}
+    set {_uniqueStorage()._waits = newValue}
   }
-  /// Returns true if `awaitingDriver` has been explicitly set.
-  package var hasAwaitingDriver: Bool {_storage._awaitingDriver != nil}
-  /// Clears the value of `awaitingDriver`. Subsequent reads from it will return its default value.
-  package mutating func clearAwaitingDriver() {_uniqueStorage()._awaitingDriver = nil}
+  /// Returns true if `waits` has been explicitly set.
+  package var hasWaits: Bool {_storage._waits != nil}
+  /// Clears the value of `waits`. Subsequent reads from it will return its default value.
+  package mutating func clearWaits() {_uniqueStorage()._waits = nil}
 
   package var sharedGpus: [Reeve_V1_SharedGpuGrant] {
     get {_storage._sharedGpus}
@@ -440,16 +440,6 @@ package nonisolated struct Reeve_V1_NodeReport: @unchecked Sendable {
   package var hasWrites: Bool {_storage._writes != nil}
   /// Clears the value of `writes`. Subsequent reads from it will return its default value.
   package mutating func clearWrites() {_uniqueStorage()._writes = nil}
-
-  /// absent: as before
-  package var awaitingHook: Reeve_V1_AwaitingAttempts {
-    get {_storage._awaitingHook ?? Reeve_V1_AwaitingAttempts()}
-    set {_uniqueStorage()._awaitingHook = newValue}
-  }
-  /// Returns true if `awaitingHook` has been explicitly set.
-  package var hasAwaitingHook: Bool {_storage._awaitingHook != nil}
-  /// Clears the value of `awaitingHook`. Subsequent reads from it will return its default value.
-  package mutating func clearAwaitingHook() {_uniqueStorage()._awaitingHook = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -488,14 +478,14 @@ package nonisolated struct Reeve_V1_ChangedAttributes: Sendable {
   package init() {}
 }
 
-/// All attempts that wait on a node for a driver: for their images, or for a slow clean-up.
-package nonisolated struct Reeve_V1_AwaitingAttempts: Sendable {
+/// All waits on a node.
+package nonisolated struct Reeve_V1_AttemptWaits: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// sorted
-  package var attempts: [UInt64] = []
+  /// sorted by attempt
+  package var waits: [Reeve_V1_AttemptWait] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1030,6 +1020,9 @@ package nonisolated struct Reeve_V1_ReadDataRequest: Sendable {
 
   /// bytes that the reader has already
   package var offset: UInt64 = 0
+
+  /// of the task that needs the file; empty: the node itself
+  package var user: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2038,7 +2031,7 @@ nonisolated extension Reeve_V1_HeldExtras: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeReport"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}starts\0\u{1}ends\0\u{1}refused\0\u{2}\u{11}data\0\u{2}\u{14}health\0\u{1}use\0\u{1}resized\0\u{1}attributes\0\u{3}awaiting_driver\0\u{3}shared_gpus\0\u{1}writes\0\u{3}usable_disk\0\u{4}E\u{2}awaiting_hook\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}starts\0\u{1}ends\0\u{1}refused\0\u{2}\u{11}data\0\u{2}\u{14}health\0\u{1}use\0\u{1}resized\0\u{1}attributes\0\u{1}waits\0\u{3}shared_gpus\0\u{1}writes\0\u{3}usable_disk\0")
 
   fileprivate class _StorageClass {
     var _starts: Reeve_V1_StartColumns? = nil
@@ -2049,11 +2042,10 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
     var _use: Reeve_V1_NodeUse? = nil
     var _resized: [Reeve_V1_ResizedAttempt] = []
     var _attributes: Reeve_V1_ChangedAttributes? = nil
-    var _awaitingDriver: Reeve_V1_AwaitingAttempts? = nil
+    var _waits: Reeve_V1_AttemptWaits? = nil
     var _sharedGpus: [Reeve_V1_SharedGpuGrant] = []
     var _usableDisk: Int64? = nil
     var _writes: Reeve_V1_NodeWrites? = nil
-    var _awaitingHook: Reeve_V1_AwaitingAttempts? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2072,11 +2064,10 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
       _use = source._use
       _resized = source._resized
       _attributes = source._attributes
-      _awaitingDriver = source._awaitingDriver
+      _waits = source._waits
       _sharedGpus = source._sharedGpus
       _usableDisk = source._usableDisk
       _writes = source._writes
-      _awaitingHook = source._awaitingHook
     }
   }
 
@@ -2103,11 +2094,10 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
         case 41: try { try decoder.decodeSingularMessageField(value: &_storage._use) }()
         case 42: try { try decoder.decodeRepeatedMessageField(value: &_storage._resized) }()
         case 43: try { try decoder.decodeSingularMessageField(value: &_storage._attributes) }()
-        case 44: try { try decoder.decodeSingularMessageField(value: &_storage._awaitingDriver) }()
+        case 44: try { try decoder.decodeSingularMessageField(value: &_storage._waits) }()
         case 45: try { try decoder.decodeRepeatedMessageField(value: &_storage._sharedGpus) }()
         case 46: try { try decoder.decodeSingularMessageField(value: &_storage._writes) }()
         case 47: try { try decoder.decodeSingularInt64Field(value: &_storage._usableDisk) }()
-        case 180: try { try decoder.decodeSingularMessageField(value: &_storage._awaitingHook) }()
         default: break
         }
       }
@@ -2144,7 +2134,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._attributes {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 43)
       } }()
-      try { if let v = _storage._awaitingDriver {
+      try { if let v = _storage._waits {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 44)
       } }()
       if !_storage._sharedGpus.isEmpty {
@@ -2155,9 +2145,6 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
       } }()
       try { if let v = _storage._usableDisk {
         try visitor.visitSingularInt64Field(value: v, fieldNumber: 47)
-      } }()
-      try { if let v = _storage._awaitingHook {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 180)
       } }()
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -2176,11 +2163,10 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._use != rhs_storage._use {return false}
         if _storage._resized != rhs_storage._resized {return false}
         if _storage._attributes != rhs_storage._attributes {return false}
-        if _storage._awaitingDriver != rhs_storage._awaitingDriver {return false}
+        if _storage._waits != rhs_storage._waits {return false}
         if _storage._sharedGpus != rhs_storage._sharedGpus {return false}
         if _storage._usableDisk != rhs_storage._usableDisk {return false}
         if _storage._writes != rhs_storage._writes {return false}
-        if _storage._awaitingHook != rhs_storage._awaitingHook {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2255,9 +2241,9 @@ nonisolated extension Reeve_V1_ChangedAttributes: SwiftProtobuf.Message, SwiftPr
   }
 }
 
-nonisolated extension Reeve_V1_AwaitingAttempts: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".AwaitingAttempts"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempts\0")
+nonisolated extension Reeve_V1_AttemptWaits: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AttemptWaits"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}waits\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2265,21 +2251,21 @@ nonisolated extension Reeve_V1_AwaitingAttempts: SwiftProtobuf.Message, SwiftPro
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeRepeatedFixed64Field(value: &self.attempts) }()
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.waits) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if !self.attempts.isEmpty {
-      try visitor.visitPackedFixed64Field(value: self.attempts, fieldNumber: 1)
+    if !self.waits.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.waits, fieldNumber: 1)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Reeve_V1_AwaitingAttempts, rhs: Reeve_V1_AwaitingAttempts) -> Bool {
-    if lhs.attempts != rhs.attempts {return false}
+  package static func ==(lhs: Reeve_V1_AttemptWaits, rhs: Reeve_V1_AttemptWaits) -> Bool {
+    if lhs.waits != rhs.waits {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3123,7 +3109,7 @@ nonisolated extension Reeve_V1_AttemptUse: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_ReadDataRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReadDataRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}checksum\0\u{1}offset\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}checksum\0\u{1}offset\0\u{1}user\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3134,6 +3120,7 @@ nonisolated extension Reeve_V1_ReadDataRequest: SwiftProtobuf.Message, SwiftProt
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 2: try { try decoder.decodeSingularBytesField(value: &self.checksum) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.offset) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.user) }()
       default: break
       }
     }
@@ -3149,6 +3136,9 @@ nonisolated extension Reeve_V1_ReadDataRequest: SwiftProtobuf.Message, SwiftProt
     if self.offset != 0 {
       try visitor.visitSingularUInt64Field(value: self.offset, fieldNumber: 3)
     }
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3156,6 +3146,7 @@ nonisolated extension Reeve_V1_ReadDataRequest: SwiftProtobuf.Message, SwiftProt
     if lhs.name != rhs.name {return false}
     if lhs.checksum != rhs.checksum {return false}
     if lhs.offset != rhs.offset {return false}
+    if lhs.user != rhs.user {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -666,12 +666,6 @@ package nonisolated struct Reeve_V1_NodeState: @unchecked Sendable {
   /// Clears the value of `use`. Subsequent reads from it will return its default value.
   package mutating func clearUse() {_uniqueStorage()._use = nil}
 
-  /// attempts in a slow prolog or epilog
-  package var awaitingHook: [UInt64] {
-    get {_storage._awaitingHook}
-    set {_uniqueStorage()._awaitingHook = newValue}
-  }
-
   /// absent: unchanged
   package var images: Reeve_V1_NodeImages {
     get {_storage._images ?? Reeve_V1_NodeImages()}
@@ -682,10 +676,9 @@ package nonisolated struct Reeve_V1_NodeState: @unchecked Sendable {
   /// Clears the value of `images`. Subsequent reads from it will return its default value.
   package mutating func clearImages() {_uniqueStorage()._images = nil}
 
-  /// attempts that wait there for their images or their clean-up
-  package var awaitingDriver: [UInt64] {
-    get {_storage._awaitingDriver}
-    set {_uniqueStorage()._awaitingDriver = newValue}
+  package var waits: [Reeve_V1_AttemptWait] {
+    get {_storage._waits}
+    set {_uniqueStorage()._waits = newValue}
   }
 
   /// absent: never reported
@@ -1169,6 +1162,22 @@ package nonisolated struct Reeve_V1_MemoryPromises: Sendable {
 
     package init() {}
   }
+
+  package init() {}
+}
+
+/// An attempt that holds its resources on a node while its command doesn't run.
+package nonisolated struct Reeve_V1_AttemptWait: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var attempt: UInt64 = 0
+
+  /// 0: its driver; 1: a prolog or an epilog; 2: its inputs
+  package var cause: UInt32 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 }
@@ -2124,7 +2133,7 @@ nonisolated extension Reeve_V1_NodeProfile: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeState"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{3}gpu_remainders\0\u{1}version\0\u{1}incarnation\0\u{3}foreign_generation\0\u{2}\u{6}data\0\u{2}\u{b}images\0\u{2}\u{9}health\0\u{1}doubt\0\u{1}use\0\u{3}awaiting_driver\0\u{2}\u{2}writes\0\u{4}U\u{1}silent_since_micros\0\u{4}3awaiting_hook\0\u{3}failed_tasks\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{3}gpu_remainders\0\u{1}version\0\u{1}incarnation\0\u{3}foreign_generation\0\u{2}\u{6}data\0\u{2}\u{b}images\0\u{2}\u{9}health\0\u{1}doubt\0\u{1}use\0\u{1}waits\0\u{2}\u{2}writes\0\u{4}U\u{1}silent_since_micros\0\u{4}4failed_tasks\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -2144,9 +2153,8 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
     var _doubt: String = String()
     var _failedTasks: [UInt64] = []
     var _use: Reeve_V1_NodeUse? = nil
-    var _awaitingHook: [UInt64] = []
     var _images: Reeve_V1_NodeImages? = nil
-    var _awaitingDriver: [UInt64] = []
+    var _waits: [Reeve_V1_AttemptWait] = []
     var _writes: Reeve_V1_NodeWrites? = nil
     var _version: String = String()
     var _incarnation: UInt64 = 0
@@ -2178,9 +2186,8 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       _doubt = source._doubt
       _failedTasks = source._failedTasks
       _use = source._use
-      _awaitingHook = source._awaitingHook
       _images = source._images
-      _awaitingDriver = source._awaitingDriver
+      _waits = source._waits
       _writes = source._writes
       _version = source._version
       _incarnation = source._incarnation
@@ -2222,10 +2229,9 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         case 40: try { try decoder.decodeSingularMessageField(value: &_storage._health) }()
         case 41: try { try decoder.decodeSingularStringField(value: &_storage._doubt) }()
         case 42: try { try decoder.decodeSingularMessageField(value: &_storage._use) }()
-        case 43: try { try decoder.decodeRepeatedFixed64Field(value: &_storage._awaitingDriver) }()
+        case 43: try { try decoder.decodeRepeatedMessageField(value: &_storage._waits) }()
         case 45: try { try decoder.decodeSingularMessageField(value: &_storage._writes) }()
         case 130: try { try decoder.decodeSingularInt64Field(value: &_storage._silentSinceMicros) }()
-        case 181: try { try decoder.decodeRepeatedFixed64Field(value: &_storage._awaitingHook) }()
         case 182: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._failedTasks) }()
         default: break
         }
@@ -2296,17 +2302,14 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       try { if let v = _storage._use {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 42)
       } }()
-      if !_storage._awaitingDriver.isEmpty {
-        try visitor.visitPackedFixed64Field(value: _storage._awaitingDriver, fieldNumber: 43)
+      if !_storage._waits.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._waits, fieldNumber: 43)
       }
       try { if let v = _storage._writes {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 45)
       } }()
       if _storage._silentSinceMicros != 0 {
         try visitor.visitSingularInt64Field(value: _storage._silentSinceMicros, fieldNumber: 130)
-      }
-      if !_storage._awaitingHook.isEmpty {
-        try visitor.visitPackedFixed64Field(value: _storage._awaitingHook, fieldNumber: 181)
       }
       if !_storage._failedTasks.isEmpty {
         try visitor.visitPackedUInt64Field(value: _storage._failedTasks, fieldNumber: 182)
@@ -2337,9 +2340,8 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._doubt != rhs_storage._doubt {return false}
         if _storage._failedTasks != rhs_storage._failedTasks {return false}
         if _storage._use != rhs_storage._use {return false}
-        if _storage._awaitingHook != rhs_storage._awaitingHook {return false}
         if _storage._images != rhs_storage._images {return false}
-        if _storage._awaitingDriver != rhs_storage._awaitingDriver {return false}
+        if _storage._waits != rhs_storage._waits {return false}
         if _storage._writes != rhs_storage._writes {return false}
         if _storage._version != rhs_storage._version {return false}
         if _storage._incarnation != rhs_storage._incarnation {return false}
@@ -3101,6 +3103,41 @@ nonisolated extension Reeve_V1_MemoryPromises.Promise: SwiftProtobuf.Message, Sw
     if lhs.node != rhs.node {return false}
     if lhs.bytes != rhs.bytes {return false}
     if lhs.ending != rhs.ending {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_AttemptWait: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AttemptWait"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{1}cause\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.attempt) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.cause) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.attempt != 0 {
+      try visitor.visitSingularFixed64Field(value: self.attempt, fieldNumber: 1)
+    }
+    if self.cause != 0 {
+      try visitor.visitSingularUInt32Field(value: self.cause, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_AttemptWait, rhs: Reeve_V1_AttemptWait) -> Bool {
+    if lhs.attempt != rhs.attempt {return false}
+    if lhs.cause != rhs.cause {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

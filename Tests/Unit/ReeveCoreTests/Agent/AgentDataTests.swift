@@ -35,7 +35,7 @@ import Testing
 
   private var fetched: [String] {
     story.effects.compactMap {
-      if case .fetch(let item, let address) = $0 { "\(item.name.path) \(address)" } else { nil }
+      if case .fetch(let item, let address, _) = $0 { "\(item.name.path) \(address)" } else { nil }
     }
   }
 

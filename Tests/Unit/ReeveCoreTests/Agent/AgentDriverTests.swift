@@ -57,12 +57,12 @@ import Testing
 
   @Test mutating func `launches share one fetch, which doesn't count towards their time`() {
     story.launch(1, in: app, limit: .seconds(1), at: 1)
-    #expect(story.calls == [.fetch(key, user: "", .missing)] && story.reported.awaitingDriver == [1])
+    #expect(story.calls == [.fetch(key, user: "", .missing)] && story.reported.waits?.map(\.attempt) == [1])
     story.launch(2, in: app, at: 2)
-    #expect(story.calls == [] && story.spawned == [] && story.reported.awaitingDriver == [1, 2])
+    #expect(story.calls == [] && story.spawned == [] && story.reported.waits?.map(\.attempt) == [1, 2])
     #expect(story.at(5_000) == [])
     story.at(6_000, .fetched(key, "pulling\nd1 500 new\n"))
-    #expect(story.spawned == [1, 2] && story.reported.awaitingDriver == [])
+    #expect(story.spawned == [1, 2] && story.reported.waits?.map(\.attempt) == [])
     #expect(story.reported.data.images?.map { "\($0.name) \($0.digest) \($0.bytes)" } == ["app d1 500"])
     story.at(6_000, .started(1, .ms(6_000)))
     #expect(story.core.nextDeadline == Now.ms(7_000).boot)
@@ -107,7 +107,7 @@ import Testing
     story.at(2, .rackOrdered(1, .kill(1)))
     #expect(story.calls == [] && story.reported.refused == [AttemptID(1).named])
     story.at(3, .rackOrdered(1, .kill(2)))
-    #expect(story.calls == [.stopFetch(key)] && story.reported.awaitingDriver == [])
+    #expect(story.calls == [.stopFetch(key)] && story.reported.waits?.map(\.attempt) == [])
     story.launch(3, in: app, at: 4)
     #expect(story.calls == [])
     story.at(5, .driver(.fetchFailed(key, .imageMissing, "Stopped.")))
@@ -118,13 +118,13 @@ import Testing
     for attempt: AttemptID in [1, 2] { story.launch(attempt, in: ContainerSpec(driver: "jail"), at: 1) }
     #expect(story.at(2, .driver(.cleanUpBegan(1)), .driver(.cleanUpBegan(2))) == [])
     story.at(3, .ended(AttemptID(1).end(on: 7)))
-    #expect(story.reported.awaitingDriver == nil && story.core.nextDeadline == Now.ms(1_002).boot)
+    #expect(story.reported.waits?.map(\.attempt) == nil && story.core.nextDeadline == Now.ms(1_002).boot)
     story.at(1_002)
-    #expect(story.reported.awaitingDriver == [2])
+    #expect(story.reported.waits?.map(\.attempt) == [2])
     story.at(1_003, .rackDisconnected(1), .rackConnected(1), .rackWelcomed(1, 1))
-    #expect(story.reported.awaitingDriver == [2])
+    #expect(story.reported.waits?.map(\.attempt) == [2])
     story.at(1_004, .ended(AttemptID(2).end(on: 7)))
-    #expect(story.reported.awaitingDriver == [])
+    #expect(story.reported.waits?.map(\.attempt) == [])
   }
 
   @Test mutating func `a fetch continues when the node registers again`() {

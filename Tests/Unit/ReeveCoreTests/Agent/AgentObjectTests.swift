@@ -33,7 +33,7 @@ import Testing
     launch(1, reading: input.url, at: 1)
     #expect(story.effects == [.findObjects(1, [input])])
     story.at(2, .objectsFound(1, .found([old.name: 7])))
-    #expect(story.effects == [.fetch(old, from: input.url)])
+    #expect(story.effects == [.fetch(old, from: input.url, user: "")])
     story.at(3, .fetched(old))
     #expect(story.localities == [LocalityCounts(remote: 1, remoteBytes: 7)])
     #expect(story.spawned == [1])
@@ -42,7 +42,7 @@ import Testing
     #expect(story.spawned == [2])
     launch(3, reading: input.url, at: 6)
     story.at(7, .objectsFound(3, .found([new.name: 7])))
-    #expect(story.spawned == [] && story.effects.contains(.fetch(new, from: input.url)))
+    #expect(story.spawned == [] && story.effects.contains(.fetch(new, from: input.url, user: "")))
   }
 
   @Test mutating func `a failed fetch ends the launch at once, without a question to the rack`() throws {

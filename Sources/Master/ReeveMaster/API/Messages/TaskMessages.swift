@@ -66,7 +66,8 @@ extension Reeve_Api_V1_PendingPhase {
     switch view.state {
     case .blocked: self = .blocked
     case .queued: self = view.isInBackOff ? .backingOff : .queued
-    case .assigned: self = view.isFetchingImage ? .fetchingImage : .assigned
+    case .assigned where view.isFetchingImage: self = .fetchingImage
+    case .assigned: self = view.isFetchingInputs ? .fetchingInputs : .assigned
     case .running, .succeeded, .failed, .cancelled, .skipped: self = .unspecified
     }
   }

@@ -18,6 +18,7 @@ extension AgentCore {
     }
     // Nothing is pinned yet.
     spawn.inputs = []
+    files.inputWaits.begin(spawn.attempt, at: now.boot)
     if !files.pacer.defers(spawn, staged: files.staging.inputCounts, at: now.boot) { stage(spawn, at: now) }
   }
 
@@ -69,6 +70,7 @@ extension AgentCore {
     // A launch is prepared again if an input was lost. Its earlier transfers still count.
     counts.remoteBytes += spawn.locality?.remoteBytes ?? 0
     spawn.locality = counts
+    files.inputWaits.end(spawn.attempt)
     turn.spawns.append(spawn)
     if spawn.hasManyInputs { files.pacer.beginLinking(spawn) } else { unpin(spawn) }
   }
@@ -123,9 +125,9 @@ extension AgentCore {
       stage(spawn, at: now)
       startWaiting(at: now)
     }
-    for (item, address) in files.staging.takeReady(limit: settings.fetchesMax) {
+    for (item, address, user) in files.staging.takeReady(limit: settings.fetchesMax) {
       turn.dropped += files.cache.makeRoom(for: item.size)
-      turn.fetches.append(.fetch(item, from: address))
+      turn.fetches.append(.fetch(item, from: address, user: user))
     }
   }
 
@@ -144,6 +146,7 @@ extension AgentCore {
     missing: [DataName] = [],
     at now: Now
   ) {
+    files.inputWaits.end(spawn.attempt)
     var end = TaskEnd(
       attempt: spawn.attempt,
       task: spawn.task,
@@ -171,6 +174,7 @@ extension AgentCore {
     } else {
       guard case .prolog? = hooks?[attempt] else { return false }
     }
+    files.inputWaits.end(attempt)
     withdraw(attempt)
     return true
   }

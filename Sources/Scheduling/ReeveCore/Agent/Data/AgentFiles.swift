@@ -11,6 +11,7 @@ struct AgentFiles: Sendable {
   var shares = DataSetReports()
   var images: ImageCache
   var imageStaging = ImageStaging()
+  var inputWaits = SlowWaits()
   var cleanUps = SlowWaits()
   var disk = DiskTracker()
   /// `nil`: the node has no files to lose.
@@ -35,6 +36,7 @@ struct AgentFiles: Sendable {
     shares.beginSession()
     images.beginSession()
     imageStaging.beginSession()
+    inputWaits.beginSession()
     cleanUps.beginSession()
     reportedFigures = DataFigures()
   }
@@ -47,13 +49,7 @@ struct AgentFiles: Sendable {
       return Instant(microseconds: .min)
     }
     let figures = self.figures == reportedFigures ? nil : figuresReportedAt + figuresInterval
-    return [figures, cleanUps.reportDue].compactMap(\.self).min()
-  }
-
-  /// The attempts that wait for their drivers, sorted. `nil`: they haven't changed.
-  mutating func takeAwaitingDriver(at now: Instant) -> [AttemptID]? {
-    let changes = (imageStaging.takeChange(), cleanUps.takeChange(at: now))
-    return changes.0 || changes.1 ? (imageStaging.attempts + cleanUps.slow).sorted() : nil
+    return [figures, inputWaits.reportDue, cleanUps.reportDue].compactMap(\.self).min()
   }
 
   mutating func takeReport(at now: Instant) -> NodeData {

@@ -200,14 +200,14 @@ package struct InputStaging: Sendable {
 
   /// Starts the next fetches.
   /// - Parameter limit: the maximum number of fetches in progress. A user's first one may exceed it.
-  /// - Returns: the files to fetch, with their addresses.
-  package mutating func takeReady(limit: Int) -> [(item: DataItem, address: String)] {
-    var readyFetches: [(item: DataItem, address: String)] = []
+  /// - Returns: the files to fetch, with their addresses and users.
+  package mutating func takeReady(limit: Int) -> [(item: DataItem, address: String, user: String)] {
+    var readyFetches: [(item: DataItem, address: String, user: String)] = []
     while let index = nextUser(within: limit) {
       let name = users.values[index].ready.removeFirst()
       guard let fetch = fetches[name], !fetch.isUnderWay, let location = fetch.location else { continue }
       fetches[name]?.isUnderWay = true
-      readyFetches.append((location.item, location.addresses[fetch.nextAddressIndex]))
+      readyFetches.append((location.item, location.addresses[fetch.nextAddressIndex], fetch.user))
       countTransfers(1, of: fetch.user)
       let served = users.remove(at: index)
       users[served.key] = served.value

@@ -16,8 +16,8 @@ struct RackSession: Sendable {
   var expiringNodes: Set<NodeNumber> = []
   /// When each node last reported that it can't reach this rack scheduler, but another one.
   var unreachableFrom: [NodeNumber: Instant] = [:]
-  /// An index of `NodeStatus.awaitingDriver` and `awaitingHook`.
-  var awaitingProgram: [AttemptID: NodeNumber] = [:]
+  /// An index of `NodeStatus.waits`.
+  var waits: [AttemptID: (node: NodeNumber, cause: AttemptWait.Cause)] = [:]
   /// Commands of this turn that haven't been sent yet. Only `RackSessions` adds some.
   var commands = RackCommands()
   /// The nodes that the rack knows as closed.

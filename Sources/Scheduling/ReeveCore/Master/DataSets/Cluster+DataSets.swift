@@ -4,6 +4,15 @@ import ReeveModel
 extension Cluster {
   var dataSetNames: Set<String> { Set(racks.rows.flatMap { $0.nodes.values.flatMap { $0.shares } }) }
 
+  /// The shares of some nodes, and those that the machines of pools may have.
+  func shareNames(on isCounted: (NodeStatus) -> Bool = { _ in true }) -> Set<String> {
+    var names = Set(state.pools.table.records.flatMap { $0.pool.shares })
+    for rack in racks.rows {
+      for node in rack.nodes.values where isCounted(node) { names.formUnion(node.shares) }
+    }
+    return names
+  }
+
   /// Finds an input that no job, data set or pool can provide.
   func unknownInput(of spec: JobSpec) -> Refusal? {
     let fileID = state.fileID(ofNew: spec) ?? spec.id
@@ -15,7 +24,7 @@ extension Cluster {
         let isJob = set == fileID.text || state.head(ofSet: set) != nil
         guard isJob ? input.utf8.contains(UInt8(ascii: "*")) || input.hasSuffix("/") : !spec.mayWaitForNodes
         else { continue }
-        let shares = known ?? dataSetNames.union(state.pools.table.records.flatMap { $0.pool.shares })
+        let shares = known ?? shareNames()
         known = shares
         guard !shares.contains(set) else { continue }
         let field = "tasks[\(spec.taskTemplates.firstIndex(of: UInt32(i)) ?? 0)].inputs"

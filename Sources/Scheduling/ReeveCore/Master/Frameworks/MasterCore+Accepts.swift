@@ -35,6 +35,7 @@ extension MasterCore {
     let constraints = try constraints(of: rows) + frameworks.nodeBinding(of: rows, cluster)
     try apply(defaults, of: rows, to: &spec)
     try Self.checkReady(spec)
+    if settings.knowsDataSets, let refusal = cluster.unknownInput(of: spec) { throw refusal }
     // The answer to an accept has no warnings.
     if let conflict = spec.optionWarnings().first { throw conflict }
     let preferences = frameworks[framework].preferences(of: rows)

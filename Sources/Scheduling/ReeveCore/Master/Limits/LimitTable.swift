@@ -74,9 +74,6 @@ struct LimitTable: Equatable, Sendable {
     records.isEmpty ? nil : limits(of: self[user]).effectiveDefaultMemory
   }
 
-  /// Whether exclusive nodes count towards a user's share and limit.
-  func hasSurcharges(_ user: String) -> Bool { self[user].isOrdinary || quota(of: user) != nil }
-
   mutating func apply(_ change: LimitChange) {
     switch change {
     case .user(let record):
@@ -174,9 +171,7 @@ extension Cluster {
   func surcharge(of user: UserNumber, inRoles isCounted: (String?) -> Bool = { _ in true }) -> Resources {
     guard !state.limits.surcharges.isEmpty else { return .zero }
     let name = state.jobs.users[user].name
-    guard let surcharges = state.limits.surcharges[name], state.limits.hasSurcharges(name) else {
-      return .zero
-    }
+    guard let surcharges = state.limits.surcharges[name] else { return .zero }
     var sum = Resources.zero
     for (role, surcharge) in surcharges where isCounted(role) {
       sum += largestNodeSize * surcharge.nodeCount - surcharge.requested
@@ -194,20 +189,20 @@ extension Cluster {
   /// The resources that a task of this template adds to its owner's account.
   func chargedAmounts(of template: TemplateNumber, in job: JobNumber) -> ResourceSet {
     var amounts = state.holdings[template.index].resources
-    if state.holdings[template.index].isExclusive, state.limits.hasSurcharges(state.jobs[job].spec.user) {
+    if state.holdings[template.index].isExclusive {
       amounts.standard = amounts.standard.maximum(largestNodeSize * state.templates[template.index].nodes)
     }
     return amounts
   }
 
   /// The nodes of an exclusive attempt that ends. `nil`: it counts with its request.
-  func exclusiveSize(of end: TaskEnd) -> AttemptSize? {
-    guard let active = state.active[end.task], state.holdings[active.template.index].isExclusive,
-      state.limits.hasSurcharges(state.jobs[active.job].spec.user)
-    else { return nil }
+  func exclusiveSize(of task: TaskNumber, endingOn node: NodeNumber?) -> AttemptSize? {
+    guard let active = state.active[task], state.holdings[active.template.index].isExclusive else {
+      return nil
+    }
     var growth = Resources.zero
-    let members = state.gangs[end.task]?.nodes.map { ($0, state.registry[$0].rack) }
-    for (number, rack) in members ?? [(active.hasStarted ? active.node : end.node, active.rack)] {
+    let members = state.gangs[task]?.nodes.map { ($0, state.registry[$0].rack) }
+    for (number, rack) in members ?? [(active.hasStarted ? active.node : node ?? active.node, active.rack)] {
       let size = nodes.index(of: number, in: rack).map { nodes.rows[$0].total.standard } ?? largestNodeSize
       growth += (size - state.templates[active.template.index].resources).orZero
     }

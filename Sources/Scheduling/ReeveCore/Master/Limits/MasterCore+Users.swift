@@ -136,12 +136,14 @@ extension MasterCore {
     commit(.limitChanged(.size(task, size)), into: &effects)
   }
 
-  /// Journals the rest of the node as a part of exclusive attempts that end. The ledger knows no node sizes.
-  mutating func chargeExclusiveNodes(of ends: [TaskEnd], into effects: inout [MasterEffect]) {
-    for end in ends {
-      guard let size = cluster.exclusiveSize(of: end) else { continue }
-      commit(.limitChanged(.size(end.task, size)), into: &effects)
-    }
+  /// Journals the rest of the node as a part of an exclusive attempt that ends. The ledger knows no node sizes.
+  mutating func chargeExclusiveNodes(
+    of task: TaskNumber,
+    on node: NodeNumber?,
+    into effects: inout [MasterEffect]
+  ) {
+    guard let size = cluster.exclusiveSize(of: task, endingOn: node) else { return }
+    commit(.limitChanged(.size(task, size)), into: &effects)
   }
 
   /// Keeps the owners from releasing the tasks that another user holds. Only an operator can be that user.

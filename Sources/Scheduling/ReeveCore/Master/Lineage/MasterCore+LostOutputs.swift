@@ -13,9 +13,7 @@ extension MasterCore {
     for (user, budget) in recovery.budgets {
       queue.pacer.charge(budget.spent, to: user, at: now.boot)
     }
-    for task in recovery.awaitingDataSets where cluster.state.state(of: task) == .queued {
-      queue.backoffs.add(task, until: now.boot + OutputRecovery.dataSetPause)
-    }
+    enqueueAgain(recovery.missingShares.filter { queue.shareWaits.add($0.name, for: $0.job) }.map(\.job))
     guard !recovery.readers.isEmpty else { return }
     // Other results of this turn may have stopped the job.
     let readers = recovery.readers.filter { cluster.state.state(of: $0.task) == .queued }

@@ -4,14 +4,11 @@ import ReeveModel
 struct OutputRecovery {
   /// The tasks to requeue, with the producers of their missing inputs.
   private(set) var readers: [(task: TaskNumber, producers: [TaskNumber])] = []
-  private(set) var awaitingDataSets: [TaskNumber] = []
+  private(set) var missingShares: [(name: String, job: JobNumber)] = []
   /// The completed tasks to repeat.
   private(set) var losses: [TaskNumber: RepeatRecord] = [:]
   /// Each user has a budget, so that none can use up that of another.
   private(set) var budgets: [UserNumber: WorkBudget] = [:]
-
-  /// Other tasks get the resources for this time, before a task looks for its share again.
-  static let dataSetPause = TimeSpan.seconds(10)
 
   /// Plans the recovery of all missing inputs of an attempt. If one can't return, the end becomes a plain failure.
   mutating func review(_ end: inout TaskEnd, in state: ClusterState) {
@@ -25,7 +22,7 @@ struct OutputRecovery {
       // With --allow-pending, a task waits for a node with its share.
       guard state.jobs[job].spec.mayWaitForNodes else { return }
       end.detail?.missingInputs = names
-      return awaitingDataSets.append(end.task)
+      return missingShares.append((name.set, job))
     }
     var budget = budgets[user] ?? WorkBudget()
     guard !budget.isExhausted else { return }

@@ -36,8 +36,6 @@ extension MasterCore {
     case .running where view.awaitsNode: return awaitsNode(view)
     case .running: return running(view)
     case .assigned where view.awaitsNode: return awaitsNode(view)
-    case .assigned where view.hook != nil:
-      return Explanation(task: view, code: .starting, sentence: "Node \(view.node.quoted) runs its prolog.")
     case .assigned: return atRack(view)
     case .blocked, .queued: break
     }
@@ -47,6 +45,11 @@ extension MasterCore {
       return explainWait(view, until: begin, at: now.machineWall)
     }
     if let explanation = waitsForNode(view, job, taskIndex) ?? waitsForProducer(view) { return explanation }
+    if let share = queue.shareWaits.share(delaying: cluster.state.template(of: task), in: job, cluster.state)
+    {
+      let sentence = "Waiting for a node with the share \(share.quoted). List the shares with `reeve data`."
+      return Explanation(task: view, code: .dependency, sentence: sentence)
+    }
     if view.isInBackOff {
       return Explanation(
         task: view,
@@ -125,13 +128,12 @@ extension MasterCore {
   }
 
   private func atRack(_ view: TaskView) -> Explanation {
+    if let sentence = cluster.sentence(ofStarting: view) {
+      return Explanation(task: view, code: .starting, sentence: sentence)
+    }
     if let gang = cluster.state.gangs[view.number] { return explainMembers(of: gang, view) }
     guard let rack = cluster.state.active[view.number]?.rack else {
       return Explanation(task: view, code: .starting, sentence: "The task is about to start.")
-    }
-    guard !view.isFetchingImage else {
-      let sentence = "Node \(view.node.quoted) is fetching the task's image."
-      return Explanation(task: view, code: .starting, sentence: sentence)
     }
     let waiting = cluster.shapes.existingNumber(view.shape).map { cluster.racks[rack].waiting($0) } ?? 0
     if waiting > 0, let explanation = allocation.claimedRoom(fitting: view) { return explanation }

@@ -282,7 +282,7 @@ extension MasterCore {
     if cluster.state.registry.has(activeTask.node) {
       view.node = cluster.state.registry[activeTask.node].name
     }
-    cluster.addAwaitedProgram(of: activeTask, to: &view)
+    cluster.addWait(of: activeTask, to: &view)
   }
 
   private func nodeViews(withImages: Bool) -> [NodeView] {

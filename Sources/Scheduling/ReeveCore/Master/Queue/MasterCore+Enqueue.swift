@@ -9,10 +9,21 @@ extension MasterCore {
     if !queue.readersByProducer.isEmpty { releaseReaders() }
     for task in queue.retryDue(at: now.boot) { markChanged(task) }
     queue.beginDue(atMost: settings.piecesMax, in: cluster.state, at: now)
+    if !queue.shareWaits.isEmpty { enqueueAgain(queue.shareWaits.takeDue(in: cluster, at: now.boot)) }
     if !queue.pending.isEmpty { allocator.noteChange() }
     for tasks in queue.enqueuePending(atMost: settings.piecesMax, in: &cluster, at: now) {
       frameworks[tasks.framework].returned.add(tasks.run, shape: tasks.shape)
     }
+  }
+
+  /// Lets the queued tasks of jobs pass the checks of the queue again.
+  mutating func enqueueAgain(_ jobs: [JobNumber]) {
+    let queued = jobs.flatMap { job in
+      state.jobs[job].runs(in: 0..<state.jobs[job].count) { state, isHeld in state == .queued && !isHeld }
+    }
+    guard !queued.isEmpty else { return }
+    dequeue(queued)
+    queue.pending += queued
   }
 
   /// Removes tasks from the queue that have ended or are held, or that will be enqueued again.

@@ -92,7 +92,9 @@ extension SchedulingQueue {
       let priority = changedPriority.value ?? cluster.state.templates[template.index].priority
       let begin = cluster.state.templates[template.index].beginTime
       let similarTasks = cluster.state.jobs[job].run(start..<end)
-      if beginTimes.delay(similarTasks, of: template, until: begin, at: pass.now) {
+      if beginTimes.delay(similarTasks, of: template, until: begin, at: pass.now)
+        || shareWaits.share(delaying: template, in: job, cluster.state) != nil
+      {
         start = end
         pass.pieces -= 1
       }

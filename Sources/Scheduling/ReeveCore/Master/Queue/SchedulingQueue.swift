@@ -7,6 +7,7 @@ struct SchedulingQueue: Sendable {
   /// Tasks in back-off that wait for a lost input, by the task that makes it again.
   var readersByProducer: [TaskNumber: [TaskNumber]] = [:]
   var beginTimes = BeginTimes()
+  var shareWaits = ShareWaits()
   var pacer = LaunchPacer()
   var throttle = ArrayThrottle()
   var powerCuts = PowerCutGuard()

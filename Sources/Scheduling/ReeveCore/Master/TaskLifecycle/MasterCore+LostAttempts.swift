@@ -253,6 +253,7 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     guard !attempts.isEmpty else { return }
+    for a in attempts where lostAt != nil { chargeExclusiveNodes(of: a.task, on: nil, into: &effects) }
     commit(lostAt.map { JournalEntry.lost(attempts, at: $0) } ?? .returned(attempts), into: &effects)
     for a in attempts {
       markChanged(a.task)

@@ -29,7 +29,9 @@ extension MasterCore {
       }
     }
     usage.noteWasted(ends, in: cluster.state)
-    if !cluster.state.limits.surcharges.isEmpty { chargeExclusiveNodes(of: ends, into: &effects) }
+    if !cluster.state.limits.surcharges.isEmpty {
+      for end in ends { chargeExclusiveNodes(of: end.task, on: end.node, into: &effects) }
+    }
     if !retriedEnds.isEmpty {
       let retriedTasks = Set(retriedEnds.map { $0.task })
       ends.removeAll { retriedTasks.contains($0.task) }
@@ -66,7 +68,7 @@ extension MasterCore {
       markChanged(task.first)
       queue.releaseEnded(task.first, in: &cluster)
     }
-    endUnstarted(cascade(of: tasks), at: now.wall, into: &effects)
+    endUnstarted(state.cascade(of: tasks), at: now.wall, into: &effects)
     for job in failing(ends) { stopIfFailing(job, at: now.wall, into: &effects) }
   }
 
@@ -148,7 +150,7 @@ extension MasterCore {
     markChanged(runs)
     dequeue(runs)
     queue.releaseEnded(runs, in: &cluster)
-    endUnstarted(cascade(of: runs), at: wall, into: &effects)
+    endUnstarted(state.cascade(of: runs), at: wall, into: &effects)
   }
 
   /// Ends tasks whose dependencies can no longer be met. Repeated until a cascade finds no more.
@@ -164,7 +166,7 @@ extension MasterCore {
         markChanged(runs)
         queue.releaseEnded(runs, in: &cluster)
       }
-      rangesByReason = self.cascade(of: rangesByReason.flatMap(\.runs)).runs(in: cluster.state)
+      rangesByReason = state.cascade(of: rangesByReason.flatMap(\.runs)).runs(in: cluster.state)
     }
   }
 
@@ -201,7 +203,7 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     endUnstarted(
-      cascade(in: job, indexRanges ?? [0..<cluster.state.jobs[job].count]),
+      state.cascade(in: job, indexRanges ?? [0..<cluster.state.jobs[job].count]),
       at: wall,
       into: &effects
     )
@@ -212,60 +214,6 @@ extension MasterCore {
     var cascade = DependencyCascade()
     cascade.add(whatWaitsForAllOf: head, in: cluster.state)
     endUnstarted(cascade, at: wall, into: &effects)
-  }
-}
-
-// Search for tasks whose dependencies can't be met.
-extension MasterCore {
-  /// Tasks whose dependencies can't be met because other tasks have ended.
-  private func cascade(of runs: [TaskRange]) -> DependencyCascade {
-    var cascade = DependencyCascade()
-    var job = JobNumber(0)
-    for run in runs {
-      job = cluster.state.jobs.job(of: run.first, guess: job)
-      cascade.add(dependentsOf: cluster.state.jobs[job].taskIndices(run), of: job, in: cluster.state)
-    }
-    return cascade
-  }
-
-  /// Blocked tasks of a job whose dependencies can't be met, and their dependents.
-  private func cascade(in number: JobNumber, _ ranges: [Range<Int>]) -> DependencyCascade {
-    var cascade = DependencyCascade()
-    guard cluster.state.jobs[number].counts[.blocked] > 0 else { return cascade }
-    var last = -1
-    let job = cluster.state.jobs[number]
-    for run in ranges.flatMap({ job.runs(in: $0) { state, _ in state == .blocked } }) {
-      job.layout.forEachEntry(in: job.taskIndices(run)) { entry, taskIndices in
-        let reason = entry == last ? FailureReason.none : verdict(onEntry: entry, of: number)
-        last = entry
-        if reason != .none { cascade.add(entry: entry, of: number, reason, in: cluster.state) }
-        for dependency in job.eachDependencies(ofEntry: entry) {
-          cascade.add(taskIndices, of: number, dependency, in: cluster.state)
-        }
-      }
-    }
-    return cascade
-  }
-
-  /// Reason why a dependency of a whole entry can't be met. `.none`: all can still be met.
-  private func verdict(onEntry entry: Int, of number: JobNumber) -> FailureReason {
-    for edge in cluster.state.jobs[number].spec.dependencyRange(entry) {
-      let kind = cluster.state.jobs[number].spec.dependencyKind(edge)
-      guard !kind.isEach else { continue }
-      let target = Int(cluster.state.jobs[number].spec.dependencies[edge])
-      let reason = cluster.state.jobs[number].verdict(kind.condition, byEntry: target)
-      if reason != .none { return reason }
-    }
-    for i in cluster.state.jobs[number].spec.outerRange(entry) {
-      let kind = cluster.state.jobs[number].spec.externalDependencies[i].kind
-      guard !kind.isEach else { continue }
-      let target = cluster.state.jobs[number].externalTargets[i]
-      let reason = cluster.state.verdict(
-        on: ExternalEdge(job: number, entry: entry, kind: kind, target: target)
-      )
-      if reason != .none { return reason }
-    }
-    return .none
   }
 }
 

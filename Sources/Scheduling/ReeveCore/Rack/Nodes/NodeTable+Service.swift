@@ -57,14 +57,9 @@ extension NodeTable {
     changed(node, .state)
   }
 
-  mutating func record(awaitingDriver: [AttemptID], of node: Int) {
-    rows[node].awaitingDriver = awaitingDriver
+  mutating func record(_ waits: [AttemptWait], of node: Int) {
+    rows[node].waits = waits
     // Figures can arrive after the start of an attempt, which would then seem to wait for its clean-up.
-    changed(node, .state)
-  }
-
-  mutating func record(awaitingHook: [AttemptID], of node: Int) {
-    rows[node].awaitingHook = awaitingHook
     changed(node, .state)
   }
 

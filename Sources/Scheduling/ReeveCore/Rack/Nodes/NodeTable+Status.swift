@@ -76,8 +76,7 @@ extension NodeTable {
     if row.welcomed != .none, row.welcomed < row.obeyed { status.foreignGeneration = row.obeyed }
     status.writes = row.writes
     status.failedTasks = row.failedTasks
-    status.awaitingDriver = row.state == .lost ? [] : row.awaitingDriver
-    status.awaitingHook = row.state == .lost ? [] : row.awaitingHook
+    status.waits = row.state == .lost ? [] : row.waits
     status.usage = row.state == .lost ? nil : row.usage
     return status
   }

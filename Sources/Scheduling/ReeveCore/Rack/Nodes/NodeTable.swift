@@ -100,9 +100,7 @@ package struct NodeTable: Sendable {
     var data = DataFigures()
     var images = ReportedImages()
     package internal(set) var usage: NodeUse?
-    /// Attempts that wait on the node for their images or for a slow clean-up.
-    var awaitingDriver: [AttemptID] = []
-    var awaitingHook: [AttemptID] = []
+    var waits: [AttemptWait] = []
     var writes: NodeWrites?
   }
 
@@ -182,7 +180,7 @@ package struct NodeTable: Sendable {
     rows[node].incarnation = registration.incarnation
     (rows[node].serial, rows[node].version) = (registration.serial, registration.version)
     (rows[node].name, rows[node].address) = (registration.name, registration.address)
-    (rows[node].awaitingDriver, rows[node].awaitingHook) = ([], [])
+    rows[node].waits = []
     rows[node].writes = registration.writes
     rows[node].obeyed = registration.obeyed
     record(registration.health, of: node)
