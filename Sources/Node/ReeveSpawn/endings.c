@@ -100,6 +100,7 @@ static bool may_have_strays(const struct task *task) {
 static bool continue_grace(struct task *task) {
   bool has_time = task->order_waits || boot_ms() < (task->kill_at_ms != 0 ? task->kill_at_ms : task->tell_at_ms);
   if (task->kill_at_ms != 0) task->ended_us = wall_us();
+  if (has_time && !processes_may_search(task)) return true;
   if (processes_remain(task)) {
     if (has_time) return true;
     processes_signal(task, SIGKILL);
@@ -128,13 +129,13 @@ static bool continue_flush(struct task *task) {
   bool has_writer = output_has_writer(&task->output, &has_unread);
   // A filter waits while the disk is full.
   if (has_unread) task->flush.idle_ms = 0;
-  // Most tasks leave nothing behind, and must not pay for a snapshot of /proc.
-  bool has_leftovers = has_writer || task->searched_ms != 0 || kill(-task->pid, 0) == 0
-                       || (may_have_strays(task) && has_strays(task->pid));
-  if (has_leftovers && processes_flush(task)) return true;
+  // Most tasks leave nothing behind, and must not pay for a snapshot.
+  task->has_leftovers = task->has_leftovers || has_writer || task->searched_ms != 0 || kill(-task->pid, 0) == 0
+                        || (may_have_strays(task) && has_strays(task->group, task->pid));
+  if (task->has_leftovers && processes_flush(task)) return true;
   task->is_flushing = false;
   task->status = flush_status(task->flush.verdict, task->status);
-  task->session_strays = has_leftovers && !task->has_lost_pid;
+  task->session_strays = task->has_leftovers && !task->has_lost_pid;
   if (task->session_strays) kill(-task->pid, SIGKILL);
   return false;
 }
@@ -147,10 +148,7 @@ static bool is_gone(struct task *task) {
   if (task->is_missing) return true;
   // Signal 0 only tests for existence. This is safe even if the group is gone and its id was reused.
   if (!task->has_lost_pid && (kill(-task->pid, 0) == 0 || errno != ESRCH)) return false;
-  if (task->session_strays) task->session_strays = kill_strays(task->pid);
-  // The control group also contains processes that have left the session.
-  if (task->group != NULL && group_kill(task->group)) return false;
-  return !task->session_strays;
+  return !processes_kill_rest(task);
 }
 
 /// Sets the reason after an OOM kill. Such a task has failed, regardless of its shell's exit code.
@@ -263,7 +261,10 @@ static void kill_or_spare_rest(struct task *task, bool died_of_term) {
   if (task->is_spared || task->is_flushing) return;
   // No member can escape this by forking.
   kill(-task->pid, SIGKILL);
-  if (may_have_strays(task)) task->session_strays = kill_strays(task->pid);
+  if (!may_have_strays(task)) return;
+  // The shared list of strays may be older than this exit, so `is_gone` searches again.
+  task->session_strays = true;
+  kill_strays(task->group, task->pid);
 }
 
 /// Records the exit of a task's main process, and starts draining the task.
@@ -285,7 +286,8 @@ static void reap(const siginfo_t *info) {
   if (is_guest) {
     task = guests_task(pid);
     kill(-pid, SIGKILL);
-    kill_strays(pid);
+    strays_expire();
+    kill_strays(task->group, pid);
   } else if (is_main) {
     processes_kill_guests(task);
     // This precedes the reaping, because the zombie still reserves the id of its process group.
@@ -314,6 +316,7 @@ static void take_reaped(const struct reaped *reaped) {
 }
 
 void tasks_reap(struct buffer *out) {
+  processes_expire();
   int orphans = 0;
   while (orphans < ORPHANS_A_TURN) {
     siginfo_t info = {0};
@@ -326,6 +329,7 @@ void tasks_reap(struct buffer *out) {
 }
 
 void endings_take_reaped(struct buffer *out) {
+  processes_expire();
   for (struct reaped reaped; guard_take(&reaped);) take_reaped(&reaped);
   drain(out);
 }
@@ -342,6 +346,7 @@ void endings_adopt(struct task *task) {
 /// The guard may have been killed too. Or the previous supervisor got the exit, but was killed before recording it.
 static void look_for_adopted(uint64_t now) {
   next_adopted_look_ms = adopted == 0 ? UINT64_MAX : now + ADOPTED_LOOK_MS;
+  processes_expire();
   for (struct task *task = living.first; task != NULL; task = task->next) {
     if (!task->is_adopted || task->state != TASK_RUNNING) continue;
     struct process_look look = process_look(task->pid);

@@ -32,6 +32,7 @@ struct flush {
   const uint64_t *inputs;  // the inodes of the commands' own standard inputs. Their heirs aren't filters
   size_t input_count;
   uint64_t looked_ms;      // 0: there was no look yet
+  uint64_t counted_ms;     // the time up to which `age_ms` counts
   uint64_t age_ms, idle_ms;
   uint64_t progress;       // the sum of the filters' read bytes and CPU ticks at the last look
   struct flush_probe *probe;  // NULL: the filters still have time
@@ -50,7 +51,7 @@ static inline uint64_t flush_now_ms(void) {
   return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
-/// The time until the next look is due. Looks become rarer, because each one reads all of /proc.
+/// The time until the next look is due. Looks become rarer, because each one reads a snapshot.
 static inline int flush_wait_ms(const struct flush *flush) {
   uint64_t pause = flush->age_ms / 4 < FLUSH_LOOK_MAX_MS ? flush->age_ms / 4 + 1 : FLUSH_LOOK_MAX_MS;
   uint64_t passed = flush_now_ms() - flush->looked_ms;
@@ -79,18 +80,11 @@ static inline bool flush_reads_pipe(const struct flush *flush, pid_t pid) {
 static inline bool flush_mark_filters(const struct flush *flush, struct process_tree *tree) {
   bool has_filters = false;
   TREE_EACH(process, tree) {
-    const struct tree_process *parent = tree_find(tree, process->parent);
-    bool is_orphan = process->is_selected && (parent == NULL || !parent->is_selected);
+    bool is_orphan = process->is_selected && (process->above == NULL || !process->above->is_selected);
     process->is_filter = is_orphan && flush_reads_pipe(flush, process->pid);
     has_filters |= process->is_filter;
   }
-  for (bool has_grown = has_filters; has_grown;) {
-    has_grown = false;
-    TREE_EACH(process, tree) {
-      const struct tree_process *parent = process->is_filter ? NULL : tree_find(tree, process->parent);
-      if (parent != NULL && parent->is_filter) process->is_filter = has_grown = true;
-    }
-  }
+  TREE_EACH_DOWN(process, tree) process->is_filter |= process->above != NULL && process->above->is_filter;
   return has_filters;
 }
 
@@ -126,13 +120,23 @@ static inline bool flush_continue_probe(struct flush *flush, const struct proces
   return false;
 }
 
+/// Adds the time since the last call to the age, and returns it. The age starts at the first look.
+static inline uint64_t flush_count_time(struct flush *flush) {
+  uint64_t now = flush_now_ms();
+  uint64_t passed = flush->looked_ms == 0 ? 0 : now - flush->counted_ms;
+  if (passed > FLUSH_PAUSE_MAX_MS) passed = FLUSH_PAUSE_MAX_MS;
+  flush->counted_ms = now;
+  flush->age_ms += passed;
+  return passed;
+}
+
+/// Leaves out a look that is due, without extending the filters' time. The next look sees whether they have worked.
+static inline void flush_skip_look(struct flush *flush) { flush->idle_ms += flush_count_time(flush); }
+
 /// Looks at the leftover processes, which must be selected. False: the flush is over, and they can all be killed.
 static inline bool flush_look(struct flush *flush, struct process_tree *tree) {
-  uint64_t now = flush_now_ms();
-  uint64_t passed = flush->looked_ms == 0 ? 0 : now - flush->looked_ms;
-  if (passed > FLUSH_PAUSE_MAX_MS) passed = FLUSH_PAUSE_MAX_MS;
-  flush->looked_ms = now;
-  flush->age_ms += passed;
+  uint64_t passed = flush_count_time(flush);
+  flush->looked_ms = flush->counted_ms;
   bool has_filters = flush_mark_filters(flush, tree);
   TREE_EACH(process, tree) {
     if (process->is_selected && !process->is_filter && process->is_busy && flush->age_ms < FLUSH_BUSY_MS) return true;

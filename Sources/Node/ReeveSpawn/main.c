@@ -29,6 +29,7 @@
 #include "log.h"
 #include "namespaces.h"
 #include "outputs.h"
+#include "processes.h"
 #include "protocol.h"
 #include "senders.h"
 #include "signal_queue.h"
@@ -232,6 +233,8 @@ static bool turn(void) {
     else if (file == listener) connecting = true;
     else readable |= (events[i].events & ~(uint32_t)EPOLLOUT) != 0;
   }
+  // The signals in these requests share one snapshot.
+  processes_expire();
   agent_receive(readable);
   if (connecting) agent_accept(poll_set, listener);
   uint64_t next_check = check_owner();

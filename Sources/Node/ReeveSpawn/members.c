@@ -11,8 +11,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "files.h"
+#include "buffer.h"
 #include "protocol.h"
+
+// The kernel returns at most a page per call.
+#define READ_BYTES 4096
 
 static void visit_below(const struct hierarchy *hierarchy, const char *group, int depth, group_visitor visit, void *context) {
   struct stat found;
@@ -45,17 +48,24 @@ struct process_visitor {
 
 static void visit_processes(const struct hierarchy *hierarchy, const char *group, void *context) {
   const struct process_visitor *visitor = context;
-  char path[GROUP_FILE_MAX], text[1 << 15];
-  snprintf(path, sizeof path, "%s/cgroup.procs", group);
-  read_file(hierarchy->place, path, text, sizeof text);
-  // Drop an incomplete last line, because a truncated pid would name another process. A later call finds the rest.
-  char *last = strrchr(text, '\n'), *rest = NULL;
-  if (last == NULL) return;
-  *last = 0;
-  for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
-    int pid = atoi(line);
+  int file = hierarchy_open(hierarchy, group, "cgroup.procs", O_RDONLY);
+  if (file < 0) return;
+  // The whole list is read first. Otherwise a task could extend it as fast as it is visited.
+  struct buffer text = {0};
+  for (ssize_t count = 1; count > 0;) {
+    buffer_reserve(&text, READ_BYTES);
+    count = read(file, text.bytes + text.length, READ_BYTES);
+    if (count > 0) text.length += (size_t)count;
+  }
+  close(file);
+  // An incomplete last line is dropped, because a truncated pid would name another process.
+  unsigned char *line = text.bytes;
+  for (unsigned char *end; (end = memchr(line, '\n', text.bytes + text.length - line)) != NULL; line = end + 1) {
+    *end = 0;
+    int pid = atoi((const char *)line);
     if (pid > 1) visitor->visit(pid, visitor->context);
   }
+  free(text.bytes);
 }
 
 void members_each_in(const struct hierarchy *hierarchy, const char *group, void (*visit)(pid_t pid, void *context), void *context) {

@@ -11,7 +11,7 @@ typedef void (*group_visitor)(const struct hierarchy *hierarchy, const char *gro
 /// Visits the subgroups of a group in post-order. Without subgroups, it costs one `stat`.
 void members_each_group(const struct hierarchy *hierarchy, const char *group, group_visitor visit, void *context);
 
-/// Visits the processes of a group and its subgroups, up to a few thousand per group.
+/// Visits the processes of a group and its subgroups.
 ///
 /// In version 1, a process may be in a subgroup in only one hierarchy. Such a process can be visited more than once.
 /// Returns whether the group is a leaf: it exists in all hierarchies, and has no subgroups.

@@ -1,4 +1,5 @@
-// A snapshot of all visible processes, and the rules for signalling those of one task.
+// A snapshot of processes, and the rules for signalling those of one task.
+// Users choose the number of processes and the shape of their tree, so no function here may take more than n log n steps.
 //
 // reeve-driver and reeve-relay include this file too, because they apply the same rules inside containers.
 #pragma once
@@ -43,6 +44,9 @@ enum reaction {
 
 struct tree_process {
   pid_t pid, parent, group, session;
+  struct tree_process *above;      // its parent. NULL: that isn't in the snapshot
+  struct tree_process *next_down;  // see TREE_EACH_DOWN
+  bool is_marked;                  // valid only within one function
   bool is_selected;
   bool is_target;  // see user_signals.h
   bool is_filter;  // see flush.h
@@ -55,10 +59,14 @@ struct tree_process {
 struct process_tree {
   struct tree_process *items;  // sorted by pid, without zombies
   size_t count, capacity;
+  struct tree_process *first_down;
 };
 
 #define TREE_EACH(process, tree) \
   for (struct tree_process *process = (tree)->items; process < (tree)->items + (tree)->count; process++)
+// Visits parents before their children.
+#define TREE_EACH_DOWN(process, tree) \
+  for (struct tree_process *process = (tree)->first_down; process != NULL; process = process->next_down)
 // The commands of `reeve exec` in one task. Each costs the supervisor and the agent some descriptors.
 #define GUESTS_MAX 16
 // Their `oom_score_adj`. The kernel kills them first, and the unusual number marks them in its log.
@@ -110,23 +118,19 @@ static inline bool process_describe(pid_t pid, struct tree_process *process) {
   return state != 'Z' || threads > 1;
 }
 
-// MARK: Selecting
+// MARK: Reading
 
-/// Replaces the snapshot. The kernel lists processes in the order of their pids.
-static inline void tree_read(struct process_tree *tree) {
-  tree->count = 0;
-  DIR *all = opendir("/proc");
-  if (all == NULL) return;
-  for (struct dirent *entry; (entry = readdir(all)) != NULL;) {
-    if (tree->count == tree->capacity) {
-      tree->capacity = 2 * tree->capacity + 256;
-      tree->items = realloc(tree->items, tree->capacity * sizeof *tree->items);
-      if (tree->items == NULL) abort();
-    }
-    pid_t pid = atoi(entry->d_name);
-    if (pid > 1 && process_describe(pid, &tree->items[tree->count])) tree->count++;
+static inline int pids_compare(const void *left, const void *right) { return *(const pid_t *)left - *(const pid_t *)right; }
+
+/// Sorts the pids and drops duplicates. Returns the new count.
+static inline size_t pids_sort(pid_t *pids, size_t count) {
+  if (count == 0) return 0;
+  qsort(pids, count, sizeof *pids, pids_compare);
+  size_t kept = 1;
+  for (size_t i = 1; i < count; i++) {
+    if (pids[i] != pids[kept - 1]) pids[kept++] = pids[i];
   }
-  closedir(all);
+  return kept;
 }
 
 static inline int tree_compare(const void *pid, const void *process) {
@@ -137,26 +141,59 @@ static inline struct tree_process *tree_find(const struct process_tree *tree, pi
   return tree->count == 0 ? NULL : bsearch(&pid, tree->items, tree->count, sizeof *tree->items, tree_compare);
 }
 
+/// Appends a process unless it has exited. Call `tree_link` when the snapshot is complete and sorted.
+static inline void tree_add(struct process_tree *tree, pid_t pid) {
+  if (tree->count == tree->capacity) {
+    tree->capacity = 2 * tree->capacity + 256;
+    tree->items = realloc(tree->items, tree->capacity * sizeof *tree->items);
+    if (tree->items == NULL) abort();
+  }
+  if (pid > 1 && process_describe(pid, &tree->items[tree->count])) tree->count++;
+}
+
+/// Finds the parents, and sorts the new snapshot topologically. The marks also end cycles, which reused pids can cause.
+static inline void tree_link(struct process_tree *tree) {
+  TREE_EACH(process, tree) process->above = tree_find(tree, process->parent);
+  tree->first_down = NULL;
+  struct tree_process **end = &tree->first_down;
+  TREE_EACH(process, tree) {
+    if (process->is_marked) continue;
+    // Each new ancestor is inserted before its child.
+    for (struct tree_process *added = process; added != NULL && !added->is_marked; added = added->above) {
+      added->is_marked = true;
+      added->next_down = *end;
+      *end = added;
+    }
+    end = &process->next_down;
+  }
+}
+
+/// Replaces the snapshot with all visible processes. The kernel lists them in the order of their pids.
+static inline void tree_read(struct process_tree *tree) {
+  tree->count = 0;
+  DIR *all = opendir("/proc");
+  if (all != NULL) {
+    for (struct dirent *entry; (entry = readdir(all)) != NULL;) tree_add(tree, atoi(entry->d_name));
+    closedir(all);
+  }
+  tree_link(tree);
+}
+
+// MARK: Selecting
+
 /// Adds the descendants of the selected processes to the selection.
 static inline void tree_select_descendants(struct process_tree *tree) {
-  for (bool has_grown = true; has_grown;) {
-    has_grown = false;
-    TREE_EACH(process, tree) {
-      const struct tree_process *parent = process->is_selected ? NULL : tree_find(tree, process->parent);
-      if (parent != NULL && parent->is_selected) process->is_selected = has_grown = true;
-    }
-  }
+  TREE_EACH_DOWN(process, tree) process->is_selected |= process->above != NULL && process->above->is_selected;
 }
 
 /// Removes a child of this process and its descendants from the selection, and sends them a signal. 0: none.
 static inline void tree_deselect(struct process_tree *tree, pid_t root, int number) {
   // This comes first, so that the child can't report the deaths of the others.
   kill(root, number);
-  TREE_EACH(process, tree) {
-    const struct tree_process *above = process;
-    // The bound is for cycles, which reused pids can cause.
-    for (size_t depth = 0; above != NULL && above->pid != root; depth++) above = depth < tree->count ? tree_find(tree, above->parent) : NULL;
-    if (above == NULL) continue;
+  TREE_EACH(process, tree) process->is_marked = process->pid == root;
+  TREE_EACH_DOWN(process, tree) {
+    process->is_marked |= process->above != NULL && process->above->is_marked;
+    if (!process->is_marked) continue;
     process->is_selected = false;
     kill(process->pid, number);
   }
@@ -167,12 +204,19 @@ static inline void tree_deselect(struct process_tree *tree, pid_t root, int numb
 /// Signals each process group of the selection once, except for `skipped` and the caller's. Clears the selection.
 /// Unlike a signal for each process, this also reaches children that are newer than the snapshot.
 static inline void tree_signal_groups(struct process_tree *tree, int number, pid_t skipped) {
+  pid_t *groups = calloc(tree->count + 1, sizeof *groups);
+  if (groups == NULL) abort();
+  size_t count = 0;
   TREE_EACH(process, tree) {
-    if (!process->is_selected) continue;
-    pid_t group = process->group;
-    if (group > 1 && group != skipped && group != getpgrp()) kill(-group, number);
-    TREE_EACH(other, tree) other->is_selected &= other->group != group;
+    if (process->is_selected) groups[count++] = process->group;
+    process->is_selected = false;
   }
+  count = pids_sort(groups, count);
+  pid_t own = getpgrp();
+  for (size_t i = 0; i < count; i++) {
+    if (groups[i] > 1 && groups[i] != skipped && groups[i] != own) kill(-groups[i], number);
+  }
+  free(groups);
 }
 
 /// Lets the stopped processes of the selection continue. Otherwise they couldn't use their grace period.
@@ -247,11 +291,11 @@ static inline int status_after_handler(int wrapper_status) {
 /// A shell with an unknown reaction is left out if it waits for such a process. It couldn't run a trap now anyway.
 static inline void tree_warn(struct process_tree *tree, int number) {
   TREE_EACH(process, tree) process->reaction = process->is_selected ? process_reaction(process->pid, number) : REACTION_NONE;
+  TREE_EACH(process, tree) process->is_marked = false;
   TREE_EACH(process, tree) {
     if (process->reaction != REACTION_CATCHES_IN_FOREGROUND) continue;
-    struct tree_process *above = process;
-    // The bound is for cycles, which reused pids can cause.
-    for (size_t depth = 0; depth < tree->count && (above = tree_find(tree, above->parent)) != NULL; depth++) {
+    for (struct tree_process *above = process->above; above != NULL && !above->is_marked; above = above->above) {
+      above->is_marked = true;
       if (above->reaction == REACTION_UNKNOWN) above->reaction = REACTION_NONE;
     }
   }

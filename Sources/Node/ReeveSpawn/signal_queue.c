@@ -3,39 +3,21 @@
 
 #include <string.h>
 
+#include "budgets.h"
 #include "log.h"
 #include "processes.h"
 #include "tasks.h"
 
-// An account gets a tenth of the time, after a burst of 200 ms.
-#define COST_FACTOR 10
-#define BURST_MS (200 * COST_FACTOR)
 // After its first signal, an account may continue for this time. Its further signals then share one snapshot.
 #define SLICE_MS 50
 // A waiting signal consists of its number and its target.
 #define SIGNAL_SIZE 2
 
-/// A token bucket in the form of one time.
-struct budget {
-  struct budget *next;
-  uint32_t owner;
-  uint64_t paid_off_ms;
-  uint64_t slice_end_ms;  // 0: the account has sent no signal in this call of `signal_queue_serve`
-};
-
+// A `slice_end_ms` of 0 means that the account has sent no signal in this call of `signal_queue_serve`.
 static struct budget *budgets;
 static uint64_t next_ms = UINT64_MAX;
 
 uint64_t signal_queue_next_tick(void) { return next_ms; }
-
-static struct budget *budget_of(uint32_t owner) {
-  struct budget *budget = budgets;
-  while (budget != NULL && budget->owner != owner) budget = budget->next;
-  if (budget != NULL) return budget;
-  budget = must_allocate(sizeof *budget);
-  *budget = (struct budget){.next = budgets, .owner = owner};
-  return budgets = budget;
-}
 
 void signal_queue_add(struct task *task, uint8_t number, uint8_t target) {
   const uint8_t added[SIGNAL_SIZE] = {number, target};
@@ -52,19 +34,18 @@ void signal_queue_add(struct task *task, uint8_t number, uint8_t target) {
 }
 
 static void serve(struct task *task) {
-  struct budget *budget = budget_of(task->slot->owner);
+  struct budget *budget = budget_of(&budgets, task->slot->owner);
   while (task->signals.length > 0) {
     uint64_t start = boot_ms();
-    uint64_t allowed_ms = budget->paid_off_ms > start + BURST_MS ? budget->paid_off_ms - BURST_MS : start;
+    uint64_t allowed_ms = budget_due_ms(budget);
     if (budget->slice_end_ms == 0 ? allowed_ms > start : budget->slice_end_ms < start) {
       if (allowed_ms < next_ms) next_ms = allowed_ms;
       return;
     }
     processes_notify(task, task->signals.bytes[0], task->signals.bytes[1]);
     buffer_consume(&task->signals, SIGNAL_SIZE);
-    if (budget->paid_off_ms < start) budget->paid_off_ms = start;
     uint64_t end = boot_ms();
-    budget->paid_off_ms += (end - start) * COST_FACTOR;
+    budget_charge(budget, (end - start) * 1000);
     if (budget->slice_end_ms == 0) budget->slice_end_ms = end + SLICE_MS;
   }
 }

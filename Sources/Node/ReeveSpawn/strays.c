@@ -11,7 +11,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "buffer.h"
 #include "files.h"
+#include "groups.h"
+#include "members.h"
 
 typedef bool (*choice)(pid_t pid, pid_t session);
 
@@ -68,23 +71,54 @@ static void hunt_one(pid_t pid) {
   if (hunt.is_meant(pid, hunt.session) && kill_one(pid, hunt.session, hunt.is_meant)) hunt.any = true;
 }
 
-static bool kill_those(pid_t session, choice is_meant) {
+static void look_at_one(pid_t pid) { hunt.any |= is_stray(pid, hunt.session); }
+
+struct stray {
+  pid_t pid, session;
+};
+
+// The strays of all sessions. Tasks without a control group share this list.
+static struct buffer strays;
+static bool is_current;
+
+void strays_expire(void) { is_current = false; }
+
+static void list_stray(pid_t pid) {
+  struct stray stray = {pid, getsid(pid)};
+  if (stray.session != getpgid(pid)) put_bytes(&strays, &stray, sizeof stray);
+}
+
+static void visit_member(pid_t pid, void *visit) { (*(void (**)(pid_t))visit)(pid); }
+
+/// Visits the processes that may be strays of the session. Returns `hunt.any`.
+static bool hunt_strays(const struct group *group, pid_t session, void (*visit)(pid_t pid)) {
   hunt.session = session;
+  hunt.is_meant = is_stray;
+  hunt.any = false;
+  if (group != NULL) {
+    members_each(group_name(group), visit_member, &visit);
+    return hunt.any;
+  }
+  if (!is_current) {
+    strays.length = 0;
+    each_process(list_stray);
+    is_current = true;
+  }
+  const struct stray *listed = (const struct stray *)strays.bytes;
+  for (size_t i = 0; i < strays.length / sizeof *listed; i++) {
+    if (listed[i].session == session) visit(listed[i].pid);
+  }
+  return hunt.any;
+}
+
+bool kill_strays(const struct group *group, pid_t session) { return hunt_strays(group, session, hunt_one); }
+
+bool has_strays(const struct group *group, pid_t session) { return hunt_strays(group, session, look_at_one); }
+
+bool kill_chosen(bool (*is_meant)(pid_t pid, pid_t session)) {
+  hunt.session = 0;
   hunt.is_meant = is_meant;
   hunt.any = false;
   each_process(hunt_one);
   return hunt.any;
 }
-
-bool kill_strays(pid_t session) { return kill_those(session, is_stray); }
-
-static void look_at_one(pid_t pid) { hunt.any |= is_stray(pid, hunt.session); }
-
-bool has_strays(pid_t session) {
-  hunt.session = session;
-  hunt.any = false;
-  each_process(look_at_one);
-  return hunt.any;
-}
-
-bool kill_chosen(bool (*is_meant)(pid_t pid, pid_t session)) { return kill_those(0, is_meant); }

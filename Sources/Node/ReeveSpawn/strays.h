@@ -6,12 +6,17 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+struct group;
+
+/// Discards the list of strays that the calls without a control group share.
+void strays_expire(void);
+
 /// Kills the processes of `session` outside its leader's process group. Returns whether there were any.
-/// This scans /proc, so use it only for tasks that ran long enough to justify the cost.
-bool kill_strays(pid_t session);
+/// Without a control group, this scans /proc. So use it only for tasks that ran long enough to justify the cost.
+bool kill_strays(const struct group *group, pid_t session);
 
 /// Like `kill_strays`, but it only looks.
-bool has_strays(pid_t session);
+bool has_strays(const struct group *group, pid_t session);
 
 /// Kills every process that `is_meant` selects. Returns whether there were any.
 /// `is_meant` must ignore its `session` argument, which is always 0.

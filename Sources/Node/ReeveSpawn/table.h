@@ -32,12 +32,13 @@ struct task {
   bool session_strays;           // processes of its session were seen outside its process group
   bool is_adopted;               // an earlier supervisor has started it, and the guard reaps it
   bool is_missing;               // its process was gone at the last check, and the guard has not reported it
+  bool is_dying;                 // the last `processes_kill_rest` has found processes
   bool is_gone;                  // none of its processes is left
   bool is_spared;                // its main process has exited, and the others may use the rest of the grace period
   bool is_stopped_by_driver;     // its driver waits for all processes of the container
   bool has_wrapped_handler;      // when it was stopped, a process besides the main one handled SIGTERM
   bool has_lost_pid;             // only other sessions have processes left, so `pid` may be reused
-  struct buffer sessions;        // the `pid_t` of each session that had its processes at `searched_ms`
+  struct buffer sessions;        // the sorted `pid_t` of each session that had its processes at `searched_ms`
   struct buffer signals;         // see signal_queue.h
   uint64_t searched_ms;          // 0: its sessions were never searched
   pid_t survivor;                // one of its processes at `searched_ms`; 0: none
@@ -46,6 +47,7 @@ struct task {
   uint64_t tell_at_ms;           // its result is delayed until then
   bool has_output_files;         // its own pipes can't tell whether it has filters
   bool is_flushing;              // its main process has ended by itself, and filters may pass on output
+  bool has_leftovers;            // processes may have outlived its main process
   struct flush flush;
   uint64_t input_inode;          // for `flush`
   uint32_t grace_ms;
@@ -57,6 +59,7 @@ struct task {
   int status;
   struct usage usage;            // totals of the reaped processes; the peak also covers all samples
   struct usage now;              // the latest sample
+  struct usage members;          // the latest sums over the processes in its control group
   uint64_t output_most;          // bytes to keep of each stream; 0: all
   int input;                     // write end that keeps its standard input open; -1: closed, or not a pipe
   struct output output;

@@ -128,10 +128,11 @@ void tasks_change(const struct command *command) {
   struct task *task = table_find(command->attempt);
   if (task == NULL || task->state != TASK_RUNNING) return;
   set_tag(task, command);
+  bool had_memory_limit = task->group != NULL && group_limits_memory(task->group);
   if (task->group != NULL && !group_change(task->group, &command->limits)) {
     note("some limits not changed attempt=%llu reason=\"%s\"", (unsigned long long)task->attempt, strerror(errno));
   }
-  if (command->limits.memory > 0) oom_scores_reset(task);
+  if (command->limits.memory > 0 && !had_memory_limit) oom_scores_reset(task);
   if (command->pins.any) pins_change(&command->pins, task->group, task->pid);
   set_time_limit(task, command);
   watch(task);
@@ -233,7 +234,6 @@ void tasks_signal(uint64_t attempt, uint8_t number, uint8_t target) {
   }
   // Earlier signals go first.
   signal_queue_serve();
-  processes_expire();
   processes_signal(task, number);
 }
 
@@ -299,7 +299,7 @@ static void kill_overdue(uint64_t now) {
       task->kill_at_ms = 0;
       processes_signal(task, SIGKILL);
     } else {
-      processes_remain(task);
+      if (processes_may_search(task)) processes_remain(task);
       watch_grace(task, now);
     }
   }

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "budgets.h"
 #include "files.h"
 #include "groups.h"
 #include "guests.h"
@@ -18,6 +19,9 @@
 
 // Sessions within sessions, as of a terminal. The bound is for cycles, which reused pids can cause.
 #define SESSION_DEPTH_MAX 4
+
+static struct budget *budgets;
+static uint64_t series;  // the number of samples
 
 void usage_add(struct task *task, const struct rusage *found) {
   struct usage *usage = &task->usage;
@@ -60,9 +64,20 @@ static void add_process(pid_t pid, void *context) {
   add_transfers(pid, now);
 }
 
+/// Keeps the earlier sums if the user has no time left, because a task can cause any number of samples by resizing.
+static void sum_members(struct task *task, const struct hierarchy *hierarchy) {
+  struct budget *budget = budget_of(&budgets, task->slot->owner);
+  if (!budget_allows(budget, series)) return;
+  uint64_t start_us = budget_cpu_us();
+  task->members = (struct usage){0};
+  members_each_in(hierarchy, group_name(task->group), add_process, &task->members);
+  budget_charge(budget, budget_cpu_us() - start_us);
+}
+
 static void look_at_group(struct task *task) {
   const struct hierarchy *memory = hierarchy_of(CONTROL_MEMORY);
-  members_each_in(memory != NULL ? memory : &hierarchies[0], group_name(task->group), add_process, &task->now);
+  sum_members(task, memory != NULL ? memory : &hierarchies[0]);
+  task->now = task->members;
   // Prefer the group's counters, because they count shared memory once and include reaped processes.
   if (memory != NULL) task->now.memory_bytes = group_memory(task->group);
   if (hierarchy_of(CONTROL_CPU_TIME) != NULL) task->now.cpu_us = group_cpu(task->group);
@@ -80,6 +95,7 @@ static void look_at_process(pid_t pid) {
 }
 
 static void look(void) {
+  series++;
   bool any_without_group = false;
   for (struct task *task = living.first; task != NULL; task = task->next) {
     task->now = (struct usage){0};

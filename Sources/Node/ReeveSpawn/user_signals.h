@@ -26,8 +26,8 @@ static inline unsigned long long process_rank_mark(pid_t pid) {
 }
 
 /// A rank is the child of a runner. A single local rank has replaced `srun`, and only its mark shows that.
-static inline bool tree_is_rank(const struct process_tree *tree, const struct tree_process *process) {
-  const struct tree_process *parent = tree_find(tree, process->parent);
+static inline bool tree_is_rank(const struct tree_process *process) {
+  const struct tree_process *parent = process->above;
   if (parent != NULL && parent->is_selected && process_is_called(parent->pid, STEP_NAME "\n")) return true;
   unsigned long long mark = process_rank_mark(process->pid);
   return mark != 0 && mark != process_rank_mark(process->parent);
@@ -54,7 +54,7 @@ static inline void tree_signal_target(struct process_tree *tree, pid_t first, in
   // All are chosen first, because the death of a rank would make its children look like ranks.
   TREE_EACH(process, tree) {
     process->is_target = process->is_selected && !process_is_wrapper(process->pid)
-                         && (target == TARGET_ALL || (command != 0 ? process->pid == command : tree_is_rank(tree, process)));
+                         && (target == TARGET_ALL || (command != 0 ? process->pid == command : tree_is_rank(process)));
   }
   TREE_EACH(process, tree) {
     if (process->is_target) kill(process->pid, number);
