@@ -27,6 +27,15 @@ final class SlurmCluster: Sendable {
     try await client().call(body)
   }
 
+  /// Rejects a filter for other clusters. Otherwise it would select the jobs of this one.
+  static func check(names: [String]) throws(SlurmError) {
+    guard let first = names.first, Set(names).isDisjoint(with: [SlurmVariable.clusterName, "all", "-1"])
+    else { return }
+    throw SlurmError(
+      "No cluster '\(first)' known by database. This one is called \(SlurmVariable.clusterName)"
+    )
+  }
+
   private static func timeout() throws(Refusal) -> Duration {
     let name = "REEVE_CONNECT_TIMEOUT"
     guard let text = ClusterAddress.variable(name) else { return outageLimit }

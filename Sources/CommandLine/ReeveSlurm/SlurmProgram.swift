@@ -6,7 +6,7 @@ package enum SlurmProgram {
   private static let commands: [String: any SlurmCommand.Type] = [
     "sacct": Sacct.self, "sacctmgr": Sacctmgr.self, "salloc": Salloc.self, "sbatch": Sbatch.self,
     "scancel": Scancel.self, "scontrol": Scontrol.self, "sinfo": Sinfo.self, "squeue": Squeue.self,
-    "srun": Srun.self, "sshare": Sshare.self,
+    "srun": Srun.self, "sshare": Sshare.self, "sstat": Sstat.self,
   ]
 
   /// The version of Slurm that the commands report. Clients choose their options by it.

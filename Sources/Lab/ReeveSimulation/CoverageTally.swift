@@ -115,7 +115,7 @@ package enum CoverageMark: Int, Sendable, CaseIterable {
   case afterStart
   case afterUnsuccessful
   case afterAlternative
-  case afterNamesake
+  case afterSameIndex
   case prologFailed
   /// The epilog of an attempt that was lost under an earlier agent.
   case epilogRecovered
@@ -210,7 +210,7 @@ package struct CoverageTally: Sendable, Equatable {
     if kind.condition == .started { self[.afterStart] += 1 }
     if kind.condition == .unsuccessful { self[.afterUnsuccessful] += 1 }
     if kind.isAlternative { self[.afterAlternative] += 1 }
-    if kind.isImplied { self[.afterNamesake] += 1 }
+    if kind.isEach, kind.followsSlurm { self[.afterSameIndex] += 1 }
   }
 
   package var ended: Int { self[.succeeded] + self[.failed] + self[.cancelled] }

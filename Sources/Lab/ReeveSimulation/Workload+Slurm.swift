@@ -12,6 +12,7 @@ extension Workload {
       clients[client].append(Client.PlannedRequest(request: policy, time: Instant(microseconds: 0)))
     }
     var time = Instant(microseconds: 0)
+    var jobs: [FirstSubmission] = []
     for index in 0..<random.within(2...8) {
       let spec = slurmJob(index, after: targets)
       time = time + random.skewedSpan(.zero, .seconds(20))
@@ -21,7 +22,9 @@ extension Workload {
         add(feature, to: job, mustEnd: false)
       }
       targets += [spec, spec, spec]
+      jobs.append(job)
     }
+    for job in jobs where random.chance(0.3) { update(job, among: jobs) }
     for job in submissions where random.chance(0.4) { requeue(job) }
   }
 
@@ -47,18 +50,50 @@ extension Workload {
     )
     spec.append(template, [behaviour])
     spec.isSingleton = random.chance(0.3)
+    if random.chance(0.5) {
+      let run = TaskArray.IndexRun(
+        first: random.pick([0, 1, 2]),
+        step: random.pick([1, 2]),
+        count: random.pick([1, 3, 4])
+      )
+      spec.arrays = [TaskArray(entry: 0, runs: [run], parallel: random.pick([0, 0, 1]))]
+      if let target = targets.last(where: { $0.user == spec.user && !$0.arrays.isEmpty }) {
+        var kind = DependencyKind(isEach: true)
+        kind.followsSlurm = true
+        spec.externalDependencies = [ExternalDependency(entry: 0, job: target.qualifiedID, kind)]
+        return spec
+      }
+    }
     let areAlternatives = random.chance(0.4)
     for _ in 0..<random.below(4) {
       let target = random.pick(targets)
       var kind = DependencyKind(random.pick(DependencyKind.Condition.allCases))
       kind.isAlternative = areAlternatives
-      kind.isLenient = random.chance(0.7)
+      kind.followsSlurm = random.chance(0.7)
       let task = random.chance(0.3) ? target.taskName(at: 0, TaskLayout(of: target)) : ""
       spec.externalDependencies.append(
         ExternalDependency(entry: 0, job: target.qualifiedID, task: task, kind)
       )
     }
     return spec
+  }
+
+  /// Renames a job, or lets it wait for any other one.
+  private mutating func update(_ job: FirstSubmission, among jobs: [FirstSubmission]) {
+    var update = SettingsChange()
+    let other = random.pick(jobs)
+    // An earlier singleton that waits for a later one would never start.
+    if other.requestIndex > job.requestIndex && jobs.contains(where: \.spec.isSingleton) || random.chance(0.3)
+    {
+      update.name = random.pick(["script", "other"])
+    } else {
+      update.dependencies = [
+        ExternalDependency(entry: 0, job: other.spec.qualifiedID, DependencyKind(.ended))
+      ]
+      update.isSingleton = job.spec.isSingleton
+    }
+    addChange(.update(update), of: TaskSelector(job: job.spec.id), job, within: .seconds(5))
+    clients[job.client][clients[job.client].count - 1].mayBeRefused = true
   }
 
   /// No task has a lower one. The ledger doesn't know how long a priority passes over these dependencies.

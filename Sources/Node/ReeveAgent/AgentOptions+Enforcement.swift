@@ -2,9 +2,10 @@ import Glibc
 import Logging
 import ReeveModel
 import ReeveNode
+import ReeveRuntime
 
 extension AgentOptions {
-  /// The node's attributes, including `enforces`, `hook` and `share`. It logs the protections that the host lacks.
+  /// The node's attributes, including `enforces`, `hook`, `host` and `share`. It logs the protections that the host lacks.
   /// - Throws: if the operator has claimed a protection that the node lacks.
   func attributes(with controls: HostControls, _ gpuFilter: GPUFilter?, log: Logger) throws(Refusal)
     -> [TaskTemplate.Variable]
@@ -14,7 +15,11 @@ extension AgentOptions {
     logMissing(wanted.filter { !enforced.contains($0) }, controls, to: log)
     let names = shares.map { TaskTemplate.Variable(name: SharedFile.attribute, value: $0.set) }
     let hooks = health.hooks.keys.map { TaskTemplate.Variable(name: "hook", value: $0.rawValue) }
-    return try (membership.attributes + names + hooks).adding(enforced: enforced)
+    // Scripts for Slurm know their node by the name of its machine.
+    let hasHost =
+      membership.node == Address.machineName || membership.attributes.contains { $0.name == "host" }
+    let host = hasHost ? [] : [TaskTemplate.Variable(name: "host", value: Address.machineName)]
+    return try (membership.attributes + names + hooks + host).adding(enforced: enforced)
   }
 
   /// The filter for the node's GPUs. `nil`: tasks can open all of them.

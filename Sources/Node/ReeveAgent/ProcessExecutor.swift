@@ -273,10 +273,9 @@ final class ProcessExecutor: Executor {
     let directory = template.directory.map(placeholders.expand)
     let directoryOnNode = directory.map { template.container?.pathOnNode(of: $0) ?? $0 }
     var files = template.outputFiles.map(placeholders.expand)
-    // A restarted script for Slurm keeps its earlier output.
-    if spawn.outputs.contains(where: { $0.name == SlurmVariable.restartCount.rawValue }), files != .none {
-      files.appends = true
-    }
+    // A restarted script for Slurm keeps its earlier output, unless it has chosen a mode.
+    let isRestarted = spawn.outputs.contains { $0.name == SlurmVariable.restartCount.rawValue }
+    if isRestarted, files != .none, template[slurm: .openMode] == nil { files.appends = true }
     var tag = AttemptMetadata(
       task: spawn.task,
       node: node,

@@ -35,6 +35,7 @@ package enum JournalEntry: Hashable, Sendable {
   case held([TaskRange])
   case released([TaskRange])
   case prioritySet([TaskRange], Int32)
+  indirect case jobAmended(JobAmendment)
   /// Later attempts of the tasks request other resources.
   indirect case resized([TaskRange], ResourceChange)
   /// Ended tasks run again, because a user retries them or because of lost or changed files.

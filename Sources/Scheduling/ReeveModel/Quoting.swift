@@ -9,6 +9,15 @@ extension String {
     return quotedText + "\""
   }
 
+  /// The text with escapes for the characters that could control a terminal or begin a line.
+  package var printable: String {
+    guard !utf8.allSatisfy({ (0x20..<0x7f).contains($0) }) else { return self }
+    return unicodeScalars.map { scalar in
+      let isShown = scalar.isPrintable || scalar.properties.generalCategory == .spaceSeparator
+      return isShown ? String(scalar) : scalar.escaped(asASCII: true)
+    }.joined()
+  }
+
   /// The text as one word of a shell command, in single quotes if necessary.
   package var shellWord: String {
     let isPlain = utf8.allSatisfy {

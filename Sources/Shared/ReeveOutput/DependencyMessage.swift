@@ -5,7 +5,7 @@ extension Reeve_Api_V1_Dependency {
   package init(on task: String, of job: String, _ kind: DependencyKind) {
     self.init()
     (taskID, jobID, each) = (task, job, kind.isEach)
-    (alternative, lenient) = (kind.isAlternative, kind.isLenient)
+    (alternative, followsSlurm) = (kind.isAlternative, kind.followsSlurm)
     condition =
       switch kind.condition {
       case .succeeded: .unspecified

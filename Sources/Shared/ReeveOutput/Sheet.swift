@@ -9,7 +9,8 @@ package enum Sheet {
       let fill = String(repeating: " ", count: width - line.0.count)
       // Further lines of a value are aligned below its first.
       let margin = "\n" + String(repeating: " ", count: width + 2)
-      let indentedText = line.1.split(separator: "\n", omittingEmptySubsequences: false).joined(
+      let lines = line.1.split(separator: "\n", omittingEmptySubsequences: false)
+      let indentedText = lines.map { String($0).replacing("\t", with: " ").printable }.joined(
         separator: margin
       )
       text += "\(line.0)\(fill)  \(indentedText)\n"

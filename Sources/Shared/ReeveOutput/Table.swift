@@ -26,6 +26,7 @@ package struct Table: Sendable {
   ///
   /// The states in `colouredColumn` get colour codes, which don't count for the width.
   package mutating func page(_ rows: [[String]], colouredColumn: Int? = nil) -> String {
+    let rows = rows.map { $0.map(\.printable) }
     for row in rows {
       for (i, cell) in row.enumerated() { widths[i] = max(widths[i], Self.width(of: cell)) }
     }

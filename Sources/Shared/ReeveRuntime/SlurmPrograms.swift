@@ -4,6 +4,7 @@ import Glibc
 package enum SlurmPrograms {
   package static let names = [
     "sacct", "sacctmgr", "salloc", "sbatch", "scancel", "scontrol", "sinfo", "squeue", "srun", "sshare",
+    "sstat",
   ]
 
   /// Finds a program of Slurm itself in a list such as `PATH`. `nil`: the list has only links to Reeve, or nothing.

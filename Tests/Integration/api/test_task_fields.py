@@ -92,7 +92,7 @@ def python_fields():
         placement="pack", exclusive=True, apart="a", apart_by="rack",
         image="a", driver="a", mounts=["/a:/b:ro"], network="none", pull="never",
     )
-    after = After("job/task", each=True, alternative=True, lenient=True)
+    after = After("job/task", each=True, alternative=True, follows_slurm=True)
     tasks = [
         TaskSpec("program", ["true"], array=1, values=["a"], max_parallel=1, after=after, **settings),
         TaskSpec("script", "true", array="1-2", grid={"a": [1, 2]}),

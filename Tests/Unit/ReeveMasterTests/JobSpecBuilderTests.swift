@@ -51,8 +51,8 @@ import Testing
   /// The fields that job files lack.
   private static let scriptMessage = """
     {"name": "train", "comment": "note", "submitDirectory": "/work", "scriptPath": "/work/a.sh", "singleton": true,
-     "notify": {"events": ["MESSAGE_EVENT_FAILED"], "channel": "mail", "recipients": ["a"], "lenient": true},
-     "tasks": [{"command": ["a"], "dependencies": [{"jobId": "7", "alternative": true, "lenient": true}]}]}
+     "notify": {"events": ["MESSAGE_EVENT_FAILED"], "channel": "mail", "recipients": ["a"], "followsSlurm": true},
+     "tasks": [{"command": ["a"], "dependencies": [{"jobId": "7", "alternative": true, "followsSlurm": true}]}]}
     """
 
   private static let fullFile = """
@@ -111,10 +111,10 @@ import Testing
     let job = try build(Self.scriptMessage)
     var notes = JobNotes(comment: "note", submitDirectory: "/work", scriptPath: "/work/a.sh")
     notes.notify = NotifyRule(channel: "mail", recipients: ["a"])
-    (notes.notify.events, notes.notify.isLenient) = ([.failed], true)
+    (notes.notify.events, notes.notify.isBestEffort) = ([.failed], true)
     #expect(job.notes == notes)
     let kind = try #require(job.externalDependencies.first).kind
-    #expect(job.isSingleton && kind.isAlternative && kind.isLenient)
+    #expect(job.isSingleton && kind.isAlternative && kind.followsSlurm)
     let described = try Reeve_Api_V1_GetJobSpecResponse([job], forOwner: true).spec
     #expect(try JobSpecBuilder(described).finish() == job)
   }

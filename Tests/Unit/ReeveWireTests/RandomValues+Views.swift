@@ -94,7 +94,7 @@ extension RandomValues {
     case 14: .calledOff(runs(), reason(), at: wall())
     case 15: .held(runs())
     case 16: .released(runs())
-    case 17: .prioritySet(runs(), i32())
+    case 17: bool() ? .prioritySet(runs(), i32()) : .jobAmended(amendment())
     case 18: .seriesBegan(runs())
     case 19: .policySet(policySetting())
     case 20: .jobClosed(JobNumber(u32()), reason(), at: wall())
@@ -167,7 +167,21 @@ extension RandomValues {
     )
     (change.gpuMillis, change.nodes) = (Int64(u32()), Int(u32() % 9) + 1)
     change.droppedConstraint = "zone"
+    change.beginTime = WallTime(microseconds: Int64(u32()) + 1)
+    change.constraints = [AttributeConstraint("node", in: [word()], isNegated: true)]
+    change.variables = [TaskTemplate.Variable(name: word(), value: word())]
     return change
+  }
+
+  mutating func amendment() -> JobAmendment {
+    var spec = JobSpec(id: JobID(""), name: word())
+    spec.notes.comment = word()
+    spec.isSingleton = bool()
+    spec.externalDependencies = [
+      ExternalDependency(entry: 0, job: JobID("7"), task: word(), DependencyKind(.ended))
+    ]
+    let target = ExternalTarget(job: JobNumber(u32()), first: u32(), count: u32())
+    return JobAmendment(JobNumber(u32()), to: spec, targets: [target])
   }
 
   mutating func repeats() -> [NumberedTask<RepeatRecord>] {

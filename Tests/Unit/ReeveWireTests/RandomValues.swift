@@ -191,7 +191,7 @@ extension RandomValues {
     spec.notes = JobNotes(comment: spec.role, submitDirectory: spec.name, scriptPath: spec.user)
     if spec.isOpen {
       spec.notes.notify = NotifyRule(channel: spec.role, recipients: [spec.user])
-      (spec.notes.notify.events, spec.notes.notify.isLenient) = ([.ended], spec.isHeld)
+      (spec.notes.notify.events, spec.notes.notify.isBestEffort) = ([.ended], spec.isHeld)
     }
     spec.addition = word()
     spec.key = word()
@@ -213,7 +213,7 @@ extension RandomValues {
     spec.externalDependencies = list(0...2) { random in
       let condition = random.isFull ? .ended : random.one(of: DependencyKind.Condition.allCases)
       var kind = DependencyKind(condition, isEach: random.bool())
-      (kind.isAlternative, kind.isLenient, kind.isImplied) = (random.bool(), random.bool(), random.bool())
+      (kind.isAlternative, kind.followsSlurm, kind.isImplied) = (random.bool(), random.bool(), random.bool())
       return ExternalDependency(entry: UInt32(random.bits(10)), job: random.job(), task: random.word(), kind)
     }
   }

@@ -168,8 +168,9 @@ public nonisolated struct Reeve_Api_V1_NotifySpec: Sendable {
   /// that address alone quotes the output of tasks.
   public var recipients: [String] = []
 
-  /// If true, a missing channel only causes a warning, as with Slurm's `--mail-type`. By default, the job is rejected.
-  public var lenient: Bool = false
+  /// If true, a missing channel or a foreign address only causes a warning, as with Slurm's `--mail-type`.
+  /// By default, the job is rejected.
+  public var bestEffort: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -429,7 +430,7 @@ nonisolated extension Reeve_Api_V1_MessageState: SwiftProtobuf._ProtoNameProvidi
 
 nonisolated extension Reeve_Api_V1_NotifySpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".NotifySpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}events\0\u{1}channel\0\u{1}recipients\0\u{1}lenient\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}events\0\u{1}channel\0\u{1}recipients\0\u{3}best_effort\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -440,7 +441,7 @@ nonisolated extension Reeve_Api_V1_NotifySpec: SwiftProtobuf.Message, SwiftProto
       case 1: try { try decoder.decodeRepeatedEnumField(value: &self.events) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.channel) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.recipients) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.lenient) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.bestEffort) }()
       default: break
       }
     }
@@ -456,8 +457,8 @@ nonisolated extension Reeve_Api_V1_NotifySpec: SwiftProtobuf.Message, SwiftProto
     if !self.recipients.isEmpty {
       try visitor.visitRepeatedStringField(value: self.recipients, fieldNumber: 3)
     }
-    if self.lenient != false {
-      try visitor.visitSingularBoolField(value: self.lenient, fieldNumber: 4)
+    if self.bestEffort != false {
+      try visitor.visitSingularBoolField(value: self.bestEffort, fieldNumber: 4)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -466,7 +467,7 @@ nonisolated extension Reeve_Api_V1_NotifySpec: SwiftProtobuf.Message, SwiftProto
     if lhs.events != rhs.events {return false}
     if lhs.channel != rhs.channel {return false}
     if lhs.recipients != rhs.recipients {return false}
-    if lhs.lenient != rhs.lenient {return false}
+    if lhs.bestEffort != rhs.bestEffort {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

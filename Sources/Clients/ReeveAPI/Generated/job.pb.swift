@@ -352,7 +352,8 @@ public nonisolated struct Reeve_Api_V1_JobSpec: @unchecked Sendable {
     set {_uniqueStorage()._scriptPath = newValue}
   }
 
-  /// If true, the job starts after your earlier jobs with its name have ended. It must have one task or one array.
+  /// If true, the job waits until your earlier jobs with its name have ended, and no later one runs. It must have one
+  /// task or one array.
   public var singleton: Bool {
     get {_storage._singleton}
     set {_uniqueStorage()._singleton = newValue}
@@ -936,9 +937,9 @@ public nonisolated struct Reeve_Api_V1_Dependency: Sendable {
   /// If true, one of the task's dependencies with this flag suffices. It needs `job_id`, and excludes `each`.
   public var alternative: Bool = false
 
-  /// If true, a job or task that doesn't exist meets the condition. Also, `each` then waits for the whole target,
-  /// unless both arrays have the same indices. It needs `job_id`.
-  public var lenient: Bool = false
+  /// If true, a job or task that doesn't exist meets the condition, with a warning. Also, `each` pairs tasks by their
+  /// indices, and a task without a counterpart waits for the whole target. It needs `job_id`.
+  public var followsSlurm: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2307,7 +2308,7 @@ nonisolated extension Reeve_Api_V1_GridAxis: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_Api_V1_Dependency: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Dependency"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{3}job_id\0\u{1}condition\0\u{1}each\0\u{2}L\u{1}alternative\0\u{1}lenient\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{3}job_id\0\u{1}condition\0\u{1}each\0\u{2}L\u{1}alternative\0\u{3}follows_slurm\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2320,7 +2321,7 @@ nonisolated extension Reeve_Api_V1_Dependency: SwiftProtobuf.Message, SwiftProto
       case 3: try { try decoder.decodeSingularEnumField(value: &self.condition) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.each) }()
       case 80: try { try decoder.decodeSingularBoolField(value: &self.alternative) }()
-      case 81: try { try decoder.decodeSingularBoolField(value: &self.lenient) }()
+      case 81: try { try decoder.decodeSingularBoolField(value: &self.followsSlurm) }()
       default: break
       }
     }
@@ -2342,8 +2343,8 @@ nonisolated extension Reeve_Api_V1_Dependency: SwiftProtobuf.Message, SwiftProto
     if self.alternative != false {
       try visitor.visitSingularBoolField(value: self.alternative, fieldNumber: 80)
     }
-    if self.lenient != false {
-      try visitor.visitSingularBoolField(value: self.lenient, fieldNumber: 81)
+    if self.followsSlurm != false {
+      try visitor.visitSingularBoolField(value: self.followsSlurm, fieldNumber: 81)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2354,7 +2355,7 @@ nonisolated extension Reeve_Api_V1_Dependency: SwiftProtobuf.Message, SwiftProto
     if lhs.condition != rhs.condition {return false}
     if lhs.each != rhs.each {return false}
     if lhs.alternative != rhs.alternative {return false}
-    if lhs.lenient != rhs.lenient {return false}
+    if lhs.followsSlurm != rhs.followsSlurm {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

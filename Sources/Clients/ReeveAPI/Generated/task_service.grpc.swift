@@ -594,7 +594,7 @@ extension Reeve_Api_V1_TaskService {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Changes the priority of the selected tasks that haven't ended.
+        /// > Changes the priority or other settings of the selected tasks that haven't ended.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_UpdateTasksRequest` message.
@@ -1119,7 +1119,7 @@ extension Reeve_Api_V1_TaskService {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Changes the priority of the selected tasks that haven't ended.
+        /// > Changes the priority or other settings of the selected tasks that haven't ended.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_UpdateTasksRequest` message.
@@ -1566,7 +1566,7 @@ extension Reeve_Api_V1_TaskService.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Changes the priority of the selected tasks that haven't ended.
+    /// > Changes the priority or other settings of the selected tasks that haven't ended.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_Api_V1_UpdateTasksRequest` message.
@@ -2063,7 +2063,7 @@ extension Reeve_Api_V1_TaskService.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Changes the priority of the selected tasks that haven't ended.
+    /// > Changes the priority or other settings of the selected tasks that haven't ended.
     ///
     /// - Parameters:
     ///   - message: request message to send.

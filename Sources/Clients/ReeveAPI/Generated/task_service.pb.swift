@@ -743,7 +743,7 @@ public nonisolated struct Reeve_Api_V1_UpdateTasksRequest: Sendable {
   /// have no `job_id`, or apply a further filter to the same job, task or array.
   public var selectors: [Reeve_Api_V1_TaskSelector] = []
 
-  /// Required. The new priority, -1,000,000 to 1,000,000. Larger is more urgent under the priority policy.
+  /// The new priority, -1,000,000 to 1,000,000. Larger is more urgent under the priority policy.
   public var priority: Int32 {
     get {_priority ?? 0}
     set {_priority = newValue}
@@ -753,11 +753,153 @@ public nonisolated struct Reeve_Api_V1_UpdateTasksRequest: Sendable {
   /// Clears the value of `priority`. Subsequent reads from it will return its default value.
   public mutating func clearPriority() {self._priority = nil}
 
+  /// Other settings, instead of `priority`. The selected tasks must belong to one job that was created without `open`.
+  public var settings: Reeve_Api_V1_TaskSettings {
+    get {_settings ?? Reeve_Api_V1_TaskSettings()}
+    set {_settings = newValue}
+  }
+  /// Returns true if `settings` has been explicitly set.
+  public var hasSettings: Bool {self._settings != nil}
+  /// Clears the value of `settings`. Subsequent reads from it will return its default value.
+  public mutating func clearSettings() {self._settings = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _priority: Int32? = nil
+  fileprivate var _settings: Reeve_Api_V1_TaskSettings? = nil
+}
+
+/// New settings for tasks. Fields that aren't set stay as they are.
+public nonisolated struct Reeve_Api_V1_TaskSettings: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The name of the job. In a script for Slurm, single tasks can have their own.
+  public var name: String {
+    get {_name ?? String()}
+    set {_name = newValue}
+  }
+  /// Returns true if `name` has been explicitly set.
+  public var hasName: Bool {self._name != nil}
+  /// Clears the value of `name`. Subsequent reads from it will return its default value.
+  public mutating func clearName() {self._name = nil}
+
+  /// Like `name`: the comment of the job.
+  public var comment: String {
+    get {_comment ?? String()}
+    set {_comment = newValue}
+  }
+  /// Returns true if `comment` has been explicitly set.
+  public var hasComment: Bool {self._comment != nil}
+  /// Clears the value of `comment`. Subsequent reads from it will return its default value.
+  public mutating func clearComment() {self._comment = nil}
+
+  /// Only for a script for Slurm: the account in its lists. The job keeps its role.
+  public var account: String {
+    get {_account ?? String()}
+    set {_account = newValue}
+  }
+  /// Returns true if `account` has been explicitly set.
+  public var hasAccount: Bool {self._account != nil}
+  /// Clears the value of `account`. Subsequent reads from it will return its default value.
+  public mutating func clearAccount() {self._account = nil}
+
+  /// Only for a script for Slurm: the QOS in its lists.
+  public var qos: String {
+    get {_qos ?? String()}
+    set {_qos = newValue}
+  }
+  /// Returns true if `qos` has been explicitly set.
+  public var hasQos: Bool {self._qos != nil}
+  /// Clears the value of `qos`. Subsequent reads from it will return its default value.
+  public mutating func clearQos() {self._qos = nil}
+
+  /// Only for pending tasks: the partitions, separated by commas.
+  public var partition: String {
+    get {_partition ?? String()}
+    set {_partition = newValue}
+  }
+  /// Returns true if `partition` has been explicitly set.
+  public var hasPartition: Bool {self._partition != nil}
+  /// Clears the value of `partition`. Subsequent reads from it will return its default value.
+  public mutating func clearPartition() {self._partition = nil}
+
+  /// Only for pending tasks: the earliest start.
+  public var beginTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_beginTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_beginTime = newValue}
+  }
+  /// Returns true if `beginTime` has been explicitly set.
+  public var hasBeginTime: Bool {self._beginTime != nil}
+  /// Clears the value of `beginTime`. Subsequent reads from it will return its default value.
+  public mutating func clearBeginTime() {self._beginTime = nil}
+
+  /// Only for pending tasks: the nodes on which they must not run.
+  public var excludedNodes: Reeve_Api_V1_NodeNames {
+    get {_excludedNodes ?? Reeve_Api_V1_NodeNames()}
+    set {_excludedNodes = newValue}
+  }
+  /// Returns true if `excludedNodes` has been explicitly set.
+  public var hasExcludedNodes: Bool {self._excludedNodes != nil}
+  /// Clears the value of `excludedNodes`. Subsequent reads from it will return its default value.
+  public mutating func clearExcludedNodes() {self._excludedNodes = nil}
+
+  /// Only for a whole job with pending tasks: all its dependencies on other jobs.
+  public var dependencies: Reeve_Api_V1_JobDependencies {
+    get {_dependencies ?? Reeve_Api_V1_JobDependencies()}
+    set {_dependencies = newValue}
+  }
+  /// Returns true if `dependencies` has been explicitly set.
+  public var hasDependencies: Bool {self._dependencies != nil}
+  /// Clears the value of `dependencies`. Subsequent reads from it will return its default value.
+  public mutating func clearDependencies() {self._dependencies = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _name: String? = nil
+  fileprivate var _comment: String? = nil
+  fileprivate var _account: String? = nil
+  fileprivate var _qos: String? = nil
+  fileprivate var _partition: String? = nil
+  fileprivate var _beginTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _excludedNodes: Reeve_Api_V1_NodeNames? = nil
+  fileprivate var _dependencies: Reeve_Api_V1_JobDependencies? = nil
+}
+
+/// A list of nodes, which can be empty.
+public nonisolated struct Reeve_Api_V1_NodeNames: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The names.
+  public var names: [String] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The conditions for the start of a job, of which there can be none.
+public nonisolated struct Reeve_Api_V1_JobDependencies: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Each one needs `job_id`.
+  public var dependencies: [Reeve_Api_V1_Dependency] = []
+
+  /// See `JobSpec.singleton`.
+  public var singleton: Bool = false
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
 }
 
 /// The response of the commands for selected tasks.
@@ -787,7 +929,7 @@ public nonisolated struct Reeve_Api_V1_StreamRecordsRequest: Sendable {
   /// Only jobs of these users, at most 1,000. Default: all users.
   public var users: [String] = []
 
-  /// Only jobs with exactly one of these names, at most 1,000. Default: all jobs.
+  /// Only jobs with one of these names in any case, at most 1,000. Default: all jobs.
   public var names: [String] = []
 
   /// Also list the tasks that have ended at this time or later. Default: no ended tasks.
@@ -936,7 +1078,8 @@ public nonisolated struct Reeve_Api_V1_JobRecord: @unchecked Sendable {
     set {_uniqueStorage()._tasks = newValue}
   }
 
-  /// The values that a constraint allows for the attribute "partition", separated by commas. Empty: all.
+  /// The partitions of a script for Slurm, or the values that a constraint allows for the attribute "partition".
+  /// They are separated by commas. Empty: all.
   public var partition: String {
     get {_storage._partition}
     set {_uniqueStorage()._partition = newValue}
@@ -969,6 +1112,18 @@ public nonisolated struct Reeve_Api_V1_JobRecord: @unchecked Sendable {
   public var hasDetails: Bool {_storage._details != nil}
   /// Clears the value of `details`. Subsequent reads from it will return its default value.
   public mutating func clearDetails() {_uniqueStorage()._details = nil}
+
+  /// The account that a script for Slurm has named, if that isn't its role. Empty: none.
+  public var account: String {
+    get {_storage._account}
+    set {_uniqueStorage()._account = newValue}
+  }
+
+  /// The QOS that it has named. Empty: the task isn't such a script.
+  public var qos: String {
+    get {_storage._qos}
+    set {_uniqueStorage()._qos = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1051,7 +1206,7 @@ public nonisolated struct Reeve_Api_V1_RecordDetails: Sendable {
   /// The file for standard error, with placeholders. Empty: Reeve keeps the output.
   public var stderrPath: String = String()
 
-  /// The first 100 dependencies on other jobs, including those that are met.
+  /// The unmet ones among the first 100 dependencies on other jobs. For a whole job with arrays, `task_id` is "*".
   public var dependencies: [Reeve_Api_V1_Dependency] = []
 
   /// The number of processes that a script for Slurm has requested, at least one for each node.
@@ -1059,6 +1214,24 @@ public nonisolated struct Reeve_Api_V1_RecordDetails: Sendable {
 
   /// The CPUs that it has requested for each process. 1 for other tasks.
   public var processCpus: Int64 = 0
+
+  /// The memory that it has requested for each CPU. 0: none.
+  public var memoryBytesPerCpu: Int64 = 0
+
+  /// True if the job is a singleton that waits for another job with its name.
+  public var singleton: Bool = false
+
+  /// The constraints, in the form of the command line, such as "node!=a,b".
+  public var constraints: [String] = []
+
+  /// See `TaskSpec.exclusive`.
+  public var exclusive: Bool = false
+
+  /// False if the task must not run a second time.
+  public var mayRequeue: Bool = false
+
+  /// The file that a script for Slurm reads as its standard input, with placeholders. Empty: none.
+  public var stdinPath: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2001,7 +2174,7 @@ nonisolated extension Reeve_Api_V1_SignalTasksRequest: SwiftProtobuf.Message, Sw
 
 nonisolated extension Reeve_Api_V1_UpdateTasksRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".UpdateTasksRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}selectors\0\u{1}priority\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}selectors\0\u{1}priority\0\u{1}settings\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2011,6 +2184,7 @@ nonisolated extension Reeve_Api_V1_UpdateTasksRequest: SwiftProtobuf.Message, Sw
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.selectors) }()
       case 2: try { try decoder.decodeSingularInt32Field(value: &self._priority) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._settings) }()
       default: break
       }
     }
@@ -2027,12 +2201,150 @@ nonisolated extension Reeve_Api_V1_UpdateTasksRequest: SwiftProtobuf.Message, Sw
     try { if let v = self._priority {
       try visitor.visitSingularInt32Field(value: v, fieldNumber: 2)
     } }()
+    try { if let v = self._settings {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_UpdateTasksRequest, rhs: Reeve_Api_V1_UpdateTasksRequest) -> Bool {
     if lhs.selectors != rhs.selectors {return false}
     if lhs._priority != rhs._priority {return false}
+    if lhs._settings != rhs._settings {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_TaskSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".TaskSettings"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}comment\0\u{1}account\0\u{1}qos\0\u{1}partition\0\u{3}begin_time\0\u{3}excluded_nodes\0\u{1}dependencies\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self._name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self._comment) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self._account) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self._qos) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self._partition) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._beginTime) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._excludedNodes) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._dependencies) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._name {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._comment {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._account {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._qos {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._partition {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 5)
+    } }()
+    try { if let v = self._beginTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._excludedNodes {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
+    try { if let v = self._dependencies {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_TaskSettings, rhs: Reeve_Api_V1_TaskSettings) -> Bool {
+    if lhs._name != rhs._name {return false}
+    if lhs._comment != rhs._comment {return false}
+    if lhs._account != rhs._account {return false}
+    if lhs._qos != rhs._qos {return false}
+    if lhs._partition != rhs._partition {return false}
+    if lhs._beginTime != rhs._beginTime {return false}
+    if lhs._excludedNodes != rhs._excludedNodes {return false}
+    if lhs._dependencies != rhs._dependencies {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_NodeNames: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".NodeNames"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.names) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.names.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.names, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_NodeNames, rhs: Reeve_Api_V1_NodeNames) -> Bool {
+    if lhs.names != rhs.names {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_JobDependencies: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".JobDependencies"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}dependencies\0\u{1}singleton\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.dependencies) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.singleton) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.dependencies.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.dependencies, fieldNumber: 1)
+    }
+    if self.singleton != false {
+      try visitor.visitSingularBoolField(value: self.singleton, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_JobDependencies, rhs: Reeve_Api_V1_JobDependencies) -> Bool {
+    if lhs.dependencies != rhs.dependencies {return false}
+    if lhs.singleton != rhs.singleton {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2164,7 +2476,7 @@ nonisolated extension Reeve_Api_V1_StreamRecordsResponse: SwiftProtobuf.Message,
 
 nonisolated extension Reeve_Api_V1_JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}number\0\u{1}name\0\u{1}user\0\u{1}role\0\u{3}create_micros\0\u{3}task_id\0\u{1}partial\0\u{3}max_parallel\0\u{3}node_count\0\u{1}cpus\0\u{3}memory_bytes\0\u{1}gpus\0\u{3}time_limit_micros\0\u{1}tasks\0\u{1}partition\0\u{3}begin_micros\0\u{1}comment\0\u{1}directory\0\u{1}details\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}number\0\u{1}name\0\u{1}user\0\u{1}role\0\u{3}create_micros\0\u{3}task_id\0\u{1}partial\0\u{3}max_parallel\0\u{3}node_count\0\u{1}cpus\0\u{3}memory_bytes\0\u{1}gpus\0\u{3}time_limit_micros\0\u{1}tasks\0\u{1}partition\0\u{3}begin_micros\0\u{1}comment\0\u{1}directory\0\u{1}details\0\u{1}account\0\u{1}qos\0")
 
   fileprivate class _StorageClass {
     var _jobID: String = String()
@@ -2187,6 +2499,8 @@ nonisolated extension Reeve_Api_V1_JobRecord: SwiftProtobuf.Message, SwiftProtob
     var _comment: String = String()
     var _directory: String = String()
     var _details: Reeve_Api_V1_RecordDetails? = nil
+    var _account: String = String()
+    var _qos: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2217,6 +2531,8 @@ nonisolated extension Reeve_Api_V1_JobRecord: SwiftProtobuf.Message, SwiftProtob
       _comment = source._comment
       _directory = source._directory
       _details = source._details
+      _account = source._account
+      _qos = source._qos
     }
   }
 
@@ -2255,6 +2571,8 @@ nonisolated extension Reeve_Api_V1_JobRecord: SwiftProtobuf.Message, SwiftProtob
         case 18: try { try decoder.decodeSingularStringField(value: &_storage._comment) }()
         case 19: try { try decoder.decodeSingularStringField(value: &_storage._directory) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._details) }()
+        case 21: try { try decoder.decodeSingularStringField(value: &_storage._account) }()
+        case 22: try { try decoder.decodeSingularStringField(value: &_storage._qos) }()
         default: break
         }
       }
@@ -2327,6 +2645,12 @@ nonisolated extension Reeve_Api_V1_JobRecord: SwiftProtobuf.Message, SwiftProtob
       try { if let v = _storage._details {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
       } }()
+      if !_storage._account.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._account, fieldNumber: 21)
+      }
+      if !_storage._qos.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._qos, fieldNumber: 22)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2356,6 +2680,8 @@ nonisolated extension Reeve_Api_V1_JobRecord: SwiftProtobuf.Message, SwiftProtob
         if _storage._comment != rhs_storage._comment {return false}
         if _storage._directory != rhs_storage._directory {return false}
         if _storage._details != rhs_storage._details {return false}
+        if _storage._account != rhs_storage._account {return false}
+        if _storage._qos != rhs_storage._qos {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2472,7 +2798,7 @@ nonisolated extension Reeve_Api_V1_TaskRecord: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Reeve_Api_V1_RecordDetails: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".RecordDetails"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}script_path\0\u{3}stdout_path\0\u{3}stderr_path\0\u{1}dependencies\0\u{3}process_count\0\u{3}process_cpus\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}script_path\0\u{3}stdout_path\0\u{3}stderr_path\0\u{1}dependencies\0\u{3}process_count\0\u{3}process_cpus\0\u{3}memory_bytes_per_cpu\0\u{1}singleton\0\u{1}constraints\0\u{1}exclusive\0\u{3}may_requeue\0\u{3}stdin_path\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2486,6 +2812,12 @@ nonisolated extension Reeve_Api_V1_RecordDetails: SwiftProtobuf.Message, SwiftPr
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.dependencies) }()
       case 5: try { try decoder.decodeSingularInt64Field(value: &self.processCount) }()
       case 6: try { try decoder.decodeSingularInt64Field(value: &self.processCpus) }()
+      case 7: try { try decoder.decodeSingularInt64Field(value: &self.memoryBytesPerCpu) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.singleton) }()
+      case 9: try { try decoder.decodeRepeatedStringField(value: &self.constraints) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.exclusive) }()
+      case 11: try { try decoder.decodeSingularBoolField(value: &self.mayRequeue) }()
+      case 12: try { try decoder.decodeSingularStringField(value: &self.stdinPath) }()
       default: break
       }
     }
@@ -2510,6 +2842,24 @@ nonisolated extension Reeve_Api_V1_RecordDetails: SwiftProtobuf.Message, SwiftPr
     if self.processCpus != 0 {
       try visitor.visitSingularInt64Field(value: self.processCpus, fieldNumber: 6)
     }
+    if self.memoryBytesPerCpu != 0 {
+      try visitor.visitSingularInt64Field(value: self.memoryBytesPerCpu, fieldNumber: 7)
+    }
+    if self.singleton != false {
+      try visitor.visitSingularBoolField(value: self.singleton, fieldNumber: 8)
+    }
+    if !self.constraints.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.constraints, fieldNumber: 9)
+    }
+    if self.exclusive != false {
+      try visitor.visitSingularBoolField(value: self.exclusive, fieldNumber: 10)
+    }
+    if self.mayRequeue != false {
+      try visitor.visitSingularBoolField(value: self.mayRequeue, fieldNumber: 11)
+    }
+    if !self.stdinPath.isEmpty {
+      try visitor.visitSingularStringField(value: self.stdinPath, fieldNumber: 12)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2520,6 +2870,12 @@ nonisolated extension Reeve_Api_V1_RecordDetails: SwiftProtobuf.Message, SwiftPr
     if lhs.dependencies != rhs.dependencies {return false}
     if lhs.processCount != rhs.processCount {return false}
     if lhs.processCpus != rhs.processCpus {return false}
+    if lhs.memoryBytesPerCpu != rhs.memoryBytesPerCpu {return false}
+    if lhs.singleton != rhs.singleton {return false}
+    if lhs.constraints != rhs.constraints {return false}
+    if lhs.exclusive != rhs.exclusive {return false}
+    if lhs.mayRequeue != rhs.mayRequeue {return false}
+    if lhs.stdinPath != rhs.stdinPath {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

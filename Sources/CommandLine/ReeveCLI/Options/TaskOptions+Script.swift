@@ -48,7 +48,7 @@ extension SubmitOptions {
     try request.apply(to: &job, submittedIn: directory, inventory)
     if path != "-" { job.notes.scriptPath = try SubmitterContext.absolutePath(path) }
     job.templates[0].command = request.command(of: script, name: name, arguments: arguments, in: job)
-    return (job, directives.notices + request.notices)
+    return (job, directives.notices + request.notices + request.warnings)
   }
 
   private func readScript(_ path: String, arguments: [String]) throws -> Script {

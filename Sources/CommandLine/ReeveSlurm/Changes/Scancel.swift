@@ -9,7 +9,7 @@ import SwiftProtobuf
 enum Scancel: SlurmCommand {
   enum Option: String, GetoptOption {
     case account = "account|A=", name = "name|jobname|n=", nodes = "nodelist|w=", partition = "partition|p="
-    case state = "state|t=", user = "user|u=", me
+    case state = "state|t=", user = "user|u=", me, qos = "qos|q=", reservation = "reservation|R="
     case signal = "signal|s=", batch = "batch|b", full = "full|f"
     case quiet = "quiet|Q", verbose = "verbose|v"
     // Reeve has one cluster, and one way to reach a job.
@@ -17,14 +17,19 @@ enum Scancel: SlurmCommand {
   }
 
   static let usage = "[OPTIONS] [JOB[_INDEX]...]"
-  private static let filters: [Option] = [.account, .name, .nodes, .partition, .state, .user, .me]
+  private static let filters: [Option] = [
+    .account, .name, .nodes, .partition, .qos, .reservation, .state, .user, .me,
+  ]
 
   static func run(_ arguments: GetoptArguments<Option>, on cluster: SlurmCluster) async throws -> Int32 {
     var selection = try selection(of: arguments)
     let request = try signalRequest(of: arguments, for: selection.ids)
     let client = try await cluster.client()
     if arguments.has(.me) { selection.users = [client.connection.user] }
-    let jobs = try await selection.jobs(in: client)
+    // Unlike the lists, `scancel` needs the exact name.
+    let jobs = try await selection.jobs(in: client).filter {
+      selection.names.isEmpty || selection.names == [$0.name]
+    }
     let (isVerbose, hasFilter) = (arguments.has(.verbose), filters.contains(where: arguments.has))
     let verb = request.map { "Signal \($0.signal) to" } ?? "Terminating"
     var status: Int32 = 0
@@ -53,10 +58,17 @@ enum Scancel: SlurmCommand {
     for filter in filters where filter != .me && arguments.has(filter) && arguments.list(filter).isEmpty {
       throw SlurmError("\(filter.spellings[0]) is empty")
     }
+    // Slurm reads a list as one name, and cancels nothing.
+    for filter in [Option.account, .partition, .qos, .state, .user] where arguments.list(filter).count > 1 {
+      throw SlurmError("\(filter.spellings[0]) takes one value; call scancel for each")
+    }
     var selection = SlurmSelection()
     selection.ids = try SlurmJobID.all(in: arguments.operands) { SlurmError("Invalid job id \($0)") }
     (selection.users, selection.names) = (arguments.list(.user), arguments[.name].map { [$0] } ?? [])
     (selection.accounts, selection.partitions) = (arguments.list(.account), arguments.list(.partition))
+    selection.qos = arguments.list(.qos)
+    selection.needsReservation = arguments.has(.reservation)
+    try SlurmCluster.check(names: arguments.list(.clusters))
     selection.nodes = try arguments[.nodes].map { try HostList.expand($0) } ?? []
     selection.states = try SlurmState.all(named: arguments.list(.state))
     return selection

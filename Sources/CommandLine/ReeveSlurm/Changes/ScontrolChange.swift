@@ -10,6 +10,7 @@ enum ScontrolChange: Hashable, Sendable {
   case hold, release, requeue
   case priority(Int32)
   case resize(Reeve_Api_V1_ResourceChange)
+  case settings(Reeve_Api_V1_TaskSettings)
 
   private static let byVerb: [String: ScontrolChange] = [
     "hold": .hold, "uhold": .hold, "release": .release, "requeue": .requeue,
@@ -17,7 +18,9 @@ enum ScontrolChange: Hashable, Sendable {
   static let verbs = byVerb.keys.sorted() + ["update"]
 
   static func run(_ verb: String, _ words: [String], on cluster: SlurmCluster) async throws -> Int32 {
-    var (lists, changes) = ([String](), byVerb[verb].map { [$0] } ?? [])
+    var lists: [String] = []
+    var changes = byVerb[verb].map { [$0] } ?? []
+    var settings = Reeve_Api_V1_TaskSettings()
     for word in words {
       let key = word.prefix { $0 != "=" }.lowercased()
       let value = String(word.drop { $0 != "=" }.dropFirst())
@@ -25,10 +28,11 @@ enum ScontrolChange: Hashable, Sendable {
         if word.contains("=") { lists.append(value) }
       } else if verb != "update" || SlurmJobID(word) != nil {
         lists.append(word)
-      } else {
+      } else if try await !settings.read(key, value, on: cluster) {
         changes.append(try update(of: key, to: value, in: word))
       }
     }
+    if settings != .init() { changes.insert(.settings(settings), at: 0) }
     guard !lists.isEmpty, !changes.isEmpty else {
       throw SlurmError(verbatim: "too few arguments for keyword:\(verb)")
     }
@@ -75,7 +79,8 @@ enum ScontrolChange: Hashable, Sendable {
     default:
       throw SlurmError(
         verbatim: "Update of this parameter is not supported: \(word)\n"
-          + "Reeve supports: JobId, TimeLimit, MinMemoryNode, Nice, Priority\nRequest aborted"
+          + "Reeve supports: JobId, JobName, Comment, Account, QOS, Partition, StartTime, Dependency, ExcNodeList, "
+          + "TimeLimit, MinMemoryNode, Nice, Priority\nRequest aborted"
       )
     }
     return .resize(change)
@@ -129,6 +134,11 @@ enum ScontrolChange: Hashable, Sendable {
       let request = Reeve_Api_V1_UpdateTasksRequest.with {
         ($0.selectors, $0.priority) = (selectors, priority)
       }
+      return try await tasks.updateTasks(request, options: options).changedCount
+    case .settings(let settings):
+      var request = Reeve_Api_V1_UpdateTasksRequest()
+      request.selectors = selectors
+      request.settings = settings
       return try await tasks.updateTasks(request, options: options).changedCount
     case .resize(let change):
       let request = Reeve_Api_V1_ResizeTasksRequest.with { ($0.selector, $0.change) = (selectors[0], change) }

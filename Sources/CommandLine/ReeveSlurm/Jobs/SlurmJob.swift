@@ -14,6 +14,8 @@ struct SlurmJob: Sendable {
   let isRange: Bool
   /// The likely start of the first task, and its nodes. 0: unknown.
   var forecast: (startMicros: Int64, nodes: [String]) = (0, [])
+  /// The machines of the nodes, by their names. Empty: they aren't needed.
+  var hosts: [String: String] = [:]
 
   init(_ task: Reeve_Api_V1_TaskRecord, of record: Reeve_Api_V1_JobRecord, isRange: Bool) {
     (self.record, self.task, self.isRange, state) = (record, task, isRange, SlurmState(task))
@@ -38,19 +40,20 @@ struct SlurmJob: Sendable {
   var indexText: String? {
     guard isElement else { return nil }
     guard isRange else { return String(record.partial ? task.position : task.arrayIndex) }
-    let texts = indices.map { $0.count == 1 ? "\($0.lowerBound)" : "\($0.lowerBound)-\($0.upperBound)" }
-    return texts.joined(separator: ",") + (record.maxParallel > 0 ? "%\(record.maxParallel)" : "")
+    return indices.map(\.text).joined(separator: ",")
+      + (record.maxParallel > 0 ? "%\(record.maxParallel)" : "")
   }
 
-  private var indices: [ClosedRange<Int64>] {
-    var ranges: [ClosedRange<Int64>] = []
+  private var indices: [IndexRange] {
+    var ranges: [IndexRange] = []
     for part in [task] + laterTasks {
-      let (first, count) = (Int64(record.partial ? part.position : part.arrayIndex), Int64(part.count))
-      let (step, length) = record.partial || part.arrayStep == 1 ? (count, count) : (Int64(part.arrayStep), 1)
-      for start in (0..<count / length).lazy.map({ first + $0 * step }) {
-        let low = ranges.last?.upperBound == start - 1 ? ranges.removeLast().lowerBound : start
-        ranges.append(low...start + length - 1)
+      let first = Int64(record.partial ? part.position : part.arrayIndex)
+      let step = record.partial || part.count == 1 ? 1 : Int64(part.arrayStep)
+      var range = IndexRange(first: first, last: first + step * Int64(part.count - 1), step: step)
+      if step == 1, let previous = ranges.last, previous.step == 1, previous.last == first - 1 {
+        range.first = ranges.removeLast().first
       }
+      ranges.append(range)
     }
     return ranges
   }
@@ -76,14 +79,15 @@ struct SlurmJob: Sendable {
           $0.number > 0 && (0..<Int64($0.count)).contains(id.number - $0.number)
         }
     }
-    return id.number == record.number && indices.contains { range in wanted.contains { $0.overlaps(range) } }
+    return id.number == record.number && indices.contains { range in wanted.contains(where: range.overlaps) }
   }
 
   /// Adds a later range of the same array. `false`: it needs a line of its own.
   mutating func absorb(_ later: SlurmJob) -> Bool {
     let other = later.record
     guard state == later.state, isHeld == later.isHeld, task.endMicros == later.task.endMicros,
-      task.priority == later.task.priority, record.taskID == other.taskID,
+      task.priority == later.task.priority, record.taskID == other.taskID, record.labels == other.labels,
+      record.beginMicros == other.beginMicros,
       (record.cpus, record.memoryBytes, record.timeLimitMicros) == (
         other.cpus, other.memoryBytes, other.timeLimitMicros
       )
@@ -146,4 +150,28 @@ struct SlurmJob: Sendable {
 
 extension Reeve_Api_V1_JobRecord {
   var slurmPartition: String { partition.nonEmpty ?? SlurmVariable.defaultPartition }
+  var slurmAccount: String { account.nonEmpty ?? role }
+  var slurmQOS: String { qos.nonEmpty ?? SlurmVariable.defaultQOS }
+  fileprivate var labels: [String] { [name, comment, partition, account, qos] }
+}
+
+/// Indices of an array with equal distances.
+private struct IndexRange {
+  var first: Int64
+  let last: Int64
+  let step: Int64
+
+  /// Slurm lists the indices of a short range with a step.
+  private static let listedMax: Int64 = 10
+
+  var text: String {
+    if step == 1 { return first == last ? "\(first)" : "\(first)-\(last)" }
+    guard (last - first) / step < Self.listedMax else { return "\(first)-\(last):\(step)" }
+    return stride(from: first, through: last, by: Int(step)).map(String.init).joined(separator: ",")
+  }
+
+  func overlaps(_ other: ClosedRange<Int64>) -> Bool {
+    let skipped = (max(0, other.lowerBound - first) + step - 1) / step
+    return first + skipped * step <= min(last, other.upperBound)
+  }
 }

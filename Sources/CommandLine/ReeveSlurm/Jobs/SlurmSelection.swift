@@ -9,17 +9,24 @@ import SwiftProtobuf
 
 /// The filters of a command. A job must match all that aren't empty.
 struct SlurmSelection: Sendable {
-  /// The seconds for which `squeue` and `scontrol` know an ended job.
-  static let endedAgeMax = 3_600
+  /// The seconds for which `squeue` and `scontrol` know an ended job, as in Slurm. Scripts loop until it is unknown.
+  static let endedAgeMax = 300
   /// The report of a start usually takes milliseconds.
   private static let startDelayMax = Duration.seconds(2)
 
   var ids: [SlurmJobID] = []
   /// Names, or numbers of local accounts.
   var users: [String] = []
+  /// In any case.
   var names: [String] = []
   var partitions: [String] = []
+  /// Whether the case of partitions is ignored, as in `sacct`.
+  var ignoresCase = false
   var accounts: [String] = []
+  var qos: [String] = []
+  /// Whether only jobs in a reservation are wanted. Reeve has none.
+  var needsReservation = false
+  /// Names of nodes, or of their machines.
   var nodes: [String] = []
   var states: Set<SlurmState> = []
   var includesEnded = false
@@ -29,26 +36,28 @@ struct SlurmSelection: Sendable {
   /// Whether each waiting element gets a line of its own.
   var splitsArrays = false
   var needsDetails = false
+  var needsHosts = false
   /// The longest wait for the expected starts. `nil`: they aren't needed.
   var forecastWait: Duration?
 
   /// Includes the jobs that ended within `endedAgeMax`.
   mutating func includeRecent() { (includesEnded, since) = (true, Int64(time(nil) - Self.endedAgeMax)) }
 
-  /// Drops the filters for options that `sbatch` ignores here. A client would take its unlisted jobs for ended.
-  mutating func dropIgnoredFilters(in client: ClusterClient) async throws {
-    let needsNodes = !partitions.isEmpty && !partitions.contains(SlurmVariable.defaultPartition)
-    let inventory = try await ClusterInventory(
-      client,
-      needsNodes: needsNodes,
-      needsAccounts: !accounts.isEmpty
-    )
-    if needsNodes, inventory.partitions.isEmpty { partitions = [] }
-    if inventory.accounts.isEmpty { accounts = [] }
-  }
-
   /// The lines by job and index. An unknown ID has none.
   func jobs(in client: ClusterClient) async throws -> [SlurmJob] {
+    guard !needsReservation else { return [] }
+    let allNodes = nodes.isEmpty && !needsHosts ? [] : try await client.nodes()
+    var selection = self
+    selection.nodes = nodes.flatMap { [$0] + allNodes.named($0).map(\.name) }
+    var jobs = try await selection.jobsAfterOwnStart(in: client)
+    if needsHosts {
+      let hosts = Dictionary(allNodes.map { ($0.name, $0.host) }) { $1 }
+      for i in jobs.indices { jobs[i].hosts = hosts }
+    }
+    return jobs
+  }
+
+  private func jobsAfterOwnStart(in client: ClusterClient) async throws -> [SlurmJob] {
     // A script can ask for its own job before the master has heard of the start.
     let own = try ProcessEnvironment.value(of: "SLURM_JOB_ID").flatMap { Int64($0) }
     let deadline = ContinuousClock.now + Self.startDelayMax
@@ -79,10 +88,17 @@ struct SlurmSelection: Sendable {
 
   private func currentJobs(in client: ClusterClient) async throws -> [SlurmJob] {
     var records = try await client.records(request) { SlurmProgram.notice("warning: \($0)") }
-    if !accounts.isEmpty { records.removeAll { !accounts.contains($0.role) } }
+    for (wanted, value) in [(accounts, \Reeve_Api_V1_JobRecord.slurmAccount), (qos, \.slurmQOS)]
+    where !wanted.isEmpty {
+      let values = Set(wanted.map { $0.lowercased() })
+      records.removeAll { !values.contains($0[keyPath: value].lowercased()) }
+    }
     if !partitions.isEmpty {
       records.removeAll {
-        Set($0.slurmPartition.split(separator: ",").map(String.init)).isDisjoint(with: partitions)
+        let own = [$0.slurmPartition].splitAtCommas
+        return !partitions.contains { name in
+          own.contains { ignoresCase ? strcasecmp($0, name) == 0 : $0 == name }
+        }
       }
     }
     return lines(of: records)

@@ -41,14 +41,11 @@ struct JobField: Sendable {
     value(job, style) ?? (style.command == .sacct ? "" : "(null)")
   }
 
-  /// Reeve has no classes of service, so all jobs have Slurm's default.
-  static let qos = "normal"
-
   static let all = identity + progress + times + resources
 
   private static let identity: [Self] = [
-    Self("JOBID i JobArrayID", "JobID JobIDRaw", -12) { job, _ in job.id },
-    Self("JOBID A JobID") { job, _ in String(job.number) },
+    Self("JOBID i JobArrayID", "JobID", -12) { job, _ in job.id },
+    Self("JOBID A JobID", "JobIDRaw", -12) { job, _ in String(job.number) },
     Self("ARRAY_JOB_ID F ArrayJobID") { job, _ in String(job.record.number) },
     Self("ARRAY_TASK_ID K ArrayTaskID") { job, _ in job.indexText ?? "N/A" },
     Self("NAME j Name", "JobName") { job, _ in job.name },
@@ -59,14 +56,21 @@ struct JobField: Sendable {
         String(cString: $0.pointee.gr_name)
       }
     },
-    Self("ACCOUNT a Account", "Account") { job, _ in job.record.role },
+    Self("GROUP_ID G GroupID", "GID", 6) { job, _ in
+      String(getpwnam(job.record.user)?.pointee.pw_gid ?? 65_534)
+    },
+    Self("ACCOUNT a Account", "Account") { job, _ in job.record.slurmAccount },
     Self("PARTITION P Partition", "Partition") { job, _ in job.record.slurmPartition },
-    Self("QOS q QOS", "QOS") { _, _ in qos },
+    Self("QOS q QOS", "QOS") { job, _ in job.record.slurmQOS },
     Self("CLUSTER Cluster", "Cluster") { _, _ in SlurmVariable.clusterName },
     Self("RESERVATION v Reservation", "Reservation", 20) { _, _ in nil },
+    Self("", "AdminComment SystemComment WCKey") { _, _ in nil },
     Self("COMMENT k Comment", "Comment", 14) { job, _ in job.record.comment.nonEmpty },
     Self("WORK_DIR Z WorkDir", "WorkDir", 20) { job, _ in job.record.directory.nonEmpty },
     Self("COMMAND o Command", details: true) { job, _ in job.record.details.scriptPath.nonEmpty ?? "(null)" },
+    Self("STDIN StdIn", "StdIn", 20, details: true) { job, _ in
+      job.record.hasDetails ? job.path(job.record.details.stdinPath).nonEmpty ?? "/dev/null" : nil
+    },
     Self("STDOUT StdOut", "StdOut", 20, details: true) { job, _ in
       job.path(job.record.details.stdoutPath).nonEmpty
     },
@@ -90,16 +94,27 @@ struct JobField: Sendable {
       job.isHeld ? "0.0000000" : "0." + String(5_000_000 + job.task.priority)
     },
     Self("NICE y Nice") { job, _ in String(-job.task.priority) },
-    Self("DEPENDENCY E Dependency", details: true) { job, _ in
-      let all = job.state == .pending ? job.record.details.dependencies : []
-      return all.map(\.slurmText).joined(separator: all.contains(where: \.alternative) ? "?" : ",").nonEmpty
+    Self("DEPENDENCY E Dependency", details: true) { job, _ in job.dependencyText.nonEmpty },
+    Self("REQUEUE Requeue", details: true) { job, _ in
+      job.record.hasDetails ? (job.record.details.mayRequeue ? "1" : "0") : nil
     },
     Self("NODELIST N NodeList", "NodeList", 15) {
       $0.nodeList.nonEmpty ?? ($1.command == .sacct ? "None assigned" : "")
     },
     Self("NODELIST(REASON) R ReasonList") { job, _ in job.reason == "None" ? job.nodeList : "(\(job.reason))"
     },
-    Self("EXEC_HOST B BatchHost") { $0.nodes.first ?? ($1.command == .squeue ? "n/a" : nil) },
+    Self("EXEC_HOST B BatchHost") { job, style in
+      job.nodes.first.map { job.hosts[$0] ?? $0 } ?? (style.command == .squeue ? "n/a" : nil)
+    },
+    Self("REQ_NODES n ReqNodes", details: true) { $0.nodeList(after: "node=", $1) },
+    Self("EXC_NODES x ExcNodes", details: true) { $0.nodeList(after: "node!=", $1) },
+    Self("FEATURES f Feature", "Constraints", 19, details: true) { job, _ in
+      let features = job.record.details.constraints.filter { $0.hasSuffix("=yes") && !$0.contains("!=") }
+      return features.map { $0.dropLast("=yes".count) }.joined(separator: "&").nonEmpty
+    },
+    Self("OVER_SUBSCRIBE h OverSubscribe", details: true) { job, _ in
+      job.record.details.exclusive ? "NO" : "OK"
+    },
     Self("SCHEDNODES Y SchedNodes", forecast: true) { job, _ in HostList.compress(job.forecast.nodes).nonEmpty
     },
   ]
@@ -111,7 +126,9 @@ struct JobField: Sendable {
     },
     Self("START_TIME S StartTime", "Start", 19, forecast: true) { job, style in
       if job.forecast.startMicros > 0 { return style.time(max(job.forecast.startMicros, style.now)) }
-      if job.task.phase == .delayed, style.command != .sacct { return style.time(job.record.beginMicros) }
+      if job.state == .pending, job.record.beginMicros > style.now, style.command != .sacct {
+        return style.time(job.record.beginMicros)
+      }
       return style.time(job.task.startMicros > 0 ? job.task.startMicros : job.task.endMicros)
     },
     Self("END_TIME e EndTime", "End", 19, forecast: true) { job, style in
@@ -154,10 +171,13 @@ struct JobField: Sendable {
     // Slurm leaves these empty in the line of a job, too.
     Self("", "AveCPU AveRSS AveVMSize MaxVMSize MaxDiskRead MaxDiskWrite") { _, _ in nil },
     Self("TRES_PER_NODE b tres-per-node Gres") {
-      $0.gpusPerNode > 0 ? "gres:gpu:\($0.gpusPerNode)" : $1.command == .squeue ? "N/A" : nil
+      $0.gpusPerNode > 0 ? "gres/gpu:\($0.gpusPerNode)" : $1.command == .squeue ? "N/A" : nil
     },
     Self("TRES_ALLOC tres-alloc tres", "ReqTRES") { $0.resourceList($1) },
-    Self("", "AllocTRES") { $0.task.startMicros > 0 ? $0.resourceList($1) : nil },
+    Self("MIN_MEMORY_CPU MinMemoryCPU", details: true) { job, style in
+      job.record.details.memoryBytesPerCpu > 0 ? style.size(job.record.details.memoryBytesPerCpu) : nil
+    },
+    Self("ALLOC_TRES AllocTRES", "AllocTRES") { $0.task.startMicros > 0 ? $0.resourceList($1) : nil },
   ]
 }
 
@@ -166,6 +186,23 @@ extension SlurmJob {
   fileprivate var gpusPerNode: Int64 { Int64(record.gpus.rounded(.up)) }
   fileprivate var memoryBytes: Int64 {
     Int64(min(Double(record.memoryBytes) * Double(record.nodeCount), 0x1p62))
+  }
+
+  fileprivate var dependencyText: String {
+    guard state == .pending else { return "" }
+    let all = record.details.dependencies
+    let words = all.map(\.slurmText) + (record.details.singleton ? ["singleton"] : [])
+    return words.map { $0 + "(unfulfilled)" }.joined(
+      separator: all.contains(where: \.alternative) ? "?" : ","
+    )
+  }
+
+  /// The nodes of the constraint with a prefix.
+  fileprivate func nodeList(after prefix: String, _ style: SlurmStyle) -> String? {
+    let lists = record.details.constraints.filter { $0.hasPrefix(prefix) }.map {
+      String($0.dropFirst(prefix.count))
+    }
+    return HostList.compress(lists.splitAtCommas).nonEmpty ?? (style.command == .squeue ? "" : nil)
   }
 
   fileprivate func limit(_ text: (Int64) -> String) -> String {
@@ -187,12 +224,12 @@ extension Reeve_Api_V1_Dependency {
       case .ended: "afterany"
       default: each ? "aftercorr" : "afterok"
       }
-    return "\(kind):\(jobID.replacing(".", with: "_"))"
+    return "\(kind):\(jobID.replacing(".", with: "_"))" + (taskID == "*" ? "_*" : "")
   }
 }
 
-extension String {
-  var nonEmpty: String? { isEmpty ? nil : self }
+extension Collection {
+  var nonEmpty: Self? { isEmpty ? nil : self }
 }
 
 extension Sequence<String> {

@@ -91,11 +91,8 @@ struct NodeField: Sendable {
     Self("NODES(A/I) A NodeAI", .summary { $0.counts(2) { ($0.usedCPUs.signum(), 1) } }),
     Self("NODES(A/I/O/T) F NodeAIOT", .summary { $0.counts(4) { ($0.usedCPUs.signum(), 1) } }),
     Self("CPUS(A/I/O/T) C CPUsState", .summary { $0.counts(4) { ($0.usedCPUs, $0.cpus) } }),
-    Self("HOSTNAMES n NodeHost", .text { $0.name }),
-    Self(
-      "NODE_ADDR o NodeAddr",
-      .text { $0.address.split(separator: ":").dropLast().joined(separator: ":") }
-    ),
+    Self("HOSTNAMES n NodeHost", .text { $0.host }),
+    Self("NODE_ADDR o NodeAddr", .text { $0.addressHost }),
     Self("STATE t StateCompact", .text { $0.slurmState.short }),
     Self("STATE T StateLong", .text { $0.slurmState.long }),
     Self("STATECOMPLETE StateComplete", .text { $0.slurmState.flags }),
@@ -108,6 +105,16 @@ struct NodeField: Sendable {
       "GRES_USED GresUsed",
       .text { $0.genericResources($0.customResources.merging($0.freeCustomResources) { $0 - $1 }) }
     ),
+    Self(
+      "CFG_TRES CfgTRES",
+      .text { $0.resourceList(cpus: $0.cpus, $0.total.memoryBytes, gpus: $0.gpuCount) }
+    ),
+    Self("ALLOC_TRES AllocTRES", .text { $0.usedResourceList }),
+    Self(
+      "CPU_LOAD O CPUsLoad",
+      .text { $0.hasUsage ? String((100 * $0.usage.load).rounded() / 100) : "N/A" }
+    ),
+    Self("VERSION v Version", .constant(SlurmProgram.version)),
     Self("AVAIL_FEATURES f Features", .text { $0.features }),
     Self("ACTIVE_FEATURES b features_act", .text { $0.features }),
     Self("S:C:T z SocketCoreThread", .text { "\($0.cpus):1:1" }),
@@ -152,7 +159,28 @@ extension Reeve_Api_V1_Node {
     attributes.filter { $0.value == "yes" }.keys.sorted().joined(separator: ",").nonEmpty ?? "(null)"
   }
 
+  fileprivate var gpuCount: Int64 { customResources["gpu", default: 0] }
+
+  fileprivate var usedResourceList: String {
+    guard runningTaskCount > 0 else { return "" }
+    let gpus = gpuCount - freeCustomResources["gpu", default: 0]
+    return resourceList(cpus: usedCPUs, total.memoryBytes - free.memoryBytes, gpus: gpus)
+  }
+
+  fileprivate func resourceList(cpus: Int, _ memoryBytes: Int64, gpus: Int64) -> String {
+    let mebibytes = memoryBytes >> 20
+    let memory = mebibytes > 0 && mebibytes % 1_024 == 0 ? "\(mebibytes >> 10)G" : "\(mebibytes)M"
+    let amounts = "cpu=\(cpus),mem=\(memory),billing=\(cpus)"
+    guard gpus > 0 else { return amounts }
+    return amounts + ",gres/gpu=\(gpus)" + (gpuType.map { ",gres/gpu:\($0)=\(gpus)" } ?? "")
+  }
+
+  /// `--gres=gpu:TYPE:1` requires the attribute `gpu=TYPE`.
+  private var gpuType: String? { attributes["gpu"].flatMap { $0.contains(",") ? nil : $0 } }
+
   fileprivate func genericResources(_ counts: [String: Int64]) -> String {
-    counts.map { "\($0.key):\($0.value)" }.sorted().joined(separator: ",").nonEmpty ?? "(null)"
+    let names = gpuType.map { ["gpu": "gpu:\($0)"] } ?? [:]
+    return counts.map { "\(names[$0.key] ?? $0.key):\($0.value)" }.sorted().joined(separator: ",").nonEmpty
+      ?? "(null)"
   }
 }

@@ -13,7 +13,7 @@ enum Sacct: SlurmCommand {
     case noHeader = "noheader|n"
     case parsable = "parsable|p", parsable2 = "parsable2|P", partition = "partition|r="
     case start = "starttime|S="
-    case states = "state|s=", units = "units=", users = "user|uid|u="
+    case states = "state|s=", units = "units=", users = "user|uid|u=", qos = "qos|q="
     // These change nothing with one cluster and without steps.
     case allocations = "allocations|X", allClusters = "allclusters|L|local|federation"
     case clusters = "clusters|M="
@@ -42,7 +42,6 @@ enum Sacct: SlurmCommand {
     }
     selection.needsDetails = table.columns.contains(where: \.field.needsDetails)
     let client = try await cluster.client()
-    try await selection.dropIgnoredFilters(in: client)
     if selection.users.isEmpty, !arguments.has(.allUsers), !arguments.has(.jobs), getuid() != 0 {
       selection.users = [client.connection.user]
     }
@@ -62,6 +61,9 @@ enum Sacct: SlurmCommand {
     }.filter { $0.step == nil || $0.step == "batch" }
     (selection.users, selection.names) = (arguments.list(.users), arguments.list(.name))
     (selection.partitions, selection.accounts) = (arguments.list(.partition), arguments.list(.accounts))
+    selection.ignoresCase = true
+    selection.qos = arguments.list(.qos)
+    try SlurmCluster.check(names: arguments.list(.clusters))
     selection.nodes = try arguments[.nodes].map { try HostList.expand($0) } ?? []
     selection.states = try SlurmState.all(named: arguments.list(.states))
     if let start = arguments[.start] ?? (arguments.has(.jobs) ? nil : "today") {
@@ -125,6 +127,9 @@ enum Sacct: SlurmCommand {
         format?.replacing(",", with: " ") ?? "JobID JobName Partition Account AllocCPUS State ExitCode"
       ]
     }
+    // With this call, Snakemake looks for `A_I`. Given numbers, it would wait for the tasks of an array forever.
+    let isOfSnakemake = fields == ["JobIdRaw", "State"] && arguments.has(.name)
+    if isOfSnakemake { fields[0] = "JobID" }
     let delimiter = arguments[.delimiter] ?? "|"
     let last = arguments.has(.parsable2) ? "" : arguments.has(.parsable) ? delimiter : nil
     return try SlurmTable(fields: fields, separators: last.map { (delimiter, $0) }) { name in

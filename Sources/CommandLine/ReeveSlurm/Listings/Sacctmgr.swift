@@ -81,9 +81,10 @@ enum Sshare: SlurmCommand {
 /// A table of users with the roles that they may have.
 private struct AssociationList {
   private static let defaults = [
-    "Account": "", "Cluster": SlurmVariable.clusterName, "DefaultAccount": "", "Name": JobField.qos,
+    "Account": "", "Cluster": SlurmVariable.clusterName, "DefaultAccount": "",
+    "Name": SlurmVariable.defaultQOS,
     "Partition": "",
-    "QOS": JobField.qos, "User": "",
+    "QOS": SlurmVariable.defaultQOS, "User": "",
   ]
   private let table: SlurmTable<String>
 

@@ -22,6 +22,7 @@ enum Scontrol: SlurmCommand {
   static let usage = "[OPTIONS] \(verbs.joined(separator: "|")) ..."
 
   static func run(_ arguments: GetoptArguments<Option>, on cluster: SlurmCluster) async throws -> Int32 {
+    try SlurmCluster.check(names: arguments.list(.clusters))
     let (word, words) = (arguments.operands.first ?? "", Array(arguments.operands.dropFirst()))
     guard !["suspend", "resume"].contains(word.lowercased()) else {
       throw SlurmError(
@@ -53,6 +54,7 @@ enum Scontrol: SlurmCommand {
     guard words.count <= 2 else { throw SlurmError(verbatim: "too many arguments for keyword:show") }
     let (word, name) = (words.first ?? "", words.dropFirst().first)
     func write(_ lines: [String]) {
+      let lines = lines.map(\.printable)
       StandardOutput.line(isOneLine ? lines.joined(separator: " ") : lines.joined(separator: "\n   ") + "\n")
     }
     switch try keyword(word, among: entities, or: "invalid entity:\(word) for keyword:show") {
@@ -81,7 +83,7 @@ enum Scontrol: SlurmCommand {
       "AccountingStorageType": "accounting_storage/slurmdbd", "ClusterName": SlurmVariable.clusterName,
       "DependencyParameters": "kill_invalid_depend", "GresTypes": "gpu", "JobRequeue": "1",
       "KillWait": "30 sec",
-      "MaxArraySize": "100001", "MinJobAge": "\(SlurmSelection.endedAgeMax) sec",
+      "MaxArraySize": "\(SlurmVariable.arraySizeMax)", "MinJobAge": "\(SlurmSelection.endedAgeMax) sec",
       "ProctrackType": "proctrack/cgroup", "SchedulerType": "sched/backfill",
       "SelectType": "select/cons_tres",
       "SelectTypeParameters": "CR_CPU_MEMORY", "SLURM_VERSION": SlurmProgram.version,
@@ -95,18 +97,27 @@ enum Scontrol: SlurmCommand {
 
   /// The lines of a job after the first. Braces enclose the name of a field. A line is left out if it has no value.
   private static let jobLines = [
-    "UserId={u}({U})", "Priority={Q} Nice={y} Account={a} QOS={q}", "JobState={T} Reason={r} Dependency={E}",
-    "Restarts={RestartCnt} BatchFlag=1 ExitCode={exit_code}", "RunTime={M} TimeLimit={l} TimeMin=N/A",
-    "SubmitTime={V} EligibleTime={EligibleTime}", "StartTime={S} EndTime={e} Deadline=N/A", "Partition={P}",
-    "NodeList={N}", "BatchHost={B}", "NumNodes={D} NumCPUs={C} NumTasks={NumTasks} CPUs/Task={cpus-per-task}",
-    "TRES={tres}", "MinCPUsNode={c} MinMemoryNode={m}", "Command={o}", "WorkDir={Z}", "Comment={k}",
-    "StdErr={StdErr}", "StdOut={StdOut}", "TresPerNode={b}",
+    "UserId={u}({U}) GroupId={g}({G}) MCS_label=N/A", "Priority={Q} Nice={y} Account={a} QOS={q}",
+    "JobState={T} Reason={r} Dependency={E}",
+    "Restarts={RestartCnt} Requeue={Requeue} BatchFlag=1 ExitCode={exit_code}",
+    "DerivedExitCode={DerivedEC}", "RunTime={M} TimeLimit={l} TimeMin=N/A",
+    "SubmitTime={V} EligibleTime={EligibleTime}", "StartTime={S} EndTime={e} Deadline=N/A",
+    "Partition={P}", "OverSubscribe={h} ReqNodeList={n} ExcNodeList={x} Features={f}", "NodeList={N}",
+    "BatchHost={B}",
+    "NumNodes={D} NumCPUs={C} NumTasks={NumTasks} CPUs/Task={cpus-per-task}", "TRES={tres}", "ReqTRES={tres}",
+    "AllocTRES={AllocTRES}", "MinCPUsNode={c} MinMemoryNode={m}", "MinMemoryCPU={MinMemoryCPU}",
+    "Command={o}", "WorkDir={Z}",
+    "Comment={k}", "StdErr={StdErr}", "StdIn={StdIn}", "StdOut={StdOut}", "TresPerNode={b}",
   ]
 
   private static func showJobs(_ list: String?, in client: ClusterClient, _ write: ([String]) -> Void)
     async throws
   {
-    var selection = SlurmSelection(needsDetails: true, forecastWait: ClusterClient.briefWait)
+    var selection = SlurmSelection(
+      needsDetails: true,
+      needsHosts: true,
+      forecastWait: ClusterClient.briefWait
+    )
     selection.ids = try SlurmJobID.all(in: list.map { [$0] } ?? []) { _ in Squeue.unknownJob }
     selection.includeRecent()
     let (jobs, style) = (try await selection.jobs(in: client), try SlurmStyle(.scontrol))
@@ -136,17 +147,23 @@ enum Scontrol: SlurmCommand {
     async throws
   {
     let nodes = try await client.nodes()
-    let byName = Dictionary(nodes.map { ($0.name, $0) }) { $1 }
+    let wanted = try list.map { try HostList.expand($0) }?.flatMap { name in
+      guard let matches = nodes.named(name).nonEmpty else {
+        throw SlurmError(verbatim: "Node \(name) not found")
+      }
+      return matches
+    }
     let partitions = try await PartitionNodes.all(in: client, nodes: nodes).map {
       (name: $0.partition, nodes: Set($0.nodes.map(\.name)))
     }
     let lines = try [
-      "AvailableFeatures={f}", "ActiveFeatures={b}", "Gres={G}", "NodeAddr={o} NodeHostName={n}",
+      "AvailableFeatures={f}", "ActiveFeatures={b}", "Gres={G}", "GresUsed={GresUsed}",
+      "NodeAddr={o} NodeHostName={n} Version={v}",
       "RealMemory={m} AllocMem={AllocMem} FreeMem={e} Sockets={X} Boards=1",
-      "CfgTRES=cpu={c},mem={m}M,billing={c}", "Reason={E} [{u}@{H}]",
+      "CfgTRES={CfgTRES}", "AllocTRES={AllocTRES}", "Reason={E} [{u}@{H}]",
     ].map { try template($0, NodeField.init(named:)) }
-    for name in try list.map({ try HostList.expand($0) }) ?? byName.keys.sorted() {
-      guard let node = byName[name] else { throw SlurmError(verbatim: "Node \(name) not found") }
+    for node in wanted ?? nodes.sorted(by: { $0.name < $1.name }) {
+      let name = node.name
       let line = PartitionNodes(partition: "", nodes: [node])
       let own = partitions.filter { $0.nodes.contains(name) }.map(\.name)
       let texts = lines.dropLast(node.state == .up ? 1 : 0).map { parts in
@@ -155,8 +172,9 @@ enum Scontrol: SlurmCommand {
       write(
         [
           "NodeName=\(name) CoresPerSocket=1",
-          "CPUAlloc=\(node.usedCPUs) CPUEfctv=\(node.cpus) CPUTot=\(node.cpus)",
-          "State=\(node.slurmState.flags.uppercased()) ThreadsPerCore=1",
+          "CPUAlloc=\(node.usedCPUs) CPUEfctv=\(node.cpus) CPUTot=\(node.cpus) "
+            + "CPULoad=\(try NodeField(named: "O").text(of: line))",
+          "State=\(node.slurmState.flags.uppercased()) ThreadsPerCore=1 TmpDisk=\(node.total.diskBytes >> 20) Weight=1",
           "Partitions=\(own.joined(separator: ","))",
         ] + texts
       )

@@ -21,6 +21,7 @@ enum Sinfo: SlurmCommand {
 
   static func run(_ arguments: GetoptArguments<Option>, on cluster: SlurmCluster) async throws -> Int32 {
     if let word = arguments.operands.first { throw SlurmError("Unrecognized option: \(word)") }
+    try SlurmCluster.check(names: arguments.list(.clusters))
     let partitions = try await PartitionNodes.all(in: cluster.client()).filter {
       !arguments.has(.partition) || arguments.list(.partition).contains($0.partition)
     }
@@ -60,7 +61,8 @@ enum Sinfo: SlurmCommand {
     if states.isEmpty { states = arguments.has(.reasons) ? ["down", "drain"] : ["all"] }
     return { node in
       let (short, long, flags) = node.slurmState
-      return names?.contains(node.name) != false && !arguments.has(short.hasSuffix("*") ? .responding : .dead)
+      return names?.contains(where: { $0 == node.name || node.isOn(host: $0) }) != false
+        && !arguments.has(short.hasSuffix("*") ? .responding : .dead)
         && !states.isDisjoint(with: "all+\(short)+\(long)+\(flags)".split { $0 == "+" || $0 == "*" })
     }
   }

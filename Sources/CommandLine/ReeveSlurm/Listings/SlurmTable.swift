@@ -1,4 +1,5 @@
 import ReeveConsole
+import ReeveModel
 
 /// The layout of a list in one of Slurm's three notations.
 struct SlurmTable<Field> {
@@ -96,7 +97,7 @@ struct SlurmTable<Field> {
     StandardOutput.write { bytes in
       bytes += prefix.utf8
       for column in columns {
-        var text = value(column)
+        var text = value(column).printable
         let room = column.width == 0 ? 0 : column.width - text.unicodeScalars.count
         if room < 0, let mark = column.cutMark {
           text = String(text.unicodeScalars.prefix(column.width - mark.utf8.count)) + mark

@@ -11,8 +11,9 @@ enum Squeue: SlurmCommand {
     case noConvert = "noconvert"
     case nodes = "nodelist|nodes|w=", noHeader = "noheader|h", partition = "partitions|p="
     case sort = "sort|S=", start, states = "states|t=", users = "users|u="
-    // Reeve has one cluster and one class of service, and hides no partitions.
-    case all = "all|a|hide|local|federation|only-job-state", clusters = "clusters|M=", qos = "qos|q="
+    case qos = "qos|q=", reservation = "reservation|R="
+    // Reeve has one cluster, and hides no partitions.
+    case all = "all|a|hide|local|federation|only-job-state", clusters = "clusters|M="
   }
 
   static let usage = "[OPTIONS]"
@@ -26,13 +27,13 @@ enum Squeue: SlurmCommand {
       throw SlurmError("invalid --iterate=\(arguments[.iterate] ?? ""): use seconds")
     }
     selection.needsDetails = table.columns.contains(where: \.field.needsDetails)
+    selection.needsHosts = table.columns.contains { $0.title == "EXEC_HOST" }
     if table.columns.contains(where: \.field.needsForecast) {
       selection.forecastWait = ClusterClient.briefWait
     }
     // Here the user asks for the forecast itself.
     if arguments.has(.start) { selection.forecastWait = ClusterClient.fullWait }
     let client = try await cluster.client()
-    try await selection.dropIgnoredFilters(in: client)
     if arguments.has(.me) { selection.users = [client.connection.user] }
     while true {
       var style = try SlurmStyle(.squeue)
@@ -73,6 +74,9 @@ enum Squeue: SlurmCommand {
     }
     (selection.users, selection.names) = (arguments.list(.users), arguments.list(.name))
     (selection.partitions, selection.accounts) = (arguments.list(.partition), arguments.list(.account))
+    selection.qos = arguments.list(.qos)
+    selection.needsReservation = !arguments.list(.reservation).isEmpty
+    try SlurmCluster.check(names: arguments.list(.clusters))
     selection.nodes = try arguments[.nodes].map { try HostList.expand($0) } ?? []
     selection.states = try SlurmState.all(named: arguments.list(.states))
     if arguments.has(.start), selection.states.isEmpty { selection.states = [.pending] }

@@ -7,9 +7,9 @@ import SwiftProtobuf
 
 /// The nodes, pools and roles of a cluster, as far as a request depends on them.
 package struct ClusterInventory: Sendable {
-  private let nodes: [Reeve_Api_V1_Node]
+  let nodes: [Reeve_Api_V1_Node]
   private let pools: [Reeve_Api_V1_PoolSpec]
-  /// Empty: the cluster has no roles of its own, so it ignores accounts.
+  /// Empty: the cluster has no roles of its own, so accounts are only labels.
   let accounts: Set<String>
 
   package init(for request: SlurmRequest, _ client: ClusterClient) async throws {
@@ -38,14 +38,14 @@ package struct ClusterInventory: Sendable {
     return builtIn.isSuperset(of: roles) ? [] : builtIn.union(roles)
   }
 
-  /// Lost nodes count. Otherwise a job could run elsewhere while its partition is down.
-  var partitions: Set<String> {
-    let lists = (nodes.map(\.attributes) + pools.map(\.attributes)).compactMap { $0["partition"] }
-    return Set(lists.flatMap { $0.split(separator: ",").map(String.init) })
-  }
-
   /// Whether enough nodes, or enough machines of one pool, would suit the task if they were empty.
-  func canHold(_ task: TaskTemplate) -> Bool {
+  func canHold(_ template: TaskTemplate, in partitionList: String?) -> Bool {
+    let lists = (nodes.map(\.attributes) + pools.map(\.attributes)).compactMap { $0["partition"] }
+    let names = [partitionList ?? SlurmVariable.defaultPartition].splitAtCommas
+    var task = template
+    if Set(lists.splitAtCommas).isSuperset(of: names) {
+      task.constraints.append(AttributeConstraint("partition", in: names))
+    }
     let groups = Dictionary(grouping: nodes.filter { $0.state != .lost && $0.suits(task) }) {
       task.sameRack ? $0.rack : ""
     }

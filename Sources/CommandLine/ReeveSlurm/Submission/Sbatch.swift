@@ -95,7 +95,7 @@ enum Sbatch: SlurmCommand {
       forecast = try await cluster.call { try await $0.jobs.forecastNewJob(request, options: $0.options) }
     } catch let refusal as Refusal { throw SlurmError(submission: refusal) }
     let (task, style) = (job.templates[0], try SlurmStyle(.scontrol))
-    let partition = task.constraints.first { $0.attribute == "partition" }?.values.joined(separator: ",")
+    let partition = task[slurm: .partition]
     let start = style.time(forecast.start.likelyTime.wall.microseconds)
     let cpus = (task.resources.cpuMillis + 999) / 1_000 * Int64(task.nodes)
     let nodes = forecast.nodes.isEmpty ? "(null)" : HostList.compress(forecast.nodes)

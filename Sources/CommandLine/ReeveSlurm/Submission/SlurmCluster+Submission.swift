@@ -30,7 +30,7 @@ extension SlurmError {
     let reason =
       switch refusal.code {
       case .unavailable: Self.timeout
-      case _ where refusal.field == "--partition": "Invalid partition name specified"
+      case _ where refusal.field == "partition": "Invalid partition name specified"
       case _ where refusal.field == "--account" || refusal.field.hasSuffix("role"):
         "Invalid account or account/partition combination specified"
       case .exceedsLargestNode, .noMatchingNode: "Requested node configuration is not available"

@@ -13,7 +13,9 @@ extension SlurmRequest {
     "ERROR": .error, "EXCLUSIVE": .exclusive, "EXPORT": .export, "GPUS": .gpus, "GPUS_PER_NODE": .gpusPerNode,
     "GPUS_PER_TASK": .gpusPerTask, "GRES": .gres, "INPUT": .input, "JOB_NAME": .jobName,
     "MEM_PER_CPU": .memPerCPU, "MEM_PER_GPU": .memPerGPU, "MEM_PER_NODE": .mem, "NO_REQUEUE": .noRequeue,
-    "OPEN_MODE": .openMode, "OUTPUT": .output, "PARTITION": .partition, "REQ_SWITCH": .switches,
+    "OPEN_MODE": .openMode, "OUTPUT": .output, "PARTITION": .partition, "QOS": .qos,
+    "RESERVATION": .reservation,
+    "REQ_SWITCH": .switches,
     "REQUEUE": .requeue, "SIGNAL": .signal, "TIMELIMIT": .time, "WAIT": .wait,
   ]
 
@@ -67,13 +69,16 @@ extension SlurmRequest {
     job.templates = [task]
     do {
       try request.allocation.complete()
-      for case let notice? in [request.allocation.nodesNotice, mailNotice] {
-        SlurmProgram.notice("warning: \(notice)")
-      }
       let inventory =
         request.needsInventory ? try await ClusterInventory(for: request, cluster.client()) : nil
       try request.apply(to: &job, submittedIn: context.directory ?? task.directory, inventory)
     } catch let refusal as Refusal { throw SlurmError(submission: refusal) }
+    if let last = job.arrays.first?.runs.map(\.last).max(), last >= SlurmVariable.arraySizeMax {
+      let problem =
+        "index \(last) isn't below MaxArraySize (\(SlurmVariable.arraySizeMax)); use `reeve submit --array`"
+      throw SlurmError(submission: "Invalid job array specification", after: problem)
+    }
+    for text in request.warnings { SlurmProgram.notice("warning: \(text)") }
     return job
   }
 

@@ -1,4 +1,5 @@
 import Glibc
+import ReeveAPI
 package import ReeveConsole
 package import ReeveJobFile
 package import ReeveModel
@@ -7,7 +8,7 @@ package import ReeveModel
 extension SlurmRequest {
   package var needsInventory: Bool { dependsOnNodes || self[.account] != nil }
   var dependsOnNodes: Bool {
-    self[.partition] != nil || !allocation.largerNodeCounts.isEmpty
+    self[.nodelist] != nil || self[.exclude] != nil || !allocation.largerNodeCounts.isEmpty
   }
 
   package var variableChoice: VariableChoice { exports.exportsAll ? .allButSlurm : .none }
@@ -25,16 +26,18 @@ extension SlurmRequest {
   ///   - job: the job, with its name and directory.
   ///   - directory: the directory of the submission. `nil`: the sandbox has a copy of it.
   ///   - inventory: the cluster. `nil`: the options that depend on it are left out.
-  /// - Throws: a refusal with the field `--partition` or `--account` if the cluster lacks it.
+  /// - Throws: a refusal with the field `--account` if the cluster lacks it.
   package mutating func apply(
     to job: inout JobSpec,
     submittedIn directory: String?,
     _ inventory: ClusterInventory?
   ) throws {
-    notices += [allocation.nodesNotice, warningNotice, mailNotice].compactMap { $0 }
+    if let notice = allocation.nodesNotice { warnings.append(notice) }
+    if let warningNotice, time == nil { notices.append(warningNotice) }
+    if let warningNotice, time != nil { warnings.append(warningNotice) }
     if let inventory {
       job.role = try role(among: inventory.accounts) ?? job.role
-      job.templates[0].constraints += try partitionConstraints(among: inventory.partitions)
+      resolveNodeNames(among: inventory.nodes)
       spread(job.templates[0], over: inventory)
     }
     job.isHeld = job.isHeld || self[.hold] != nil
@@ -70,10 +73,20 @@ extension SlurmRequest {
     )
   }
 
-  private func applyMail(to rule: inout NotifyRule) {
-    if rule.events.isEmpty, !mailEvents.isEmpty { (rule.events, rule.isLenient) = (mailEvents, rule.isEmpty) }
+  /// Scripts from other people often have a placeholder as their address.
+  private mutating func applyMail(to rule: inout NotifyRule) {
+    if rule.events.isEmpty, !mailEvents.isEmpty {
+      rule.isBestEffort = rule.isEmpty
+      rule.events = mailEvents
+    }
     guard !rule.events.isEmpty, rule.recipients.isEmpty, let users = self[.mailUser] else { return }
-    rule.recipients = [users.value].splitAtCommas
+    do throws(Refusal) {
+      try MailAddress.validate([users.value].splitAtCommas, field: "")
+      rule.recipients = [users.value].splitAtCommas
+    } catch {
+      warnings.append(users.notice("is ignored: \(error.message)"))
+      if rule.isBestEffort { rule = NotifyRule() }
+    }
   }
 
   private func applied(to template: TaskTemplate) -> TaskTemplate {
@@ -95,14 +108,10 @@ extension SlurmRequest {
     return task
   }
 
-  /// A cluster without roles of its own ignores the account, so that scripts from other sites run.
-  private mutating func role(among roles: Set<String>) throws(Refusal) -> String? {
-    guard let account = self[.account] else { return nil }
-    guard !roles.isEmpty else {
-      notices.append(account.notice("is ignored: the cluster has no roles of its own"))
-      return nil
-    }
-    guard roles.contains(account.value) else {
+  /// A cluster without roles of its own only stores the account, so that scripts from other sites run.
+  private func role(among roles: Set<String>) throws(Refusal) -> String? {
+    guard let account = self[.account], !roles.isEmpty else { return nil }
+    guard let role = [account.value, account.value.lowercased()].first(where: roles.contains) else {
       throw Refusal(
         .invalid,
         field: "--account",
@@ -110,30 +119,20 @@ extension SlurmRequest {
         hint: "list all roles with `reeve roles`"
       )
     }
-    return account.value
+    return role
   }
 
-  /// The default partition has all nodes, unless some name it.
-  private mutating func partitionConstraints(among partitions: Set<String>) throws(Refusal)
-    -> [AttributeConstraint]
-  {
-    guard let partition = self[.partition] else { return [] }
-    guard !partitions.isEmpty else {
-      notices.append(partition.notice("is ignored: the cluster has no partitions"))
-      return []
+  /// Replaces the names of machines by those of their nodes.
+  private mutating func resolveNodeNames(among nodes: [Reeve_Api_V1_Node]) {
+    allocation.replaceNames(of: .nodelist) { nodes.named($0).map(\.name).nonEmpty ?? [$0] }
+    var unknown: [String] = []
+    allocation.replaceNames(of: .exclude) { name in
+      let matches = nodes.excluded(by: name)
+      if matches.isEmpty { unknown.append(name) }
+      return matches.map(\.name).nonEmpty ?? [name]
     }
-    let names = partition.value.split(separator: ",").map(String.init)
-    let known = partitions.union([SlurmVariable.defaultPartition])
-    if let unknown = names.first(where: { !known.contains($0) }) {
-      let list = known.sorted().joined(separator: ", ")
-      throw Refusal(
-        .invalid,
-        field: "--partition",
-        "invalid partition specified: \(unknown)",
-        hint: "use one of: \(list)"
-      )
-    }
-    return partitions.isSuperset(of: names) ? [AttributeConstraint("partition", in: names)] : []
+    guard let first = unknown.first, let argument = self[.exclude] else { return }
+    warnings.append(argument.notice("names the unknown node \(first.quoted)"))
   }
 
   /// Chooses the fewest nodes that can hold the processes.
@@ -143,7 +142,7 @@ extension SlurmRequest {
     let fewest = ([allocation.nodes] + counts).first { count in
       var request = self
       request.allocation.nodeOverride = count
-      return inventory.canHold(request.applied(to: task))
+      return inventory.canHold(request.applied(to: task), in: self[.partition]?.value)
     }
     guard let fewest else {
       return notices.append("no set of nodes can hold the script's \(processes) processes")
@@ -168,6 +167,18 @@ extension SlurmRequest {
     return files
   }
 
+  /// The settings that only the script's variables record. As in Slurm, accounts and QOS are in lower case.
+  private func labels(of job: JobSpec) -> [SlurmVariable: String?] {
+    let constraint = job.templates[0].constraints.first { $0.attribute == "partition" && !$0.isNegated }
+    let partition = constraint?.values.joined(separator: ",") ?? self[.partition]?.value
+    return [
+      .partition: partition ?? SlurmVariable.defaultPartition,
+      .account: job.role.isEmpty ? self[.account]?.value.lowercased() : nil,
+      .qos: self[.qos]?.value.lowercased() ?? SlurmVariable.defaultQOS,
+      .openMode: self[.openMode].map { _ in appendsOutput ? "a" : "t" },
+    ]
+  }
+
   private func variables(of job: JobSpec, submittedIn directory: String?) throws -> [TaskTemplate.Variable] {
     var values: [String: String] = [:]
     for entry in exports.names {
@@ -181,6 +192,8 @@ extension SlurmRequest {
       replacesCPUs: allocation.cpuMillisOverride != nil,
       directory: directory
     )
+    for (variable, value) in labels(of: job) { values[variable.rawValue] = value.map(Placeholders.escaping) }
+    values[SlurmVariable.stdin.rawValue] = path(input, in: job)
     for variable in generated + job.templates[0].environment { values[variable.name] = variable.value }
     return values.map { TaskTemplate.Variable(name: $0.key, value: $0.value) }.sorted { $0.name < $1.name }
   }

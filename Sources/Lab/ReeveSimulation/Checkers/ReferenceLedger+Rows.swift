@@ -27,6 +27,8 @@ extension ReferenceLedger {
   struct LedgerDependency: Sendable {
     var targets: [Int]
     var wholeJob: JobID?
+    /// Whether a failure counts only when all targets have ended.
+    var awaitsEnd = false
     var kind: DependencyKind
 
     var condition: DependencyKind.Condition { kind.condition }

@@ -2,12 +2,12 @@ import ReeveModel
 
 /// The state that follows from durable entries, computed simply and without the master's own tables.
 struct ReferenceLedger: Sendable {
-  private(set) var jobs: [JobID: LedgerJob] = [:]
+  var jobs: [JobID: LedgerJob] = [:]
   /// The jobs of frameworks, which place their own tasks without a policy.
   private(set) var frameworkJobs: Set<JobID> = []
-  private var parts: [JobNumber: LedgerPart] = [:]
+  var parts: [JobNumber: LedgerPart] = [:]
   /// All tasks in the order of their numbers, which begin at 1.
-  private(set) var tasks: [LedgerTask] = []
+  var tasks: [LedgerTask] = []
   private(set) var gangs: [TaskNumber: LedgerGang] = [:]
   private(set) var highestAttempt = AttemptID.none
   private(set) var highestTerm = Term(0)
@@ -65,7 +65,7 @@ struct ReferenceLedger: Sendable {
     tasks[number - 1].dependents + (jobs[tasks[number - 1].job]?.dependents ?? [])
   }
 
-  private mutating func updateUrgencies() {
+  mutating func updateUrgencies() {
     urgencies = tasks.indices.map { min(tasks[$0].priority, users[tasks[$0].user]?.limits.priority ?? .max) }
     var blockedTasks = tasks.indices.filter { tasks[$0].state == .blocked }
     while let i = blockedTasks.popLast() {
@@ -97,6 +97,13 @@ struct ReferenceLedger: Sendable {
   }
 
   mutating func apply(_ entry: JournalEntry) {
+    record(entry)
+    for part in parts.values.filter(\.spec.isSingleton).sorted(by: { $0.firstTask < $1.firstTask }) {
+      for number in part.tasks { queueIfReady(number) }
+    }
+  }
+
+  private mutating func record(_ entry: JournalEntry) {
     switch entry {
     case .termBegan(let term): highestTerm = max(highestTerm, term)
     case .jobSubmitted(let job): add(job)
@@ -128,7 +135,8 @@ struct ReferenceLedger: Sendable {
       updateUrgencies()
     case .endOrdered(let numbers, let reason): for number in numbers { orderEnd(number.index - 1, reason) }
     case .held(let runs): for task in tasks(in: runs) { tasks[task.index - 1].isHeld = true }
-    case .released(let runs): for task in tasks(in: runs) { tasks[task.index - 1].isHeld = false }
+    case .released(let runs): release(tasks(in: runs))
+    case .jobAmended(let amendment): amend(amendment)
     case .prioritySet(let runs, let priority):
       for task in tasks(in: runs) { tasks[task.index - 1].priority = priority }
       updateUrgencies()
@@ -229,7 +237,7 @@ struct ReferenceLedger: Sendable {
     for index in 0..<layout.count {
       let entry = layout.entry(at: index)
       let template = templates[Int(spec.taskTemplates[entry])]
-      let edges = edges(of: index, entry, of: job, first, layout)
+      let edges = edges(of: index, in: part, job.externalTargets)
       let array = layout.array(at: index)
       let amounts = template.shape.amounts
       var task = LedgerTask(
@@ -253,50 +261,13 @@ struct ReferenceLedger: Sendable {
       task.mayWait = array.map { spec.arrays[$0].parallel > 0 } ?? false
       tasks.append(task)
     }
-    for i in part.tasks {
-      for edge in tasks[i - 1].edges {
-        for target in edge.targets { tasks[target - 1].dependents.append(i) }
-        if let targetJob = edge.wholeJob { jobs[targetJob]?.dependents.append(i) }
-      }
-    }
+    indexDependents(of: part)
     for i in part.tasks { queueIfReady(i) }
     unfinishedCount += layout.count
     updateUrgencies()
   }
 
-  private func edges(
-    of index: Int,
-    _ entry: Int,
-    of job: SubmittedJob,
-    _ first: Int,
-    _ layout: TaskLayout
-  ) -> [LedgerDependency] {
-    var edges: [LedgerDependency] = []
-    for edge in job.spec.dependencyRange(entry) {
-      let kind = job.spec.dependencyKind(edge)
-      let targets = layout.indices(ofEntry: Int(job.spec.dependencies[edge]))
-      let element = targets.lowerBound + index - layout.indices(ofEntry: entry).lowerBound
-      let indices = kind.isEach ? element..<element + 1 : targets
-      edges.append(LedgerDependency(targets: indices.map { first + $0 }, kind: kind))
-    }
-    for (external, target) in zip(job.spec.externalDependencies, job.externalTargets)
-    where Int(external.entry) == entry {
-      var edge = LedgerDependency(targets: [], kind: external.kind)
-      let firstTargetTask = parts[target.job]?.firstTask ?? 1
-      let element = target.indices.lowerBound + index - layout.indices(ofEntry: entry).lowerBound
-      if target.isWhole {
-        edge.wholeJob = external.job.plain
-      } else if external.kind.isEach {
-        edge.targets = [firstTargetTask + element]
-      } else {
-        edge.targets = target.indices.map { firstTargetTask + $0 }
-      }
-      edges.append(edge)
-    }
-    return edges
-  }
-
-  private mutating func queueIfReady(_ number: Int) {
+  mutating func queueIfReady(_ number: Int) {
     guard tasks[number - 1].state == .blocked, isReady(tasks[number - 1]) else { return }
     tasks[number - 1].state = .queued
     tasks[number - 1].wasReady = true

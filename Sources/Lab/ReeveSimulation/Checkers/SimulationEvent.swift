@@ -191,6 +191,7 @@ extension InvariantChecks {
       if !ledger.tasksAtLimit.isEmpty { tally[.passedLimitedUser] += 1 }
       tally[.inherited] += tasks.count { urgencies[$0.index - 1] > ledger.tasks[$0.index - 1].priority }
     case .termBegan, .started, .nodePlaced, .nodeMarked, .nodeResumed, .windowsSet, .filesDeleted,
+      .jobAmended,
       .filesRecorded,
       .dataSetsPinned, .dataSetRecorded,
       .nodeKept, .nodeReset, .versionSet,

@@ -114,7 +114,8 @@ extension World {
       switch entry {
       case .assigned(_, let first, _) where !hasReservations:
         observe(.assignedWithoutReservations(first: first))
-      case .calledOff, .endOrdered, .held, .prioritySet, .resized, .seriesBegan, .policySet, .roleSet,
+      case .calledOff, .endOrdered, .held, .prioritySet, .jobAmended, .resized, .seriesBegan, .policySet,
+        .roleSet,
         .limitChanged,
         .nodeDrained, .nodeResumed, .windowsSet, .filesDeleted,
         .nodePlaced, .rackGranted:

@@ -39,12 +39,13 @@ extension JobArchive {
     let sql = """
       SELECT number, user, name, submitted, ended, summary, summary_checksum FROM jobs INDEXED BY jobs_whole
       WHERE head = 0 AND number >= ?1 AND +number > (SELECT iif(is_complete = 1, 0, outdated) FROM status)
-        AND (?2 = '' OR ?2 = user) AND (?3 = '' OR ?3 = name) AND +submitted < ?4 AND ended >= ?5
+        AND (?2 = '' OR ?2 = user) AND (?3 = '' OR ?3 = name COLLATE NOCASE) AND +submitted < ?4 AND ended >= ?5
       ORDER BY number LIMIT \(Self.summaryBatch)
       """
     let values: [Value] = [
       Value(query.job.rawValue), .text(query.users.count == 1 ? query.users.joined() : ""),
-      .text(query.names.count == 1 ? query.names.joined() : ""), Value(query.until.microseconds),
+      .text(query.names.count == 1 && query.names.joined().allSatisfy(\.isASCII) ? query.names.joined() : ""),
+      Value(query.until.microseconds),
       Value(query.since?.microseconds ?? 0),
     ]
     return try read { database in

@@ -91,7 +91,7 @@ extension NotifyRule {
       among: MessageEvent.ofJobs,
       field: "notify.events"
     )
-    isLenient = spec.lenient && !isEmpty
+    isBestEffort = spec.bestEffort && !isEmpty
   }
 }
 

@@ -72,7 +72,13 @@ struct SlurmCommands: Sendable {
     let (user, group) = (account?.user ?? getuid(), account?.groups.first ?? getgid())
     let gpus =
       spawn.units.gpuIDs.isEmpty ? [] : ["SLURM_JOB_GPUS=\(spawn.units.gpuIDs.joined(separator: ","))"]
-    return nodeVariables + fromMaster + gpus + ["SLURM_JOB_UID=\(user)", "SLURM_JOB_GID=\(group)"]
+    let start = WallTime.machine.wholeSeconds
+    // As in Slurm, a job without a time limit seems to end after a year.
+    let limit = spawn.template.timeLimit ?? .seconds(365 * 86_400)
+    let times = [
+      "SLURM_JOB_START_TIME=\(start)", "SLURM_JOB_END_TIME=\(start + limit.microseconds / 1_000_000)",
+    ]
+    return nodeVariables + fromMaster + gpus + times + ["SLURM_JOB_UID=\(user)", "SLURM_JOB_GID=\(group)"]
   }
 
   /// Puts the commands before all other programs.

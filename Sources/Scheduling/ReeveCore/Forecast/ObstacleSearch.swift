@@ -81,7 +81,10 @@ struct ObstacleSearch {
     let index = job.taskIndex(task)
     let (entry, run) = (job.layout.entry(at: index), job.states.run(in: index..<index + 1))
     guard run.state == .blocked, !run.isHeld else { return nil }
-    var targets = job.eachDependencies(ofEntry: entry).map { $0.target(of: index) }
+    var targets = job.eachDependencies(ofEntry: entry).map { cluster.state.jobs.target(of: index, along: $0) }
+    if let other = cluster.state.singletons.obstacle(to: job.number, in: cluster.state.jobs) {
+      targets.append(.whole(other))
+    }
     for edge in job.spec.dependencyRange(entry) where !job.spec.dependencyKind(edge).isEach {
       targets.append(
         ExternalTarget(job.layout.indices(ofEntry: Int(job.spec.dependencies[edge])), of: job.number)

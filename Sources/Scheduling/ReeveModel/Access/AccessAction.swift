@@ -104,7 +104,7 @@ extension OperatorCommand {
   package var action: AccessAction {
     switch self {
     case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget,
-      .removeFramework, .requeue, .signal:
+      .removeFramework, .requeue, .signal, .update:
       .manageJob
     case .policy, .policyChange, .role, .forgetRole, .user, .drain, .windows, .resume, .moveRack, .moveNodes,
       .confirmUpgrade, .pools:
@@ -126,7 +126,7 @@ extension OperatorCommand {
     case .release: ("release", tasks)
     case .priority: ("set-priority", tasks)
     case .retry: ("retry", tasks)
-    case .requeue, .signal: (journalName, tasks)
+    case .requeue, .signal, .update: (journalName, tasks)
     case .resize: ("resize", tasks)
     case .timeLimit: ("set-time-limit", tasks)
     case .close: ("close", tasks)

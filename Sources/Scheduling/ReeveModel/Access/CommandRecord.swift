@@ -24,6 +24,7 @@ extension OperatorCommand {
     case .retry: "retry"
     case .requeue: "requeue"
     case .signal: "signal"
+    case .update: "update"
     case .resize, .timeLimit: "resize"
     case .close: "close"
     case .deleteFiles: "delete"

@@ -29,9 +29,9 @@ package struct DependencyKind: Hashable, Sendable {
   package var isEach: Bool
   /// Whether one of the entry's dependencies with this flag suffices.
   package var isAlternative = false
-  /// Whether an unknown target counts as met, and `isEach` applies only to arrays with equal indices.
-  package var isLenient = false
-  /// Whether the master has added the dependency, for `JobSpec.isSingleton`.
+  /// Whether an unknown target counts as met, and `isEach` pairs tasks by their indices instead of their positions.
+  package var followsSlurm = false
+  /// Whether the master has added the dependency, for the earlier runs of a schedule.
   package var isImplied = false
 
   package init(_ condition: Condition = .succeeded, isEach: Bool = false) {
@@ -55,21 +55,37 @@ package struct DependencyKind: Hashable, Sendable {
     self.condition = condition
   }
 
+  /// The parts of `code`.
+  private enum Mask {
+    static let condition: UInt8 = 0b111
+    static let each: UInt8 = 1 << 3
+    static let alternative: UInt8 = 1 << 4
+    static let slurm: UInt8 = 1 << 5
+    static let implied: UInt8 = 1 << 6
+    static let unused: UInt8 = 1 << 7
+  }
+
   /// The kind as one byte for columns. 0: the default, `succeeded`.
   package var code: UInt8 {
-    func bit(_ isSet: Bool, _ value: UInt8) -> UInt8 { isSet ? value : 0 }
-    return condition.rawValue | bit(isEach, 8) | bit(isAlternative, 16) | bit(isLenient, 32)
-      | bit(isImplied, 64)
+    func bit(_ isSet: Bool, _ mask: UInt8) -> UInt8 { isSet ? mask : 0 }
+    return condition.rawValue | bit(isEach, Mask.each) | bit(isAlternative, Mask.alternative)
+      | bit(followsSlurm, Mask.slurm) | bit(isImplied, Mask.implied)
   }
 
   package init?(code: UInt8) {
-    guard code < 128, let condition = Condition(rawValue: code & 7) else { return nil }
-    self.init(condition, isEach: code & 8 != 0)
-    (isAlternative, isLenient, isImplied) = (code & 16 != 0, code & 32 != 0, code & 64 != 0)
+    guard code & Mask.unused == 0, let condition = Condition(rawValue: code & Mask.condition) else {
+      return nil
+    }
+    self.init(condition, isEach: code & Mask.each != 0)
+    isAlternative = code & Mask.alternative != 0
+    followsSlurm = code & Mask.slurm != 0
+    isImplied = code & Mask.implied != 0
   }
 
   /// Whether the kind works only for a target in another job.
-  package var needsOtherJob: Bool { code >= 16 || !Condition.withinJob.contains(condition) }
+  package var needsOtherJob: Bool {
+    isAlternative || followsSlurm || isImplied || !Condition.withinJob.contains(condition)
+  }
 
   /// Whether the master evaluates the dependency anew at each change, because a count of unmet edges can't express it.
   package var isReevaluated: Bool { isAlternative || condition == .started }

@@ -21,7 +21,7 @@ package struct JobSpec: Hashable, Sendable {
   package var mayWaitForNodes: Bool
   /// Whether tasks can be added until the job is closed. An open job may start empty.
   package var isOpen: Bool
-  /// Whether the job waits for the end of its user's earlier jobs with the same name.
+  /// Whether the job waits for its user's other jobs with the same name. See `SingletonTable`.
   package var isSingleton = false
   /// Name of this addition to the open job `id`, so that repeated submissions are recognised.
   ///
@@ -70,11 +70,11 @@ package struct JobSpec: Hashable, Sendable {
   /// Number of tasks in all entries.
   package var count: Int { arrays.reduce(entryCount) { $0 + $1.count - 1 } }
 
-  package var hasDependencies: Bool { !dependencies.isEmpty || !externalDependencies.isEmpty }
+  package var hasDependencies: Bool { !dependencies.isEmpty || !externalDependencies.isEmpty || isSingleton }
 
   /// Whether a repeated request describes the same tasks.
   ///
-  /// A script can repeat an addition from another terminal. The master adds and removes lenient dependencies.
+  /// A script can repeat an addition from another terminal. The master adapts the dependencies of Slurm.
   package func isSame(as other: JobSpec) -> Bool { comparable == other.comparable }
 
   private var comparable: JobSpec {
@@ -82,7 +82,7 @@ package struct JobSpec: Hashable, Sendable {
     job.key = ""
     job.boxedFiles = .absent
     (job.notes.submitDirectory, job.notes.scriptPath) = ("", "")
-    job.externalDependencies.removeAll { $0.kind.isLenient }
+    job.externalDependencies.removeAll { $0.kind.followsSlurm }
     for i in job.templates.indices {
       job.templates[i].inheritedEnvironment = templates[i].effectiveInheritance
     }

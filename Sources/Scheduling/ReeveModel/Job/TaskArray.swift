@@ -82,6 +82,24 @@ package struct TaskArray: Hashable, Sendable {
     return start..<max(start, firstElement { UInt64($0) > UInt64(bounds.upperBound) })
   }
 
+  /// The longest prefix of some positions whose tasks all have consecutive counterparts in another array, or none.
+  /// - Returns: The prefix, and the position of the first counterpart. `nil`: the other array lacks these indices.
+  package func counterparts(of elements: Range<Int>, in other: TaskArray) -> (
+    elements: Range<Int>, first: Int?
+  ) {
+    let firstIndex = index(elements.lowerBound)
+    let next = other.firstElement { $0 >= firstIndex }
+    guard next < other.count else { return (elements, nil) }
+    let nextIndex = other.index(next)
+    guard nextIndex == firstIndex else {
+      return (elements.clamped(to: 0..<firstElement { $0 >= nextIndex }), nil)
+    }
+    let own = run(containing: elements.lowerBound)
+    let others = other.run(containing: next)
+    let common = min(Int(own.run.count) - own.offset, Int(others.run.count) - others.offset)
+    return (elements.prefix(own.run.step == others.run.step ? common : 1), next)
+  }
+
   /// The first position whose index satisfies `predicate`. All later ones must satisfy it, too.
   private func firstElement(where predicate: (UInt32) -> Bool) -> Int {
     let run = runs.partitioningIndex { predicate(UInt32($0.last)) }

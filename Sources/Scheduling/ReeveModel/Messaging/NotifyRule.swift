@@ -33,8 +33,8 @@ package struct NotifyRule: Hashable, Sendable {
   package var channel = ""
   /// Mail addresses, or only their local parts. Empty: the user.
   package var recipients: [String] = []
-  /// Whether a missing channel only causes a warning, as for Slurm's options.
-  package var isLenient = false
+  /// Whether a missing channel or a foreign address only causes a warning, as for Slurm's options.
+  package var isBestEffort = false
 
   package init(channel: String = "", recipients: [String] = []) {
     (self.channel, self.recipients) = (channel, recipients)

@@ -152,6 +152,15 @@ package struct Placeholders: Sendable {
     return String(decoding: escaped, as: UTF8.self)
   }
 
+  /// Reverses `escaping`.
+  static func unescaping(_ word: String) -> String {
+    let percent = UInt8(ascii: "%")
+    guard word.utf8.contains(percent) else { return word }
+    let bytes = Array(word.utf8)
+    let kept = bytes.indices.filter { bytes[$0] != percent || name(atStartOf: bytes[($0 + 1)...]) == nil }
+    return String(decoding: kept.map { bytes[$0] }, as: UTF8.self)
+  }
+
   /// The files that a task reads. Without the master's binding, names stay unbound, and patterns are left out.
   /// - Throws: a refusal if a name is invalid.
   package func names(ofInputs inputs: [String], in fileID: JobID) throws(Refusal) -> [DataName] {

@@ -1,4 +1,4 @@
-/// New resources for a task.
+/// New resources or other settings for a task.
 package struct ResourceChange: Hashable, Sendable {
   package enum Amount: Hashable, Sendable {
     case to(Int64)
@@ -39,6 +39,12 @@ package struct ResourceChange: Hashable, Sendable {
   package var nodes: Int?
   /// The attribute whose constraints are removed. `nil`: none.
   package var droppedConstraint: String?
+  /// `nil`: unchanged.
+  package var beginTime: WallTime?
+  /// Each one replaces those with its attribute and its sign. One without values only removes them.
+  package var constraints: [AttributeConstraint] = []
+  /// Sorted by name. They replace those with the same names.
+  package var variables: [TaskTemplate.Variable] = []
 
   package init(cpuMillis: Amount? = nil, memory: Amount? = nil, disk: Amount? = nil, time: Amount? = nil) {
     self.cpuMillis = cpuMillis
@@ -141,6 +147,15 @@ extension TaskTemplate {
     }
     template.nodes = change.nodes ?? nodes
     if let name = change.droppedConstraint { template.constraints.removeAll { $0.attribute == name } }
+    template.beginTime = change.beginTime ?? beginTime
+    for new in change.constraints {
+      template.constraints.removeAll { $0.attribute == new.attribute && $0.isNegated == new.isNegated }
+      if !new.values.isEmpty { template.constraints = (template.constraints + [new]).normalised }
+    }
+    for new in change.variables {
+      template.environment.removeAll { $0.name == new.name }
+      template.environment.insert(new, at: template.environment.count { $0.name < new.name })
+    }
     template.updateSlurmAmounts(after: change)
     // A constraint that follows from the time limit changes with it.
     guard change.time != nil, let timeLimit,

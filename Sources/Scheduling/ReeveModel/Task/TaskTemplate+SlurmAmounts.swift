@@ -5,6 +5,11 @@ extension TaskTemplate {
     environment.last { $0.name == name }.flatMap { Int64($0.value.prefix(while: \.isNumber)) } ?? 1
   }
 
+  /// `nil`: the task lacks the variable.
+  package subscript(slurm variable: SlurmVariable) -> String? {
+    environment.last { $0.name == variable.rawValue }.map { Placeholders.unescaping($0.value) }
+  }
+
   /// The variables for the request on each node. `processes` share its CPUs. `nil`: the script divides them.
   package func slurmAmounts(nodes: Int64, processes: Int64?) -> [String: String] {
     var values: [String: String] = [:]

@@ -14,6 +14,7 @@ package enum OperatorCommand: Hashable, Sendable {
   case signal(TaskSignal)
   /// Changes the request of pending tasks.
   case resize(ResourceChange)
+  indirect case update(SettingsChange)
   /// Records the time limit that the nodes of running tasks have accepted.
   case timeLimit(TimeSpan)
   /// Closes an open job. It ends with its last task.
@@ -65,7 +66,7 @@ package enum OperatorCommand: Hashable, Sendable {
       .removeNode, .pools, .channel, .confirmUpgrade:
       true
     case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget,
-      .requeue, .signal:
+      .requeue, .signal, .update:
       false
     }
   }

@@ -12,6 +12,7 @@ package struct TaskSpan: Hashable, Sendable {
     package var job = JobID("")
     package var serial: UInt64 = 0
     package var jobName = "", user = "", role = "", comment = "", name = "", directory = "", partition = ""
+    package var account = "", qos = ""
     package var submitted = WallTime.none, beginTime = WallTime.none
     /// Whether the job has other entries, or can get them.
     package var isPartial = false
@@ -26,9 +27,13 @@ package struct TaskSpan: Hashable, Sendable {
   }
 
   package struct Details: Hashable, Sendable {
-    package var scriptPath = ""
+    package var scriptPath = "", stdinPath = ""
     package var outputFiles = OutputFiles.none
     package var dependencies: [ExternalDependency] = []
+    package var constraints: [AttributeConstraint] = []
+    package var isSingleton = false, isExclusive = false, mayRunAgain = true
+    /// In MiB. 0: the memory isn't requested per CPU.
+    package var memoryPerCPU: Int64 = 0
     package var processes: Int64 = 1, processCPUs: Int64 = 1
 
     package init() {}
@@ -73,9 +78,11 @@ package struct SpanQuery: Hashable, Sendable {
   package init() {}
 
   /// `ended` is `.none` for an unfinished job.
-  package func admits(user: String, name: String, submitted: WallTime, ended: WallTime) -> Bool {
+  /// `name` is `nil` if the job's tasks may have their own names.
+  package func admits(user: String, name: String?, submitted: WallTime, ended: WallTime) -> Bool {
     (ended == .none || since.map { $0 <= ended } == true) && submitted < until
-      && (users.isEmpty || users.contains(user)) && (names.isEmpty || names.contains(name))
+      && (users.isEmpty || users.contains(user))
+      && (names.isEmpty || name.map { names.contains($0.lowercased()) } != false)
   }
 }
 

@@ -64,6 +64,13 @@ package struct SlurmAllocation: Sendable {
     }
   }
 
+  /// Replaces each name in `--nodelist` or `--exclude`.
+  package mutating func replaceNames(of option: SlurmOption, by names: (String) -> [String]) {
+    guard let old = demands[option]?.constraints.first else { return }
+    let new = AttributeConstraint(old.attribute, in: old.values.flatMap(names), isNegated: old.isNegated)
+    demands[option] = NodeDemand(constraints: [new])
+  }
+
   /// Turns `--ntasks-per-gpu` into a number of processes, or with `--ntasks` alone into a number of GPUs.
   private mutating func deriveTasksFromGPUs() throws(Refusal) {
     guard let option = tasksPerGPUOption else { return }

@@ -22,7 +22,7 @@ extension SlurmArgument {
   ]
 
   /// Reads a list such as `afterok:1:2,singleton`. With `?` in place of the commas, one of its jobs suffices.
-  func dependencies() throws(Refusal) -> SlurmDependencies {
+  package func dependencies() throws(Refusal) -> SlurmDependencies {
     let isAlternative = value.contains("?")
     var result = SlurmDependencies()
     for part in value.split(whereSeparator: { $0 == "," || $0 == "?" }) {
@@ -63,8 +63,8 @@ extension SlurmArgument {
     let numbers = parts.compactMap { UInt64($0)?.description }
     var kind = kind
     // Slurm has no chosen IDs, so an unknown one is a mistake.
-    kind.isLenient = numbers.count == parts.count
-    let job = JobID(kind.isLenient ? numbers.joined(separator: ".") : String(word))
+    kind.followsSlurm = numbers.count == parts.count
+    let job = JobID(kind.followsSlurm ? numbers.joined(separator: ".") : String(word))
     do throws(Refusal) { try job.validate() } catch { throw refusal(error.message, hint: error.hint) }
     return ExternalDependency(entry: 0, job: job, kind)
   }

@@ -22,11 +22,9 @@ package func slurmVariables(
     "SLURM_JOBID": id, "SLURM_JOB_ID": id, "SLURM_JOB_NAME": Placeholders.escaping(job.name),
     "SLURM_JOB_NUM_NODES": "\(nodes)", "SLURM_SUBMIT_HOST": hostName(), "SLURM_LOCALID": "0",
     "SLURM_NNODES": "\(nodes)",
-    "SLURM_NODEID": "0", "SLURM_PROCID": "0", "SLURM_GTIDS": "0", "SLURM_JOB_QOS": "normal",
+    "SLURM_NODEID": "0", "SLURM_PROCID": "0", "SLURM_GTIDS": "0",
     "SLURM_TASKS_PER_NODE": slurmCountList([(perNode + 1, rest), (perNode, nodes - rest)]),
   ]
-  let partitions = job.templates[0].constraints.first { $0.attribute == "partition" && !$0.isNegated }?.values
-  values["SLURM_JOB_PARTITION"] = partitions?.joined(separator: ",") ?? SlurmVariable.defaultPartition
   values["SLURM_SUBMIT_DIR"] = directory.map(Placeholders.escaping)
   if allocation.gpus > 0 { values["SLURM_GPUS_ON_NODE"] = "\(allocation.gpus)" }
   values.merge(allocation.optionVariables) { $1 }

@@ -1,9 +1,12 @@
+import ReeveModel
+
 /// The options of `sbatch` and of `#SBATCH` lines.
 package enum SlurmOption: String, GetoptOption {
   case jobName = "job-name|J="
   case comment = "comment="
   case partition = "partition|p="
   case account = "account|A="
+  case qos = "qos|q="
   case time = "time|t="
   case array = "array|a="
   case dependency = "dependency|d="
@@ -53,9 +56,11 @@ package enum SlurmOption: String, GetoptOption {
   case testOnly = "test-only"
 
   // Ignored options, in groups with the same reason.
-  case site = "qos|q|reservation|clusters|cluster|M|cluster-constraint|wckey|mcs-label|network|prefer="
+  case clusters = "clusters|cluster|M="
+  case site = "cluster-constraint|mcs-label|network|prefer="
+  case wckey = "wckey="
   case distribution = "distribution|m="
-  case topology = "contiguous|spread-job|use-min-nodes"
+  case topology = "contiguous|spread-job"
   case binding = "hint|mem-bind|gres-flags|cpu-freq|gpu-freq|core-spec|S|thread-spec="
   case gpuBind = "gpu-bind="
   case overcommit = "overcommit|O"
@@ -63,8 +68,9 @@ package enum SlurmOption: String, GetoptOption {
   case cores = "threads-per-core|ntasks-per-core="
   case profile = "profile|acctg-freq="
   case killOnInvalidDep = "kill-on-invalid-dep="
-  case unusedFlag = "ignore-pbs|oversubscribe|s|verbose|v"
-  case unusedSwitch = "get-user-env|propagate|no-kill|k?"
+  case unusedFlag = "ignore-pbs|oversubscribe|s|use-min-nodes|verbose|v"
+  case noKill = "no-kill|k?"
+  case unusedSwitch = "get-user-env|propagate?"
   case unusedValue = "time-min|wait-all-nodes|delay-boot="
 
   // Rejected options.
@@ -74,13 +80,16 @@ package enum SlurmOption: String, GetoptOption {
   case exportFile = "export-file="
   case nodefile = "nodefile|F="
   case priority = "priority="
+  case reservation = "reservation="
 
   package static let table = makeTable()
 
   /// The reason why the option is ignored. `nil`: the option is read or rejected.
   var reasonToIgnore: String? {
     switch self {
-    case .site: "Reeve has no such feature"
+    case .clusters: "Reeve has one cluster"
+    case .site, .wckey: "Reeve has no such feature"
+    case .noKill: "a job that loses a node restarts as a whole"
     case .distribution: "srun numbers the processes node by node"
     case .topology: "Reeve uses as few nodes and racks as possible"
     case .binding, .gpuBind, .sockets, .cores: "Reeve lets the kernel choose the CPUs"
@@ -101,6 +110,7 @@ package enum SlurmOption: String, GetoptOption {
     case .exportFile: "use --export instead"
     case .nodefile: "use --nodelist instead"
     case .priority: "use --nice instead"
+    case .reservation: "Reeve has no advance reservations; remove the option, or use --partition or --account"
     default: nil
     }
   }
@@ -109,8 +119,23 @@ package enum SlurmOption: String, GetoptOption {
   var isResetByEmptyValue: Bool {
     switch self {
     case .jobName, .comment, .partition, .account, .array, .dependency, .export, .chdir, .input, .output,
-      .error, .gres, .licenses, .constraint, .nodelist, .exclude, .signal, .begin, .mailType, .mailUser:
+      .error, .gres, .licenses, .constraint, .nodelist, .exclude, .signal, .begin, .mailType, .mailUser, .qos,
+      .reservation,
+      .clusters:
       true
+    default: false
+    }
+  }
+}
+
+extension SlurmArgument {
+  /// Whether the job does something else or runs elsewhere, because this option is ignored.
+  var changesMeaningIfIgnored: Bool {
+    switch option {
+    case .clusters: ![SlurmVariable.clusterName, "all"].contains(value)
+    case .killOnInvalidDep: value.lowercased() == "no"
+    case .distribution: !value.hasPrefix("block")
+    case .site, .topology, .overcommit, .sockets, .noKill: true
     default: false
     }
   }

@@ -23,9 +23,10 @@ package struct SlurmRequest: Sendable {
   package private(set) var dependencies = SlurmDependencies()
   /// The events of all uses of `--mail-type`, which add up.
   package private(set) var mailEvents: [MessageEvent] = []
-  package private(set) var mailNotice: String?
-  /// Notices for the user about options that are ignored or have another effect.
+  /// Notices about options without a visible effect. `sbatch` leaves them out, because clients read its messages.
   package var notices: [String] = []
+  /// Notices about options that change what the job does or where it runs, and act otherwise than in Slurm.
+  package var warnings: [String] = []
 
   package init() {}
 
@@ -33,9 +34,12 @@ package struct SlurmRequest: Sendable {
 
   package mutating func read(_ argument: SlurmArgument) throws(Refusal) {
     let option = argument.option
-    if let hint = option.replacement { throw argument.refusal("not supported", hint: hint) }
-    if let reason = option.reasonToIgnore { return notices.append(argument.notice("is ignored: \(reason)")) }
     if argument.value.isEmpty, option.isResetByEmptyValue { return try reset(option) }
+    if let hint = option.replacement { throw argument.refusal("not supported", hint: hint) }
+    if let reason = option.reasonToIgnore {
+      let notice = argument.notice("is ignored: \(reason)")
+      return argument.changesMeaningIfIgnored ? warnings.append(notice) : notices.append(notice)
+    }
     arguments = arguments.filter { $0.option != option || option == .mailType } + [argument]
     switch option {
     case .tmp: disk = try argument.memory()
@@ -55,7 +59,10 @@ package struct SlurmRequest: Sendable {
     case .mailType: try readMailTypes(argument)
     case .mailUser: break
     case .switches where argument.value != "1":
-      notices.append(argument.notice("is ignored unless it is 1: Reeve uses as few racks as possible"))
+      warnings.append(argument.notice("is ignored unless it is 1: Reeve uses as few racks as possible"))
+    case .exclusive where !["", "exclusive"].contains(argument.value):
+      warnings.append(argument.notice("\(argument.value.quoted) takes a whole node for this job alone"))
+      try allocation.read(argument)
     default: try allocation.read(argument)
     }
   }
@@ -73,11 +80,10 @@ package struct SlurmRequest: Sendable {
         throw argument.refusal("invalid type \(type.quoted)", hint: "use BEGIN, END, FAIL, ALL or NONE")
       }
       mailEvents = type == "NONE" ? [] : MessageEvent.ofJobs.filter((mailEvents + events).contains)
-      if events.isEmpty, type != "NONE" {
-        mailNotice = argument.notice(
-          "\(type) is ignored: Reeve sends mail only for BEGIN, END and FAIL of a job"
-        )
-      }
+      guard events.isEmpty, type != "NONE" else { continue }
+      warnings.append(
+        argument.notice("\(type) is ignored: Reeve sends mail only for BEGIN, END and FAIL of a job")
+      )
     }
   }
 
@@ -86,6 +92,7 @@ package struct SlurmRequest: Sendable {
     var request = SlurmRequest()
     for argument in arguments where argument.option != option { try request.read(argument) }
     request.notices = notices
+    request.warnings = warnings
     self = request
   }
 

@@ -41,7 +41,7 @@ extension SlurmArgument {
     )
   }
 
-  func begin() throws(Refusal) -> WallTime {
+  package func begin() throws(Refusal) -> WallTime {
     try parsed { () throws(Refusal) in try BeginTime.parse(value, field: "") }
   }
 

@@ -55,6 +55,7 @@ extension Reeve_V1_Fact {
     case .dataSetRecorded(let record): dataSetRecorded = Reeve_V1_DataSetRecord(record)
     case .filesRecorded(let task, let files, let lineage):
       filesRecorded = Reeve_V1_FilesRecorded(files, lineage, of: task)
+    case .jobAmended(let amendment): jobAmended = Reeve_V1_JobAmended(amendment)
     case .filesDeleted(let job): filesDeleted = job.rawValue
     case .jobsArchived(let jobs): jobsArchived.jobs = jobs.map { $0.rawValue }
     // The job was encoded before, for the archive.
@@ -128,6 +129,7 @@ extension JournalEntry {
     case .dataSetsPinned(let pins): self = .dataSetsPinned(try DataSetPins(wire: pins))
     case .dataSetRecorded(let record): self = .dataSetRecorded(try DataSetRecord(wire: record))
     case .filesRecorded(let row): self = try JournalEntry(files: row)
+    case .jobAmended(let amended): self = .jobAmended(try JobAmendment(wire: amended))
     case .filesDeleted(let job): self = .filesDeleted(JobNumber(job))
     case .jobsArchived(let list): self = .jobsArchived(list.jobs.map { JobNumber($0) })
     case .jobUnarchived(let bytes): self = .jobUnarchived(try ArchivedJob(encoded: [UInt8](bytes)))
@@ -237,7 +239,7 @@ extension Reeve_V1_JobSubmitted {
 }
 
 extension Reeve_V1_OuterTarget {
-  fileprivate init(_ target: ExternalTarget) {
+  init(_ target: ExternalTarget) {
     self.init()
     job = target.job.rawValue
     first = target.first
@@ -247,7 +249,7 @@ extension Reeve_V1_OuterTarget {
 }
 
 extension ExternalTarget {
-  fileprivate init(wire: Reeve_V1_OuterTarget) throws(WireError) {
+  init(wire: Reeve_V1_OuterTarget) throws(WireError) {
     self.init(job: JobNumber(wire.job), first: wire.first, count: wire.count)
     verdict = try FailureReason("outer_targets.verdict", number: wire.verdict)
   }

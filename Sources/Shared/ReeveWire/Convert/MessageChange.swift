@@ -77,14 +77,14 @@ extension Reeve_V1_NotifyRule {
   init(_ rule: NotifyRule) {
     self.init()
     events = rule.events.map { $0.rawValue }
-    (channel, recipients, lenient) = (rule.channel, rule.recipients, rule.isLenient)
+    (channel, recipients, bestEffort) = (rule.channel, rule.recipients, rule.isBestEffort)
   }
 }
 
 extension NotifyRule {
   init(wire: Reeve_V1_NotifyRule) throws(WireError) {
     self.init(channel: wire.channel, recipients: wire.recipients)
-    isLenient = wire.lenient
+    isBestEffort = wire.bestEffort
     do throws(Refusal) {
       events = try MessageEvent.parse(wire.events, among: MessageEvent.ofJobs, field: "")
     } catch {

@@ -16,7 +16,7 @@ extension JournalEntry {
       .held, .released, .prioritySet, .seriesBegan, .endsAcknowledged, .jobSubmitted, .commanded:
       break
     case .termBegan, .policySet, .frameworkSubscribed, .frameworkRemoved, .roleSet, .roleForgotten,
-      .limitChanged, .receiptIssued,
+      .limitChanged, .receiptIssued, .jobAmended,
       .jobClosed, .accessChanged, .poolChanged, .messagesChanged, .scheduleChanged, .writesSettled, .resized,
       .repeatsCounted,
       .rackGranted, .nodePlaced, .nodeMarked, .nodeDrained, .nodeResumed, .windowsSet, .filesDeleted,

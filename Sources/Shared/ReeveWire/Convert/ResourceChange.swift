@@ -9,6 +9,15 @@ extension Reeve_V1_ResourceChange {
     if let amount = change.time { timeMicros = Reeve_V1_AmountChange(amount) }
     if let millis = change.gpuMillis { gpuMillis.amount = millis }
     (nodes, droppedConstraint) = (UInt32(clamping: change.nodes ?? 0), change.droppedConstraint ?? "")
+    beginMicros = change.beginTime?.microseconds ?? 0
+    constraints = change.constraints.map { constraint in
+      var wire = Reeve_V1_ConstraintChange()
+      wire.attribute = constraint.attribute
+      wire.values = constraint.values
+      wire.negated = constraint.isNegated
+      return wire
+    }
+    for variable in change.variables { variables[variable.name] = variable.value }
   }
 }
 
@@ -33,6 +42,13 @@ extension ResourceChange {
     if wire.hasGpuMillis { gpuMillis = try check("gpu_millis", wire.gpuMillis.amount, in: Limits.amounts) }
     if wire.nodes > 0 { nodes = Int(try check("nodes", Int64(wire.nodes), in: 1...Int64(Limits.gangNodes))) }
     if !wire.droppedConstraint.isEmpty { droppedConstraint = wire.droppedConstraint }
+    if wire.beginMicros != 0 { beginTime = try WallTime("begin_micros", wire: wire.beginMicros) }
+    constraints = wire.constraints.map {
+      AttributeConstraint($0.attribute, in: $0.values, isNegated: $0.negated)
+    }
+    variables = wire.variables.sorted { $0.key < $1.key }.map {
+      TaskTemplate.Variable(name: $0.key, value: $0.value)
+    }
   }
 }
 

@@ -773,6 +773,15 @@ package nonisolated struct Reeve_V1_ResourceChange: Sendable {
   /// an attribute; empty: none
   package var droppedConstraint: String = String()
 
+  /// 0: as before
+  package var beginMicros: Int64 = 0
+
+  /// they replace those with the same attribute and sign
+  package var constraints: [Reeve_V1_ConstraintChange] = []
+
+  /// they replace those with the same names
+  package var variables: Dictionary<String,String> = [:]
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -782,6 +791,23 @@ package nonisolated struct Reeve_V1_ResourceChange: Sendable {
   fileprivate var _disk: Reeve_V1_AmountChange? = nil
   fileprivate var _timeMicros: Reeve_V1_AmountChange? = nil
   fileprivate var _gpuMillis: Reeve_V1_AmountChange? = nil
+}
+
+package nonisolated struct Reeve_V1_ConstraintChange: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var attribute: String = String()
+
+  /// empty: the constraint is removed
+  package var values: [String] = []
+
+  package var negated: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct Reeve_V1_AmountChange: Sendable {
@@ -1059,7 +1085,7 @@ package nonisolated struct Reeve_V1_JobSpec: @unchecked Sendable {
     set {_uniqueStorage()._scriptPath = newValue}
   }
 
-  /// the master adds dependencies on the user's unfinished jobs with this name
+  /// the job waits for the user's other jobs with this name
   package var singleton: Bool {
     get {_storage._singleton}
     set {_uniqueStorage()._singleton = newValue}
@@ -1290,7 +1316,7 @@ package nonisolated struct Reeve_V1_NotifyRule: Sendable {
 
   package var recipients: [String] = []
 
-  package var lenient: Bool = false
+  package var bestEffort: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2477,7 +2503,7 @@ nonisolated extension Reeve_V1_OutputFiles: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_ResourceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ResourceChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cpu_millis\0\u{1}memory\0\u{1}disk\0\u{3}time_micros\0\u{4}z\u{2}gpu_millis\0\u{1}nodes\0\u{3}dropped_constraint\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cpu_millis\0\u{1}memory\0\u{1}disk\0\u{3}time_micros\0\u{4}z\u{2}gpu_millis\0\u{1}nodes\0\u{3}dropped_constraint\0\u{3}begin_micros\0\u{1}constraints\0\u{1}variables\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2492,6 +2518,9 @@ nonisolated extension Reeve_V1_ResourceChange: SwiftProtobuf.Message, SwiftProto
       case 190: try { try decoder.decodeSingularMessageField(value: &self._gpuMillis) }()
       case 191: try { try decoder.decodeSingularUInt32Field(value: &self.nodes) }()
       case 192: try { try decoder.decodeSingularStringField(value: &self.droppedConstraint) }()
+      case 193: try { try decoder.decodeSingularInt64Field(value: &self.beginMicros) }()
+      case 194: try { try decoder.decodeRepeatedMessageField(value: &self.constraints) }()
+      case 195: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.variables) }()
       default: break
       }
     }
@@ -2523,6 +2552,15 @@ nonisolated extension Reeve_V1_ResourceChange: SwiftProtobuf.Message, SwiftProto
     if !self.droppedConstraint.isEmpty {
       try visitor.visitSingularStringField(value: self.droppedConstraint, fieldNumber: 192)
     }
+    if self.beginMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.beginMicros, fieldNumber: 193)
+    }
+    if !self.constraints.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.constraints, fieldNumber: 194)
+    }
+    if !self.variables.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.variables, fieldNumber: 195)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2534,6 +2572,49 @@ nonisolated extension Reeve_V1_ResourceChange: SwiftProtobuf.Message, SwiftProto
     if lhs._gpuMillis != rhs._gpuMillis {return false}
     if lhs.nodes != rhs.nodes {return false}
     if lhs.droppedConstraint != rhs.droppedConstraint {return false}
+    if lhs.beginMicros != rhs.beginMicros {return false}
+    if lhs.constraints != rhs.constraints {return false}
+    if lhs.variables != rhs.variables {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_ConstraintChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ConstraintChange"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attribute\0\u{1}values\0\u{1}negated\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.attribute) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.values) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.negated) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.attribute.isEmpty {
+      try visitor.visitSingularStringField(value: self.attribute, fieldNumber: 1)
+    }
+    if !self.values.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.values, fieldNumber: 2)
+    }
+    if self.negated != false {
+      try visitor.visitSingularBoolField(value: self.negated, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ConstraintChange, rhs: Reeve_V1_ConstraintChange) -> Bool {
+    if lhs.attribute != rhs.attribute {return false}
+    if lhs.values != rhs.values {return false}
+    if lhs.negated != rhs.negated {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3439,7 +3520,7 @@ nonisolated extension Reeve_V1_ReusedTasks: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NotifyRule: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NotifyRule"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}events\0\u{1}channel\0\u{1}recipients\0\u{1}lenient\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}events\0\u{1}channel\0\u{1}recipients\0\u{3}best_effort\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3450,7 +3531,7 @@ nonisolated extension Reeve_V1_NotifyRule: SwiftProtobuf.Message, SwiftProtobuf.
       case 1: try { try decoder.decodeRepeatedStringField(value: &self.events) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.channel) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.recipients) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.lenient) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.bestEffort) }()
       default: break
       }
     }
@@ -3466,8 +3547,8 @@ nonisolated extension Reeve_V1_NotifyRule: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.recipients.isEmpty {
       try visitor.visitRepeatedStringField(value: self.recipients, fieldNumber: 3)
     }
-    if self.lenient != false {
-      try visitor.visitSingularBoolField(value: self.lenient, fieldNumber: 4)
+    if self.bestEffort != false {
+      try visitor.visitSingularBoolField(value: self.bestEffort, fieldNumber: 4)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3476,7 +3557,7 @@ nonisolated extension Reeve_V1_NotifyRule: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.events != rhs.events {return false}
     if lhs.channel != rhs.channel {return false}
     if lhs.recipients != rhs.recipients {return false}
-    if lhs.lenient != rhs.lenient {return false}
+    if lhs.bestEffort != rhs.bestEffort {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

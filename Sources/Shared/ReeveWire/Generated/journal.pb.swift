@@ -207,6 +207,14 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     set {fact = .prioritySet(newValue)}
   }
 
+  package var jobAmended: Reeve_V1_JobAmended {
+    get {
+      if case .jobAmended(let v)? = fact {return v}
+      return Reeve_V1_JobAmended()
+    }
+    set {fact = .jobAmended(newValue)}
+  }
+
   package var seriesBegan: Reeve_V1_TaskRuns {
     get {
       if case .seriesBegan(let v)? = fact {return v}
@@ -505,6 +513,7 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     case held(Reeve_V1_TaskRuns)
     case released(Reeve_V1_TaskRuns)
     case prioritySet(Reeve_V1_PrioritySet)
+    case jobAmended(Reeve_V1_JobAmended)
     case seriesBegan(Reeve_V1_TaskRuns)
     case policySet(Reeve_V1_PolicySet)
     case jobClosed(Reeve_V1_JobClosed)
@@ -1415,6 +1424,33 @@ package nonisolated struct Reeve_V1_CalledOff: Sendable {
   fileprivate var _tasks: Reeve_V1_TaskRuns? = nil
 }
 
+/// The new values of the settings that a job can change.
+package nonisolated struct Reeve_V1_JobAmended: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var job: UInt32 = 0
+
+  /// only its name, comment, singleton and outer_dependencies
+  package var spec: Reeve_V1_JobSpec {
+    get {_spec ?? Reeve_V1_JobSpec()}
+    set {_spec = newValue}
+  }
+  /// Returns true if `spec` has been explicitly set.
+  package var hasSpec: Bool {self._spec != nil}
+  /// Clears the value of `spec`. Subsequent reads from it will return its default value.
+  package mutating func clearSpec() {self._spec = nil}
+
+  package var outerTargets: [Reeve_V1_OuterTarget] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _spec: Reeve_V1_JobSpec? = nil
+}
+
 package nonisolated struct Reeve_V1_PrioritySet: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1860,35 +1896,34 @@ package nonisolated struct Reeve_V1_WritesSettled: Sendable {
   fileprivate var _writes: Reeve_V1_NodeWrites? = nil
 }
 
-package nonisolated struct Reeve_V1_Resized: Sendable {
+package nonisolated struct Reeve_V1_Resized: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   package var tasks: Reeve_V1_TaskRuns {
-    get {_tasks ?? Reeve_V1_TaskRuns()}
-    set {_tasks = newValue}
+    get {_storage._tasks ?? Reeve_V1_TaskRuns()}
+    set {_uniqueStorage()._tasks = newValue}
   }
   /// Returns true if `tasks` has been explicitly set.
-  package var hasTasks: Bool {self._tasks != nil}
+  package var hasTasks: Bool {_storage._tasks != nil}
   /// Clears the value of `tasks`. Subsequent reads from it will return its default value.
-  package mutating func clearTasks() {self._tasks = nil}
+  package mutating func clearTasks() {_uniqueStorage()._tasks = nil}
 
   package var change: Reeve_V1_ResourceChange {
-    get {_change ?? Reeve_V1_ResourceChange()}
-    set {_change = newValue}
+    get {_storage._change ?? Reeve_V1_ResourceChange()}
+    set {_uniqueStorage()._change = newValue}
   }
   /// Returns true if `change` has been explicitly set.
-  package var hasChange: Bool {self._change != nil}
+  package var hasChange: Bool {_storage._change != nil}
   /// Clears the value of `change`. Subsequent reads from it will return its default value.
-  package mutating func clearChange() {self._change = nil}
+  package mutating func clearChange() {_uniqueStorage()._change = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _tasks: Reeve_V1_TaskRuns? = nil
-  fileprivate var _change: Reeve_V1_ResourceChange? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// Columns of tasks whose outputs were lost, or changed after others had read them.
@@ -2022,7 +2057,7 @@ nonisolated extension Reeve_V1_JournalGroup: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Fact"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}series_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0\u{3}gang_assigned\0\u{3}members_started\0\u{3}members_ended\0\u{2}\u{c}resized\0\u{3}repeats_counted\0\u{3}files_recorded\0\u{4}\u{5}data_sets_pinned\0\u{3}data_set_recorded\0\u{4}\u{c}files_deleted\0\u{3}limit_changed\0\u{4}1jobs_archived\0\u{3}job_unarchived\0\u{3}jobs_forgotten\0\u{3}receipt_issued\0\u{4}\u{1b}schedule_changed\0\u{4}\u{a}messages_changed\0\u{4}\u{a}windows_set\0\u{4}(version_set\0\u{3}node_reset\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}series_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0\u{3}gang_assigned\0\u{3}members_started\0\u{3}members_ended\0\u{3}job_amended\0\u{2}\u{b}resized\0\u{3}repeats_counted\0\u{3}files_recorded\0\u{4}\u{5}data_sets_pinned\0\u{3}data_set_recorded\0\u{4}\u{c}files_deleted\0\u{3}limit_changed\0\u{4}1jobs_archived\0\u{3}job_unarchived\0\u{3}jobs_forgotten\0\u{3}receipt_issued\0\u{4}\u{1b}schedule_changed\0\u{4}\u{a}messages_changed\0\u{4}\u{a}windows_set\0\u{4}(version_set\0\u{3}node_reset\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2524,6 +2559,19 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
           self.fact = .membersEnded(v)
         }
       }()
+      case 39: try {
+        var v: Reeve_V1_JobAmended?
+        var hadOneofValue = false
+        if let current = self.fact {
+          hadOneofValue = true
+          if case .jobAmended(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.fact = .jobAmended(v)
+        }
+      }()
       case 50: try {
         var v: Reeve_V1_Resized?
         var hadOneofValue = false
@@ -2879,6 +2927,10 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
     case .membersEnded?: try {
       guard case .membersEnded(let v)? = self.fact else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 38)
+    }()
+    case .jobAmended?: try {
+      guard case .jobAmended(let v)? = self.fact else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 39)
     }()
     case .resized?: try {
       guard case .resized(let v)? = self.fact else { preconditionFailure() }
@@ -4560,6 +4612,50 @@ nonisolated extension Reeve_V1_CalledOff: SwiftProtobuf.Message, SwiftProtobuf._
   }
 }
 
+nonisolated extension Reeve_V1_JobAmended: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".JobAmended"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}spec\0\u{3}outer_targets\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.job) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.outerTargets) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.job != 0 {
+      try visitor.visitSingularUInt32Field(value: self.job, fieldNumber: 1)
+    }
+    try { if let v = self._spec {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.outerTargets.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.outerTargets, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_JobAmended, rhs: Reeve_V1_JobAmended) -> Bool {
+    if lhs.job != rhs.job {return false}
+    if lhs._spec != rhs._spec {return false}
+    if lhs.outerTargets != rhs.outerTargets {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Reeve_V1_PrioritySet: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PrioritySet"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{1}priority\0")
@@ -5436,36 +5532,74 @@ nonisolated extension Reeve_V1_Resized: SwiftProtobuf.Message, SwiftProtobuf._Me
   package static let protoMessageName: String = _protobuf_package + ".Resized"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{1}change\0")
 
+  fileprivate class _StorageClass {
+    var _tasks: Reeve_V1_TaskRuns? = nil
+    var _change: Reeve_V1_ResourceChange? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _tasks = source._tasks
+      _change = source._change
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._tasks) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._change) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._tasks) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._change) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._tasks {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    try { if let v = self._change {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._tasks {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      try { if let v = _storage._change {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_Resized, rhs: Reeve_V1_Resized) -> Bool {
-    if lhs._tasks != rhs._tasks {return false}
-    if lhs._change != rhs._change {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._tasks != rhs_storage._tasks {return false}
+        if _storage._change != rhs_storage._change {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

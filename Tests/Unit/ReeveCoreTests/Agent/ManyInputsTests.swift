@@ -59,7 +59,7 @@ import Testing
     locate(paths(9), at: 2)
     launch([2], of: "bob", ["a", "b"], at: 3)
     locate(["a", "b"], at: 4)
-    #expect(story.effects == [.fetch(.file("a"), from: "n-8:1", user: "")])
+    #expect(story.effects == [.fetch(.file("a"), from: "n-8:1", user: "bob")])
   }
 
   @Test mutating func `a fetch stops with its last launch, and starts again for a new one`() {
@@ -72,7 +72,7 @@ import Testing
     #expect(story.effects.contains(.stopFetch(file.name)))
     launch([3], of: "eve", ["a"], at: 5)
     story.at(6, .fetchFailed(file, from: "n-8:1", "cancelled"))
-    #expect(story.effects.contains(.fetch(file, from: "n-8:1", user: "")))
+    #expect(story.effects.contains(.fetch(file, from: "n-8:1", user: "eve")))
   }
 
   @Test mutating func `the fetches of users take turns`() {
@@ -81,7 +81,7 @@ import Testing
     locate(paths(9) + ["other"], at: 3)
     #expect(
       story.effects == [
-        .fetch(.file("f0"), from: "n-8:1", user: ""), .fetch(.file("other"), from: "n-8:1", user: ""),
+        .fetch(.file("f0"), from: "n-8:1", user: "eve"), .fetch(.file("other"), from: "n-8:1", user: "bob"),
       ]
     )
   }

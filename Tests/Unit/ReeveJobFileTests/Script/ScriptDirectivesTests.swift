@@ -169,15 +169,13 @@ import Testing
     #expect(try slurm("--open-mode=truncate").appendsOutput == false)
   }
 
-  @Test(
-    arguments: [
-      ("-q high", "", "-q is ignored: Reeve has no such feature"),
-      ("--overcommit", "", "--overcommit is ignored: each process gets its CPUs"),
-    ] as [(String, String, String)]
-  )
-  func `harmless options are ignored with a notice`(options: String, _: String, notice: String) throws {
-    let notices = try slurm(options).notices
-    #expect(notices == ["line 2: \(notice)"])
+  @Test func `an option that only tunes is ignored with a notice`() throws {
+    #expect(try slurm("-q high").notices == ["line 2: -q is ignored: Reeve has no such feature"])
+  }
+
+  @Test func `an ignored option that changes the meaning causes a warning`() throws {
+    let warnings = try slurm("--overcommit").warnings
+    #expect(warnings == ["line 2: --overcommit is ignored: each process gets its CPUs"])
   }
 
   @Test(

@@ -87,7 +87,7 @@ extension PublicMethod {
         try await call.changeTasks(request.selectors, .release)
       },
       .unary(TaskRPC.UpdateTasks.descriptor, .manageJob) { (request: Reeve_Api_V1_UpdateTasksRequest, call) in
-        try await call.changeTasks(request.selectors, .priority(request.priority, isSet: request.hasPriority))
+        try await call.changeTasks(request.selectors, OperatorCommand(request))
       },
     ]
   }
@@ -123,5 +123,39 @@ extension TaskSignal {
       )
     }
     try self.init(parsing: request.signal, to: target)
+  }
+}
+
+extension OperatorCommand {
+  fileprivate init(_ request: Reeve_Api_V1_UpdateTasksRequest) throws(Refusal) {
+    guard request.hasSettings else {
+      self = try .priority(request.priority, isSet: request.hasPriority)
+      return
+    }
+    guard !request.hasPriority else { throw .mutuallyExclusive("settings", and: "priority") }
+    do throws(Refusal) { self = .update(try SettingsChange(request.settings)) } catch {
+      throw error.below("settings")
+    }
+  }
+}
+
+extension SettingsChange {
+  fileprivate init(_ settings: Reeve_Api_V1_TaskSettings) throws(Refusal) {
+    self.init()
+    if settings.hasName { name = settings.name }
+    if settings.hasComment { comment = settings.comment }
+    if settings.hasAccount { account = settings.account }
+    if settings.hasQos { qos = settings.qos }
+    if settings.hasPartition { partition = settings.partition }
+    if settings.hasBeginTime { beginTime = try WallTime(settings.beginTime, field: "begin_time") }
+    if settings.hasExcludedNodes { excludedNodes = settings.excludedNodes.names }
+    if settings.hasDependencies {
+      dependencies = try settings.dependencies.dependencies.map { message throws(Refusal) in
+        guard !message.jobID.isEmpty else { throw .missing("dependencies.job_id") }
+        return try ExternalDependency(message, entry: 0)
+      }
+      isSingleton = settings.dependencies.singleton
+    }
+    try validate()
   }
 }

@@ -37,7 +37,7 @@ struct RecordStream: Sendable {
     }
     if numbers > 0 { query.keys = try Set(request.numbers).sorted().map(Self.key)[...] }
     query.users = Set(request.users)
-    query.names = Set(request.names)
+    query.names = Set(request.names.map { $0.lowercased() })
     query.hasDetails = request.includeDetails
     if request.hasSince { query.since = try WallTime(request.since, field: "since") }
     if request.hasUntil { query.until = try WallTime(request.until, field: "until") }
@@ -182,7 +182,8 @@ struct RecordStream: Sendable {
           record.directory = ""
           record.clearDetails()
         }
-        return record.tasks.isEmpty ? nil : record
+        let isNamed = query.names.isEmpty || query.names.contains(record.name.lowercased())
+        return record.tasks.isEmpty || !isNamed ? nil : record
       }
       return response
     }

@@ -234,7 +234,7 @@ extension JobFileOptions {
 }
 
 extension ExternalDependency {
-  fileprivate init(_ message: Reeve_Api_V1_Dependency, entry: UInt32) throws(Refusal) {
+  init(_ message: Reeve_Api_V1_Dependency, entry: UInt32) throws(Refusal) {
     guard !message.taskID.isEmpty || !message.jobID.isEmpty else {
       throw .missing("task_id", hint: "name the task to wait for, or set job_id")
     }
@@ -248,7 +248,7 @@ extension ExternalDependency {
       case .UNRECOGNIZED: throw .invalidEnum(message.condition, field: "condition")
       }
     var kind = DependencyKind(condition, isEach: message.each)
-    (kind.isAlternative, kind.isLenient) = (message.alternative, message.lenient)
+    (kind.isAlternative, kind.followsSlurm) = (message.alternative, message.followsSlurm)
     self.init(entry: entry, job: JobID(message.jobID), task: message.taskID, kind)
   }
 }

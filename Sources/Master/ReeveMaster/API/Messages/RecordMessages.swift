@@ -51,6 +51,8 @@ extension Reeve_Api_V1_JobRecord {
     (nodeCount, partition) = (Int32(clamping: entry.nodes), entry.partition)
     (cpus, gpus) = (Double(entry.resources.cpuMillis) / 1_000, Double(entry.gpuMillis) / 1_000)
     (memoryBytes, timeLimitMicros) = (entry.resources.memory, entry.timeLimit?.microseconds ?? 0)
+    account = entry.account
+    qos = entry.qos
     guard let source = entry.details else { return }
     var message = Reeve_Api_V1_RecordDetails()
     message.scriptPath = source.scriptPath
@@ -61,6 +63,12 @@ extension Reeve_Api_V1_JobRecord {
     message.dependencies = source.dependencies.map {
       Reeve_Api_V1_Dependency(on: $0.task, of: $0.job.text, $0.kind)
     }
+    message.stdinPath = source.stdinPath
+    message.singleton = source.isSingleton
+    message.constraints = source.constraints.map(\.text)
+    message.exclusive = source.isExclusive
+    message.mayRequeue = source.mayRunAgain
+    message.memoryBytesPerCpu = min(source.memoryPerCPU, Limits.bytes >> 20) << 20
     details = message
   }
 }

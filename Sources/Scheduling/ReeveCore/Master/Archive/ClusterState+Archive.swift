@@ -115,6 +115,7 @@ extension ClusterState {
     kinds.remove(numbers)
     holdings.remove(numbers)
     let hasEdges = parts.contains { externalDependents[$0] != nil || !jobs[$0].externalTargets.isEmpty }
+    singletons.remove(heads, in: jobs)
     jobs.remove(leaving)
     if hasEdges { rebuildExternalEdges(after: parts) }
   }
@@ -157,6 +158,7 @@ extension ClusterState {
       for (number, template) in zip(part.templateIndices, saved.job.templates) { byNumber[number] = template }
     }
     jobs.insert(parts)
+    singletons.add(archived.head, in: jobs)
     let first = archived.parts[0]
     if isNewJob { jobs.setArchivedAdditions(first.archivedAdditions, of: archived.head) }
     if first.closed != .none { jobs.close(archived.head, first.closedFor, at: first.closed) }
@@ -177,7 +179,7 @@ extension ClusterState {
     rebuildExternalEdges(after: Set(parts.map { $0.number }))
   }
 
-  private mutating func rebuildExternalEdges(after changedJobs: Set<JobNumber>) {
+  mutating func rebuildExternalEdges(after changedJobs: Set<JobNumber>) {
     externalDependents = [:]
     for i in jobs.jobs.indices where jobs.jobs[i].spec.hasDependencies {
       let (job, targets) = (jobs.jobs[i].number, jobs.jobs[i].externalTargets)
@@ -194,7 +196,7 @@ extension ClusterState {
 
 extension Job {
   /// The numbers of the submitted templates.
-  fileprivate var templateIndices: Range<Int> {
+  var templateIndices: Range<Int> {
     firstTemplate.index..<firstTemplate.index + spec.templates.count
   }
 

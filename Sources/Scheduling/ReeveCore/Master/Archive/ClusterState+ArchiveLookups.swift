@@ -20,6 +20,7 @@ extension ClusterState {
     case .submitted(_, let spec, _): missing.add(spec)
     case .ordered(_, let command, let selectors, _):
       for selector in selectors { missing.add(selector) }
+      if case .update(let update) = command { missing.add(targetsOf: update.dependencies ?? []) }
       if command.startsSeries { missing.addSeries(command, of: selectors, in: self) }
     case .frameworkSubscribed(_, let info, nil): missing.add(info.id, of: info.user)
     case .asked(_, .jobs(let filter)): missing.add(filter.job)

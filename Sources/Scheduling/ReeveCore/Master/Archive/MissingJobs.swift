@@ -121,6 +121,10 @@ struct MissingJobs {
     add(inputs: spec.expandedInputs, of: spec.user, in: head)
   }
 
+  mutating func add(targetsOf dependencies: [ExternalDependency]) {
+    for id in Set(dependencies.map(\.job)).sorted() { add(dependency: id, of: nil) }
+  }
+
   /// Adds all that a retry needs: the tasks that may run again, with their dependencies and inputs.
   mutating func addSeries(_ command: OperatorCommand, of selectors: [TaskSelector], in state: ClusterState) {
     let jobs = jobs

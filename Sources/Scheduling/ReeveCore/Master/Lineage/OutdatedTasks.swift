@@ -83,8 +83,10 @@ struct OutdatedTasks {
     let edges =
       state.edges(to: taskIndex..<taskIndex + 1, of: change.job, withWholeEntry: true)
       + (state.externalDependents[head]?.wholeEdges ?? [])
-    var ranges = edges.map {
-      state.jobs[$0.job].run(state.jobs.tasks(waitingFor: taskIndex..<taskIndex + 1, along: $0))
+    var ranges = edges.flatMap { edge in
+      state.jobs.tasks(waitingFor: taskIndex..<taskIndex + 1, along: edge).map {
+        state.jobs[edge.job].run($0)
+      }
     }
     for reader in change.distantReaders
     where reader != WrittenFile.anyReader && state.jobs.number(of: reader) != nil {

@@ -77,7 +77,7 @@ struct MessageComposer: Sendable {
     let rule = job.notes.notify
     var message = message
     var messages = Self.copies(of: message, in: table)
-    let isIgnored = rule.isLenient && (try? table.channel(for: rule)) == nil
+    let isIgnored = rule.isBestEffort && (try? table.destination(of: rule, user: job.user)) == nil
     let isRequested = rule.events.contains { $0 == message.event || $0 == .ended && message.event == .failed }
     if !isIgnored, isRequested {
       (message.user, message.channel) = (job.user, rule.channel)

@@ -123,17 +123,16 @@ extension MessageTable {
   }
 
   /// Rejects a new job whose messages can't be sent.
-  /// - Returns: The warnings of a lenient rule.
+  /// - Returns: The warnings of a best-effort rule.
   func checkRule(of spec: JobSpec) throws(Refusal) -> [Refusal] {
     let rule = spec.notes.notify
     guard !rule.isEmpty else { return [] }
-    do throws(Refusal) { _ = try channel(for: rule) } catch {
-      guard rule.isLenient else { throw error }
+    do throws(Refusal) { _ = try destination(of: rule, user: spec.user) } catch {
+      guard rule.isBestEffort else { throw error }
       return [
         Refusal(.invalid, field: "notify", "--mail-type is ignored: \(error.message)", hint: error.hint)
       ]
     }
-    _ = try destination(of: rule, user: spec.user)
     return []
   }
 

@@ -100,7 +100,7 @@ extension ClusterState {
       )
     }
     let elements = jobs[job].eachDependencies(ofEntry: entry).map {
-      (target: $0.target(of: taskIndex), condition: $0.condition, isEach: true)
+      (target: jobs.target(of: taskIndex, along: $0), condition: $0.condition, isEach: true)
     }
     let outer = spec.outerRange(entry).filter { !spec.externalDependencies[$0].kind.isEach }.map {
       (

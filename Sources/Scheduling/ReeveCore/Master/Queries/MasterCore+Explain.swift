@@ -40,7 +40,7 @@ extension MasterCore {
     case .blocked, .queued: break
     }
     if view.isHeld { return cluster.state.explainHold(view, in: job) }
-    if view.state == .blocked { return explainWait(view, job, taskIndex) }
+    if view.state == .blocked { return state.explainDependencies(view, job, taskIndex) }
     if let begin = view.beginTime, now.machineWall < begin {
       return explainWait(view, until: begin, at: now.machineWall)
     }
@@ -146,73 +146,6 @@ extension MasterCore {
           + "there: \(waiting))." + allocation.suitableNodes(for: view.shape, only: rack).withoutRoom
       )
       : Explanation(task: view, code: .starting, sentence: "Rack \(view.rack.quoted) is starting the task.")
-  }
-
-  private func explainWait(_ view: TaskView, _ job: JobNumber, _ taskIndex: Int) -> Explanation {
-    let unmet = unmetTargets(of: taskIndex, in: job)
-    let count = unmet.count
-    var explanation = Explanation(task: view, code: .dependency, sentence: "")
-    (explanation.waitsFor, explanation.waitsForCount) = (unmet.first, count)
-    let first = explanation.waitsFor.first.map { "\($0.selector) (\($0.shown))" } ?? "other tasks"
-    explanation.sentence =
-      count <= 1 ? "Waiting for \(first)." : "Waiting for \(count) tasks and arrays, such as \(first)."
-    return explanation
-  }
-
-  /// The unmet dependencies of a task: their number, and an unfinished task of each of the first ones.
-  private struct UnmetTargets {
-    private(set) var count = 0
-    private(set) var first: [Explanation.Ancestor] = []
-    private static let shownMax = 20
-
-    mutating func add(_ ancestor: @autoclosure () -> Explanation.Ancestor) {
-      count += 1
-      if first.count < Self.shownMax { first.append(ancestor()) }
-    }
-  }
-
-  private func unmetTargets(of taskIndex: Int, in number: JobNumber) -> UnmetTargets {
-    let entry = cluster.state.jobs[number].layout.entry(at: taskIndex)
-    var unmet = UnmetTargets()
-    for edge in cluster.state.jobs[number].spec.dependencyRange(entry) {
-      let kind = cluster.state.jobs[number].spec.dependencyKind(edge)
-      let target = Int(cluster.state.jobs[number].spec.dependencies[edge])
-      if kind.isEach || cluster.state.jobs[number].isMet(kind.condition, byEntry: target) { continue }
-      unmet.add(ancestor(in: cluster.state.jobs[number].layout.indices(ofEntry: target), of: number))
-    }
-    for dependency in cluster.state.jobs[number].eachDependencies(ofEntry: entry) {
-      let target = dependency.target(of: taskIndex)
-      if !cluster.state.isMet(dependency.condition, by: target) { unmet.add(ancestor(in: target)) }
-    }
-    for i in cluster.state.jobs[number].spec.outerRange(entry) {
-      let (kind, target) = (
-        cluster.state.jobs[number].spec.externalDependencies[i].kind,
-        cluster.state.jobs[number].externalTargets[i]
-      )
-      if kind.isEach || !state.jobs.has(target.job) || state.isMet(kind.condition, by: target) { continue }
-      unmet.add(ancestor(in: target))
-    }
-    return unmet
-  }
-
-  private func ancestor(in target: ExternalTarget) -> Explanation.Ancestor {
-    guard target.isWhole else { return ancestor(in: target.indices, of: target.job) }
-    let parts = cluster.state.jobs.parts(of: target.job).filter { cluster.state.jobs[$0].count > 0 }
-    let unfinished = parts.first { cluster.state.jobs[$0].counts.unfinished > 0 }
-    // If all tasks of an open job have ended, the dependency waits until the job is closed.
-    guard let part = cluster.state.jobs.isOver(target.job) ? parts.first : unfinished else {
-      return Explanation.Ancestor(job: cluster.state.jobs[target.job].spec.id, task: "", state: .blocked)
-    }
-    return ancestor(in: 0..<cluster.state.jobs[part].count, of: part)
-  }
-
-  private func ancestor(in taskIndices: Range<Int>, of job: JobNumber) -> Explanation.Ancestor {
-    let taskIndex = cluster.state.jobs[job].firstUnfinished(in: taskIndices) ?? taskIndices.lowerBound
-    return Explanation.Ancestor(
-      job: cluster.state.jobs[job].spec.id,
-      task: cluster.state.jobs[job].name(at: taskIndex),
-      state: cluster.state.jobs[job].states[taskIndex]
-    )
   }
 
   func explainQueued(_ taskView: TaskView, _ job: JobNumber, at now: Now) -> Explanation {

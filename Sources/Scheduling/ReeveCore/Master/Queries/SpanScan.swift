@@ -82,7 +82,7 @@ struct SpanScan {
     guard ended == .none || query.since != nil,
       query.admits(
         user: state.jobs[head].spec.user,
-        name: state.jobs[head].spec.name,
+        name: state.jobs[head].resized.isEmpty ? state.jobs[head].spec.name : nil,
         submitted: state.jobs[head].submitted,
         ended: ended
       )
@@ -197,25 +197,65 @@ struct SpanScan {
     (entry.nodes, entry.resources, entry.timeLimit) = (template.nodes, template.resources, template.timeLimit)
     (entry.directory, entry.beginTime) = (template.directory ?? "", template.beginTime ?? WallTime.none)
     entry.gpuMillis = template.placement.units[CustomResourceAmount.gpuName]?.millis ?? 0
-    if let constraint = template.constraints.first(where: { $0.attribute == "partition" && !$0.isNegated }) {
-      entry.partition = constraint.values.joined(separator: ",")
+    let partitions = template.constraints.first { $0.attribute == "partition" && !$0.isNegated }
+    entry.partition = partitions?.values.joined(separator: ",") ?? ""
+    if job.isForSlurm { entry.addSlurmLabels(of: template, isUpdated: job.resized[index] != nil) }
+    for text in [entry.comment, entry.directory, entry.partition, entry.account, entry.qos] {
+      room -= text.utf8.count
     }
-    room -= entry.comment.utf8.count + entry.directory.utf8.count + entry.partition.utf8.count
     guard query.hasDetails else { return entry }
     var details = TaskSpan.Details()
     details.scriptPath = job.spec.notes.scriptPath
     details.outputFiles = template.outputFiles.relative(to: template.directory)
-    details.dependencies = Array(
-      job.spec.externalDependencies[job.spec.outerRange(number).prefix(Self.dependenciesMax)]
-    )
+    details.dependencies = unmetDependencies(ofEntry: number, of: job)
+    details.stdinPath = String((template[slurm: .stdin] ?? "").prefix(Limits.pathBytes))
+    details.isSingleton = state.singletons.obstacle(to: job.number, in: state.jobs) != nil
+    details.constraints = template.constraints
+    details.isExclusive = template.placement.isExclusive
+    details.mayRunAgain = template.mayRunAgain
+    if template.environment.contains(where: { $0.name == "SLURM_MEM_PER_CPU" }) {
+      details.memoryPerCPU = template.slurmCount("SLURM_MEM_PER_CPU")
+    }
+    room -= details.constraints.wireBytesMax
     details.processes = max(template.slurmCount("SLURM_NTASKS"), Int64(template.nodes))
     details.processCPUs = template.slurmCount("SLURM_CPUS_PER_TASK")
     room -= Cost.result * details.dependencies.count + 10 * template.environment.count
-    for text in [details.scriptPath, details.outputFiles.stdout, details.outputFiles.stderr] {
+    for text in [
+      details.scriptPath, details.stdinPath, details.outputFiles.stdout, details.outputFiles.stderr,
+    ] {
       room -= text?.utf8.count ?? 0
     }
     entry.details = details
     return entry
+  }
+
+  /// As in Slurm, the task `*` marks a job that is an array.
+  private func unmetDependencies(ofEntry entry: Int, of job: Job) -> [ExternalDependency] {
+    job.spec.outerRange(entry).prefix(Self.dependenciesMax).compactMap { i in
+      var dependency = job.spec.externalDependencies[i]
+      let target = job.externalTargets[i]
+      guard state.jobs.has(target.job), !state.isMet(dependency.kind.condition, by: target) else {
+        return nil
+      }
+      let namesJob = dependency.task.isEmpty && (target.isWhole || dependency.kind.isEach)
+      if namesJob, !state.jobs[target.job].spec.arrays.isEmpty { dependency.task = "*" }
+      return dependency
+    }
+  }
+}
+
+extension TaskSpan.Entry {
+  /// After an update, a task can have another name and comment than its job.
+  fileprivate mutating func addSlurmLabels(of template: TaskTemplate, isUpdated: Bool) {
+    func label(_ variable: SlurmVariable) -> String? {
+      template[slurm: variable].map { String($0.prefix(Limits.pathBytes)) }
+    }
+    partition = label(.partition) ?? partition
+    qos = label(.qos) ?? ""
+    if role == Role.batchName { account = label(.account) ?? "" }
+    guard isUpdated else { return }
+    jobName = label(.name) ?? jobName
+    comment = label(.comment) ?? comment
   }
 }
 

@@ -30,6 +30,11 @@ struct ArrayThrottle: Sendable {
     if runs.taskCount > Self.skippedMax { _ = arrays[key]?.waiting.remove(runs) }
   }
 
+  /// Removes waiting tasks of a job that will be added again.
+  mutating func dropWaiting(_ runs: [TaskRange], of job: JobNumber) {
+    for key in arrays.keys where key.job == job { _ = arrays[key]?.waiting.remove(runs) }
+  }
+
   /// Counts a task towards the limit of its array.
   mutating func countTask(_ task: TaskNumber, of key: ArrayKey) {
     arrays[key, default: ThrottledArray()].countedTasks.insert(task)

@@ -36,6 +36,15 @@ extension MasterCore {
     frameworks.removeReturned(removedRanges)
   }
 
+  /// Removes the tasks from the queue that an entry has blocked again, and returns them.
+  mutating func dequeueBlocked(among queued: [TaskRange]) -> [TaskRange] {
+    let blocked = runs(queued) { state, _ in state == .blocked }
+    guard !blocked.isEmpty else { return [] }
+    dequeue(blocked)
+    queue.releaseEnded(blocked, in: &cluster)
+    return blocked
+  }
+
   /// Rebuilds the queue from the state. Called when this master becomes the leader, and when the policy
   /// changes.
   mutating func rebuildQueue(at now: Now) {

@@ -26,7 +26,7 @@ extension ClusterState {
     var spec = spec
     spec.id = existingID ?? jobs.ids.next
     // The user can only mean an earlier job. Otherwise the job would wait for itself.
-    if let external = spec.externalDependencies.first(where: { $0.job == spec.id && !$0.kind.isLenient }) {
+    if let external = spec.externalDependencies.first(where: { $0.job == spec.id && !$0.kind.followsSlurm }) {
       throw Refusal(
         .unknownDependency,
         field: "tasks[\(external.entry)].after",

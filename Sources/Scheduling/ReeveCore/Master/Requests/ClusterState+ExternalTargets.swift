@@ -10,7 +10,9 @@ extension ClusterState {
     let layout = TaskLayout(of: spec)
     for (i, external) in spec.externalDependencies.enumerated() {
       let target = try finder.target(of: external, i)
-      if external.kind.isEach { try validateEach(external, target, of: spec, layout) }
+      if external.kind.isEach, !external.kind.followsSlurm {
+        try validateEach(external, target, of: spec, layout)
+      }
       if external.kind.condition == .started, !target.isWhole, target.count > 1 {
         throw Refusal(
           .invalid,
@@ -23,64 +25,6 @@ extension ClusterState {
     }
     if !spec.addition.isEmpty { try refuseCircle(of: spec, targets) }
     return targets
-  }
-
-  /// Adapts the lenient dependencies of a new job to their targets, and adds those of a singleton.
-  func settlingDependencies(of spec: JobSpec) throws(Refusal) -> JobSpec {
-    guard spec.isSingleton || spec.externalDependencies.contains(where: \.kind.isLenient) else { return spec }
-    var finder = TargetFinder(jobs: jobs, spec: spec)
-    var (kept, metEntries) = ([ExternalDependency](), Set<UInt32>())
-    for (i, external) in spec.externalDependencies.enumerated() {
-      if let settled = external.kind.isLenient ? finder.settled(external, i) : external {
-        kept.append(settled)
-      } else if external.kind.isAlternative {
-        metEntries.insert(external.entry)
-      }
-    }
-    var spec = spec
-    spec.externalDependencies = kept.filter { !$0.kind.isAlternative || !metEntries.contains($0.entry) }
-    if spec.isSingleton { spec.externalDependencies += try namesakeDependencies(of: spec) }
-    return spec
-  }
-
-  /// Names the first lenient dependency of an array that can't apply task by task.
-  func dependencyWarnings(for spec: JobSpec) -> [Refusal] {
-    guard spec.externalDependencies.contains(where: { $0.kind.isLenient && $0.kind.isEach }) else {
-      return []
-    }
-    var finder = TargetFinder(jobs: jobs, spec: spec)
-    for (i, external) in spec.externalDependencies.enumerated()
-    where external.kind.isLenient && external.kind.isEach {
-      guard spec.array(ofEntry: Int(external.entry)) != nil, finder.settled(external, i)?.kind.isEach == false
-      else { continue }
-      let problem = "aftercorr acts like afterok, because job \(external.job) has other indices"
-      let hint = "use the same indices, or else one failure there cancels this whole array"
-      return [Refusal(.invalid, field: "tasks[\(external.entry)].after", problem, hint: hint)]
-    }
-    return []
-  }
-
-  /// The dependencies of singletons grow with the square of their number. This allows a thousand.
-  private static let namesakeEdgesMax = 500_000
-
-  /// One dependency on the last namesake wouldn't suffice, because that job can be cancelled.
-  private func namesakeDependencies(of spec: JobSpec) throws(Refusal) -> [ExternalDependency] {
-    var kind = DependencyKind(.ended)
-    (kind.isLenient, kind.isImplied) = (true, true)
-    let namesakes = jobs.jobs.indices.filter {
-      jobs.jobs[$0].spec.name == spec.name && jobs.jobs[$0].spec.user == spec.user
-    }
-    let unfinished = namesakes.map { jobs.jobs[$0].number }.filter { jobs[$0].head == $0 && !jobs.isOver($0) }
-    let edges = unfinished.reduce(0) { $0 + jobs[$1].spec.externalDependencies.count }
-    guard edges < Self.namesakeEdgesMax else {
-      throw Refusal(
-        .tooLarge,
-        field: "singleton",
-        "too many jobs with the name \(spec.name.quoted) are waiting (\(unfinished.count))",
-        hint: "submit the job later, or use an array with %1"
-      )
-    }
-    return unfinished.map { ExternalDependency(entry: 0, job: jobs[$0].spec.id, kind) }
   }
 
   /// Rejects cycles: tasks of an open job can't depend on tasks that wait for the whole job.
@@ -167,7 +111,7 @@ private struct WaitingEntries {
 }
 
 /// Finds the targets that external dependencies name.
-private struct TargetFinder {
+struct TargetFinder {
   let jobs: JobTable
   let spec: JobSpec
   private let targetsInJob: [Range<Int>?]
@@ -177,24 +121,6 @@ private struct TargetFinder {
     self.jobs = jobs
     self.spec = spec
     targetsInJob = spec.ownTargets()
-  }
-
-  /// The form in which a lenient dependency applies. `nil`: its target doesn't exist.
-  mutating func settled(_ external: ExternalDependency, _ dependencyIndex: Int) -> ExternalDependency? {
-    if external.kind.isEach, let own = spec.array(ofEntry: Int(external.entry)),
-      let target = try? target(of: external, dependencyIndex), jobs.has(target.job),
-      target.count == own.count,
-      let array = jobs[target.job].layout.array(at: target.indices.lowerBound),
-      jobs[target.job].spec.arrays[array].runs == own.runs
-    {
-      return external
-    }
-    var whole = external
-    whole.kind.isEach = false
-    do throws(Refusal) { _ = try target(of: whole, dependencyIndex) } catch {
-      if error.code == .unknownDependency { return nil }
-    }
-    return whole
   }
 
   /// Target of the dependency with index `dependencyIndex`.

@@ -83,6 +83,7 @@ extension MasterCore {
     case .release: return release(try runs(selectors), into: &effects)
     case .priority(let priority): return prioritise(try runs(selectors), priority, into: &effects)
     case .resize(let change): return try resizePending(try runs(selectors), by: change, into: &effects)
+    case .update(let update): return try apply(update, to: try runs(selectors), at: now, into: &effects)
     case .timeLimit(let limit):
       let running = runs(try runs(selectors)) { state, _ in state == .running }
       resize(running, by: ResourceChange(time: .to(limit.microseconds)), into: &effects)
@@ -142,7 +143,7 @@ extension MasterCore {
     return tasks.count
   }
 
-  /// Rejects the ID of a framework that runs as another job. The command would reach only its ended namesake.
+  /// Rejects the ID of a framework that runs as another job. The command would reach only the ended job with that ID.
   private func checkCancel(_ selector: TaskSelector) throws(Refusal) {
     guard let framework = cluster.state.frameworks[JobID(selector.job)],
       !cluster.state.frameworks[framework].isRemoved,

@@ -54,11 +54,7 @@ extension MasterCore {
     applyDefaultMemory(to: reopened, into: &effects)
     commit(.seriesBegan(reopened), into: &effects)
     queue.pacer.forgetValues()
-    let blocked = runs(queued) { state, _ in state == .blocked }
-    if !blocked.isEmpty {
-      dequeue(blocked)
-      queue.releaseEnded(blocked, in: &cluster)
-    }
+    let blocked = dequeueBlocked(among: queued)
     let held = cluster.state.limits.heldTasks(among: reopened)
     _ = hold(held, into: &effects)
     markChanged(reopened + blocked)

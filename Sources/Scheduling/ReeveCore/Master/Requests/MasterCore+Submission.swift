@@ -26,6 +26,7 @@ extension MasterCore {
     var spec = try cluster.state.withID(spec)
     var warnings = spec.optionWarnings(in: optionContext(of: spec.user, at: now)) + spec.valueWarnings
     applyDefaults(to: &spec)
+    warnings += try cluster.complete(&spec)
     try resolveInputSets(of: &spec)
     try state.checkOwner(of: spec)
     if let head = cluster.state.jobs[spec.id, of: spec.user], cluster.state.jobs[head].framework != .batch {
@@ -37,13 +38,14 @@ extension MasterCore {
     let duplicate = isResumption ? false : try cluster.state.isDuplicate(spec)
     if !duplicate {
       warnings += try cluster.state.messages.checkRule(of: spec)
-      let job = try admitted(spec, journalHasSpace: journalHasSpace, at: now)
+      let resolved = try state.resolvingSlurmDependencies(of: spec)
+      if let unknown = resolved.unknown { warnings.append(unknown.unknownTargetWarning) }
+      let job = try admitted(resolved.spec, journalHasSpace: journalHasSpace, at: now)
       if settings.knowsDataSets { warnings += try cluster.checkForeignInputs(of: spec) }
-      if !isDryRun { acceptJob(job, at: now, into: &effects) }
+      if !isDryRun { try acceptJob(job, at: now, into: &effects) }
     }
     var submission = Submission(id: spec.id, tasks: spec.count, isDuplicate: duplicate)
     submission.warnings = warnings + cluster.preferenceWarnings(for: spec) + cluster.unitWarnings(for: spec)
-    submission.warnings += cluster.state.dependencyWarnings(for: spec)
     return submission
   }
 
@@ -65,7 +67,6 @@ extension MasterCore {
       throw refusal
     }
     if settings.knowsDataSets, let refusal = cluster.unknownInput(of: spec) { throw refusal }
-    let spec = try cluster.state.settlingDependencies(of: spec)
     try admit(spec)
     var job = try submitted(checkingSecrets(of: spec), at: now.wall)
     // Tasks of frameworks don't get this, because they must keep the shape of their offer.
@@ -73,7 +74,12 @@ extension MasterCore {
     return job
   }
 
-  private mutating func acceptJob(_ job: SubmittedJob, at now: Now, into effects: inout [MasterEffect]) {
+  private mutating func acceptJob(_ job: SubmittedJob, at now: Now, into effects: inout [MasterEffect])
+    throws(Refusal)
+  {
+    if state.limits.records[job.spec.user]?.isOrdinary == true {
+      try usage.serials.charge(job.spec, at: now.boot)
+    }
     commit(.jobSubmitted(job), into: &effects)
     // Reused tasks may have unsynced files on a node that is away.
     if job.spec.hasFiles { queue.powerCuts.needsReview = true }

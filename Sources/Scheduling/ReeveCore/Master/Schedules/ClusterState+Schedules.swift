@@ -89,7 +89,7 @@ extension ClusterState {
     }
     guard !predecessors.isEmpty else { return job }
     var kind = DependencyKind(.ended)
-    (kind.isLenient, kind.isImplied) = (true, true)
+    (kind.followsSlurm, kind.isImplied) = (true, true)
     // A task that needs the success of another one can't start first.
     for entry in 0..<job.entryCount
     where !job.dependencyRange(entry).contains(where: { job.dependencyKind($0).condition == .succeeded }) {

@@ -149,6 +149,7 @@ extension ClusterState {
       }
     }
     queued.append(task)
+    releaseSingleton(after: attempt.job, queued: &queued)
   }
 
   mutating func retry(_ end: TaskEnd, queued: inout [TaskRange]) -> ActiveTask {
@@ -188,6 +189,7 @@ extension ClusterState {
     } else {
       queued.append(end.task)
     }
+    releaseSingleton(after: attempt.job, queued: &queued)
     return attempt
   }
 

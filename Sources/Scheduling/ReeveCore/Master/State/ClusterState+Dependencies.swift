@@ -7,13 +7,13 @@ extension ClusterState {
     let entry = jobs[job].layout.entry(at: taskIndex)
     return isReady(entry: entry, of: job)
       && jobs[job].eachDependencies(ofEntry: entry).allSatisfy {
-        isMet($0.condition, by: $0.target(of: taskIndex))
+        isMet($0.condition, by: jobs.target(of: taskIndex, along: $0))
       }
   }
 
   /// Whether all dependencies of an entry are met, except `each` dependencies.
   private func isReady(entry: Int, of job: JobNumber) -> Bool {
-    guard jobs[job].isReady(entry: entry) else { return false }
+    guard jobs[job].isReady(entry: entry), singletons.obstacle(to: job, in: jobs) == nil else { return false }
     guard jobs[job].hasReevaluatedEdges else { return true }
     let edges = reevaluatedEdges(ofEntry: entry, of: job)
     let hasMetAlternative = edges.contains {
@@ -66,18 +66,25 @@ extension ClusterState {
     guard isReady(entry: entry, of: job) else { return [] }
     var ready: [Range<Int>] = []
     jobs[job].forEachRun(in: taskIndices) { state, _, run in if state == wanted { ready.append(run) } }
-    for dependency in jobs[job].eachDependencies(ofEntry: entry) where jobs.has(dependency.job) {
-      if ready.isEmpty { break }
-      var met: [Range<Int>] = []
-      for range in ready {
-        jobs[dependency.job].forEachRun(in: range.shifted(by: dependency.offset)) { state, _, run in
-          guard state.isTerminal, DependencyOutcome(state).satisfies(dependency.condition) else { return }
-          met.append(run.shifted(by: -dependency.offset))
-        }
-      }
-      ready = met
+    for dependency in jobs[job].eachDependencies(ofEntry: entry) where jobs.has(dependency.target.job) {
+      ready = ready.flatMap { tasks(in: $0, meeting: dependency) }
     }
     return ready
+  }
+
+  private func tasks(in taskIndices: Range<Int>, meeting dependency: EachDependency) -> [Range<Int>] {
+    var met: [Range<Int>] = []
+    for piece in jobs.pieces(of: taskIndices, along: dependency) {
+      guard let counterparts = piece.counterparts else {
+        if isMet(dependency.condition, by: dependency.target) { met.append(piece.tasks) }
+        continue
+      }
+      jobs[dependency.target.job].forEachRun(in: counterparts) { state, _, run in
+        guard state.isTerminal, DependencyOutcome(state).satisfies(dependency.condition) else { return }
+        met.append(run.shifted(by: piece.tasks.lowerBound - counterparts.lowerBound))
+      }
+    }
+    return met
   }
 
   /// Whether a target as a whole meets the condition of a dependency.
@@ -105,11 +112,9 @@ extension ClusterState {
     for edge in waiting.eachEdges where edge.entry != lastEntry {
       lastEntry = edge.entry
       let target = ExternalTarget(jobs[job].layout.indices(ofEntry: entry), of: job)
-      queueIfReady(
-        jobs.dependents(of: taskIndices, along: ExternalEdge(of: edge, to: target)),
-        of: job,
-        queued: &queued
-      )
+      for dependents in jobs.dependents(of: taskIndices, along: ExternalEdge(of: edge, to: target)) {
+        queueIfReady(dependents, of: job, queued: &queued)
+      }
     }
     guard !waiting.wholeEdges.isEmpty, jobs[job].isOver(entry: entry) else { return }
     for edge in waiting.wholeEdges
@@ -120,6 +125,7 @@ extension ClusterState {
 
   /// Queues tasks that waited for ended tasks through external dependencies.
   mutating func releaseOutside(after taskIndices: Range<Int>, of job: JobNumber, queued: inout [TaskRange]) {
+    releaseSingleton(after: job, queued: &queued)
     guard !externalDependents.isEmpty else { return }
     if let waiting = externalDependents[job] {
       var metEdges: [ExternalEdge] = []
@@ -129,7 +135,10 @@ extension ClusterState {
         if !waiting.wholeEdges.isEmpty, jobs[job].isOver(entry: entry) { metEdges += waiting.wholeEdges }
         let entryIndices = taskIndices.clamped(to: jobs[job].layout.indices(ofEntry: entry))
         for edge in waiting.eachEdges {
-          ready.append((edge.job, jobs.dependents(of: entryIndices, along: edge)))
+          let reachesAll = edge.kind.followsSlurm && jobs[job].isOver(entry: entry)
+          let dependents =
+            reachesAll ? [jobs.source(of: edge).indices] : jobs.dependents(of: entryIndices, along: edge)
+          ready += dependents.map { (edge.job, $0) }
         }
       }
       markMet(metEdges, queued: &queued)
@@ -215,7 +224,7 @@ extension ClusterState {
     if !frameworks.unacknowledged.isEmpty { forgetEnds(of: runs) }
     cancellations.set(nil, of: runs, in: jobs)
     for edge in unmet where !edge.kind.isReevaluated { jobs[edge.job].unmeet(edge.entry) }
-    blockDependents(of: marked + completed)
+    blockDependents(of: marked + completed, queued: &queued)
     for (job, indexRanges) in reopened {
       for taskIndices in indexRanges {
         queueIfReady(taskIndices, of: job, queued: &queued)
@@ -224,16 +233,21 @@ extension ClusterState {
   }
 
   /// Blocks the queued dependents of tasks whose results no longer count.
-  private mutating func blockDependents(of repeated: [TaskRange]) {
-    for job in jobsWaiting(for: jobs.taskIndices(of: repeated).map(\.job)) {
-      let layout = jobs[job].layout
-      for run in jobs[job].runs(in: 0..<layout.count, where: { state, _ in state == .queued }) {
-        layout.forEachEntry(in: jobs[job].taskIndices(run)) { _, entryIndices in
-          let ready = readyTasks(in: entryIndices, of: job, .queued).map { jobs[job].run($0) }
-          for unready in [jobs[job].run(entryIndices)].subtracting(ready) {
-            let taskIndices = jobs[job].taskIndices(unready)
-            jobs[job].move(taskIndices, to: .blocked)
-          }
+  private mutating func blockDependents(of repeated: [TaskRange], queued: inout [TaskRange]) {
+    let dependents = jobsWaiting(for: jobs.taskIndices(of: repeated).map(\.job))
+    for job in dependents { blockUnready(in: job) }
+    for job in dependents { releaseSingleton(after: job, queued: &queued) }
+  }
+
+  /// Blocks the queued tasks of a job that have an unmet dependency.
+  mutating func blockUnready(in job: JobNumber) {
+    let layout = jobs[job].layout
+    for run in jobs[job].runs(in: 0..<layout.count, where: { state, _ in state == .queued }) {
+      layout.forEachEntry(in: jobs[job].taskIndices(run)) { _, entryIndices in
+        let ready = readyTasks(in: entryIndices, of: job, .queued).map { jobs[job].run($0) }
+        for unready in [jobs[job].run(entryIndices)].subtracting(ready) {
+          let taskIndices = jobs[job].taskIndices(unready)
+          jobs[job].move(taskIndices, to: .blocked)
         }
       }
     }

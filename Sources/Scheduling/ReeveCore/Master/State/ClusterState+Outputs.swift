@@ -117,7 +117,10 @@ extension ClusterState {
       let target = jobs[job].externalTargets[i]
       guard jobs.has(target.job) else { return nil }
       guard jobs[job].spec.externalDependencies[i].kind.isEach else { return target }
-      return element.map { ExternalTarget(job: target.job, first: target.first + UInt32($0), count: 1) }
+      let external = jobs[job].spec.externalDependencies[i]
+      let source = ExternalTarget(jobs[job].layout.indices(ofEntry: Int(external.entry)), of: job)
+      let dependency = EachDependency(source: source, target: target, kind: external.kind)
+      return element.map { jobs.target(of: source.indices.lowerBound + $0, along: dependency) }
     }
   }
 

@@ -49,6 +49,7 @@ package struct ClusterState: Equatable, Sendable {
   package internal(set) var schedules = ScheduleTable()
   /// Tasks that wait for a job through external dependencies.
   var externalDependents: [JobNumber: ExternalDependents] = [:]
+  var singletons = SingletonTable()
 
   package init() {}
 
@@ -84,6 +85,7 @@ package struct ClusterState: Equatable, Sendable {
     for row in head.repeats { repeats[row.task] = row.value }
     noteTemplates(templates.numbers)
     for i in jobs.jobs.indices where jobs.jobs[i].spec.hasDependencies {
+      singletons.add(jobs.jobs[i].number, in: jobs)
       noteExternalDependencies(of: jobs.jobs[i])
       recountUnmet(of: jobs.jobs[i].number)
     }
@@ -101,6 +103,7 @@ package struct ClusterState: Equatable, Sendable {
     case .termBegan(let term): begin(term)
     case .versionSet(let confirmed): version = confirmed
     case .jobSubmitted(let job): add(job, queued: &queued)
+    case .jobAmended(let amendment): amend(amendment, queued: &queued)
     case .assigned(let rack, let first, let tasks): assign(tasks, to: rack, from: first)
     case .gangAssigned(let task, let first, let nodes): assignGang(task, to: nodes, from: first)
     case .membersStarted(let starts): beginMembers(starts)
@@ -136,6 +139,7 @@ package struct ClusterState: Equatable, Sendable {
     case .jobClosed(let job, let reason, let wall):
       jobs.close(job, reason, at: wall)
       recordEndIfOver(job)
+      releaseSingleton(after: job, queued: &queued)
       releaseWaitingForAll(of: job, queued: &queued)
     case .filesDeleted(let job): jobs[job].spec.files.isDeleted = true
     case .filesRecorded(let task, let files, let lineage): record(files, lineage, of: task)
@@ -181,7 +185,13 @@ package struct ClusterState: Equatable, Sendable {
 
   private mutating func endHolds(of runs: [TaskRange], queued: inout [TaskRange]) {
     limits.endHolds(of: runs)
-    for (part, _) in jobs.taskIndices(of: runs) { limits.bars.prologHolds[jobs[part].head] = nil }
+    for (part, _) in jobs.taskIndices(of: runs) {
+      limits.bars.prologHolds[jobs[part].head] = nil
+      // A later job with its name may have started meanwhile.
+      guard jobs[part].spec.isSingleton else { continue }
+      blockUnready(in: part)
+      releaseSingleton(after: part, queued: &queued)
+    }
     for run in runs { jobs.setHeld(false, run) }
     queued += runs
   }
@@ -218,12 +228,13 @@ package struct ClusterState: Equatable, Sendable {
     guard let head = job.spec.addition.isEmpty ? number : jobs[job.spec.id, of: job.spec.user] else {
       preconditionFailure("\(job.spec.id) is not there to be added to")
     }
-    if job.spec.hasFiles, head == number, let namesake = jobs[job.spec.id, of: job.spec.user] {
-      jobs.renumber(namesake)
+    if job.spec.hasFiles, head == number, let resumed = jobs[job.spec.id, of: job.spec.user] {
+      jobs.renumber(resumed)
     }
     jobs.append(Job(job, head: head, framework: frameworks.framework(ofJob: head)))
     templates.append(contentsOf: job.templates)
     noteNewTemplates()
+    singletons.add(number, in: jobs)
     noteExternalDependencies(of: jobs[number])
     if job.spec.hasFiles { completeReusedTasks(of: number) }
     recountUnmet(of: number)

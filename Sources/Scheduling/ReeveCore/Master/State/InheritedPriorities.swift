@@ -100,6 +100,11 @@ struct InheritedPriorities: Sendable {
     return changedJobs.isEmpty ? [] : refresh(Set(changedJobs.map(\.job)), in: state)
   }
 
+  /// Recomputes all priorities that a job may pass on, or may have passed on to its former dependencies.
+  mutating func refresh(afterAmending job: JobNumber, in state: ClusterState) -> [TaskRange] {
+    refresh(Set(jobs.keys.filter(state.jobs.has) + [job]), in: state)
+  }
+
   /// Recomputes the priorities that some jobs and their dependencies inherit.
   /// - Returns: Tasks whose priority changed.
   mutating func refresh(_ changedJobs: Set<JobNumber>, in state: ClusterState) -> [TaskRange] {
@@ -196,15 +201,15 @@ extension InheritedPriorities {
     -> [BlockedTasks]
   {
     let entry = job.layout.entry(at: taskIndex)
-    let element = taskIndex - job.layout.indices(ofEntry: entry).lowerBound
     let row = job.dependents(ofEntry: entry)
-    var elementDependents = row.eachEdges.map { (job.number, Int($0.entry)) }
+    let entryTarget = ExternalTarget(job.layout.indices(ofEntry: entry), of: job.number)
+    var elementDependents = row.eachEdges.map { ExternalEdge(of: $0, to: entryTarget) }
     var wholeDependents = row.wholeEdges.map { (job.number, Int($0.entry)) }
     if let external = state.externalDependents[job.number] {
       external.forEachTask(in: taskIndex..<taskIndex + 1) { wholeDependents += $0.map { ($0.job, $0.entry) } }
       external.forEachArray(of: taskIndex..<taskIndex + 1, job.layout) { _, edges in
         wholeDependents += edges.wholeEdges.map { ($0.job, $0.entry) }
-        elementDependents += edges.eachEdges.map { ($0.job, $0.entry) }
+        elementDependents += edges.eachEdges
       }
     }
     wholeDependents += (state.externalDependents[job.head]?.wholeEdges ?? []).map { ($0.job, $0.entry) }
@@ -217,18 +222,27 @@ extension InheritedPriorities {
     }
     stepsLeft -= max(0, blockedTasks.count - wholeDependents.count)
     return blockedTasks
-      + elementDependents.flatMap { number, entry in
-        let start = state.jobs[number].layout.indices(ofEntry: entry).lowerBound
-        return waiting(entry: entry, of: state.jobs[number], in: start + element..<start + element + 1)
+      + elementDependents.flatMap { edge in
+        state.jobs.dependents(of: taskIndex..<taskIndex + 1, along: edge).flatMap {
+          waiting(entry: edge.entry, of: state.jobs[edge.job], in: $0)
+        }
       }
   }
 
   /// The targets that some tasks of one entry wait for. `isRepeat` leaves out those that all its tasks share.
-  private static func targets(of taskIndices: Range<Int>, _ entry: Int, _ job: Job, isRepeat: Bool)
+  private static func targets(
+    of taskIndices: Range<Int>,
+    _ entry: Int,
+    _ job: Job,
+    isRepeat: Bool,
+    in jobs: JobTable
+  )
     -> [ExternalTarget]
   {
-    var targets = job.eachDependencies(ofEntry: entry).map {
-      ExternalTarget(taskIndices.shifted(by: $0.offset), of: $0.job)
+    var targets = job.eachDependencies(ofEntry: entry).flatMap { dependency in
+      jobs.pieces(of: taskIndices, along: dependency).map { piece in
+        piece.counterparts.map { ExternalTarget($0, of: dependency.target.job) } ?? dependency.target
+      }
     }
     if isRepeat { return targets }
     for edge in job.spec.dependencyRange(entry) where !job.spec.dependencyKind(edge).isEach {
@@ -268,7 +282,7 @@ extension InheritedPriorities {
     while taskIndex < taskIndices.upperBound {
       let entry = job.layout.entry(at: taskIndex)
       let entryIndices = job.layout.indices(ofEntry: entry).clamped(to: taskIndex..<taskIndices.upperBound)
-      for target in Self.targets(of: entryIndices, entry, job, isRepeat: entry == lastEntry) {
+      for target in Self.targets(of: entryIndices, entry, job, isRepeat: entry == lastEntry, in: state.jobs) {
         for part in state.jobs.parts(of: target) where jobs[part] != nil && state.jobs.has(part) {
           let targetJob = target.job == job.number ? job : state.jobs[part]
           let taskIndices = target.isWhole ? 0..<targetJob.count : target.indices
@@ -308,7 +322,13 @@ extension InheritedPriorities {
         job = nextJob
         let source = ExternalTarget(nextJob.layout.indices(ofEntry: next.entry), of: next.job)
         let wasPassedOn = isRepeat(next.value.priority, at: source, in: &passedFrom)
-        for target in Self.targets(of: next.taskIndices, next.entry, nextJob, isRepeat: wasPassedOn)
+        for target in Self.targets(
+          of: next.taskIndices,
+          next.entry,
+          nextJob,
+          isRepeat: wasPassedOn,
+          in: state.jobs
+        )
         where state.jobs.has(target.job) {
           var value = next.value
           if target.job != next.job, state.jobs[target.job].spec.user != nextJob.spec.user {

@@ -31,7 +31,7 @@ package struct Job: Equatable, Sendable {
   package let numbersTasks: Bool
   let isForSlurm: Bool
   /// Whether the kind of a dependency `isReevaluated`. `unmet` doesn't count those.
-  let hasReevaluatedEdges: Bool
+  private(set) var hasReevaluatedEdges = false
   /// The latest end of a task since the last retry by a user. Ends from several nodes arrive in any order.
   var latestEndTime = WallTime.none
   package var ended: WallTime { counts.unfinished == 0 ? latestEndTime : .none }
@@ -70,9 +70,9 @@ package struct Job: Equatable, Sendable {
   package var requeues: UInt32 = 0
   private let graph: Dependents
   /// The `each` dependencies of arrays, by entry.
-  private let eachDependencies: [Int: [EachDependency]]
+  private var eachDependencies: [Int: [EachDependency]] = [:]
   /// References of entries to the outputs of other tasks.
-  let references: OutputReferences
+  private(set) var references: OutputReferences
   /// The memory of this part without its values, retries and resized templates.
   private(set) var definitionBytes = 0
   /// Whether a launch can take much work, so that the `LaunchPacer` must count each one.
@@ -96,13 +96,8 @@ package struct Job: Equatable, Sendable {
     externalTargets = job.externalTargets
     (constraints, needsTimeLeft, term) = (job.constraints, job.needsTimeLeft, job.term)
     (serial, numbersTasks, isForSlurm) = (job.serial, job.spec.numbersTasks, job.spec.isForSlurm)
-    hasReevaluatedEdges = job.spec.externalDependencies.contains { $0.kind.isReevaluated }
     graph = Dependents(of: job.spec)
-    eachDependencies = EachDependency.all(of: job, layout)
-    // Invalid references were rejected at submission.
-    references =
-      job.spec.hasDependencies
-      ? (try? OutputReferences(of: job.spec, isAccepted: true)) ?? OutputReferences() : OutputReferences()
+    references = OutputReferences(ofAccepted: job.spec)
     let sets = job.spec.inputSets
     inputSets = sets
     isPaced =
@@ -114,7 +109,22 @@ package struct Job: Equatable, Sendable {
     let state: TaskState = job.spec.hasDependencies ? .blocked : .queued
     states = TaskStates(state, count: layout.count)
     counts[state] = layout.count
+    indexDefinition()
+  }
+
+  private mutating func indexDefinition() {
+    hasReevaluatedEdges = spec.externalDependencies.contains { $0.kind.isReevaluated }
+    eachDependencies = EachDependency.all(of: spec, number, externalTargets, layout)
     definitionBytes = computeDefinitionBytes()
+  }
+
+  /// The caller must count the unmet edges again.
+  mutating func amend(_ amendment: JobAmendment) {
+    amendment.apply(to: &spec)
+    externalTargets = amendment.targets
+    references = OutputReferences(ofAccepted: spec)
+    if !spec.hasDependencies { unmet = [] }
+    indexDefinition()
   }
 
   package var count: Int { layout.count }
@@ -357,5 +367,12 @@ extension Job {
       unmet[Int(external.entry)] += 1
     }
     self.unmet = unmet
+  }
+}
+
+extension OutputReferences {
+  /// Invalid references were rejected at the submission.
+  fileprivate init(ofAccepted spec: JobSpec) {
+    self = spec.hasDependencies ? (try? Self(of: spec, isAccepted: true)) ?? Self() : Self()
   }
 }

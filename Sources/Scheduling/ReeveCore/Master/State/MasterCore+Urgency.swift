@@ -6,7 +6,7 @@ extension MasterCore {
   mutating func noteUrgency(_ entry: JournalEntry) {
     // Most entries don't affect priorities.
     switch entry {
-    case .jobSubmitted, .calledOff, .prioritySet, .seriesBegan: break
+    case .jobSubmitted, .jobAmended, .calledOff, .prioritySet, .seriesBegan: break
     default: return
     }
     guard cluster.state.policy.looksAtPriorities else { return }
@@ -17,6 +17,8 @@ extension MasterCore {
       changedTasks = queue.factors.priorities.add(job.number, in: cluster.state).filter {
         $0.first < job.firstTask
       }
+    case .jobAmended(let amendment):
+      changedTasks = queue.factors.priorities.refresh(afterAmending: amendment.job, in: cluster.state)
     case .calledOff(let runs, _, _): changedTasks = queue.factors.priorities.remove(runs, in: cluster.state)
     case .prioritySet(let runs, _), .seriesBegan(let runs):
       let jobs = cluster.state.jobs.taskIndices(of: runs).map(\.job).filter(cluster.state.hasEdges)

@@ -270,11 +270,9 @@ package struct Restoration: Sendable {
     return jobs[job.spec.id, of: job.spec.user].flatMap { jobs.open($0) == nil ? nil : $0 }
   }
 
-  /// Whether a target fits its dependency, or has left. For `each`, both arrays need the same size.
+  /// Whether a target fits its dependency, has left, or is restored later.
   private func isTarget(_ target: ExternalTarget, of job: Job, _ external: ExternalDependency) -> Bool {
-    guard target.job.rawValue >= 1, target.job <= job.number, Int(external.entry) < job.spec.entryCount else {
-      return false
-    }
+    guard target.job.rawValue >= 1, Int(external.entry) < job.spec.entryCount else { return false }
     guard target.job == job.number || jobs.has(target.job) else { return true }
     let layout = target.job == job.number ? job.layout : jobs[target.job].layout
     guard target.indices.upperBound <= layout.count else { return false }
@@ -282,9 +280,9 @@ package struct Restoration: Sendable {
       return !external.kind.isEach && target.job < job.number && jobs[target.job].head == target.job
     }
     let entry = layout.indices(ofEntry: layout.entry(at: target.indices.lowerBound))
-    return external.kind.isEach
-      ? target.indices == entry && job.layout.indices(ofEntry: Int(external.entry)).count == entry.count
-      : target.count == 1 || target.indices == entry
+    guard external.kind.isEach else { return target.count == 1 || target.indices == entry }
+    let hasSameSize = job.layout.indices(ofEntry: Int(external.entry)).count == entry.count
+    return target.indices == entry && (hasSameSize || external.kind.followsSlurm)
   }
 
   private mutating func restore(_ row: NumberedTask<ActiveTask>) throws(SnapshotFlaw) {

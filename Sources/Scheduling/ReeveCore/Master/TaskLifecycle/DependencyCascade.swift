@@ -54,11 +54,7 @@ struct DependencyCascade {
     _ dependency: EachDependency,
     in state: ClusterState
   ) {
-    guard state.jobs.has(dependency.job) else { return }
-    state.jobs[dependency.job].forEachRun(in: taskIndices.shifted(by: dependency.offset)) { _, _, run in
-      let reason = state.jobs[dependency.job].verdict(dependency.condition, by: run.prefix(1))
-      if reason != .none { markUnmeetable(run.shifted(by: -dependency.offset), of: job, reason, in: state) }
-    }
+    markUnmeetable(taskIndices, of: job, dependency, in: state)
     visitDependents(in: state)
   }
 
@@ -98,6 +94,28 @@ struct DependencyCascade {
     }
   }
 
+  private mutating func markUnmeetable(
+    _ taskIndices: Range<Int>,
+    of job: JobNumber,
+    _ dependency: EachDependency,
+    in state: ClusterState
+  ) {
+    let target = dependency.target
+    for piece in state.jobs.pieces(of: taskIndices, along: dependency) {
+      guard let counterparts = piece.counterparts else {
+        let isOver = state.isMet(.ended, by: target)
+        let reason = isOver ? state.verdict(dependency.condition, by: target) : .none
+        if reason != .none { markUnmeetable(piece.tasks, of: job, reason, in: state) }
+        continue
+      }
+      let offset = piece.tasks.lowerBound - counterparts.lowerBound
+      state.jobs[target.job].forEachRun(in: counterparts) { _, _, run in
+        let reason = state.jobs[target.job].verdict(dependency.condition, by: run.prefix(1))
+        if reason != .none { markUnmeetable(run.shifted(by: offset), of: job, reason, in: state) }
+      }
+    }
+  }
+
   /// Visits the dependents of all tasks in `unvisitedTasks`.
   private mutating func visitDependents(in state: ClusterState) {
     while let lostTasks = unvisitedTasks.popLast() { visitDependents(from: lostTasks, in: state) }
@@ -129,6 +147,15 @@ struct DependencyCascade {
       }
       for edge in edges { markUnmeetable(edge, lostTasks, in: state) }
       for edge in elementEdges { markElementsUnmeetable(edge, lostTasks, in: state) }
+      // Tasks without a counterpart depend on the whole array.
+      for edge in elementEdges where edge.kind.followsSlurm && isNew && state.isMet(.ended, by: edge.target) {
+        let dependency = EachDependency(
+          source: state.jobs.source(of: edge),
+          target: edge.target,
+          kind: edge.kind
+        )
+        markUnmeetable(dependency.source.indices, of: edge.job, dependency, in: state)
+      }
     }
     let head = state.jobs[lostTasks.job].head
     guard let edges = state.externalDependents[head]?.wholeEdges, !edges.isEmpty,
@@ -184,7 +211,9 @@ struct DependencyCascade {
         in: state
       )
       guard reason != .none else { return }
-      markUnmeetable(state.jobs.dependents(of: run, along: edge), of: edge.job, reason, in: state)
+      for dependents in state.jobs.dependents(of: run, along: edge) {
+        markUnmeetable(dependents, of: edge.job, reason, in: state)
+      }
     }
   }
 }

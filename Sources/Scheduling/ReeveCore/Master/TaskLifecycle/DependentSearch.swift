@@ -25,8 +25,8 @@ struct DependentSearch {
       for edge in state.edges(to: indices, of: job, withWholeEntry: followedEntries.insert(first).inserted)
       where state.jobs[edge.job].head == state.jobs[job].head {
         let waiting = state.jobs.tasks(waitingFor: indices, along: edge)
-        for selected in visited.insert(waiting, of: edge.job, in: state.jobs).flatMap({ select($0, edge.job) }
-        ) {
+        let added = waiting.flatMap { visited.insert($0, of: edge.job, in: state.jobs) }
+        for selected in added.flatMap({ select($0, edge.job) }) {
           collectedTasks.append(state.jobs[edge.job].run(selected))
           unvisited.append((edge.job, selected))
         }
@@ -69,8 +69,7 @@ extension ClusterState {
 
 extension JobTable {
   /// The indices of the tasks that an edge makes wait for some of its targets.
-  func tasks(waitingFor indices: Range<Int>, along edge: ExternalEdge) -> Range<Int> {
-    edge.kind.isEach
-      ? dependents(of: indices, along: edge) : self[edge.job].layout.indices(ofEntry: edge.entry)
+  func tasks(waitingFor indices: Range<Int>, along edge: ExternalEdge) -> [Range<Int>] {
+    edge.kind.isEach ? dependents(of: indices, along: edge) : [source(of: edge).indices]
   }
 }

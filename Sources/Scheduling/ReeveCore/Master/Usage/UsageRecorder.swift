@@ -4,6 +4,7 @@ import ReeveModel
 struct UsageRecorder: Sendable {
   private(set) var tally = Tally()
   var uploads = RecentUploads()
+  var serials = SerialBudgets()
   private var roleShares = ShareRecorder()
   private var frameworkShares = ShareRecorder()
   private var userShares = ShareRecorder()

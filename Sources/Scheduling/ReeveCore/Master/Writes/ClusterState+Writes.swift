@@ -231,10 +231,10 @@ extension ClusterState {
           }
           let taskIndices = layout.indices(ofEntry: entry).clamped(to: remainingIndices)
           if entryResult.passes { matchingTasks.append(jobs[job].run(taskIndices), joining: first > 0) }
-          let dependencies = jobs[job].eachDependencies(ofEntry: entry).filter { jobs.has($0.job) }
+          let dependencies = jobs[job].eachDependencies(ofEntry: entry).filter { jobs.has($0.target.job) }
           for taskIndex in dependencies.isEmpty || entryResult.passes ? 0..<0 : taskIndices
           where dependencies.contains(where: {
-            test(($0.target(of: taskIndex), $0.condition, true), taskIndex, job)
+            test((jobs.target(of: taskIndex, along: $0), $0.condition, true), taskIndex, job)
           }) {
             matchingTasks.append(jobs[job].run(taskIndex..<taskIndex + 1), joining: taskIndex > 0)
           }

@@ -14,39 +14,39 @@ _sym_db = _symbol_database.Default()
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\"reeve_scheduler/_api/channel.proto\x12\x13reeve_scheduler.api\x1a\x1fgoogle/protobuf/timestamp.proto\"u\n\nNotifySpec\x12\x31\n\x06\x65vents\x18\x01 \x03(\x0e\x32!.reeve_scheduler.api.MessageEvent\x12\x0f\n\x07\x63hannel\x18\x02 \x01(\t\x12\x12\n\nrecipients\x18\x03 \x03(\t\x12\x0f\n\x07lenient\x18\x04 \x01(\x08\"\xb1\x01\n\x07\x43hannel\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x14\n\x0cmail_domains\x18\x02 \x03(\t\x12\x0e\n\x06sender\x18\x03 \x01(\t\x12\x38\n\rsubscriptions\x18\x04 \x03(\x0e\x32!.reeve_scheduler.api.MessageEvent\x12\x12\n\nrecipients\x18\x05 \x03(\t\x12\x12\n\nrate_limit\x18\x06 \x01(\x05\x12\x10\n\x08page_url\x18\x07 \x01(\t\"\xb5\x02\n\x0e\x43hannelMessage\x12\x12\n\nmessage_id\x18\x01 \x01(\x03\x12/\n\x0b\x63reate_time\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x30\n\x05\x65vent\x18\x03 \x01(\x0e\x32!.reeve_scheduler.api.MessageEvent\x12\x0f\n\x07\x63hannel\x18\x04 \x01(\t\x12\x12\n\nrecipients\x18\x05 \x03(\t\x12\x0c\n\x04user\x18\x06 \x01(\t\x12\x12\n\njob_number\x18\x07 \x01(\x03\x12\x0f\n\x07subject\x18\x08 \x01(\t\x12\x30\n\x05state\x18\t \x01(\x0e\x32!.reeve_scheduler.api.MessageState\x12\x11\n\ttry_count\x18\n \x01(\x05\x12\x0f\n\x07problem\x18\x0b \x01(\t\"\xe6\x01\n\x11SetChannelRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x14\n\x0cmail_domains\x18\x02 \x03(\t\x12\x0e\n\x06sender\x18\x03 \x01(\t\x12\x38\n\rsubscriptions\x18\x04 \x03(\x0e\x32!.reeve_scheduler.api.MessageEvent\x12\x12\n\nrecipients\x18\x05 \x03(\t\x12\x12\n\nrate_limit\x18\x06 \x01(\x05\x12\x10\n\x08page_url\x18\x07 \x01(\t\x12\x13\n\x0bwebhook_url\x18\x08 \x01(\t\x12\x14\n\x0creset_fields\x18\t \x03(\t\"\x15\n\x13ListChannelsRequest\"F\n\x14ListChannelsResponse\x12.\n\x08\x63hannels\x18\x01 \x03(\x0b\x32\x1c.reeve_scheduler.api.Channel\"$\n\x14\x44\x65leteChannelRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\".\n\x15\x44\x65leteChannelResponse\x12\x15\n\rpending_count\x18\x01 \x01(\x05\"6\n\x12TestChannelRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x12\n\nrecipients\x18\x02 \x03(\t\")\n\x13TestChannelResponse\x12\x12\n\nmessage_id\x18\x01 \x01(\x03\"9\n\x13ListMessagesRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x12\n\nmessage_id\x18\x02 \x01(\x03\"M\n\x14ListMessagesResponse\x12\x35\n\x08messages\x18\x01 \x03(\x0b\x32#.reeve_scheduler.api.ChannelMessage*\x90\x02\n\x0cMessageEvent\x12\x1d\n\x19MESSAGE_EVENT_UNSPECIFIED\x10\x00\x12\x19\n\x15MESSAGE_EVENT_STARTED\x10\x01\x12\x17\n\x13MESSAGE_EVENT_ENDED\x10\x02\x12\x18\n\x14MESSAGE_EVENT_FAILED\x10\x03\x12\x1b\n\x17MESSAGE_EVENT_NODE_LOST\x10\x04\x12\x1e\n\x1aMESSAGE_EVENT_NODE_DRAINED\x10\x05\x12\x1c\n\x18MESSAGE_EVENT_NEW_LEADER\x10\x06\x12\x16\n\x12MESSAGE_EVENT_TEST\x10\x07\x12 \n\x1cMESSAGE_EVENT_NODE_UNHEALTHY\x10\x08*z\n\x0cMessageState\x12\x1d\n\x19MESSAGE_STATE_UNSPECIFIED\x10\x00\x12\x19\n\x15MESSAGE_STATE_PENDING\x10\x01\x12\x16\n\x12MESSAGE_STATE_SENT\x10\x02\x12\x18\n\x14MESSAGE_STATE_FAILED\x10\x03\x62\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\"reeve_scheduler/_api/channel.proto\x12\x13reeve_scheduler.api\x1a\x1fgoogle/protobuf/timestamp.proto\"y\n\nNotifySpec\x12\x31\n\x06\x65vents\x18\x01 \x03(\x0e\x32!.reeve_scheduler.api.MessageEvent\x12\x0f\n\x07\x63hannel\x18\x02 \x01(\t\x12\x12\n\nrecipients\x18\x03 \x03(\t\x12\x13\n\x0b\x62\x65st_effort\x18\x04 \x01(\x08\"\xb1\x01\n\x07\x43hannel\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x14\n\x0cmail_domains\x18\x02 \x03(\t\x12\x0e\n\x06sender\x18\x03 \x01(\t\x12\x38\n\rsubscriptions\x18\x04 \x03(\x0e\x32!.reeve_scheduler.api.MessageEvent\x12\x12\n\nrecipients\x18\x05 \x03(\t\x12\x12\n\nrate_limit\x18\x06 \x01(\x05\x12\x10\n\x08page_url\x18\x07 \x01(\t\"\xb5\x02\n\x0e\x43hannelMessage\x12\x12\n\nmessage_id\x18\x01 \x01(\x03\x12/\n\x0b\x63reate_time\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x30\n\x05\x65vent\x18\x03 \x01(\x0e\x32!.reeve_scheduler.api.MessageEvent\x12\x0f\n\x07\x63hannel\x18\x04 \x01(\t\x12\x12\n\nrecipients\x18\x05 \x03(\t\x12\x0c\n\x04user\x18\x06 \x01(\t\x12\x12\n\njob_number\x18\x07 \x01(\x03\x12\x0f\n\x07subject\x18\x08 \x01(\t\x12\x30\n\x05state\x18\t \x01(\x0e\x32!.reeve_scheduler.api.MessageState\x12\x11\n\ttry_count\x18\n \x01(\x05\x12\x0f\n\x07problem\x18\x0b \x01(\t\"\xe6\x01\n\x11SetChannelRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x14\n\x0cmail_domains\x18\x02 \x03(\t\x12\x0e\n\x06sender\x18\x03 \x01(\t\x12\x38\n\rsubscriptions\x18\x04 \x03(\x0e\x32!.reeve_scheduler.api.MessageEvent\x12\x12\n\nrecipients\x18\x05 \x03(\t\x12\x12\n\nrate_limit\x18\x06 \x01(\x05\x12\x10\n\x08page_url\x18\x07 \x01(\t\x12\x13\n\x0bwebhook_url\x18\x08 \x01(\t\x12\x14\n\x0creset_fields\x18\t \x03(\t\"\x15\n\x13ListChannelsRequest\"F\n\x14ListChannelsResponse\x12.\n\x08\x63hannels\x18\x01 \x03(\x0b\x32\x1c.reeve_scheduler.api.Channel\"$\n\x14\x44\x65leteChannelRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\".\n\x15\x44\x65leteChannelResponse\x12\x15\n\rpending_count\x18\x01 \x01(\x05\"6\n\x12TestChannelRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x12\n\nrecipients\x18\x02 \x03(\t\")\n\x13TestChannelResponse\x12\x12\n\nmessage_id\x18\x01 \x01(\x03\"9\n\x13ListMessagesRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x12\n\nmessage_id\x18\x02 \x01(\x03\"M\n\x14ListMessagesResponse\x12\x35\n\x08messages\x18\x01 \x03(\x0b\x32#.reeve_scheduler.api.ChannelMessage*\x90\x02\n\x0cMessageEvent\x12\x1d\n\x19MESSAGE_EVENT_UNSPECIFIED\x10\x00\x12\x19\n\x15MESSAGE_EVENT_STARTED\x10\x01\x12\x17\n\x13MESSAGE_EVENT_ENDED\x10\x02\x12\x18\n\x14MESSAGE_EVENT_FAILED\x10\x03\x12\x1b\n\x17MESSAGE_EVENT_NODE_LOST\x10\x04\x12\x1e\n\x1aMESSAGE_EVENT_NODE_DRAINED\x10\x05\x12\x1c\n\x18MESSAGE_EVENT_NEW_LEADER\x10\x06\x12\x16\n\x12MESSAGE_EVENT_TEST\x10\x07\x12 \n\x1cMESSAGE_EVENT_NODE_UNHEALTHY\x10\x08*z\n\x0cMessageState\x12\x1d\n\x19MESSAGE_STATE_UNSPECIFIED\x10\x00\x12\x19\n\x15MESSAGE_STATE_PENDING\x10\x01\x12\x16\n\x12MESSAGE_STATE_SENT\x10\x02\x12\x18\n\x14MESSAGE_STATE_FAILED\x10\x03\x62\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'reeve_scheduler._api.channel_pb2', globals())
 if _descriptor._USE_C_DESCRIPTORS == False:
 
   DESCRIPTOR._options = None
-  _MESSAGEEVENT._serialized_start=1355
-  _MESSAGEEVENT._serialized_end=1627
-  _MESSAGESTATE._serialized_start=1629
-  _MESSAGESTATE._serialized_end=1751
+  _MESSAGEEVENT._serialized_start=1359
+  _MESSAGEEVENT._serialized_end=1631
+  _MESSAGESTATE._serialized_start=1633
+  _MESSAGESTATE._serialized_end=1755
   _NOTIFYSPEC._serialized_start=92
-  _NOTIFYSPEC._serialized_end=209
-  _CHANNEL._serialized_start=212
-  _CHANNEL._serialized_end=389
-  _CHANNELMESSAGE._serialized_start=392
-  _CHANNELMESSAGE._serialized_end=701
-  _SETCHANNELREQUEST._serialized_start=704
-  _SETCHANNELREQUEST._serialized_end=934
-  _LISTCHANNELSREQUEST._serialized_start=936
-  _LISTCHANNELSREQUEST._serialized_end=957
-  _LISTCHANNELSRESPONSE._serialized_start=959
-  _LISTCHANNELSRESPONSE._serialized_end=1029
-  _DELETECHANNELREQUEST._serialized_start=1031
-  _DELETECHANNELREQUEST._serialized_end=1067
-  _DELETECHANNELRESPONSE._serialized_start=1069
-  _DELETECHANNELRESPONSE._serialized_end=1115
-  _TESTCHANNELREQUEST._serialized_start=1117
-  _TESTCHANNELREQUEST._serialized_end=1171
-  _TESTCHANNELRESPONSE._serialized_start=1173
-  _TESTCHANNELRESPONSE._serialized_end=1214
-  _LISTMESSAGESREQUEST._serialized_start=1216
-  _LISTMESSAGESREQUEST._serialized_end=1273
-  _LISTMESSAGESRESPONSE._serialized_start=1275
-  _LISTMESSAGESRESPONSE._serialized_end=1352
+  _NOTIFYSPEC._serialized_end=213
+  _CHANNEL._serialized_start=216
+  _CHANNEL._serialized_end=393
+  _CHANNELMESSAGE._serialized_start=396
+  _CHANNELMESSAGE._serialized_end=705
+  _SETCHANNELREQUEST._serialized_start=708
+  _SETCHANNELREQUEST._serialized_end=938
+  _LISTCHANNELSREQUEST._serialized_start=940
+  _LISTCHANNELSREQUEST._serialized_end=961
+  _LISTCHANNELSRESPONSE._serialized_start=963
+  _LISTCHANNELSRESPONSE._serialized_end=1033
+  _DELETECHANNELREQUEST._serialized_start=1035
+  _DELETECHANNELREQUEST._serialized_end=1071
+  _DELETECHANNELRESPONSE._serialized_start=1073
+  _DELETECHANNELRESPONSE._serialized_end=1119
+  _TESTCHANNELREQUEST._serialized_start=1121
+  _TESTCHANNELREQUEST._serialized_end=1175
+  _TESTCHANNELRESPONSE._serialized_start=1177
+  _TESTCHANNELRESPONSE._serialized_end=1218
+  _LISTMESSAGESREQUEST._serialized_start=1220
+  _LISTMESSAGESREQUEST._serialized_end=1277
+  _LISTMESSAGESRESPONSE._serialized_start=1279
+  _LISTMESSAGESRESPONSE._serialized_end=1356
 # @@protoc_insertion_point(module_scope)

@@ -101,16 +101,16 @@ class ListMessagesResponse(_message.Message):
     def __init__(self, messages: _Optional[_Iterable[_Union[ChannelMessage, _Mapping]]] = ...) -> None: ...
 
 class NotifySpec(_message.Message):
-    __slots__ = ["channel", "events", "lenient", "recipients"]
+    __slots__ = ["best_effort", "channel", "events", "recipients"]
+    BEST_EFFORT_FIELD_NUMBER: _ClassVar[int]
     CHANNEL_FIELD_NUMBER: _ClassVar[int]
     EVENTS_FIELD_NUMBER: _ClassVar[int]
-    LENIENT_FIELD_NUMBER: _ClassVar[int]
     RECIPIENTS_FIELD_NUMBER: _ClassVar[int]
+    best_effort: bool
     channel: str
     events: _containers.RepeatedScalarFieldContainer[MessageEvent]
-    lenient: bool
     recipients: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, events: _Optional[_Iterable[_Union[MessageEvent, str]]] = ..., channel: _Optional[str] = ..., recipients: _Optional[_Iterable[str]] = ..., lenient: bool = ...) -> None: ...
+    def __init__(self, events: _Optional[_Iterable[_Union[MessageEvent, str]]] = ..., channel: _Optional[str] = ..., recipients: _Optional[_Iterable[str]] = ..., best_effort: bool = ...) -> None: ...
 
 class SetChannelRequest(_message.Message):
     __slots__ = ["mail_domains", "name", "page_url", "rate_limit", "recipients", "reset_fields", "sender", "subscriptions", "webhook_url"]

@@ -54,20 +54,20 @@ class CheckpointPolicy(_message.Message):
     def __init__(self, directory: _Optional[str] = ..., interval: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., warning: _Optional[_Union[SignalWarning, _Mapping]] = ...) -> None: ...
 
 class Dependency(_message.Message):
-    __slots__ = ["alternative", "condition", "each", "job_id", "lenient", "task_id"]
+    __slots__ = ["alternative", "condition", "each", "follows_slurm", "job_id", "task_id"]
     ALTERNATIVE_FIELD_NUMBER: _ClassVar[int]
     CONDITION_FIELD_NUMBER: _ClassVar[int]
     EACH_FIELD_NUMBER: _ClassVar[int]
+    FOLLOWS_SLURM_FIELD_NUMBER: _ClassVar[int]
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
-    LENIENT_FIELD_NUMBER: _ClassVar[int]
     TASK_ID_FIELD_NUMBER: _ClassVar[int]
     alternative: bool
     condition: DependencyCondition
     each: bool
+    follows_slurm: bool
     job_id: str
-    lenient: bool
     task_id: str
-    def __init__(self, task_id: _Optional[str] = ..., job_id: _Optional[str] = ..., condition: _Optional[_Union[DependencyCondition, str]] = ..., each: bool = ..., alternative: bool = ..., lenient: bool = ...) -> None: ...
+    def __init__(self, task_id: _Optional[str] = ..., job_id: _Optional[str] = ..., condition: _Optional[_Union[DependencyCondition, str]] = ..., each: bool = ..., alternative: bool = ..., follows_slurm: bool = ...) -> None: ...
 
 class GridAxis(_message.Message):
     __slots__ = ["name", "values"]

@@ -62,8 +62,17 @@ class HoldTasksRequest(_message.Message):
     selectors: _containers.RepeatedCompositeFieldContainer[TaskSelector]
     def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ...) -> None: ...
 
+class JobDependencies(_message.Message):
+    __slots__ = ["dependencies", "singleton"]
+    DEPENDENCIES_FIELD_NUMBER: _ClassVar[int]
+    SINGLETON_FIELD_NUMBER: _ClassVar[int]
+    dependencies: _containers.RepeatedCompositeFieldContainer[_job_pb2.Dependency]
+    singleton: bool
+    def __init__(self, dependencies: _Optional[_Iterable[_Union[_job_pb2.Dependency, _Mapping]]] = ..., singleton: bool = ...) -> None: ...
+
 class JobRecord(_message.Message):
-    __slots__ = ["begin_micros", "comment", "cpus", "create_micros", "details", "directory", "gpus", "job_id", "max_parallel", "memory_bytes", "name", "node_count", "number", "partial", "partition", "role", "task_id", "tasks", "time_limit_micros", "user"]
+    __slots__ = ["account", "begin_micros", "comment", "cpus", "create_micros", "details", "directory", "gpus", "job_id", "max_parallel", "memory_bytes", "name", "node_count", "number", "partial", "partition", "qos", "role", "task_id", "tasks", "time_limit_micros", "user"]
+    ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     BEGIN_MICROS_FIELD_NUMBER: _ClassVar[int]
     COMMENT_FIELD_NUMBER: _ClassVar[int]
     CPUS_FIELD_NUMBER: _ClassVar[int]
@@ -79,11 +88,13 @@ class JobRecord(_message.Message):
     NUMBER_FIELD_NUMBER: _ClassVar[int]
     PARTIAL_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
+    QOS_FIELD_NUMBER: _ClassVar[int]
     ROLE_FIELD_NUMBER: _ClassVar[int]
     TASKS_FIELD_NUMBER: _ClassVar[int]
     TASK_ID_FIELD_NUMBER: _ClassVar[int]
     TIME_LIMIT_MICROS_FIELD_NUMBER: _ClassVar[int]
     USER_FIELD_NUMBER: _ClassVar[int]
+    account: str
     begin_micros: int
     comment: str
     cpus: float
@@ -99,12 +110,13 @@ class JobRecord(_message.Message):
     number: int
     partial: bool
     partition: str
+    qos: str
     role: str
     task_id: str
     tasks: _containers.RepeatedCompositeFieldContainer[TaskRecord]
     time_limit_micros: int
     user: str
-    def __init__(self, job_id: _Optional[str] = ..., number: _Optional[int] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., role: _Optional[str] = ..., create_micros: _Optional[int] = ..., task_id: _Optional[str] = ..., partial: bool = ..., max_parallel: _Optional[int] = ..., node_count: _Optional[int] = ..., cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., gpus: _Optional[float] = ..., time_limit_micros: _Optional[int] = ..., tasks: _Optional[_Iterable[_Union[TaskRecord, _Mapping]]] = ..., partition: _Optional[str] = ..., begin_micros: _Optional[int] = ..., comment: _Optional[str] = ..., directory: _Optional[str] = ..., details: _Optional[_Union[RecordDetails, _Mapping]] = ...) -> None: ...
+    def __init__(self, job_id: _Optional[str] = ..., number: _Optional[int] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., role: _Optional[str] = ..., create_micros: _Optional[int] = ..., task_id: _Optional[str] = ..., partial: bool = ..., max_parallel: _Optional[int] = ..., node_count: _Optional[int] = ..., cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., gpus: _Optional[float] = ..., time_limit_micros: _Optional[int] = ..., tasks: _Optional[_Iterable[_Union[TaskRecord, _Mapping]]] = ..., partition: _Optional[str] = ..., begin_micros: _Optional[int] = ..., comment: _Optional[str] = ..., directory: _Optional[str] = ..., details: _Optional[_Union[RecordDetails, _Mapping]] = ..., account: _Optional[str] = ..., qos: _Optional[str] = ...) -> None: ...
 
 class ListTasksRequest(_message.Message):
     __slots__ = ["include_details", "include_settings", "job_id", "label", "node", "order_by", "page_size", "page_token", "reasons", "since", "start_position", "states", "task_id", "text", "until", "user"]
@@ -150,21 +162,39 @@ class ListTasksResponse(_message.Message):
     tasks: _containers.RepeatedCompositeFieldContainer[_task_pb2.Task]
     def __init__(self, tasks: _Optional[_Iterable[_Union[_task_pb2.Task, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
+class NodeNames(_message.Message):
+    __slots__ = ["names"]
+    NAMES_FIELD_NUMBER: _ClassVar[int]
+    names: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, names: _Optional[_Iterable[str]] = ...) -> None: ...
+
 class RecordDetails(_message.Message):
-    __slots__ = ["dependencies", "process_count", "process_cpus", "script_path", "stderr_path", "stdout_path"]
+    __slots__ = ["constraints", "dependencies", "exclusive", "may_requeue", "memory_bytes_per_cpu", "process_count", "process_cpus", "script_path", "singleton", "stderr_path", "stdin_path", "stdout_path"]
+    CONSTRAINTS_FIELD_NUMBER: _ClassVar[int]
     DEPENDENCIES_FIELD_NUMBER: _ClassVar[int]
+    EXCLUSIVE_FIELD_NUMBER: _ClassVar[int]
+    MAY_REQUEUE_FIELD_NUMBER: _ClassVar[int]
+    MEMORY_BYTES_PER_CPU_FIELD_NUMBER: _ClassVar[int]
     PROCESS_COUNT_FIELD_NUMBER: _ClassVar[int]
     PROCESS_CPUS_FIELD_NUMBER: _ClassVar[int]
     SCRIPT_PATH_FIELD_NUMBER: _ClassVar[int]
+    SINGLETON_FIELD_NUMBER: _ClassVar[int]
     STDERR_PATH_FIELD_NUMBER: _ClassVar[int]
+    STDIN_PATH_FIELD_NUMBER: _ClassVar[int]
     STDOUT_PATH_FIELD_NUMBER: _ClassVar[int]
+    constraints: _containers.RepeatedScalarFieldContainer[str]
     dependencies: _containers.RepeatedCompositeFieldContainer[_job_pb2.Dependency]
+    exclusive: bool
+    may_requeue: bool
+    memory_bytes_per_cpu: int
     process_count: int
     process_cpus: int
     script_path: str
+    singleton: bool
     stderr_path: str
+    stdin_path: str
     stdout_path: str
-    def __init__(self, script_path: _Optional[str] = ..., stdout_path: _Optional[str] = ..., stderr_path: _Optional[str] = ..., dependencies: _Optional[_Iterable[_Union[_job_pb2.Dependency, _Mapping]]] = ..., process_count: _Optional[int] = ..., process_cpus: _Optional[int] = ...) -> None: ...
+    def __init__(self, script_path: _Optional[str] = ..., stdout_path: _Optional[str] = ..., stderr_path: _Optional[str] = ..., dependencies: _Optional[_Iterable[_Union[_job_pb2.Dependency, _Mapping]]] = ..., process_count: _Optional[int] = ..., process_cpus: _Optional[int] = ..., memory_bytes_per_cpu: _Optional[int] = ..., singleton: bool = ..., constraints: _Optional[_Iterable[str]] = ..., exclusive: bool = ..., may_requeue: bool = ..., stdin_path: _Optional[str] = ...) -> None: ...
 
 class ReleaseTasksRequest(_message.Message):
     __slots__ = ["selectors"]
@@ -334,13 +364,35 @@ class TaskSelector(_message.Message):
     user: str
     def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., state: _Optional[_Union[_task_pb2.TaskState, str]] = ..., label: _Optional[str] = ..., user: _Optional[str] = ...) -> None: ...
 
+class TaskSettings(_message.Message):
+    __slots__ = ["account", "begin_time", "comment", "dependencies", "excluded_nodes", "name", "partition", "qos"]
+    ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    BEGIN_TIME_FIELD_NUMBER: _ClassVar[int]
+    COMMENT_FIELD_NUMBER: _ClassVar[int]
+    DEPENDENCIES_FIELD_NUMBER: _ClassVar[int]
+    EXCLUDED_NODES_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    QOS_FIELD_NUMBER: _ClassVar[int]
+    account: str
+    begin_time: _timestamp_pb2.Timestamp
+    comment: str
+    dependencies: JobDependencies
+    excluded_nodes: NodeNames
+    name: str
+    partition: str
+    qos: str
+    def __init__(self, name: _Optional[str] = ..., comment: _Optional[str] = ..., account: _Optional[str] = ..., qos: _Optional[str] = ..., partition: _Optional[str] = ..., begin_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., excluded_nodes: _Optional[_Union[NodeNames, _Mapping]] = ..., dependencies: _Optional[_Union[JobDependencies, _Mapping]] = ...) -> None: ...
+
 class UpdateTasksRequest(_message.Message):
-    __slots__ = ["priority", "selectors"]
+    __slots__ = ["priority", "selectors", "settings"]
     PRIORITY_FIELD_NUMBER: _ClassVar[int]
     SELECTORS_FIELD_NUMBER: _ClassVar[int]
+    SETTINGS_FIELD_NUMBER: _ClassVar[int]
     priority: int
     selectors: _containers.RepeatedCompositeFieldContainer[TaskSelector]
-    def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ..., priority: _Optional[int] = ...) -> None: ...
+    settings: TaskSettings
+    def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ..., priority: _Optional[int] = ..., settings: _Optional[_Union[TaskSettings, _Mapping]] = ...) -> None: ...
 
 class WatchTasksRequest(_message.Message):
     __slots__ = ["include_details", "job_id", "states", "task_id"]

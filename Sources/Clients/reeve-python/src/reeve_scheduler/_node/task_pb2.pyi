@@ -17,6 +17,16 @@ class AwaitWarning(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
 
+class ConstraintChange(_message.Message):
+    __slots__ = ["attribute", "negated", "values"]
+    ATTRIBUTE_FIELD_NUMBER: _ClassVar[int]
+    NEGATED_FIELD_NUMBER: _ClassVar[int]
+    VALUES_FIELD_NUMBER: _ClassVar[int]
+    attribute: str
+    negated: bool
+    values: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, attribute: _Optional[str] = ..., values: _Optional[_Iterable[str]] = ..., negated: bool = ...) -> None: ...
+
 class Lineage(_message.Message):
     __slots__ = ["identity", "resumed_digest", "since", "sources"]
     IDENTITY_FIELD_NUMBER: _ClassVar[int]
@@ -48,7 +58,16 @@ class PublishFiles(_message.Message):
     def __init__(self, paths: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class ResourceChange(_message.Message):
-    __slots__ = ["cpu_millis", "disk", "dropped_constraint", "gpu_millis", "memory", "nodes", "time_micros"]
+    __slots__ = ["begin_micros", "constraints", "cpu_millis", "disk", "dropped_constraint", "gpu_millis", "memory", "nodes", "time_micros", "variables"]
+    class VariablesEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    BEGIN_MICROS_FIELD_NUMBER: _ClassVar[int]
+    CONSTRAINTS_FIELD_NUMBER: _ClassVar[int]
     CPU_MILLIS_FIELD_NUMBER: _ClassVar[int]
     DISK_FIELD_NUMBER: _ClassVar[int]
     DROPPED_CONSTRAINT_FIELD_NUMBER: _ClassVar[int]
@@ -56,6 +75,9 @@ class ResourceChange(_message.Message):
     MEMORY_FIELD_NUMBER: _ClassVar[int]
     NODES_FIELD_NUMBER: _ClassVar[int]
     TIME_MICROS_FIELD_NUMBER: _ClassVar[int]
+    VARIABLES_FIELD_NUMBER: _ClassVar[int]
+    begin_micros: int
+    constraints: _containers.RepeatedCompositeFieldContainer[ConstraintChange]
     cpu_millis: AmountChange
     disk: AmountChange
     dropped_constraint: str
@@ -63,7 +85,8 @@ class ResourceChange(_message.Message):
     memory: AmountChange
     nodes: int
     time_micros: AmountChange
-    def __init__(self, cpu_millis: _Optional[_Union[AmountChange, _Mapping]] = ..., memory: _Optional[_Union[AmountChange, _Mapping]] = ..., disk: _Optional[_Union[AmountChange, _Mapping]] = ..., time_micros: _Optional[_Union[AmountChange, _Mapping]] = ..., gpu_millis: _Optional[_Union[AmountChange, _Mapping]] = ..., nodes: _Optional[int] = ..., dropped_constraint: _Optional[str] = ...) -> None: ...
+    variables: _containers.ScalarMap[str, str]
+    def __init__(self, cpu_millis: _Optional[_Union[AmountChange, _Mapping]] = ..., memory: _Optional[_Union[AmountChange, _Mapping]] = ..., disk: _Optional[_Union[AmountChange, _Mapping]] = ..., time_micros: _Optional[_Union[AmountChange, _Mapping]] = ..., gpu_millis: _Optional[_Union[AmountChange, _Mapping]] = ..., nodes: _Optional[int] = ..., dropped_constraint: _Optional[str] = ..., begin_micros: _Optional[int] = ..., constraints: _Optional[_Iterable[_Union[ConstraintChange, _Mapping]]] = ..., variables: _Optional[_Mapping[str, str]] = ...) -> None: ...
 
 class Resources(_message.Message):
     __slots__ = ["cpu_millis", "disk", "memory"]

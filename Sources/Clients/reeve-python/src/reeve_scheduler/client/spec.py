@@ -38,8 +38,8 @@ class After:
     each: bool = False
     alternative: bool = False
     """Whether one of the dependencies with this flag suffices. The target must be in another job."""
-    lenient: bool = False
-    """Whether an unknown job meets the condition."""
+    follows_slurm: bool = False
+    """Whether an unknown job meets the condition, and `each` pairs tasks by their indices."""
 
 
 Dependencies = Target | After | Iterable[Target | After]
@@ -410,7 +410,7 @@ def _dependency(after: After) -> job_pb2.Dependency:
         condition=condition,
         each=after.each,
         alternative=after.alternative,
-        lenient=after.lenient,
+        follows_slurm=after.follows_slurm,
     )
 
 
