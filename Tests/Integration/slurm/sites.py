@@ -3,6 +3,7 @@
 import getpass
 import shutil
 import socket
+from pathlib import Path
 
 from login_node import configure, prepare
 from support import BASE, SYSTEM_PATH, Cluster, free_address, wait_for
@@ -20,10 +21,10 @@ class Reeve(Cluster):
 
     name = "reeve"
 
-    def __init__(self):
+    def __init__(self, partitions=("main",)):
         super().__init__(USER=getpass.getuser())
         sizes = [f"--nodes={len(NODES)}", "--racks=2", "--cpus=4", "--memory=4GiB", "--resource=gpu=4"]
-        self.up(f"--address={free_address()}", *sizes, "--attribute=partition=main")
+        self.up(f"--address={free_address()}", *sizes, *(f"--attribute=partition={name}" for name in partitions))
         self.environment["CONTROLLER_PID"] = str(self.server.pid)
         self.reeve("slurm", "install", self.directory / "bin")
         self.environment["PATH"] = f"{self.directory}/bin:{self.environment['PATH']}"
@@ -34,7 +35,7 @@ class Slurm(Cluster):
 
     name = "slurm"
 
-    def __init__(self):
+    def __init__(self, more_settings="", accounts=(), qos_names=()):
         prepare()
         super().__init__(USER="root", PATH=SYSTEM_PATH)
         # Clients remove SLURM_CONF.
@@ -50,18 +51,24 @@ class Slurm(Cluster):
             FirstJobId=7001
             NodeName=node-[0-2] NodeHostname=localhost NodeAddr=127.0.0.1 Port=[21011-21013] CPUs=4 RealMemory=4096 Gres=gpu:4
             PartitionName=main Nodes=ALL Default=YES
+            {more_settings}
         """
         configure(self.directory, settings)
         self.start_accounting()
+        if accounts:
+            self.add_accounts(accounts, qos_names)
         self.server = self.start("controller", "slurmctld", "-D")
         self.environment["CONTROLLER_PID"] = str(self.server.pid)
         for node in NODES:
             self.start(node, "slurmd", "-D", "-N", node)
-        wait_for("Slurm's nodes", lambda: self.run("sinfo", "-h", "-o", "%D %t").stdout == "3 idle\n")
+        wait_for("Slurm's nodes", lambda: self.run("sinfo", "-h", "-p", "main", "-o", "%D %t").stdout == "3 idle\n")
 
     def start_accounting(self):
         (BASE / "database").mkdir()
         files = [f"--datadir={BASE}/database", f"--socket={BASE}/database/socket"]
+        # Slurm stores procedures for its accounts in the database's own tables.
+        tables = "CREATE DATABASE mysql;\nUSE mysql;\n" + Path("/usr/share/mysql/mysql_system_tables.sql").read_text()
+        self.output("mariadbd", "--no-defaults", "--user=root", "--bootstrap", *files, input=tables)
         self.start("database", "mariadbd", "--no-defaults", "--user=root", "--skip-grant-tables", "--port=21003", *files)
         wait_for("the database", lambda: is_listening(21003))
         (self.directory / "slurmdbd.conf").touch(0o600)
@@ -77,6 +84,17 @@ class Slurm(Cluster):
         """)
         self.start("accounting", "slurmdbd", "-D")
         wait_for("the accounting", lambda: is_listening(21002))
+
+    def add_accounts(self, accounts, qos_names):
+        """The controller reads them when it starts. The first account is the default."""
+        self.output("sacctmgr", "-i", "add", "cluster", "tests")
+        for name in qos_names:
+            self.output("sacctmgr", "-i", "add", "qos", name)
+            self.output("sacctmgr", "-i", "modify", "cluster", "tests", "set", f"qos+={name}")
+        for name in accounts:
+            self.output("sacctmgr", "-i", "add", "account", name)
+            self.output("sacctmgr", "-i", "add", "user", "root", f"account={name}")
+        self.output("sacctmgr", "-i", "modify", "user", "root", "set", f"defaultaccount={accounts[0]}")
 
     def describe(self):
         return self.log("controller")[-3000:]
