@@ -220,7 +220,6 @@ extension BadInput {
     BadInput(["up", "--keep-finished", "9d", "--keep-history", "1d"], 2, "--keep-history", "at least"),
     BadInput(["close", "a/b"], 2, "takes whole jobs", "\"a/b\""),
     BadInput(["wait"], 2, "missing argument <job>", "reeve wait [options] <job>..."),
-    BadInput(["wait", "a/b"], 2, "takes whole jobs", "\"a/b\""),
     BadInput(["wait", "a b"], 2, "invalid job ID \"a b\""),
     BadInput(["wait", "x", "--timeout", "soon"], 3, "--timeout", "invalid duration \"soon\""),
     BadInput(["wait", "x", "--timeout=-5s"], 3, "--timeout", "negative"),

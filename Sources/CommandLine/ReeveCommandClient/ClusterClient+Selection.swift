@@ -38,6 +38,19 @@ extension ClusterClient {
     return matches
   }
 
+  /// Returns the job of each selector. `nil`: one of them names tasks.
+  /// - Throws: `notFound` if a text can only mean a job, which doesn't exist.
+  @concurrent package func wholeJobs(_ selectors: [TaskSelector]) async throws -> [Reeve_Api_V1_Job]? {
+    guard selectors.allSatisfy(\.isWholeJob) else { return nil }
+    do {
+      return try await jobs(withIDs: selectors.map(\.job))
+    } catch let refusal as Refusal
+      where [.notFound, .invalid].contains(refusal.code) && selectors.contains(where: \.mayNameTasks)
+    {
+      return nil
+    }
+  }
+
   /// Returns the one task that matches.
   /// - Throws: `notFound` if no task matches, `invalid` if several do.
   @concurrent package func task(_ selector: TaskSelector, details: Bool) async throws -> Reeve_Api_V1_Task {

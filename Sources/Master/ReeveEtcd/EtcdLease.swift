@@ -13,6 +13,8 @@ import Synchronization
 package final class EtcdLease: Lease {
   package let store: EtcdStore
   private let id: Int64
+  /// The long lease of the key that outlives a crash.
+  private let memberID: Int64
   private let state: Mutex<State>
   /// The end of the lease, in microseconds of the boot clock.
   private let expiryMicros: Atomic<Int64>
@@ -23,6 +25,7 @@ package final class EtcdLease: Lease {
     /// The revision of the key `leader`, which is unique. `nil`: another master leads.
     var term: Int64?
     var reportedAt = Instant(microseconds: 0)
+    var memberRenewedAt = BootClock.boot()
   }
 
   /// The time for which a leader tries to renew its lease after the end, in microseconds.
@@ -34,7 +37,11 @@ package final class EtcdLease: Lease {
   /// take time.
   private static let safetyMarginMicros: Int64 = 500_000
 
-  private init(_ store: EtcdStore, id: Int64, until: Int64, _ record: MasterRecord) {
+  /// A master that fails is listed as lost for this time, which covers a weekend.
+  private static let memberSeconds: Int64 = 72 * 3_600
+
+  private init(_ store: EtcdStore, id: Int64, memberID: Int64, until: Int64, _ record: MasterRecord) {
+    self.memberID = memberID
     self.store = store
     self.id = id
     self.expiryMicros = Atomic(until)
@@ -55,6 +62,7 @@ package final class EtcdLease: Lease {
     in store: EtcdStore,
     note: (Int64) -> Void = { _ in }
   ) async throws -> EtcdLease {
+    let memberID = try await store.client.grant(seconds: memberSeconds, within: store.timeout).id
     let sent = BootClock.boot().microseconds
     let (id, seconds) = try await store.client.grant(
       seconds: store.lease.components.seconds,
@@ -67,10 +75,14 @@ package final class EtcdLease: Lease {
     let lease = EtcdLease(
       store,
       id: id,
+      memberID: memberID,
       until: sent + seconds * 1_000_000 - safetyMarginMicros,
       record
     )
     try await lease.publishRecord()
+    _ = try await store.transact([
+      .put(store.key("members/\(address)"), Data(record.encoded), lease: memberID)
+    ])
     return lease
   }
 
@@ -132,6 +144,9 @@ package final class EtcdLease: Lease {
     let seconds = try await store.client.keepAlive(id, within: store.timeout / 2)
     guard seconds > 0 else { return expiryMicros.store(.min, ordering: .relaxed) }
     expiryMicros.store(sent + seconds * 1_000_000 - Self.safetyMarginMicros, ordering: .relaxed)
+    guard BootClock.boot() - state.withLock({ $0.memberRenewedAt }) > .seconds(3_600) else { return }
+    state.withLock { $0.memberRenewedAt = BootClock.boot() }
+    _ = try? await store.client.keepAlive(memberID, within: store.timeout / 2)
   }
 
   /// Stores a sample of the cluster's load, unless another master leads.
@@ -178,7 +193,8 @@ package final class EtcdLease: Lease {
   /// Ends the lease, and deletes the master's keys.
   package func end() async {
     expiryMicros.store(.min, ordering: .relaxed)
-    try? await store.client.revoke(id, within: store.timeout)
+    guard (try? await store.client.revoke(id, within: store.timeout)) != nil else { return }
+    try? await store.client.revoke(memberID, within: store.timeout)
   }
 
   package func masters() -> [MasterRecord] {

@@ -15,6 +15,7 @@ import ReeveWire
 /// | `snapshots/POSITION/PART/PIECE` | the parts of the snapshot, as frames |
 /// | `leader` | the leader, deleted with its lease |
 /// | `masters/ADDRESS` | a standby, deleted with its lease |
+/// | `members/ADDRESS` | a master, deleted when it stops, or three days after it has failed |
 /// | `successor` | the address of the chosen successor |
 /// | `term` | the highest term, if the journal was restored to an earlier state |
 /// | `restore` | the value of `term` when a backup was restored |
@@ -167,6 +168,22 @@ package struct EtcdStore: Sendable {
       $0.address != leader?.address
     }
     return EtcdMasters(leader: leader, standbys: standbys, successor: storedPairs[2].first?.text ?? "")
+  }
+
+  /// The addresses of the masters that have failed, and haven't returned.
+  /// - Throws: `JournalError`.
+  package func lostMasters() async throws -> [String] {
+    let answer = try await transact([
+      .range(key("members/"), through: key("members0")), .range(key("leader")),
+      .range(key("masters/"), through: key("masters0")),
+    ])
+    let records = answer.responses.map { $0.responseRange.kvs.compactMap { MasterRecord([UInt8]($0.value)) } }
+    let living = records.dropFirst().joined()
+    // The port of a leader can differ from the one with which it has registered.
+    return (records.first ?? []).filter { member in
+      !living.contains { $0.address == member.address || $0.process == member.process }
+    }
+    .map(\.address)
   }
 }
 

@@ -91,8 +91,8 @@ package struct ExplanationSheet: Sendable {
     if task.state == .failed, !task.isSkipped, task.reason != .couldNotStart {
       lines.append("Read its output with `reeve logs \(selector.shellWord)`.")
     }
-    // The sentence for the code `priority` has this number already.
-    if explanation.queuePosition > 0, explanation.code != .priority {
+    // The sentence for the code `behind-others` has this number already.
+    if explanation.queuePosition > 0, explanation.code != .behindOthers {
       lines.append("The queue has \(Amounts.count(Int(explanation.queuePosition), "task")) ahead of it.")
     }
     for ancestor in explanation.unmetDependencies {

@@ -5,9 +5,8 @@ package import ReeveModel
 extension Reeve_Api_V1_Forecast {
   /// The start and the end for people. Without a time for the start, the end would only repeat the reason.
   package func sentences(at now: WallTime) -> [String] {
-    let condition = " if nothing more urgent arrives"
-    guard hasStart else { return hasEnd ? [end.sentence("End", condition: condition, at: now)] : [] }
-    let first = start.sentence("Start", condition: condition, at: now)
+    guard hasStart else { return hasEnd ? [end.sentence("End", at: now)] : [] }
+    let first = start.sentence("Start", at: now)
     return start.hasLikelyTime && hasEnd ? [first, end.sentence("End", at: now)] : [first]
   }
 
@@ -47,18 +46,29 @@ extension Reeve_Api_V1_ForecastTime {
 
   /// The likely time, such as `at about 14:10`. Empty: unknown.
   package func phrase(at now: WallTime) -> String {
-    guard !hasLikelyTime else { return clock(likelyTime.wall, at: now).map { "at about \($0)" } ?? "now" }
-    return clock(notBeforeTime.wall, at: now).map { "not before \($0)" } ?? ""
+    guard !hasLikelyTime else { return phrase(for: likelyTime.wall, at: now) }
+    return clock(notBeforeTime.wall, rounding: .down, at: now).map { "not before \($0)" } ?? ""
   }
 
-  /// The likely time and the late bound. Empty: unknown.
-  func range(condition: String = "", at now: WallTime) -> String {
-    let bound = clock(lateTime.wall, roundsUp: true, at: now).map { "by \($0)\(condition)" } ?? ""
-    return [phrase(at: now), bound].filter { !$0.isEmpty }.joined(separator: ", ")
+  private func phrase(for time: WallTime, at now: WallTime) -> String {
+    if let clock = clock(time, rounding: .toNearestOrEven, at: now) { return "at about \(clock)" }
+    return time.microseconds > now.microseconds + 2_000_000 ? "within a minute" : "now"
   }
 
-  fileprivate func sentence(_ event: String, condition: String = "", at now: WallTime) -> String {
-    let times = range(condition: condition, at: now)
+  /// Names the assumption behind each time. None is a bound: an early end can let a long task go first.
+  private func phraseWithBasis(at now: WallTime) -> String {
+    let likely = phrase(at: now)
+    guard hasLikelyTime else { return likely }
+    let late = hasLateTime ? phrase(for: lateTime.wall, at: now) : nil
+    let limits = "if all tasks use their time limits"
+    let estimate = likely == "now" ? likely : "\(likely) if run times are as observed"
+    guard let late else { return estimate }
+    guard late == likely else { return "\(estimate), or \(late) \(limits)" }
+    return likely == "now" ? likely : "\(likely) \(limits)"
+  }
+
+  fileprivate func sentence(_ event: String, at now: WallTime) -> String {
+    let times = phraseWithBasis(at: now)
     guard times.isEmpty else { return "\(event)s \(times)." }
     let reason =
       switch obstacle {
@@ -70,8 +80,9 @@ extension Reeve_Api_V1_ForecastTime {
     return "\(event) unknown: \(reason)."
   }
 
-  /// The local time, with seconds if it is near, and with the date unless it is today. `nil`: it isn't in the future.
-  private func clock(_ time: WallTime, roundsUp: Bool = false, at now: WallTime) -> String? {
+  /// The local time, with the date unless it is today. Distant times are coarser. `nil`: it is less than a minute away.
+  private func clock(_ time: WallTime, rounding rule: FloatingPointRoundingRule, at now: WallTime) -> String?
+  {
     func text(_ seconds: Int, _ format: String) -> String {
       var (seconds, parts, bytes) = (seconds, tm(), [UInt8](repeating: 0, count: 32))
       localtime_r(&seconds, &parts)
@@ -79,9 +90,9 @@ extension Reeve_Api_V1_ForecastTime {
       return String(decoding: bytes[..<count], as: UTF8.self)
     }
     let (seconds, present) = (Int(time.microseconds / 1_000_000), Int(now.microseconds / 1_000_000))
-    guard seconds > present + 1 else { return nil }
-    let (unit, format) = seconds < present + 600 ? (1, "%T") : (60, "%R")
-    let shown = roundsUp ? seconds + unit : seconds
-    return text(shown, text(shown, "%F") == text(present, "%F") ? format : "\(format) on %F")
+    guard seconds >= present + 60 else { return nil }
+    let unit = seconds < present + 7_200 ? 60 : seconds < present + 86_400 ? 600 : 3_600
+    let shown = Int((Double(seconds) / Double(unit)).rounded(rule)) * unit
+    return text(shown, text(shown, "%F") == text(present, "%F") ? "%R" : "%R on %F")
   }
 }

@@ -12,19 +12,22 @@ package struct OverviewSheet: Sendable {
     let amounts = overview.occupancy.resources.filter { $0.name != "disk" || $0.reserved > 0 }
     return """
       nodes     \(overview.upNodeCount) of \(overview.nodeCount) up
-      reserved  \(amounts.map(Self.text).joined(separator: ", "))
+      reserved  \(amounts.map(\.text).joined(separator: ", "))
       tasks     \(overview.taskCounts.running) running, \(overview.taskCounts.pending) pending in \
       \(Amounts.count(Int(overview.activeJobCount), "job")), policy \(overview.queueOrder.shown)
 
       """
   }
+}
 
-  private static func text(of amount: Reeve_Api_V1_ReservedAmount) -> String {
-    let numbers = [amount.reserved, amount.total].map {
-      ["memory", "disk"].contains(amount.name)
+extension Reeve_Api_V1_ReservedAmount {
+  /// Such as `3 of 8 GPUs`.
+  var text: String {
+    let numbers = [reserved, total].map {
+      ["memory", "disk"].contains(name)
         ? Amounts.size(Int64(exactly: $0) ?? .max) : Amounts.cpus($0.millis)
     }
-    let noun = ["cpus": "CPUs", CustomResourceAmount.gpuName: "GPUs"][amount.name] ?? amount.name
+    let noun = ["cpus": "CPUs", CustomResourceAmount.gpuName: "GPUs"][name] ?? name
     return "\(numbers[0]) of \(numbers[1]) \(noun)"
   }
 }

@@ -4,8 +4,6 @@ import json
 
 import pytest
 
-from support import wait_for
-
 pytestmark = pytest.mark.api
 UP_OPTIONS = ["--nodes", "2", "--cpus", "2"]
 
@@ -52,7 +50,7 @@ def test_restarts_count_over_all_rounds(api_cluster, submit):
     assert (api_cluster.directory / "runs").read_text().split() == [f"{int(job) + 1}:{count}" for count in ["", 1, 2]]
 
 
-def test_a_singleton_waits_for_all_earlier_namesakes(api_cluster, submit):
+def test_a_singleton_waits_for_all_earlier_jobs_with_its_name(api_cluster, submit):
     first, second = submit("-H -J one"), submit("-J one -d singleton")
     third = submit("-J one -d singleton", "true", "--id=third")
     assert "already exists" in api_cluster.try_reeve("submit", "--id=third", "job.sh").stderr
@@ -77,10 +75,30 @@ def test_starts_alternatives_and_unknown_jobs(api_cluster, submit):
     assert api_cluster.json("show", neither)["reason"] == "dependency-failed"
 
 
-def test_only_equal_indices_are_paired(api_cluster, submit):
+def test_arrays_pair_by_index(api_cluster, submit):
     array = submit("-H -a 1-2")
-    same, shifted = submit(f"-a 1-2 -d aftercorr:{array}"), submit(f"-a 2-3 -d aftercorr:{array}")
-    assert "aftercorr acts like afterok" in api_cluster.try_reeve("submit", "job.sh").stderr
-    api_cluster.reeve("release", f"{array}.1")
-    wait_for("the first pair", lambda: blocked(api_cluster, same, shifted) == [1, 2])
+    same = submit(f"-a 1-2 -d aftercorr:{array}")
+    shifted = submit(f"-a 2-3 -d aftercorr:{array}")
+    api_cluster.reeve("release", f"{array}.2")
+    api_cluster.reeve("wait", f"{same}.2", f"{shifted}.2")
+    # An index without a counterpart waits for the whole array.
+    assert blocked(api_cluster, same, shifted) == [1, 1]
     api_cluster.reeve("cancel", array)
+
+
+def test_commands_take_the_names_that_slurm_prints(api_cluster, submit):
+    job = submit("-H -a 1-4", "exit $SLURM_ARRAY_TASK_ID")
+    api_cluster.reeve("release", f"{job}_[2-3%4]")
+    for name in [f"{job}_3", f"{job}.3", str(int(job) + 3)]:
+        assert api_cluster.try_reeve("wait", name).returncode == 3
+    assert api_cluster.try_reeve("wait", f"{job}_[2-3]").returncode == 1
+    assert api_cluster.try_reeve("wait", "--timeout=1s", f"{job}_1").returncode == 124
+    assert api_cluster.json("explain", f"{job}_1")["code"] == "held"
+    api_cluster.reeve("cancel", job)
+
+
+def test_a_job_with_two_names_is_awaited_once(api_cluster, submit):
+    job = submit("-J twice", "exit 5", "--id=20260105_1200")
+    ended = api_cluster.try_reeve("wait", "--json", job, str(api_cluster.json("show", job)["number"]))
+    assert ended.returncode == 5
+    assert len(ended.stdout.splitlines()) == 1

@@ -190,3 +190,13 @@ def test_tasks_of_a_disabled_or_revoked_user_get_no_login():
     api.RevokeToken(token_id=token["token_id"])
     await_line("was revoked")
     eve = User(EVE)
+
+
+def test_one_user_cannot_use_up_the_job_numbers():
+    script = cluster.directory / "huge.sh"
+    script.write_text("#!/bin/sh\n#SBATCH --hold --array=1-999999\n")
+    greedy = User("greedy")
+    for _ in range(10):
+        greedy("submit", script)
+    assert "job numbers a day" in greedy.denied("submit", script)
+    bob("submit", script)

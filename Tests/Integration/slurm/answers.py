@@ -76,6 +76,9 @@ class Reader:
             return "held" if text.startswith("JobHeld") else "not held"
         if name in ["%n", "%x", "ReqNodeList", "ExcNodeList"]:
             return re.sub(r"node-\[(.*?)\]", lambda found: ",".join(f"node-{index}" for index in expand(found[1])), text)
+        if name in ["%P", "Partition"]:
+            # Slurm sorts the list when it first considers the job.
+            return ",".join(sorted(text.split(",")))
         if name in ["%b", "TresPerNode"]:
             # Reeve reports a newer version, which writes a slash here.
             return text.replace("gres/", "gres:")

@@ -24,9 +24,7 @@ DIFFERENCES = {
     "hosts": "The variables list hosts with commas, so that scripts can split them.",
     "inherited": "A job gets no variables that describe the job that submitted it.",
     "loud": "A request that can't be answered fails. Slurm prints an empty or wrong answer, and exits with 0.",
-    "raw": "JobIDRaw of an element is A_I, which Snakemake looks for.",
     "retry": "Without a master, `sbatch` says `Socket timed out`, so that Nextflow tries again.",
-    "steps": "`sacct` has no rows for steps.",
     "version": "Reeve reports a newer version, because clients choose their options by it.",
 }
 PATTERNS = {"TIME": r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d", "USED": r"\d+:\d\d", "NUMBER": r"\d+", "NODE": r"node-\d", "WORD": r"[\w.-]+"}

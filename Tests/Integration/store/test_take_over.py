@@ -62,3 +62,20 @@ def test_an_agent_that_starts_without_a_leader_knows_its_window():
     cluster.start("agent", *cluster.agent.args, LD_PRELOAD=library, CLOCK_OFFSET_FILE=offset)
     wait_for("the stop of the task", lambda: not processes(cluster.directory / "task"))
     cluster.close()
+
+
+@pytest.mark.needs("etcd", "etcdctl")
+def test_a_killed_master_stays_in_the_list_until_it_returns():
+    cluster = Servers()
+    store = start_etcd(cluster)
+    cluster.start_master(store)
+
+    def states():
+        return [line.split()[1] for line in cluster.reeve("masters").splitlines()[1:]]
+
+    cluster.start_master(store, name="b").kill()
+    wait_for("the loss", lambda: states() == ["leading", "lost"])
+    standby = cluster.start_master(store, name="b")
+    wait_for("the return", lambda: states() == ["leading", "standby"])
+    standby.terminate()
+    wait_for("the stop", lambda: states() == ["leading"])

@@ -36,7 +36,11 @@ import Testing
 
   @Test(arguments: [Explanation.ReasonCode.priority, .drained])
   func `explain counts the tasks ahead once`(_ code: Explanation.ReasonCode) {
-    var explanation = Explanation(task: task, code: code, sentence: code == .priority ? "2 tasks ahead." : "")
+    var explanation = Explanation(
+      task: task,
+      code: code,
+      sentence: code == .behindOthers ? "2 tasks ahead." : ""
+    )
     explanation.ahead = 2
     explanation.racks = [
       .init(rack: "r", isConnected: true, nodes: 1, matching: 1, largeEnough: 1, fitsNow: 0, free: .zero)

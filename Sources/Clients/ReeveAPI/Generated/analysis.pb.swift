@@ -631,7 +631,8 @@ public nonisolated struct Reeve_Api_V1_ForecastTime: Sendable {
   /// Clears the value of `likelyTime`. Subsequent reads from it will return its default value.
   public mutating func clearLikelyTime() {self._likelyTime = nil}
 
-  /// The time if tasks use up their time limits. It is never before `likely_time`. Not set: there is no such bound.
+  /// The time if all tasks use their time limits. It is no bound, and can even be before `likely_time`, because an early
+  /// end can let a long task go first. Not set: a task in the way has no time limit, or the budget was used up.
   public var lateTime: SwiftProtobuf.Google_Protobuf_Timestamp {
     get {_lateTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
     set {_lateTime = newValue}

@@ -472,6 +472,9 @@ public nonisolated struct Reeve_Api_V1_ListMastersResponse: Sendable {
   /// The version whose formats and features the cluster uses, such as "0.1". `ConfirmUpgrade` raises it.
   public var clusterVersion: String = String()
 
+  /// With etcd: the masters that have failed within the last three days, and haven't returned.
+  public var lostAddresses: [String] = []
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1518,7 +1521,7 @@ nonisolated extension Reeve_Api_V1_ListMastersRequest: SwiftProtobuf.Message, Sw
 
 nonisolated extension Reeve_Api_V1_ListMastersResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ListMastersResponse"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}masters\0\u{3}cluster_version\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}masters\0\u{3}cluster_version\0\u{3}lost_addresses\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1528,6 +1531,7 @@ nonisolated extension Reeve_Api_V1_ListMastersResponse: SwiftProtobuf.Message, S
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.masters) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.clusterVersion) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.lostAddresses) }()
       default: break
       }
     }
@@ -1540,12 +1544,16 @@ nonisolated extension Reeve_Api_V1_ListMastersResponse: SwiftProtobuf.Message, S
     if !self.clusterVersion.isEmpty {
       try visitor.visitSingularStringField(value: self.clusterVersion, fieldNumber: 2)
     }
+    if !self.lostAddresses.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.lostAddresses, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_ListMastersResponse, rhs: Reeve_Api_V1_ListMastersResponse) -> Bool {
     if lhs.masters != rhs.masters {return false}
     if lhs.clusterVersion != rhs.clusterVersion {return false}
+    if lhs.lostAddresses != rhs.lostAddresses {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1261,6 +1261,16 @@ public nonisolated struct Reeve_Api_V1_Job: @unchecked Sendable {
     set {_uniqueStorage()._comment = newValue}
   }
 
+  /// Only in a list by "size desc": what the running tasks hold, and the totals of the cluster.
+  public var occupancy: Reeve_Api_V1_Occupancy {
+    get {_storage._occupancy ?? Reeve_Api_V1_Occupancy()}
+    set {_uniqueStorage()._occupancy = newValue}
+  }
+  /// Returns true if `occupancy` has been explicitly set.
+  public var hasOccupancy: Bool {_storage._occupancy != nil}
+  /// Clears the value of `occupancy`. Subsequent reads from it will return its default value.
+  public mutating func clearOccupancy() {_uniqueStorage()._occupancy = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -2495,7 +2505,7 @@ nonisolated extension Reeve_Api_V1_CheckpointPolicy: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Job"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}state\0\u{3}task_counts\0\u{1}open\0\u{3}create_time\0\u{3}end_time\0\u{3}files_expire_time\0\u{3}cancelling_users\0\u{1}locality\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}stopped\0\u{3}power_cut_task_count\0\u{1}progress\0\u{3}framework_id\0\u{3}lost_output_repeats\0\u{3}changed_input_repeats\0\u{1}role\0\u{1}requeues\0\u{4}\u{4}data_warnings\0\u{4}\u{3}resume_report\0\u{3}reused_by\0\u{4}\u{6}option_warnings\0\u{2}+number\0\u{1}comment\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}state\0\u{3}task_counts\0\u{1}open\0\u{3}create_time\0\u{3}end_time\0\u{3}files_expire_time\0\u{3}cancelling_users\0\u{1}locality\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}stopped\0\u{3}power_cut_task_count\0\u{1}progress\0\u{3}framework_id\0\u{3}lost_output_repeats\0\u{3}changed_input_repeats\0\u{1}role\0\u{1}requeues\0\u{4}\u{4}data_warnings\0\u{4}\u{3}resume_report\0\u{3}reused_by\0\u{4}\u{6}option_warnings\0\u{2}+number\0\u{1}comment\0\u{1}occupancy\0")
 
   fileprivate class _StorageClass {
     var _jobID: String = String()
@@ -2527,6 +2537,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _optionWarnings: [String] = []
     var _number: Int64 = 0
     var _comment: String = String()
+    var _occupancy: Reeve_Api_V1_Occupancy? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2566,6 +2577,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
       _optionWarnings = source._optionWarnings
       _number = source._number
       _comment = source._comment
+      _occupancy = source._occupancy
     }
   }
 
@@ -2613,6 +2625,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 37: try { try decoder.decodeRepeatedStringField(value: &_storage._optionWarnings) }()
         case 80: try { try decoder.decodeSingularInt64Field(value: &_storage._number) }()
         case 81: try { try decoder.decodeSingularStringField(value: &_storage._comment) }()
+        case 82: try { try decoder.decodeSingularMessageField(value: &_storage._occupancy) }()
         default: break
         }
       }
@@ -2712,6 +2725,9 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
       if !_storage._comment.isEmpty {
         try visitor.visitSingularStringField(value: _storage._comment, fieldNumber: 81)
       }
+      try { if let v = _storage._occupancy {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 82)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2750,6 +2766,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._optionWarnings != rhs_storage._optionWarnings {return false}
         if _storage._number != rhs_storage._number {return false}
         if _storage._comment != rhs_storage._comment {return false}
+        if _storage._occupancy != rhs_storage._occupancy {return false}
         return true
       }
       if !storagesAreEqual {return false}

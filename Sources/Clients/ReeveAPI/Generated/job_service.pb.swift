@@ -540,6 +540,7 @@ public nonisolated struct Reeve_Api_V1_ListJobsRequest: Sendable {
   public var pageToken: String = String()
 
   /// "create_time" or "end_time", optionally followed by " desc". Jobs that haven't ended count as the latest to end.
+  /// "size desc" lists only jobs with running tasks, by the fullest resource of their `occupancy`, on one page.
   /// Default: "create_time desc".
   public var orderBy: String = String()
 

@@ -157,6 +157,111 @@ public nonisolated enum Reeve_Api_V1_PendingPhase: SwiftProtobuf.Enum, Swift.Cas
 
 }
 
+/// Why a task is pending, in one word. TaskService.ExplainTask has the details. Later versions can add more.
+public nonisolated enum Reeve_Api_V1_PendingReason: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+
+  /// The task isn't pending.
+  case unspecified // = 0
+
+  /// Its owner holds the task.
+  case held // = 1
+
+  /// An operator holds the task.
+  case heldByOperator // = 2
+
+  /// The task waits for other tasks, or for a shared directory.
+  case dependency // = 3
+
+  /// Its begin time hasn't come.
+  case beginTime // = 4
+
+  /// The task waits for the delay before a retry.
+  case backOff // = 5
+
+  /// The array has reached its `max_parallel`.
+  case arrayLimit // = 6
+
+  /// Too few suitable nodes are in service.
+  case noNode // = 7
+
+  /// Its user or its role has reached a limit.
+  case limit // = 8
+
+  /// The free resources are kept for an earlier task, a framework or a maintenance window.
+  case reserved // = 9
+
+  /// Other tasks come first.
+  case behindOthers // = 10
+
+  /// The task is next, and waits for free resources.
+  case resources // = 11
+
+  /// A rack has the task, and starts it when it has room.
+  case assigned // = 12
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .unspecified
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .held
+    case 2: self = .heldByOperator
+    case 3: self = .dependency
+    case 4: self = .beginTime
+    case 5: self = .backOff
+    case 6: self = .arrayLimit
+    case 7: self = .noNode
+    case 8: self = .limit
+    case 9: self = .reserved
+    case 10: self = .behindOthers
+    case 11: self = .resources
+    case 12: self = .assigned
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .held: return 1
+    case .heldByOperator: return 2
+    case .dependency: return 3
+    case .beginTime: return 4
+    case .backOff: return 5
+    case .arrayLimit: return 6
+    case .noNode: return 7
+    case .limit: return 8
+    case .reserved: return 9
+    case .behindOthers: return 10
+    case .resources: return 11
+    case .assigned: return 12
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [Reeve_Api_V1_PendingReason] = [
+    .unspecified,
+    .held,
+    .heldByOperator,
+    .dependency,
+    .beginTime,
+    .backOff,
+    .arrayLimit,
+    .noNode,
+    .limit,
+    .reserved,
+    .behindOthers,
+    .resources,
+    .assigned,
+  ]
+
+}
+
 /// The causes that TaskService.ExplainTask can report. Later versions can add more.
 public nonisolated enum Reeve_Api_V1_ExplanationCode: SwiftProtobuf.Enum, Swift.CaseIterable {
   public typealias RawValue = Int
@@ -228,7 +333,7 @@ public nonisolated enum Reeve_Api_V1_ExplanationCode: SwiftProtobuf.Enum, Swift.
   case reserved // = 21
 
   /// Other tasks come first and take the free resources.
-  case priority // = 22
+  case behindOthers // = 22
 
   /// The task is next, and Reeve is looking for the racks that have its inputs.
   case locatingData // = 23
@@ -277,7 +382,7 @@ public nonisolated enum Reeve_Api_V1_ExplanationCode: SwiftProtobuf.Enum, Swift.
     case 19: self = .gathering
     case 20: self = .limit
     case 21: self = .reserved
-    case 22: self = .priority
+    case 22: self = .behindOthers
     case 23: self = .locatingData
     case 24: self = .notYetConsidered
     case 25: self = .offered
@@ -312,7 +417,7 @@ public nonisolated enum Reeve_Api_V1_ExplanationCode: SwiftProtobuf.Enum, Swift.
     case .gathering: return 19
     case .limit: return 20
     case .reserved: return 21
-    case .priority: return 22
+    case .behindOthers: return 22
     case .locatingData: return 23
     case .notYetConsidered: return 24
     case .offered: return 25
@@ -347,7 +452,7 @@ public nonisolated enum Reeve_Api_V1_ExplanationCode: SwiftProtobuf.Enum, Swift.
     .gathering,
     .limit,
     .reserved,
-    .priority,
+    .behindOthers,
     .locatingData,
     .notYetConsidered,
     .offered,
@@ -617,6 +722,12 @@ public nonisolated struct Reeve_Api_V1_Task: @unchecked Sendable {
   public var hook: Reeve_Api_V1_TaskHook {
     get {_storage._hook}
     set {_uniqueStorage()._hook = newValue}
+  }
+
+  /// Why the task is pending. Unspecified in other states.
+  public var pendingReason: Reeve_Api_V1_PendingReason {
+    get {_storage._pendingReason}
+    set {_uniqueStorage()._pendingReason = newValue}
   }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1434,8 +1545,12 @@ nonisolated extension Reeve_Api_V1_PendingPhase: SwiftProtobuf._ProtoNameProvidi
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0PENDING_PHASE_UNSPECIFIED\0\u{1}PENDING_PHASE_BLOCKED\0\u{1}PENDING_PHASE_QUEUED\0\u{1}PENDING_PHASE_ASSIGNED\0\u{1}PENDING_PHASE_BACKING_OFF\0\u{1}PENDING_PHASE_FETCHING_IMAGE\0\u{1}PENDING_PHASE_FETCHING_INPUTS\0")
 }
 
+nonisolated extension Reeve_Api_V1_PendingReason: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0PENDING_REASON_UNSPECIFIED\0\u{1}PENDING_REASON_HELD\0\u{1}PENDING_REASON_HELD_BY_OPERATOR\0\u{1}PENDING_REASON_DEPENDENCY\0\u{1}PENDING_REASON_BEGIN_TIME\0\u{1}PENDING_REASON_BACK_OFF\0\u{1}PENDING_REASON_ARRAY_LIMIT\0\u{1}PENDING_REASON_NO_NODE\0\u{1}PENDING_REASON_LIMIT\0\u{1}PENDING_REASON_RESERVED\0\u{1}PENDING_REASON_BEHIND_OTHERS\0\u{1}PENDING_REASON_RESOURCES\0\u{1}PENDING_REASON_ASSIGNED\0")
+}
+
 nonisolated extension Reeve_Api_V1_ExplanationCode: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0EXPLANATION_CODE_UNSPECIFIED\0\u{1}EXPLANATION_CODE_ENDED\0\u{1}EXPLANATION_CODE_AWAITS_NODE\0\u{1}EXPLANATION_CODE_RUNNING\0\u{1}EXPLANATION_CODE_WAITS_AT_RACK\0\u{1}EXPLANATION_CODE_STARTING\0\u{1}EXPLANATION_CODE_HELD\0\u{1}EXPLANATION_CODE_DEPENDENCY\0\u{1}EXPLANATION_CODE_BEGIN_TIME\0\u{1}EXPLANATION_CODE_BACK_OFF\0\u{1}EXPLANATION_CODE_ARRAY_LIMIT\0\u{1}EXPLANATION_CODE_NO_RACK\0\u{1}EXPLANATION_CODE_CONSTRAINTS\0\u{1}EXPLANATION_CODE_TOO_LARGE\0\u{1}EXPLANATION_CODE_DISK_LOW\0\u{1}EXPLANATION_CODE_DRAINED\0\u{1}EXPLANATION_CODE_UNHEALTHY\0\u{1}EXPLANATION_CODE_FAILING\0\u{1}EXPLANATION_CODE_PREEMPTING\0\u{1}EXPLANATION_CODE_GATHERING\0\u{1}EXPLANATION_CODE_LIMIT\0\u{1}EXPLANATION_CODE_RESERVED\0\u{1}EXPLANATION_CODE_PRIORITY\0\u{1}EXPLANATION_CODE_LOCATING_DATA\0\u{1}EXPLANATION_CODE_NOT_YET_CONSIDERED\0\u{1}EXPLANATION_CODE_OFFERED\0\u{1}EXPLANATION_CODE_RESOURCES\0\u{1}EXPLANATION_CODE_AWAITS_MACHINE\0\u{1}EXPLANATION_CODE_LOCALITY_WAIT\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0EXPLANATION_CODE_UNSPECIFIED\0\u{1}EXPLANATION_CODE_ENDED\0\u{1}EXPLANATION_CODE_AWAITS_NODE\0\u{1}EXPLANATION_CODE_RUNNING\0\u{1}EXPLANATION_CODE_WAITS_AT_RACK\0\u{1}EXPLANATION_CODE_STARTING\0\u{1}EXPLANATION_CODE_HELD\0\u{1}EXPLANATION_CODE_DEPENDENCY\0\u{1}EXPLANATION_CODE_BEGIN_TIME\0\u{1}EXPLANATION_CODE_BACK_OFF\0\u{1}EXPLANATION_CODE_ARRAY_LIMIT\0\u{1}EXPLANATION_CODE_NO_RACK\0\u{1}EXPLANATION_CODE_CONSTRAINTS\0\u{1}EXPLANATION_CODE_TOO_LARGE\0\u{1}EXPLANATION_CODE_DISK_LOW\0\u{1}EXPLANATION_CODE_DRAINED\0\u{1}EXPLANATION_CODE_UNHEALTHY\0\u{1}EXPLANATION_CODE_FAILING\0\u{1}EXPLANATION_CODE_PREEMPTING\0\u{1}EXPLANATION_CODE_GATHERING\0\u{1}EXPLANATION_CODE_LIMIT\0\u{1}EXPLANATION_CODE_RESERVED\0\u{1}EXPLANATION_CODE_BEHIND_OTHERS\0\u{1}EXPLANATION_CODE_LOCATING_DATA\0\u{1}EXPLANATION_CODE_NOT_YET_CONSIDERED\0\u{1}EXPLANATION_CODE_OFFERED\0\u{1}EXPLANATION_CODE_RESOURCES\0\u{1}EXPLANATION_CODE_AWAITS_MACHINE\0\u{1}EXPLANATION_CODE_LOCALITY_WAIT\0")
 }
 
 nonisolated extension Reeve_Api_V1_TaskHook: SwiftProtobuf._ProtoNameProviding {
@@ -1444,7 +1559,7 @@ nonisolated extension Reeve_Api_V1_TaskHook: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Task"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{3}array_index\0\u{1}state\0\u{3}pending_phase\0\u{1}held\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}node\0\u{1}rack\0\u{3}attempt_id\0\u{3}attempt_count\0\u{1}priority\0\u{1}resources\0\u{1}labels\0\u{3}create_time\0\u{3}start_time\0\u{3}end_time\0\u{1}usage\0\u{1}details\0\u{3}power_cut\0\u{3}awaits_node\0\u{3}array_value_preview\0\u{4}\u{6}reused_from\0\u{3}node_count\0\u{4}U\u{2}gpu_usage\0\u{1}hook\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{3}array_index\0\u{1}state\0\u{3}pending_phase\0\u{1}held\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}node\0\u{1}rack\0\u{3}attempt_id\0\u{3}attempt_count\0\u{1}priority\0\u{1}resources\0\u{1}labels\0\u{3}create_time\0\u{3}start_time\0\u{3}end_time\0\u{1}usage\0\u{1}details\0\u{3}power_cut\0\u{3}awaits_node\0\u{3}array_value_preview\0\u{4}\u{6}reused_from\0\u{3}node_count\0\u{3}pending_reason\0\u{4}T\u{2}gpu_usage\0\u{1}hook\0")
 
   fileprivate class _StorageClass {
     var _jobID: String = String()
@@ -1475,6 +1590,7 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
     var _nodeCount: Int32 = 0
     var _gpuUsage: Reeve_Api_V1_GpuUsage? = nil
     var _hook: Reeve_Api_V1_TaskHook = .unspecified
+    var _pendingReason: Reeve_Api_V1_PendingReason = .unspecified
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1513,6 +1629,7 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
       _nodeCount = source._nodeCount
       _gpuUsage = source._gpuUsage
       _hook = source._hook
+      _pendingReason = source._pendingReason
     }
   }
 
@@ -1557,6 +1674,7 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
         case 24: try { try decoder.decodeSingularStringField(value: &_storage._arrayValuePreview) }()
         case 30: try { try decoder.decodeSingularStringField(value: &_storage._reusedFrom) }()
         case 31: try { try decoder.decodeSingularInt32Field(value: &_storage._nodeCount) }()
+        case 32: try { try decoder.decodeSingularEnumField(value: &_storage._pendingReason) }()
         case 180: try { try decoder.decodeSingularMessageField(value: &_storage._gpuUsage) }()
         case 181: try { try decoder.decodeSingularEnumField(value: &_storage._hook) }()
         default: break
@@ -1649,6 +1767,9 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
       if _storage._nodeCount != 0 {
         try visitor.visitSingularInt32Field(value: _storage._nodeCount, fieldNumber: 31)
       }
+      if _storage._pendingReason != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._pendingReason, fieldNumber: 32)
+      }
       try { if let v = _storage._gpuUsage {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 180)
       } }()
@@ -1692,6 +1813,7 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._nodeCount != rhs_storage._nodeCount {return false}
         if _storage._gpuUsage != rhs_storage._gpuUsage {return false}
         if _storage._hook != rhs_storage._hook {return false}
+        if _storage._pendingReason != rhs_storage._pendingReason {return false}
         return true
       }
       if !storagesAreEqual {return false}

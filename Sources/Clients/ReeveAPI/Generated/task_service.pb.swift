@@ -121,87 +121,6 @@ public nonisolated enum Reeve_Api_V1_SignalTarget: SwiftProtobuf.Enum, Swift.Cas
 
 }
 
-/// The situation of a task that hasn't ended. Later versions can add more.
-public nonisolated enum Reeve_Api_V1_RecordPhase: SwiftProtobuf.Enum, Swift.CaseIterable {
-  public typealias RawValue = Int
-
-  /// The task runs or has ended.
-  case unspecified // = 0
-
-  /// The task waits for its turn and for resources.
-  case queued // = 1
-
-  /// Its owner holds the task.
-  case held // = 2
-
-  /// An operator holds the task.
-  case heldByOperator // = 3
-
-  /// The task waits for its dependencies.
-  case blocked // = 4
-
-  /// The task waits for its begin time, or for the delay before a retry.
-  case delayed // = 5
-
-  /// The array has reached its `max_parallel`.
-  case throttled // = 6
-
-  /// Too few suitable nodes are in service.
-  case unschedulable // = 7
-
-  /// The running task is being stopped.
-  case stopping // = 8
-  case UNRECOGNIZED(Int)
-
-  public init() {
-    self = .unspecified
-  }
-
-  public init?(rawValue: Int) {
-    switch rawValue {
-    case 0: self = .unspecified
-    case 1: self = .queued
-    case 2: self = .held
-    case 3: self = .heldByOperator
-    case 4: self = .blocked
-    case 5: self = .delayed
-    case 6: self = .throttled
-    case 7: self = .unschedulable
-    case 8: self = .stopping
-    default: self = .UNRECOGNIZED(rawValue)
-    }
-  }
-
-  public var rawValue: Int {
-    switch self {
-    case .unspecified: return 0
-    case .queued: return 1
-    case .held: return 2
-    case .heldByOperator: return 3
-    case .blocked: return 4
-    case .delayed: return 5
-    case .throttled: return 6
-    case .unschedulable: return 7
-    case .stopping: return 8
-    case .UNRECOGNIZED(let i): return i
-    }
-  }
-
-  // The compiler won't synthesize support with the UNRECOGNIZED case.
-  public static let allCases: [Reeve_Api_V1_RecordPhase] = [
-    .unspecified,
-    .queued,
-    .held,
-    .heldByOperator,
-    .blocked,
-    .delayed,
-    .throttled,
-    .unschedulable,
-    .stopping,
-  ]
-
-}
-
 /// The request of TaskService.GetTask.
 public nonisolated struct Reeve_Api_V1_GetTaskRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -1133,62 +1052,118 @@ public nonisolated struct Reeve_Api_V1_JobRecord: @unchecked Sendable {
 }
 
 /// The state of one task, or of neighbouring tasks of an array that have the same state and haven't started.
-public nonisolated struct Reeve_Api_V1_TaskRecord: Sendable {
+public nonisolated struct Reeve_Api_V1_TaskRecord: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// The position of the first task in its job, counted from 0.
-  public var position: Int32 = 0
+  public var position: Int32 {
+    get {_storage._position}
+    set {_uniqueStorage()._position = newValue}
+  }
 
   /// The number of tasks.
-  public var count: Int32 = 0
+  public var count: Int32 {
+    get {_storage._count}
+    set {_uniqueStorage()._count = newValue}
+  }
 
   /// The index of the first task in its array.
-  public var arrayIndex: Int32 = 0
+  public var arrayIndex: Int32 {
+    get {_storage._arrayIndex}
+    set {_uniqueStorage()._arrayIndex = newValue}
+  }
 
   /// The distance between the indices. 0: the task isn't part of an array.
-  public var arrayStep: Int32 = 0
+  public var arrayStep: Int32 {
+    get {_storage._arrayStep}
+    set {_uniqueStorage()._arrayStep = newValue}
+  }
 
   /// The own number of the first task, which those of the others follow. 0: they have none.
-  public var number: Int64 = 0
+  public var number: Int64 {
+    get {_storage._number}
+    set {_uniqueStorage()._number = newValue}
+  }
 
   /// The state.
-  public var state: Reeve_Api_V1_TaskState = .unspecified
+  public var state: Reeve_Api_V1_TaskState {
+    get {_storage._state}
+    set {_uniqueStorage()._state = newValue}
+  }
 
-  /// More about a pending or running task. TaskService.ExplainTask is more exact.
-  public var phase: Reeve_Api_V1_RecordPhase = .unspecified
+  /// Why the first of the tasks is pending. Unspecified in other states.
+  public var pendingReason: Reeve_Api_V1_PendingReason {
+    get {_storage._pendingReason}
+    set {_uniqueStorage()._pendingReason = newValue}
+  }
 
   /// Why the task failed or was cancelled.
-  public var reason: Reeve_Api_V1_FailureReason = .unspecified
+  public var reason: Reeve_Api_V1_FailureReason {
+    get {_storage._reason}
+    set {_uniqueStorage()._reason = newValue}
+  }
 
   /// The exit code of an ended task, or the negated number of the signal that killed it.
-  public var status: Int32 = 0
+  public var status: Int32 {
+    get {_storage._status}
+    set {_uniqueStorage()._status = newValue}
+  }
 
   /// The nodes of the current or last attempt, separated by commas. Empty: it hasn't started.
-  public var nodes: String = String()
+  public var nodes: String {
+    get {_storage._nodes}
+    set {_uniqueStorage()._nodes = newValue}
+  }
 
   /// The start of that attempt. 0: none.
-  public var startMicros: Int64 = 0
+  public var startMicros: Int64 {
+    get {_storage._startMicros}
+    set {_uniqueStorage()._startMicros = newValue}
+  }
 
   /// The end of the task. 0: none.
-  public var endMicros: Int64 = 0
+  public var endMicros: Int64 {
+    get {_storage._endMicros}
+    set {_uniqueStorage()._endMicros = newValue}
+  }
 
   /// The CPU time of an ended task in microseconds.
-  public var cpuMicros: Int64 = 0
+  public var cpuMicros: Int64 {
+    get {_storage._cpuMicros}
+    set {_uniqueStorage()._cpuMicros = newValue}
+  }
 
   /// The highest memory usage of an ended task.
-  public var peakMemoryBytes: Int64 = 0
+  public var peakMemoryBytes: Int64 {
+    get {_storage._peakMemoryBytes}
+    set {_uniqueStorage()._peakMemoryBytes = newValue}
+  }
 
   /// See `Task.priority`.
-  public var priority: Int32 = 0
+  public var priority: Int32 {
+    get {_storage._priority}
+    set {_uniqueStorage()._priority = newValue}
+  }
 
   /// The number of earlier attempts.
-  public var restartCount: Int32 = 0
+  public var restartCount: Int32 {
+    get {_storage._restartCount}
+    set {_uniqueStorage()._restartCount = newValue}
+  }
+
+  /// True if the running task is being stopped.
+  public var stopping: Bool {
+    get {_storage._stopping}
+    set {_uniqueStorage()._stopping = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// The settings in a JobRecord that few lists need.
@@ -1248,10 +1223,6 @@ nonisolated extension Reeve_Api_V1_LogStream: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Reeve_Api_V1_SignalTarget: SwiftProtobuf._ProtoNameProviding {
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0SIGNAL_TARGET_UNSPECIFIED\0\u{1}SIGNAL_TARGET_COMMAND\0\u{1}SIGNAL_TARGET_STEPS\0\u{1}SIGNAL_TARGET_ALL\0")
-}
-
-nonisolated extension Reeve_Api_V1_RecordPhase: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0RECORD_PHASE_UNSPECIFIED\0\u{1}RECORD_PHASE_QUEUED\0\u{1}RECORD_PHASE_HELD\0\u{1}RECORD_PHASE_HELD_BY_OPERATOR\0\u{1}RECORD_PHASE_BLOCKED\0\u{1}RECORD_PHASE_DELAYED\0\u{1}RECORD_PHASE_THROTTLED\0\u{1}RECORD_PHASE_UNSCHEDULABLE\0\u{1}RECORD_PHASE_STOPPING\0")
 }
 
 nonisolated extension Reeve_Api_V1_GetTaskRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -2693,104 +2664,177 @@ nonisolated extension Reeve_Api_V1_JobRecord: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_Api_V1_TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}position\0\u{1}count\0\u{3}array_index\0\u{3}array_step\0\u{1}number\0\u{1}state\0\u{1}phase\0\u{1}reason\0\u{1}status\0\u{1}nodes\0\u{3}start_micros\0\u{3}end_micros\0\u{3}cpu_micros\0\u{3}peak_memory_bytes\0\u{1}priority\0\u{3}restart_count\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}position\0\u{1}count\0\u{3}array_index\0\u{3}array_step\0\u{1}number\0\u{1}state\0\u{3}pending_reason\0\u{1}reason\0\u{1}status\0\u{1}nodes\0\u{3}start_micros\0\u{3}end_micros\0\u{3}cpu_micros\0\u{3}peak_memory_bytes\0\u{1}priority\0\u{3}restart_count\0\u{1}stopping\0")
+
+  fileprivate class _StorageClass {
+    var _position: Int32 = 0
+    var _count: Int32 = 0
+    var _arrayIndex: Int32 = 0
+    var _arrayStep: Int32 = 0
+    var _number: Int64 = 0
+    var _state: Reeve_Api_V1_TaskState = .unspecified
+    var _pendingReason: Reeve_Api_V1_PendingReason = .unspecified
+    var _reason: Reeve_Api_V1_FailureReason = .unspecified
+    var _status: Int32 = 0
+    var _nodes: String = String()
+    var _startMicros: Int64 = 0
+    var _endMicros: Int64 = 0
+    var _cpuMicros: Int64 = 0
+    var _peakMemoryBytes: Int64 = 0
+    var _priority: Int32 = 0
+    var _restartCount: Int32 = 0
+    var _stopping: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _position = source._position
+      _count = source._count
+      _arrayIndex = source._arrayIndex
+      _arrayStep = source._arrayStep
+      _number = source._number
+      _state = source._state
+      _pendingReason = source._pendingReason
+      _reason = source._reason
+      _status = source._status
+      _nodes = source._nodes
+      _startMicros = source._startMicros
+      _endMicros = source._endMicros
+      _cpuMicros = source._cpuMicros
+      _peakMemoryBytes = source._peakMemoryBytes
+      _priority = source._priority
+      _restartCount = source._restartCount
+      _stopping = source._stopping
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularInt32Field(value: &self.position) }()
-      case 2: try { try decoder.decodeSingularInt32Field(value: &self.count) }()
-      case 3: try { try decoder.decodeSingularInt32Field(value: &self.arrayIndex) }()
-      case 4: try { try decoder.decodeSingularInt32Field(value: &self.arrayStep) }()
-      case 5: try { try decoder.decodeSingularInt64Field(value: &self.number) }()
-      case 6: try { try decoder.decodeSingularEnumField(value: &self.state) }()
-      case 7: try { try decoder.decodeSingularEnumField(value: &self.phase) }()
-      case 8: try { try decoder.decodeSingularEnumField(value: &self.reason) }()
-      case 9: try { try decoder.decodeSingularSInt32Field(value: &self.status) }()
-      case 10: try { try decoder.decodeSingularStringField(value: &self.nodes) }()
-      case 11: try { try decoder.decodeSingularInt64Field(value: &self.startMicros) }()
-      case 12: try { try decoder.decodeSingularInt64Field(value: &self.endMicros) }()
-      case 13: try { try decoder.decodeSingularInt64Field(value: &self.cpuMicros) }()
-      case 14: try { try decoder.decodeSingularInt64Field(value: &self.peakMemoryBytes) }()
-      case 15: try { try decoder.decodeSingularSInt32Field(value: &self.priority) }()
-      case 16: try { try decoder.decodeSingularInt32Field(value: &self.restartCount) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularInt32Field(value: &_storage._position) }()
+        case 2: try { try decoder.decodeSingularInt32Field(value: &_storage._count) }()
+        case 3: try { try decoder.decodeSingularInt32Field(value: &_storage._arrayIndex) }()
+        case 4: try { try decoder.decodeSingularInt32Field(value: &_storage._arrayStep) }()
+        case 5: try { try decoder.decodeSingularInt64Field(value: &_storage._number) }()
+        case 6: try { try decoder.decodeSingularEnumField(value: &_storage._state) }()
+        case 7: try { try decoder.decodeSingularEnumField(value: &_storage._pendingReason) }()
+        case 8: try { try decoder.decodeSingularEnumField(value: &_storage._reason) }()
+        case 9: try { try decoder.decodeSingularSInt32Field(value: &_storage._status) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._nodes) }()
+        case 11: try { try decoder.decodeSingularInt64Field(value: &_storage._startMicros) }()
+        case 12: try { try decoder.decodeSingularInt64Field(value: &_storage._endMicros) }()
+        case 13: try { try decoder.decodeSingularInt64Field(value: &_storage._cpuMicros) }()
+        case 14: try { try decoder.decodeSingularInt64Field(value: &_storage._peakMemoryBytes) }()
+        case 15: try { try decoder.decodeSingularSInt32Field(value: &_storage._priority) }()
+        case 16: try { try decoder.decodeSingularInt32Field(value: &_storage._restartCount) }()
+        case 17: try { try decoder.decodeSingularBoolField(value: &_storage._stopping) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if self.position != 0 {
-      try visitor.visitSingularInt32Field(value: self.position, fieldNumber: 1)
-    }
-    if self.count != 0 {
-      try visitor.visitSingularInt32Field(value: self.count, fieldNumber: 2)
-    }
-    if self.arrayIndex != 0 {
-      try visitor.visitSingularInt32Field(value: self.arrayIndex, fieldNumber: 3)
-    }
-    if self.arrayStep != 0 {
-      try visitor.visitSingularInt32Field(value: self.arrayStep, fieldNumber: 4)
-    }
-    if self.number != 0 {
-      try visitor.visitSingularInt64Field(value: self.number, fieldNumber: 5)
-    }
-    if self.state != .unspecified {
-      try visitor.visitSingularEnumField(value: self.state, fieldNumber: 6)
-    }
-    if self.phase != .unspecified {
-      try visitor.visitSingularEnumField(value: self.phase, fieldNumber: 7)
-    }
-    if self.reason != .unspecified {
-      try visitor.visitSingularEnumField(value: self.reason, fieldNumber: 8)
-    }
-    if self.status != 0 {
-      try visitor.visitSingularSInt32Field(value: self.status, fieldNumber: 9)
-    }
-    if !self.nodes.isEmpty {
-      try visitor.visitSingularStringField(value: self.nodes, fieldNumber: 10)
-    }
-    if self.startMicros != 0 {
-      try visitor.visitSingularInt64Field(value: self.startMicros, fieldNumber: 11)
-    }
-    if self.endMicros != 0 {
-      try visitor.visitSingularInt64Field(value: self.endMicros, fieldNumber: 12)
-    }
-    if self.cpuMicros != 0 {
-      try visitor.visitSingularInt64Field(value: self.cpuMicros, fieldNumber: 13)
-    }
-    if self.peakMemoryBytes != 0 {
-      try visitor.visitSingularInt64Field(value: self.peakMemoryBytes, fieldNumber: 14)
-    }
-    if self.priority != 0 {
-      try visitor.visitSingularSInt32Field(value: self.priority, fieldNumber: 15)
-    }
-    if self.restartCount != 0 {
-      try visitor.visitSingularInt32Field(value: self.restartCount, fieldNumber: 16)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      if _storage._position != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._position, fieldNumber: 1)
+      }
+      if _storage._count != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._count, fieldNumber: 2)
+      }
+      if _storage._arrayIndex != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._arrayIndex, fieldNumber: 3)
+      }
+      if _storage._arrayStep != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._arrayStep, fieldNumber: 4)
+      }
+      if _storage._number != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._number, fieldNumber: 5)
+      }
+      if _storage._state != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._state, fieldNumber: 6)
+      }
+      if _storage._pendingReason != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._pendingReason, fieldNumber: 7)
+      }
+      if _storage._reason != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._reason, fieldNumber: 8)
+      }
+      if _storage._status != 0 {
+        try visitor.visitSingularSInt32Field(value: _storage._status, fieldNumber: 9)
+      }
+      if !_storage._nodes.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._nodes, fieldNumber: 10)
+      }
+      if _storage._startMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._startMicros, fieldNumber: 11)
+      }
+      if _storage._endMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._endMicros, fieldNumber: 12)
+      }
+      if _storage._cpuMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._cpuMicros, fieldNumber: 13)
+      }
+      if _storage._peakMemoryBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._peakMemoryBytes, fieldNumber: 14)
+      }
+      if _storage._priority != 0 {
+        try visitor.visitSingularSInt32Field(value: _storage._priority, fieldNumber: 15)
+      }
+      if _storage._restartCount != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._restartCount, fieldNumber: 16)
+      }
+      if _storage._stopping != false {
+        try visitor.visitSingularBoolField(value: _storage._stopping, fieldNumber: 17)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_TaskRecord, rhs: Reeve_Api_V1_TaskRecord) -> Bool {
-    if lhs.position != rhs.position {return false}
-    if lhs.count != rhs.count {return false}
-    if lhs.arrayIndex != rhs.arrayIndex {return false}
-    if lhs.arrayStep != rhs.arrayStep {return false}
-    if lhs.number != rhs.number {return false}
-    if lhs.state != rhs.state {return false}
-    if lhs.phase != rhs.phase {return false}
-    if lhs.reason != rhs.reason {return false}
-    if lhs.status != rhs.status {return false}
-    if lhs.nodes != rhs.nodes {return false}
-    if lhs.startMicros != rhs.startMicros {return false}
-    if lhs.endMicros != rhs.endMicros {return false}
-    if lhs.cpuMicros != rhs.cpuMicros {return false}
-    if lhs.peakMemoryBytes != rhs.peakMemoryBytes {return false}
-    if lhs.priority != rhs.priority {return false}
-    if lhs.restartCount != rhs.restartCount {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._position != rhs_storage._position {return false}
+        if _storage._count != rhs_storage._count {return false}
+        if _storage._arrayIndex != rhs_storage._arrayIndex {return false}
+        if _storage._arrayStep != rhs_storage._arrayStep {return false}
+        if _storage._number != rhs_storage._number {return false}
+        if _storage._state != rhs_storage._state {return false}
+        if _storage._pendingReason != rhs_storage._pendingReason {return false}
+        if _storage._reason != rhs_storage._reason {return false}
+        if _storage._status != rhs_storage._status {return false}
+        if _storage._nodes != rhs_storage._nodes {return false}
+        if _storage._startMicros != rhs_storage._startMicros {return false}
+        if _storage._endMicros != rhs_storage._endMicros {return false}
+        if _storage._cpuMicros != rhs_storage._cpuMicros {return false}
+        if _storage._peakMemoryBytes != rhs_storage._peakMemoryBytes {return false}
+        if _storage._priority != rhs_storage._priority {return false}
+        if _storage._restartCount != rhs_storage._restartCount {return false}
+        if _storage._stopping != rhs_storage._stopping {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

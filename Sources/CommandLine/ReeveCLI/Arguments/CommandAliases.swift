@@ -9,6 +9,9 @@ enum CommandAliases {
     case "queue": return ["ps", "--queue"] + remainingWords
     case "kill", "stop": return ["cancel"] + remainingWords
     case "status", "info", "describe": return [namesJob(remainingWords) ? "show" : "ps"] + remainingWords
+    case "secrets", "tokens": return [String(first.dropLast())] + remainingWords
+    case "run": return expandedRun(words)
+    case "submit": return withFileOption(words)
     case "priority": return Priority.withNegativeAsOption(words)
     case "--cluster" where words.count > 2: return moving(words[..<2], into: Array(words[2...]))
     case _ where first.utf8.starts(with: "--cluster=".utf8) && words.count > 1:
@@ -17,10 +20,45 @@ enum CommandAliases {
     }
   }
 
+  /// Adds a missing `--`, and lets `reeve submit` run a job file.
+  private static func expandedRun(_ words: [String]) -> [String] {
+    if words.prefix(while: { $0 != "--" }).contains(where: ["-f", "--file"].contains),
+      firstOperand(in: words, as: "submit") == nil
+    {
+      return ["submit", "--wait"] + words.dropFirst()
+    }
+    guard let start = firstOperand(in: words, as: "run") else { return words }
+    return words[..<start] + ["--"] + ForeignWords.startable(Array(words[start...]))
+  }
+
+  /// Adds `-f` before the name of a job file.
+  private static func withFileOption(_ words: [String]) -> [String] {
+    func isJobFile(_ word: String) -> Bool { [".yaml", ".yml", ".json"].contains(where: word.hasSuffix) }
+    guard words.contains(where: isJobFile), let start = firstOperand(in: words, as: "submit"),
+      isJobFile(words[start])
+    else { return words }
+    return words[..<start] + ["-f"] + words[start...]
+  }
+
+  /// The position of the first word after the options. `nil`: there is none, or it is uncertain, or `--` is in place.
+  private static func firstOperand(in words: [String], as commandName: String) -> Int? {
+    if words.count > 1, words[1].first != "-" { return 1 }
+    // The page takes milliseconds, which correct calls shouldn't spend.
+    guard !words.contains("--") else { return nil }
+    let page = CommandPage(CommandPath(Reeve.self, [commandName]))
+    var index = 1
+    while index < words.count, words[index].first == "-" {
+      // The value of `--upload` is optional.
+      guard page.hasOption(words[index]), words[index] != "--upload" else { return nil }
+      index += page.needsValue(words[index]) ? 2 : 1
+    }
+    return index < words.count ? index : nil
+  }
+
   /// Whether a word is neither an option nor the value of one.
   private static func namesJob(_ words: ArraySlice<String>) -> Bool {
     let optionsWithValue = [
-      "--cluster", "--connect-timeout", "--limit", "--node", "--output", "--state", "--user", "-o", "-u",
+      "--cluster", "--connect-timeout", "--limit", "--node", "--format", "--state", "--user", "-o", "-u",
     ]
     return zip([""] + words, words).contains { $1.first != "-" && !optionsWithValue.contains($0) }
   }

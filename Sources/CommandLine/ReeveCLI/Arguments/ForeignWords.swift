@@ -1,3 +1,4 @@
+import ReeveJobFile
 import ReeveModel
 
 /// Advice for words that users of other schedulers type, and for commands without `--`.
@@ -35,9 +36,7 @@ enum ForeignWords {
     case ("run", "-d"), ("run", "--detach"):
       "use `reeve submit` to run in the background, or --after JOB to wait for a job"
     case ("submit", "--pty"): "use `reeve run --pty`, or enter the job later with `reeve exec --pty`"
-    case ("run", "-f"), ("run", "--file"): "use `reeve submit --wait -f FILE`"
     case ("ps", "--failed"), ("ps", "--pending"), ("ps", "--running"): "use --state \(name.dropFirst(2))"
-    case ("retry", "--wait"): "run `reeve wait JOB` after `reeve retry JOB`"
     case ("cancel", "--all"): "name the jobs, which `reeve ps -o name` lists"
     default: nil
     }
@@ -83,15 +82,10 @@ enum ForeignWords {
   }
 
   /// Checks a command line that the parser hasn't accepted.
-  /// - Throws: `UsageError` if `reeve run` has no `--` before its command, or for an option of another program.
+  /// - Throws: `UsageError` if `reeve exec` has no `--` before its command, or for an option of another program.
   static func check(_ words: [String]) throws(UsageError) {
     let remainingWords = Array(words.dropFirst())
     guard let commandName = words.first else { return }
-    if commandName == "run", !remainingWords.contains("--"), let first = remainingWords.first,
-      first.first != "-"
-    {
-      throw UsageError("missing -- before the command", hint: "use `\(line("run", remainingWords))`")
-    }
     for word in remainingWords.prefix(while: { $0 != "--" }) where word.first == "-" {
       let name = String(word.prefix { $0 != "=" })
       if let hint = hint(forOption: name, of: commandName) {
@@ -124,6 +118,10 @@ enum ForeignWords {
         remainingWords.first == name
         ? remainingWords.dropFirst().first : remainingWords.first.map { String($0.dropFirst(name.count + 1)) }
       hint = "use \(value.flatMap { translate(name, $0) } ?? foreign)"
+    } else if let option = TaskKey.option(spelled: undashedName), optionNames.contains(option) {
+      hint = "use --\(option)"
+    } else if name == "--output", optionNames.contains("format") {
+      hint = "use -o or --format"
     } else if ["--context", "-M"].contains(name), path.isRoot || optionNames.contains("cluster") {
       hint = "use --cluster NAME"
     } else if let suggestion = likelyWord(for: undashedName, among: optionNames) {
@@ -132,12 +130,14 @@ enum ForeignWords {
     return UsageError("unknown option \(name.quoted)", hint: hint)
   }
 
+  /// The words that run a command as its author meant it. A single word with spaces is a shell command.
+  static func startable(_ command: [String]) -> [String] {
+    command.count == 1 && command[0].contains(" ") ? ["sh", "-c"] + command : Interpreters.startable(command)
+  }
+
   /// The command line that runs a command.
   static func line(_ commandName: String, _ command: [String]) -> String {
-    // A single word with spaces is a shell command.
-    let needsShell = command.count == 1 && command[0].contains(" ")
-    let words = (needsShell ? ["sh", "-c"] + command : Interpreters.startable(command)).map(\.shellWord)
-      .joined(separator: " ")
+    let words = startable(command).map(\.shellWord).joined(separator: " ")
     // A long command would hide the message.
     return "reeve \(commandName) -- \(words.utf8.count <= 200 ? words : "COMMAND")"
   }

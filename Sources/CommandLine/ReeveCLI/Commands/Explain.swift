@@ -42,21 +42,21 @@ struct Explain: Command {
     try await connection.with { client in
       let selector = try await selector.resolve(client)
       self.selector.noticeSkippedArchive()
+      let job = try await client.wholeJobs([selector])?.first
+      if let job, let failure = job.frameworkFailure {
+        explain(failure, ofFrameworkIn: job)
+        return ExitStatus.done
+      }
       let first = try await client.firstTasks(2, of: selector)
       guard first.count > 1 else {
         try await explain(first[0].taskID, in: first[0].jobID, client)
-        if self.selector.isWholeJob, !output.json {
-          try await client.job(first[0].jobID).reportFrameworkFailure()
-        }
         return ExitStatus.done
       }
-      guard self.selector.isWholeJob else {
+      guard let job else {
         throw try await Self.severalTasks(selector, first: first[0], client)
       }
-      let job = try await client.job(selector.job)
       try await explain(Self.task(of: job, client), in: job.jobID, client)
       if !output.json {
-        job.reportFrameworkFailure()
         StandardError.notice(
           "job \(job.jobID) has \(Amounts.count(Int(job.taskCounts.total) - 1, "other task"))",
           hint: "list all tasks with `reeve ps \(job.jobID)`"
@@ -64,6 +64,18 @@ struct Explain: Command {
       }
       return ExitStatus.done
     }
+  }
+
+  /// The tasks of such a job are only its workers, and may all have completed.
+  private func explain(_ failure: String, ofFrameworkIn job: Reeve_Api_V1_Job) {
+    let sentence = "Its framework \(failure). See the output of the program that started it."
+    let fields = [
+      Field("task", .text(job.jobID)), Field("state", .text(job.state.shown)), Field("code", .text("ended")),
+      Field("sentence", .text(sentence)),
+    ]
+    let text =
+      output.json ? JSON.pretty(.object(fields)) : "\(job.jobID) has ended: \(job.state.shown)\n\(sentence)"
+    StandardOutput.write(text + "\n")
   }
 
   private static func severalTasks(

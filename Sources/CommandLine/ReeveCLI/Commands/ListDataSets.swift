@@ -21,11 +21,14 @@ struct ListDataSets: Command {
       """
   )
 
-  @Argument(help: ArgumentHelp("A share, or a path in it as SHARE:PATH", valueName: "share"))
+  @Argument(help: ArgumentHelp("A shared directory, or a path in it as NAME:PATH", valueName: "name"))
   var input: String?
 
   @Option(
-    help: ArgumentHelp("Declare that the share on this node is meant to be as it is now", valueName: "node"),
+    help: ArgumentHelp(
+      "Declare that the directory on this node is meant to be as it is now",
+      valueName: "node"
+    ),
     completion: .nodes
   )
   var accept: String?
@@ -55,8 +58,8 @@ struct ListDataSets: Command {
       throw Refusal(
         .invalid,
         field: "--accept",
-        "--accept needs the name of a share, without a path",
-        hint: "run `reeve data SHARE --accept \(node.shellWord)`"
+        "--accept needs the name of a shared directory, without a path",
+        hint: "run `reeve data NAME --accept \(node.shellWord)`"
       )
     }
     let request = Reeve_Api_V1_AcceptDataRequest.with { ($0.dataSet, $0.node) = (input, node) }

@@ -33,6 +33,9 @@ struct Retry: Command {
   @Flag(help: "Also repeat completed tasks, and replace their outputs")
   var completed = false
 
+  @Flag(help: "Wait for the end, as `reeve wait` does")
+  var wait = false
+
   @OptionGroup var request: RequestOptions
   @OptionGroup var selection: SelectionOptions
   @OptionGroup var output: JSONOption
@@ -40,12 +43,17 @@ struct Retry: Command {
   @concurrent func perform() async throws -> Int32 {
     for selector in selection.selectors.unpacked { selector.noticeSkippedArchive() }
     let command = TaskChange.retry(alsoCancelled: cancelled, alsoCompleted: completed, change: request.change)
-    return try await selection.execute(
+    let status = try await selection.execute(
       command,
       output,
       nothing: "nothing to retry: no selected task has failed"
     ) {
       "running again: \($0) (same command\(request.change.isEmpty ? " and settings" : ", new resources"))"
+    }
+    guard wait else { return status }
+    return try await selection.connection.with { client in
+      let selectors = try await selection.selectors.resolve(client, user: selection.user)
+      return try await SelectionWait(quiet: output.json).perform(for: selectors, client)
     }
   }
 }

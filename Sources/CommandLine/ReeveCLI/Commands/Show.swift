@@ -35,7 +35,7 @@ struct Show: Command {
   enum Format: String, ExpressibleByArgument, CaseIterable { case wide, json }
 
   @Option(
-    name: [.customShort("o"), .customLong("output")],
+    name: [.customShort("o"), .customLong("format")],
     help: ArgumentHelp("Print all fields instead of the summary", valueName: "format")
   )
   var format: Format?
@@ -57,7 +57,7 @@ struct Show: Command {
         self.selector.noticeSkippedArchive()
         return ExitStatus.done
       }
-      let jobs = selector.task == nil && selector.label == nil ? try await self.jobs(selector, client) : []
+      let jobs = try await client.wholeJobs([selector]) ?? []
       // People who ask for a job with a single command want to see that command.
       if let job = jobs.first, !isSummary || job.taskCounts.total != 1 || job.open {
         try await show(job, client)
@@ -68,17 +68,6 @@ struct Show: Command {
         self.selector.noticeSkippedArchive()
       }
       return ExitStatus.done
-    }
-  }
-
-  /// Finds the job with this ID. Empty: there is none, but the text may name a task of an array.
-  private func jobs(_ selector: TaskSelector, _ client: ClusterClient) async throws -> [Reeve_Api_V1_Job] {
-    do {
-      return [try await client.job(selector.job)]
-    } catch let refusal as Refusal
-      where refusal.code == .notFound && selector.mayNameTasks
-    {
-      return []
     }
   }
 

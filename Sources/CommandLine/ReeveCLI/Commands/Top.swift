@@ -15,7 +15,7 @@ struct Top: Command {
         reeve top         Update the display until you press Ctrl-C
         reeve top --once  Print it once
 
-      You see the resources in use, and the jobs that haven't ended, the newest first.
+      You see the reserved resources, the jobs that hold most of them, and then the newest other ones.
       """
   )
 
@@ -42,10 +42,14 @@ struct Top: Command {
   }
 
   private func show(_ overview: Reeve_Api_V1_Overview, _ client: ClusterClient) async throws {
-    let jobs = try await client.jobs(
-      .with { ($0.recent, $0.states) = (true, [.pending, .running]) },
-      limit: limit
-    )
+    let largest = try await client.jobs(.with { $0.orderBy = "size desc" }, limit: limit)
+    let unfinished = Reeve_Api_V1_ListJobsRequest.with {
+      $0.recent = true
+      $0.states = [.pending, .running]
+    }
+    let numbers = Set(largest.map(\.number))
+    let jobs =
+      largest + (try await client.jobs(unfinished, limit: limit)).filter { !numbers.contains($0.number) }
     StandardOutput.write(OverviewSheet(overview).text + "\n")
     let output = ListOutput<JobRow>(.table)
     output.page(JobRow.rows(of: Array(jobs.prefix(limit)), for: client.connection.user, .table))

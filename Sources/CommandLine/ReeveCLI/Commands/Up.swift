@@ -52,7 +52,7 @@ struct Up: Command {
 
   @Option(
     help: ArgumentHelp(
-      "CPUs of each node (default: its share of the machine)",
+      "CPUs of each node (default: its part of the machine)",
       discussion: "The default is at least one CPU.",
       valueName: "n"
     ),
@@ -62,7 +62,7 @@ struct Up: Command {
 
   @Option(
     help: ArgumentHelp(
-      "Memory of each node (default: its share of the machine)",
+      "Memory of each node (default: its part of the machine)",
       discussion: "The tasks of a node together can't use more.",
       valueName: "size"
     ),

@@ -9,22 +9,20 @@ import ReeveOutput
 struct Wait: Command {
   static let configuration = CommandConfiguration(
     commandName: "wait",
-    abstract: "Wait until jobs have ended",
+    abstract: "Wait until jobs or tasks have ended",
     discussion: """
       Examples:
         reeve wait last              Wait for your newest job
         reeve wait a b --timeout 1h  Wait for two jobs, at most one hour
+        reeve wait nightly.3         Wait for one task of an array
 
-      For a job with one task, the exit code is that of the task. Otherwise it is 0 if all tasks \
+      For one task, the exit code is that of the task. Otherwise it is 0 if all tasks \
       completed, and 1 if not. You see the first failed tasks with their last line of errors. If the \
       master is away, the command waits for it.
       """
   )
 
-  @Argument(
-    help: ArgumentHelp("Jobs to wait for", discussion: "`last` is your newest job.", valueName: "job")
-  )
-  var jobs: [Selector]
+  @Argument(help: Selector.help) var selectors: [Selector]
 
   @Option(help: ArgumentHelp("Stop waiting after this time, with exit code 124", valueName: "time"))
   var timeout: String?
@@ -36,27 +34,18 @@ struct Wait: Command {
   @OptionGroup var connection: ConnectionOptions
 
   func validate() throws {
-    for job in jobs.unpacked { try job.check() }
+    for selector in selectors.unpacked { try selector.check() }
   }
 
   @concurrent func perform() async throws -> Int32 {
     let limit = try timeout.map { text throws(Refusal) in try Quantity.duration(text, field: "--timeout") }
-    let jobs = jobs.unpacked
-    for job in jobs { try job.checkWholeJob("wait") }
+    let wait = SelectionWait(
+      quiet: quiet,
+      printsJSON: output.json,
+      timeout: limit.map { .microseconds($0.microseconds) }
+    )
     return try await connection.with { client in
-      var ids: [JobID] = []
-      var seenJobs: Set<JobID> = []
-      for job in jobs {
-        let id = try await job.jobID(client)
-        if seenJobs.insert(id).inserted { ids.append(id) }
-      }
-      var wait = JobWait(jobs: ids, quiet: quiet || output.json)
-      wait.timeout = limit.map { .microseconds($0.microseconds) }
-      wait.onEnd = { jobs in
-        guard output.json else { return }
-        for job in jobs { StandardOutput.write(JSON.line(.object(JobRow(job).fields)) + "\n") }
-      }
-      return try await wait.perform(client)
+      try await wait.perform(for: selectors.resolve(client), client)
     }
   }
 }
@@ -126,7 +115,13 @@ struct JobWait: Sendable {
 
   /// Prints which tasks have failed and why.
   private func nameFailures(in endedJobs: [Reeve_Api_V1_Job], _ client: ClusterClient) async {
-    for job in endedJobs { job.reportFrameworkFailure() }
+    for job in endedJobs {
+      guard let failure = job.frameworkFailure else { continue }
+      StandardError.notice(
+        "the framework of job \(job.jobID) \(failure)",
+        hint: "see the output of the program that started it"
+      )
+    }
     guard let failed = endedJobs.first(where: { $0.taskCounts.failed > 0 }) else { return }
     do {
       for line in try await FailureReport.of(endedJobs, client).lines { StandardError.write(line + "\n") }
@@ -139,12 +134,9 @@ struct JobWait: Sendable {
 
 extension Reeve_Api_V1_Job {
   /// Explains a failed job without a failed task, which only its framework can cause.
-  func reportFrameworkFailure() {
-    guard state == .failed, taskCounts.failed == 0 else { return }
+  var frameworkFailure: String? {
+    guard state == .failed, taskCounts.failed == 0 else { return nil }
     let detail = progress.failed > 0 ? " in \(progress.failed) of \(progress.total) \(progress.unit)" : ""
-    StandardError.notice(
-      "the framework of job \(jobID) has reported a failure\(detail)",
-      hint: "see the output of the program that started it"
-    )
+    return "has reported a failure\(detail)"
   }
 }

@@ -58,6 +58,11 @@ struct CommandPage {
     return parameters.contains { $0.spellings.contains(String(name)) }
   }
 
+  /// Whether the word after this one is the value of an option.
+  func needsValue(_ word: String) -> Bool {
+    parameters.contains { $0.takesValue && $0.spellings.contains(word) }
+  }
+
   /// The values that an option (`--state`) or an argument (`<shell>`) accepts. Empty: they aren't a fixed list.
   func values(of label: String) -> [String] {
     parameters.first { $0.spellings.contains(label) || $0.isPositional && $0.value == label }?.allValues ?? []
@@ -126,6 +131,7 @@ struct ParserParameter: Decodable {
   }
 
   var isPositional: Bool { kind == "positional" }
+  var takesValue: Bool { kind == "option" }
   var longName: String? { names?.first { $0.kind == "long" }?.name }
   var value: String { "<\(valueName ?? "value")>" }
 
@@ -140,7 +146,7 @@ struct ParserParameter: Decodable {
       summary += " (default: \(defaultValue))"
     }
     let values = allValues.map { ["Values: \($0.joined(separator: ", "))."] } ?? []
-    let label = spellings.joined(separator: ", ") + (kind == "option" ? " \(value)" : "")
+    let label = spellings.joined(separator: ", ") + (takesValue ? " \(value)" : "")
     return CommandPage.Item(
       label: isPositional ? value : label,
       summary: summary,

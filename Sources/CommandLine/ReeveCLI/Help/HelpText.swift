@@ -9,11 +9,14 @@ struct HelpText {
   /// Whether only examples and common options are shown, as for `-h`.
   private let isShort: Bool
   private let width: Int
-  /// The commands that the page leaves out.
-  private var omitted: Set<String>
+  private var listsAllCommands: Bool
 
-  /// Commands that few users need. Only `reeve help all` lists them.
-  private static let rareCommands: Set = ["workflow", "driver", "bench", "simulate", "master", "rack"]
+  /// The commands of the first help. `reeve help all` adds the others.
+  private static let usualCommands: Set = [
+    "run", "submit", "wait", "cancel", "retry", "ps", "show", "logs", "explain", "top", "ui", "nodes", "up",
+    "down",
+    "login", "slurm",
+  ]
   /// Longer lines are hard to read, and shorter ones leave no room next to the labels.
   private static let lineWidthRange = 60...100
   /// A longer label gets a line of its own.
@@ -23,7 +26,7 @@ struct HelpText {
   init(_ path: CommandPath, isShort: Bool = false) {
     page = CommandPage(path)
     self.isShort = isShort
-    omitted = path.isRoot ? Self.rareCommands : []
+    listsAllCommands = !path.isRoot
     let columns = ClusterAddress.variable("COLUMNS").flatMap { Int($0) } ?? StandardError.width
     width = min(Self.lineWidthRange.upperBound, max(Self.lineWidthRange.lowerBound, columns))
   }
@@ -34,7 +37,7 @@ struct HelpText {
     if let topic = HelpTopic.all.first(where: { $0.name == words.first }) { return topic.text }
     if words == ["all"] {
       var help = HelpText(CommandPath(root))
-      help.omitted = []
+      help.listsAllCommands = true
       return help.text
     }
     let words = CommandAliases.expanded(words)
@@ -53,25 +56,33 @@ struct HelpText {
     blocks.append(page.usage.enumerated().map { ($0 == 0 ? "Usage: " : "       ") + $1 })
     if !isShort { blocks += page.paragraphs.map(paragraph) }
     let commands = page.commands.map { group in
-      CommandPage.ItemGroup(title: group.title, items: group.items.filter { !omitted.contains($0.label) })
+      CommandPage.ItemGroup(
+        title: group.title,
+        items: group.items.filter { listsAllCommands || Self.usualCommands.contains($0.label) }
+      )
     }
-    blocks += lines(of: commands) + lines(of: shownGroups)
+    blocks += lines(of: commands.filter { !$0.items.isEmpty }) + lines(of: shownGroups)
     blocks.append(footer)
     return blocks.filter { !$0.isEmpty }.map { $0.joined(separator: "\n") + "\n" }.joined(separator: "\n")
   }
 
   private var shownGroups: [CommandPage.ItemGroup] {
     let options = page.groups.filter { $0.title != "Arguments" }.flatMap(\.items)
-    guard isShort, options.contains(where: { !$0.isCommon }) else { return page.groups }
-    return page.groups.filter { $0.title == "Arguments" }
+    guard options.contains(where: { !$0.isCommon }) else { return page.groups }
+    let first =
+      page.groups.filter { $0.title == "Arguments" }
       + [CommandPage.ItemGroup(title: "Common options", items: options.filter(\.isCommon))]
+    let others = page.groups.map {
+      CommandPage.ItemGroup(title: $0.title, items: $0.items.filter { !$0.isCommon })
+    }
+    return isShort ? first : first + others.filter { !$0.items.isEmpty }
   }
 
   private var footer: [String] {
     let name = page.path.name
     if page.path.isRoot {
       let topics =
-        [("reeve help all", "All commands, also the rare ones")]
+        [("reeve help all", "All commands")]
         + HelpTopic.all.map { ("reeve help \($0.name)", $0.summary) }
       let items = ([("reeve <command> --help", "Examples and options of a command")] + topics).map {
         CommandPage.Item(label: $0, summary: $1)

@@ -30,7 +30,7 @@ struct OptionLayout {
       ("Failures", "retries retry-delay retry-on on-node-loss grace warn"),
       ("Messages", "notify notify-channel notify-to"),
       ("Data", "upload input output checkpoint checkpoint-every checkpoint-warn"),
-      ("Output", "stdout stderr append-output quiet json"),
+      ("Printed text", "stdout stderr append-output quiet json"),
       ("Connection", "cluster connect-timeout"),
     ],
     common:

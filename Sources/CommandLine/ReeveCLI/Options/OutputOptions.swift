@@ -6,8 +6,8 @@ extension Format: ExpressibleByArgument {}
 /// Options for the format of a list.
 struct ListOptions: ParsableArguments {
   @Option(
-    name: [.customShort("o"), .customLong("output")],
-    help: ArgumentHelp("Output format (default: table)", valueName: "format")
+    name: [.customShort("o"), .customLong("format")],
+    help: ArgumentHelp("Format (default: table)", valueName: "format")
   )
   var output: Format?
 

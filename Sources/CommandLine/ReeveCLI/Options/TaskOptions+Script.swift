@@ -65,12 +65,9 @@ extension SubmitOptions {
           hint: ArrayOptions.filesHint
         )
       }
-      let isJobFile = [".yaml", ".yml", ".json"].contains { path.hasSuffix($0) }
       throw UsageError(
         "\(path.quoted) isn't a script: its first line must start with #!",
-        hint: isJobFile
-          ? "for a job file, use `reeve submit -f \(path.shellWord)`"
-          : "to run a command, use `\(command)`; for a job file, use -f"
+        hint: "to run a command, use `\(command)`; for a job file, use -f"
       )
     }
     return try Script.read(bytes)

@@ -24,7 +24,9 @@ struct SlurmJob: Sendable {
   var name: String { record.name.nonEmpty ?? record.jobID }
   var firstTaskID: String { task.arrayStep > 0 ? "\(record.taskID).\(task.arrayIndex)" : record.taskID }
   var isElement: Bool { task.arrayStep > 0 || record.partial }
-  var isHeld: Bool { task.phase == .held || task.phase == .heldByOperator }
+  var isHeld: Bool { task.pendingReason == .held || task.pendingReason == .heldByOperator }
+  /// Only the jobs of Slurm's commands have a QOS.
+  var hasStartedScript: Bool { task.startMicros > 0 && !record.qos.isEmpty }
   /// The element's own number, or else that of the job.
   var number: Int64 { isRange || task.number == 0 ? record.number : task.number }
   var nodes: [String] { task.nodes.split(separator: ",").map(String.init) }
@@ -93,19 +95,21 @@ struct SlurmJob: Sendable {
       )
     else { return false }
     laterTasks.append(later.task)
-    task.phase = later.task.phase
+    if task.pendingReason == .assigned { task.pendingReason = later.task.pendingReason }
     return true
   }
 
   /// One word. PSI/J knows no other reasons for failed jobs than these.
   var reason: String {
-    switch (state, task.phase, task.reason) {
+    switch (state, task.pendingReason, task.reason) {
     case (.pending, .held, _): "JobHeldUser"
     case (.pending, .heldByOperator, _): "JobHeldAdmin"
-    case (.pending, .blocked, _), (.cancelled, _, .dependencyFailed): "Dependency"
-    case (.pending, .delayed, _): "BeginTime"
-    case (.pending, .throttled, _): "JobArrayTaskLimit"
-    case (.pending, .unschedulable, _): "ReqNodeNotAvail"
+    case (.pending, .dependency, _), (.cancelled, _, .dependencyFailed): "Dependency"
+    case (.pending, .beginTime, _), (.pending, .backOff, _): "BeginTime"
+    case (.pending, .arrayLimit, _): "JobArrayTaskLimit"
+    case (.pending, .noNode, _): "ReqNodeNotAvail"
+    case (.pending, .limit, _): "AssociationResourceLimit"
+    case (.pending, .behindOthers, _), (.pending, .reserved, _): "Priority"
     case (.pending, _, _): "Resources"
     case (.failed, _, .exitCode), (.failed, _, .signal): "NonZeroExitCode"
     case (.failed, _, _): "JobLaunchFailure"

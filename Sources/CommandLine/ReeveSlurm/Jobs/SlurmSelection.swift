@@ -64,7 +64,7 @@ struct SlurmSelection: Sendable {
     while true {
       let jobs = try await currentJobs(in: client)
       guard .now < deadline,
-        jobs.contains(where: { $0.task.phase == .queued && !$0.isRange && $0.number == own })
+        jobs.contains(where: { $0.task.pendingReason == .assigned && !$0.isRange && $0.number == own })
       else { return await addingForecasts(to: jobs, client) }
       try await Task.sleep(for: .milliseconds(20))
     }

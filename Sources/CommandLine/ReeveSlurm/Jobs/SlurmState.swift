@@ -37,7 +37,7 @@ enum SlurmState: String, CaseIterable, Sendable {
   init(_ task: Reeve_Api_V1_TaskRecord) {
     self =
       switch (task.state, task.reason) {
-      case (.running, _): task.phase == .stopping ? .completing : .running
+      case (.running, _): task.stopping ? .completing : .running
       case (.completed, _): .completed
       case (.cancelled, _), (.failed, .dependencyFailed): .cancelled
       case (.failed, .timedOut): .timeout

@@ -41,6 +41,23 @@ struct JobField: Sendable {
     value(job, style) ?? (style.command == .sacct ? "" : "(null)")
   }
 
+  /// The text in the line `ID.batch` of `sacct`.
+  func text(ofScriptIn job: SlurmJob, _ style: SlurmStyle) -> String {
+    switch accountingNames.first ?? "" {
+    case "JobID", "JobIDRaw": text(of: job, style) + ".batch"
+    case "JobName": "batch"
+    case "State" where job.state == .timeout: SlurmState.cancelled.name
+    case let name where Self.onlyOfJobs.contains(name): ""
+    default: text(of: job, style)
+    }
+  }
+
+  /// The fields that Slurm leaves empty in the lines of steps.
+  private static let onlyOfJobs: Set = [
+    "User", "UID", "Group", "GID", "Partition", "QOS", "Comment", "WorkDir", "Reason", "DerivedExitCode",
+    "Priority", "Timelimit", "TimelimitRaw", "ReqMem", "ReqTRES", "Constraints", "StdIn", "StdOut", "StdErr",
+  ]
+
   static let all = identity + progress + times + resources
 
   private static let identity: [Self] = [

@@ -4,7 +4,7 @@ import ReeveConsole
 import ReeveJobFile
 import ReeveModel
 
-/// Lists current and past jobs. Steps have no lines, so the line of a job has its usage.
+/// Lists current and past jobs. A script has the line `ID.batch`, which includes the usage of its steps.
 enum Sacct: SlurmCommand {
   enum Option: String, GetoptOption {
     case accounts = "accounts|A=", allUsers = "allusers|a", array, brief = "brief|b", delimiter = "delimiter="
@@ -14,8 +14,9 @@ enum Sacct: SlurmCommand {
     case parsable = "parsable|p", parsable2 = "parsable2|P", partition = "partition|r="
     case start = "starttime|S="
     case states = "state|s=", units = "units=", users = "user|uid|u=", qos = "qos|q="
-    // These change nothing with one cluster and without steps.
-    case allocations = "allocations|X", allClusters = "allclusters|L|local|federation"
+    case allocations = "allocations|X"
+    // These change nothing with one cluster.
+    case allClusters = "allclusters|L|local|federation"
     case clusters = "clusters|M="
     case expandPatterns = "expand-patterns"
   }
@@ -48,7 +49,13 @@ enum Sacct: SlurmCommand {
     let hasOnlySteps = arguments.has(.jobs) && selection.ids.isEmpty
     let jobs = hasOnlySteps ? [] : try await selection.jobs(in: client)
     if !arguments.has(.noHeader) { table.writeHeader() }
-    for job in jobs { table.writeLine { $0.field.text(of: job, style) } }
+    let wholeIDs = selection.ids.filter { $0.step == nil }
+    for job in jobs {
+      let namesOnlyScript = wholeIDs.count < selection.ids.count && !wholeIDs.contains(where: job.matches)
+      if !namesOnlyScript || arguments.has(.allocations) { table.writeLine { $0.field.text(of: job, style) } }
+      guard job.hasStartedScript, !arguments.has(.allocations) else { continue }
+      table.writeLine { $0.field.text(ofScriptIn: job, style) }
+    }
     return 0
   }
 

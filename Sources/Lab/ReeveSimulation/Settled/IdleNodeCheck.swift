@@ -52,7 +52,7 @@ struct IdleNodeCheck: Sendable {
             && ($0.isGang ? cluster.mayBlockGangs : !node.fits($0, beside: node.processes))
         }
       var (reason, subject) = (explanation.code, cluster.ledger.tasks[task])
-      if reason == .priority,
+      if reason == .behindOthers,
         let reader = cluster.readers(above: subject.priority, fitting: node).first(where: {
           explain($0)?.code == .localityWait
         })

@@ -45,8 +45,8 @@ extension UserCall {
       throw Refusal(
         .notFound,
         field: "data_set",
-        "share \(set.quoted) not found",
-        hint: "list the shares with `reeve data`"
+        "shared directory \(set.quoted) not found",
+        hint: "list them with `reeve data`"
       )
     }
     guard !request.path.isEmpty else {

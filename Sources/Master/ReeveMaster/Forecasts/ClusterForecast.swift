@@ -86,8 +86,7 @@ struct ClusterForecast: Sendable {
       return self.time(.notBefore(likely.made), late: nil)
     case .at(let time):
       message.likelyTime = Google_Protobuf_Timestamp(time)
-      // Longer run times can open a gap for a task, so the second run may be the earlier one.
-      if case .at(let bound) = late { message.lateTime = Google_Protobuf_Timestamp(max(time, bound)) }
+      if case .at(let time) = late { message.lateTime = Google_Protobuf_Timestamp(time) }
     case .notBefore(let time):
       (message.obstacle, message.notBeforeTime) = (.horizon, Google_Protobuf_Timestamp(time))
     case .unknown(let task):

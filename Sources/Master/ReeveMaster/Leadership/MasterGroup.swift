@@ -69,6 +69,9 @@ package struct MasterGroup: Sendable {
     }
   }
 
+  /// The masters that have failed. Masters with common files run on one machine, and aren't tracked.
+  func lostAddresses() async -> [String] { (try? await etcd?.lostMasters()) ?? [] }
+
   /// The addresses at which other machines reach the masters, the leader first.
   func reachableAddresses() async throws(Refusal) -> [Address] {
     let masterAddresses = await masters.compactMap { try? Address(parsing: $0.address) }.filter {

@@ -33,7 +33,7 @@ final class SharedData: Sendable {
         throw Refusal(
           .duplicate,
           field: "--share",
-          "duplicate share \(option.set.quoted)",
+          "duplicate shared directory \(option.set.quoted)",
           hint: "give each directory its own name"
         )
       }

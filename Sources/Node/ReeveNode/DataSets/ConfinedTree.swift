@@ -58,7 +58,7 @@ struct ConfinedTree: Sendable {
     if file >= 0, fstat(file, &status) == 0 { return Entry(status) }
     switch errno {
     case ENOENT, ENOTDIR: return .absent
-    case EXDEV: return .unusable("follows a link that leaves the share", mayHideFiles: true)
+    case EXDEV: return .unusable("follows a link that leaves the shared directory", mayHideFiles: true)
     case ELOOP: return .unusable(Self.circle)
     default: return Self.unreadable
     }

@@ -13,7 +13,7 @@ package struct FrameworkInfo: Hashable, Sendable {
   package var answerTime: TimeSpan
 
   /// The ID under which the built-in queue is listed.
-  package static let batchID = JobID(Role.batchName)
+  package static let batchID = JobID("queue")
 
   package init(
     id: JobID,

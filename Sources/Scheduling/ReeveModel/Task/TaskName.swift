@@ -60,7 +60,10 @@ extension JobID {
         hint: "add a letter, such as \"job-\(text)\""
       )
     }
-    guard let indexed = TaskSelector.indexed(text), JobID(indexed.name).isNumber else { return }
+    // An ID such as `20260105_1200` is too common to reserve it for Slurm's `12_3`.
+    guard text.contains("."), let indexed = TaskSelector.indexed(text), JobID(indexed.name).isNumber else {
+      return
+    }
     throw Refusal(
       .invalid,
       field: field,

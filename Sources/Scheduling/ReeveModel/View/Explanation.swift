@@ -45,7 +45,7 @@ package struct Explanation: Hashable, Sendable {
     /// The resources are reserved for a larger task or for a framework.
     case reserved
     /// Other tasks come first and take the free resources.
-    case priority
+    case behindOthers = "behind-others"
     /// The task is next, and racks are being asked how much of its input they have.
     case locatingData = "locating-data"
     /// The nodes with the task's inputs are busy, and it waits for them for a short time.

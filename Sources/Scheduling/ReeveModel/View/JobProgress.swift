@@ -37,6 +37,8 @@ package struct JobProgress: Hashable, Sendable {
   package var dataWarnings: [String] = []
   /// Ended attempts with inputs.
   package var locality = LocalityCounts()
+  /// What the running tasks hold of the cluster. `nil`: the list isn't sorted by size.
+  package var occupancy: Occupancy?
   /// The sum of all ended attempts.
   package var usage = UsageSum()
   /// The reasons for which tasks have ended, in any series. Empty until the job has ended.

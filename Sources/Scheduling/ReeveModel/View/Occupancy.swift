@@ -7,6 +7,11 @@ package struct Occupancy: Hashable, Sendable {
 
   package init() {}
 
+  package init(reserved: ResourceSet, of total: ResourceSet) {
+    self.total = total
+    free = total - reserved
+  }
+
   package init(_ node: NodeStatus, usableDisk: Int64 = .max) {
     (total, free) = (ResourceSet(node.total, node.units), ResourceSet(node.free))
     for unit in node.units { free[unit.name] = node.freeMillis(of: unit.name) }

@@ -49,6 +49,8 @@ package enum Query: Hashable, Sendable {
     package var period = WallTime(microseconds: .min)..<WallTime(microseconds: .max)
     /// Only jobs in which a task has ended for one of these reasons. Empty: all.
     package var reasons: FailureReasons = []
+    /// Only jobs with running tasks, the largest first, on one page.
+    package var isBySize = false
     /// Whether to include jobs that ended more than an hour ago.
     package var all: Bool
     package var limit: Int

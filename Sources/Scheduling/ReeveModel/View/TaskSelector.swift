@@ -42,18 +42,29 @@ package struct TaskSelector: Hashable, Sendable {
     package init(name: String, ranges: [ClosedRange<UInt32>]) { (self.name, self.ranges) = (name, ranges) }
   }
 
-  /// Parses `tile.17`, `tile.1-100` or `tile.1,5-7`. `nil`: no indices after the last dot.
+  /// Parses `tile.17`, `tile.1-100` or `tile.1,5-7`, and Slurm's `12_3` or `12_[1,5-7%2]`. `nil`: no indices.
   package static func indexed(_ text: String) -> Indexed? {
-    guard let dot = text.lastIndex(of: "."), dot != text.startIndex else { return nil }
+    if let dot = text.lastIndex(of: "."), dot != text.startIndex {
+      return indexed(text[..<dot], text[dot...].dropFirst())
+    }
+    guard let separator = text.firstIndex(of: "_"), JobID(String(text[..<separator])).isNumber else {
+      return nil
+    }
+    let indices = text[separator...].dropFirst()
+    guard indices.first == "[", indices.last == "]" else { return indexed(text[..<separator], indices) }
+    return indexed(text[..<separator], indices.dropFirst().dropLast().prefix { $0 != "%" })
+  }
+
+  private static func indexed(_ name: Substring, _ indices: Substring) -> Indexed? {
     var ranges: [ClosedRange<UInt32>] = []
-    for part in text[text.index(after: dot)...].split(separator: ",", omittingEmptySubsequences: false) {
+    for part in indices.split(separator: ",", omittingEmptySubsequences: false) {
       let ends = part.split(separator: "-", maxSplits: 1, omittingEmptySubsequences: false)
       guard let low = JobSpec.plainIndex(ends[0]), let high = JobSpec.plainIndex(ends[ends.count - 1]),
         low <= high
       else { return nil }
       ranges.append(low...high)
     }
-    return Indexed(name: String(text[..<dot]), ranges: ranges)
+    return Indexed(name: String(name), ranges: ranges)
   }
 
   /// The selector in the format of the command line, without state and user.

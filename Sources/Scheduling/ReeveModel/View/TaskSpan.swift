@@ -2,11 +2,6 @@
 ///
 /// Long lists use spans, because the core needs the same time for one task as for thousands.
 package struct TaskSpan: Hashable, Sendable {
-  /// The raw values are those of `RecordPhase` in the public API.
-  package enum Phase: Int, Sendable {
-    case plain, queued, held, heldByOperator, blocked, delayed, throttled, unschedulable, stopping
-  }
-
   /// The values that the tasks share with other spans of their entry.
   package struct Entry: Hashable, Sendable {
     package var job = JobID("")
@@ -48,7 +43,8 @@ package struct TaskSpan: Hashable, Sendable {
   /// The own number of the first task. 0: it has none.
   package var serial: UInt64 = 0
   package var state = TaskState.blocked
-  package var phase = Phase.plain
+  package var pendingReason = PendingReason.none
+  package var isStopping = false
   package var priority: Int32 = 0
   package var restarts = 0
   /// The nodes of a running task, separated by commas.

@@ -110,13 +110,18 @@ extension TaskView {
     return "Make it executable with `chmod +x \(program.shellWord)`."
   }
 
-  /// The next step if a relative path of a program led nowhere, because it starts at the sandbox.
+  /// The next step if a relative path led nowhere, because it starts at the sandbox.
   private var sandboxHint: String? {
-    guard reason == .couldNotStart, status == 127, details?.startsInSandbox == true, shellHint == nil,
-      let program = details?.command.first, program.contains("/"), !program.hasPrefix("/")
-    else { return nil }
+    guard let details, details.startsInSandbox, shellHint == nil, let program = details.command.first else {
+      return nil
+    }
+    let lacksProgram =
+      reason == .couldNotStart && status == 127 && program.contains("/") && !program.hasPrefix("/")
+    let errors = String(decoding: details.end?.stderrTail ?? [], as: UTF8.self)
+    let lacksFile = reason == .exitCode && errors.contains("No such file or directory")
+    guard lacksProgram || lacksFile else { return nil }
     return "The task starts in its sandbox, which has only its inputs and uploads. "
-      + "Use an absolute path, or send the program with --upload."
+      + "Use absolute paths, or send your files with --upload."
   }
 
   private static let shellSyntax = Set(" \t\n|&;<>()$`*?\"'".unicodeScalars)

@@ -44,6 +44,7 @@ package struct TaskView: Hashable, Sendable {
   package var isHeld = false
   /// Whether the task failed and waits for its next retry.
   package var isInBackOff = false
+  package var pendingReason = PendingReason.none
   /// Whether the task waits on a node for its image.
   package var isFetchingImage = false
   /// Whether the task waits on a node for its inputs.

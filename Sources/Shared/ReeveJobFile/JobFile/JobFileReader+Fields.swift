@@ -66,7 +66,10 @@ extension JobFileReader {
     let word = document.string(node)
     guard let key = TaskKey(rawValue: word) else {
       let intendedKey = TaskKey(foreignWord: word)?.rawValue ?? word
-      let hint = suggestion(for: intendedKey, among: TaskKey.allCases.map(\.rawValue))
+      let hint =
+        TaskKey.isMemoryMax(word)
+        ? "write it as \"memory\": {\"request\": \"1GiB\", \"max\": \"8GiB\"}"
+        : suggestion(for: intendedKey, among: TaskKey.allCases.map(\.rawValue))
       throw document.refusal(
         .unknownKey,
         at: node,

@@ -42,6 +42,13 @@ extension SwiftProtobuf.Enum {
   }
 }
 
+extension Reeve_Api_V1_PendingReason {
+  private static let words = allCases.map(\.shown)
+
+  /// A faster `shown`.
+  package var code: String { Self.words.indices.contains(rawValue) ? Self.words[rawValue] : shown }
+}
+
 extension Reeve_Api_V1_TaskState {
   package var shown: String {
     switch self {

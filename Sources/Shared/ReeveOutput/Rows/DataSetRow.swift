@@ -23,7 +23,7 @@ package struct DataSetRow: Row {
   private var copyTenths: Int64 { Int64(Int32(exactly: (share.copies * 10).rounded()) ?? 0) }
 
   package static var columns: [Table.Column] {
-    ["SHARE", "STATE"].map { Table.Column($0) }
+    ["NAME", "STATE"].map { Table.Column($0) }
       + ["NODES", "SIZE", "FILES", "COPIES", "CONFLICTS"].map { Table.Column($0, isNumber: true) }
   }
 

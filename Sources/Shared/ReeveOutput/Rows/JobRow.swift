@@ -18,8 +18,10 @@ package struct JobRow: Row {
     }
   }
 
-  package static var optionalColumns: [String] { ["USER"] }
-  package var optionalCells: [String] { [showsUser ? job.user : ""] }
+  package static var optionalColumns: [String] { ["USER", "HOLDS"] }
+  package var optionalCells: [String] {
+    [showsUser ? job.user : "", job.hasOccupancy ? job.occupancy.fullest.text : ""]
+  }
 
   package var selector: String { job.jobID }
   package var state: String { job.state.shown }

@@ -3,14 +3,21 @@ package import ReeveModel
 
 /// A master in `reeve masters`.
 package struct MasterRow: Row {
-  package let master: Reeve_Api_V1_Master
+  private var master = Reeve_Api_V1_Master()
+  private var isLost = false
 
   package init(_ master: Reeve_Api_V1_Master) { self.master = master }
 
+  package init(lostAt address: String) {
+    master.address = address
+    isLost = true
+  }
+
   package var selector: String { master.address }
-  package var state: String { master.leader ? "leading" : "standby" }
+  package var state: String { isLost ? "lost" : master.leader ? "leading" : "standby" }
   private var health: String {
-    master.faults.isEmpty ? "healthy" : "impaired: " + master.faults.joined(separator: ", ")
+    if isLost { return "no answer" }
+    return master.faults.isEmpty ? "healthy" : "impaired: " + master.faults.joined(separator: ", ")
   }
   package static var stateColumn: Int { 1 }
 
@@ -18,8 +25,8 @@ package struct MasterRow: Row {
     [
       Field("address", .text(master.address)),
       Field("state", .text(state)),
-      Field("behind", .integer(master.lag)),
-      Field("pid", .integer(master.pid)),
+      Field("behind", isLost ? .null : .integer(master.lag)),
+      Field("pid", isLost ? .null : .integer(master.pid)),
       Field("http", .word(master.httpAddress)),
       Field("health", .text(health)),
     ] + master.versionFields
@@ -37,7 +44,9 @@ package struct MasterRow: Row {
   }
 
   package func cells(at now: WallTime) -> [String] {
-    [master.address, state, "\(master.lag)", health, master.versionCell]
+    [master.address, state, isLost ? "-" : "\(master.lag)", health, isLost ? "-" : master.versionCell]
   }
-  package func wideCells(at now: WallTime) -> [String] { ["\(master.pid)", Cell.word(master.httpAddress)] }
+  package func wideCells(at now: WallTime) -> [String] {
+    [isLost ? "-" : "\(master.pid)", Cell.word(master.httpAddress)]
+  }
 }

@@ -20,7 +20,7 @@ package struct TaskRow: Row {
 
   package mutating func setForecast(_ times: Reeve_Api_V1_Forecast?, at now: WallTime) {
     forecast.fields = [Field("forecast", times.map { .object($0.fields) } ?? .null)]
-    forecast.cell = times?.start.range(at: now) ?? "not ready"
+    forecast.cell = times?.start.phrase(at: now) ?? "not ready"
   }
 
   package var selector: String { task.fullName }
@@ -36,7 +36,7 @@ package struct TaskRow: Row {
       Field("index", index),
       Field("state", .text(state)),
       Field("phase", .text(phase)),
-      Field("reason", task.state.isTerminal ? .word(task.failure.code) : .null),
+      Field("reason", .word(reason)),
       Field("node", .word(task.node)),
       Field("rack", .word(task.rack)),
       Field("attempts", .integer(task.attemptCount)),
@@ -157,6 +157,9 @@ package struct TaskRow: Row {
 
   private var index: Value { task.hasArrayIndex ? .integer(task.arrayIndex) : .null }
 
+  /// Why the task waits, or why it has ended. Empty: it runs, or has completed.
+  private var reason: String { task.state.isTerminal ? task.failure.code : task.pendingReason.code }
+
   /// Uses literals. Getting the name of a case by reflection costs a microsecond per row.
   var phase: String {
     if task.awaitsNode { return "waiting for its node" }
@@ -197,9 +200,7 @@ package struct TaskRow: Row {
       Cell.length(from: task.startTime.wall, to: task.endTime.wall, now: now),
       task.usage.cpuTime.span == .zero ? "-" : Amounts.span(task.usage.cpuTime.span),
       task.usage.peakMemoryBytes == 0 ? "-" : Amounts.size(task.usage.peakMemoryBytes),
-      // The reason of a running task belongs to an earlier attempt.
-      task.isFetching || task.hook != .unspecified
-        ? phase : Cell.word(task.state == .running ? "" : task.failure.code),
+      task.isFetching || task.hook != .unspecified ? phase : Cell.word(reason),
     ]
   }
 

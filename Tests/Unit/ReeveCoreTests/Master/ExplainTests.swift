@@ -27,7 +27,7 @@ import Testing
     master.offer(.cores(0), largest: .cores(4, memory: 64))
     #expect(code("t0")?.code == .resources)
     master.submit(.of(2, id: "k", edges: [[], [0]]))
-    #expect(code("t0", of: "k")?.code == .priority)
+    #expect(code("t0", of: "k")?.code == .behindOthers)
     #expect(code("t0", of: "k")?.ahead == 1)
     let waits = code("t1", of: "k")
     #expect(waits?.code == .dependency && waits?.waitsFor.map(\.task) == ["t0"] && waits?.waitsForCount == 1)

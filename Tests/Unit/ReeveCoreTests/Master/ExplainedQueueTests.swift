@@ -43,7 +43,7 @@ import Testing
     cluster.run(for: .seconds(1))
     #expect(cluster.explain(3)?.code == .gathering)
     let small = cluster.explain(12)
-    #expect(small?.code == .priority || small?.code == .reserved, "\(small?.sentence ?? "")")
+    #expect(small?.code == .behindOthers || small?.code == .reserved, "\(small?.sentence ?? "")")
   }
 
   @Test func `explain names the framework whose offer has the free resources`() {

@@ -83,7 +83,7 @@ import Testing
       spec.templates[0].timeLimit = .seconds(60 + Int64(index))
     }
     let page = firstSpans()
-    #expect(page.spans.map(\.phase) == Array(repeating: .queued, count: 200))
+    #expect(page.spans.count { $0.pendingReason != .noNode } == 200)
     #expect(page.next == nil)
   }
 
@@ -112,7 +112,7 @@ import Testing
       spec.templates[0].resources = Resources(cpuMillis: 1_000 * Int64(requests[index].cpus))
       spec.templates[0].nodes = requests[index].nodes
     }
-    #expect(firstSpans().spans.map(\.phase) == [.queued, .unschedulable, .queued, .unschedulable])
+    #expect(firstSpans().spans.map { $0.pendingReason == .noNode } == [false, true, false, true])
     guard case .waitingJobs(let jobs, _)? = ask(.waitingJobs(nil, limit: 9, onlyStuck: true)) else {
       Issue.record("\(master.sent)")
       return

@@ -170,7 +170,7 @@ import Testing
   }
 
   @Test func `an option that only tunes is ignored with a notice`() throws {
-    #expect(try slurm("-q high").notices == ["line 2: -q is ignored: Reeve has no such feature"])
+    #expect(try slurm("--wckey=a").notices == ["line 2: --wckey is ignored: Reeve has no such feature"])
   }
 
   @Test func `an ignored option that changes the meaning causes a warning`() throws {

@@ -20,7 +20,7 @@ struct ListMasters: Command {
     }
     let masters = response.masters
     let output = ListOutput<MasterRow>(list.format)
-    output.page(masters.map { MasterRow($0) })
+    output.page(masters.map { MasterRow($0) } + response.lostAddresses.map { MasterRow(lostAt: $0) })
     output.end()
     if let oldest = masters.compactMap({ ReleaseVersion($0.version) }).min()?.series,
       let confirmed = ReleaseVersion(response.clusterVersion), oldest > confirmed

@@ -81,10 +81,12 @@ enum ClusterMethods {
     -> Reeve_Api_V1_ListMastersResponse
   {
     let masters = await call.masters.masters
+    let lostAddresses = await call.masters.lostAddresses()
     let newest = masters.compactMap { ReleaseVersion($0.version) }.max() ?? .current
     return .with {
       $0.masters = masters.map { Reeve_Api_V1_Master($0, newest: newest) }
       $0.clusterVersion = call.runtime.upgrade.version.seriesName
+      $0.lostAddresses = lostAddresses
     }
   }
 

@@ -49,6 +49,7 @@ struct JobListing: ListScan {
   }
 
   func response() async throws -> Reeve_Api_V1_ListJobsResponse {
+    guard request.orderBy != "size desc" else { return try await largestJobs() }
     let order = try ListOrder.parse(request.orderBy, among: [.created, .ended], standard: Self.naturalOrder)
     var filters = request
     (filters.pageSize, filters.pageToken) = (0, "")
@@ -62,16 +63,39 @@ struct JobListing: ListScan {
     let count = ListLimits.fittingCount(of: jobs) { $0.bytes }
     let next = count < jobs.count ? position(of: jobs[count - 1], in: order) : end
     var response = Reeve_Api_V1_ListJobsResponse()
-    response.jobs = jobs.prefix(count).map(\.message)
-    let names = await call.cluster.shown(
-      response.jobs.map { JobProgress(id: JobID($0.jobID), user: $0.user) }
-    )
-    for i in names.indices where names[i].id.owner != nil { response.jobs[i].jobID = names[i].id.text }
+    response.jobs = await withOwners(jobs.prefix(count).map(\.message))
     response.nextPageToken = next.map { tokens.token(for: $0, at: now) } ?? ""
     if JobArchive.hasJobs(in: states) {
       response.warnings = await onThread { call.runtime.archive.listWarnings }
     }
     return response
+  }
+
+  private func largestJobs() async throws -> Reeve_Api_V1_ListJobsResponse {
+    let size = min(try ListLimits.pageSize(request.pageSize), Self.batchSize)
+    var filter = filter
+    filter.isBySize = true
+    filter.limit = request.text.isEmpty ? size : Self.batchSize
+    guard case .jobs(let jobs, _) = await call.runtime.answer(.jobs(filter)) else {
+      throw Refusal.unexpectedAnswer
+    }
+    let largest = Array(jobs.filter(matches).prefix(size))
+    let count = ListLimits.fittingCount(of: largest) { $0.messageBytesMax }
+    var response = Reeve_Api_V1_ListJobsResponse()
+    response.jobs = await withOwners(largest.prefix(count).map { Reeve_Api_V1_Job($0) })
+    return response
+  }
+
+  private func matches(_ job: JobProgress) -> Bool {
+    (states.isEmpty || states.contains(job.shown)) && search.isIn(job)
+  }
+
+  /// Adds the owner to each ID that would mean another job for the caller.
+  private func withOwners(_ jobs: [Reeve_Api_V1_Job]) async -> [Reeve_Api_V1_Job] {
+    var jobs = jobs
+    let names = await call.cluster.shown(jobs.map { JobProgress(id: JobID($0.jobID), user: $0.user) })
+    for i in names.indices where names[i].id.owner != nil { jobs[i].jobID = names[i].id.text }
+    return jobs
   }
 
   /// The core comes first, so that a job that moves meanwhile is found in the archive.
@@ -82,7 +106,7 @@ struct JobListing: ListScan {
     guard case .jobs(let current, var next) = await call.runtime.answer(.jobs(filter)) else {
       throw .unexpectedAnswer
     }
-    var jobs = current.filter { (states.isEmpty || states.contains($0.shown)) && search.isIn($0) }.map {
+    var jobs = current.filter(matches).map {
       ListedJob(number: UInt64($0.number.rawValue), message: Reeve_Api_V1_Job($0), bytes: $0.messageBytesMax)
     }
     filter.limit = limit

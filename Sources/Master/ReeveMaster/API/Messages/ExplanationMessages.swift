@@ -67,7 +67,7 @@ extension Reeve_Api_V1_ExplanationCode {
     case .gathering: self = .gathering
     case .limit: self = .limit
     case .reserved: self = .reserved
-    case .priority: self = .priority
+    case .behindOthers: self = .behindOthers
     case .locatingData: self = .locatingData
     case .localityWait: self = .localityWait
     case .notYetConsidered: self = .notYetConsidered

@@ -10,6 +10,7 @@ extension Reeve_Api_V1_Job {
     (number, comment) = (Int64(clamping: job.serial), job.comment)
     user = job.user
     role = job.role
+    if let held = job.occupancy { occupancy = Reeve_Api_V1_Occupancy(held) }
     frameworkID = job.framework?.text ?? ""
     labels = job.labels.byName
     state = Reeve_Api_V1_JobState(job)

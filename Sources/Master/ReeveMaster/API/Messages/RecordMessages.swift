@@ -82,7 +82,8 @@ extension Reeve_Api_V1_TaskRecord {
     priority = span.priority
     restartCount = Int32(clamping: span.restarts)
     state = Reeve_Api_V1_TaskState(span.state)
-    phase = Reeve_Api_V1_RecordPhase(rawValue: span.phase.rawValue) ?? .unspecified
+    pendingReason = Reeve_Api_V1_PendingReason(span.pendingReason)
+    stopping = span.isStopping
     nodes = span.nodes
     startMicros = span.started.microseconds
     if let end = span.unstartedEnd {

@@ -13,6 +13,7 @@ extension Reeve_Api_V1_Task {
     if let index = view.index { arrayIndex = Int32(clamping: index) }
     state = Reeve_Api_V1_TaskState(view.state)
     pendingPhase = Reeve_Api_V1_PendingPhase(view)
+    pendingReason = Reeve_Api_V1_PendingReason(view.pendingReason)
     held = view.isHeld
     reusedFrom = view.originName
     powerCut = view.isHitByPowerCut
@@ -59,6 +60,10 @@ extension Reeve_Api_V1_TaskState {
     guard !states.isEmpty else { throw .invalidEnum(self, field: field) }
     return states
   }
+}
+
+extension Reeve_Api_V1_PendingReason {
+  init(_ reason: PendingReason) { self = Self(rawValue: reason.rawValue) ?? .unspecified }
 }
 
 extension Reeve_Api_V1_PendingPhase {

@@ -73,7 +73,8 @@ extension AgentCore {
     case .missing(let message): return abandon(spawn, .dataMissing, message, at: now)
     case .unavailable(let message) where isOver: return abandon(spawn, .dataUnavailable, message, at: now)
     case .unknown(let name) where isOver:
-      let message = "The input \(name) isn't on any node that is up. List the shares with `reeve data`."
+      let message =
+        "The input \(name) isn't on any node that is up. List the shared directories with `reeve data`."
       return abandon(spawn, .dataMissing, message, missing: [name], at: now)
     case .unavailable, .unknown: spawn.dataSetSearch.failingSince = since
     }

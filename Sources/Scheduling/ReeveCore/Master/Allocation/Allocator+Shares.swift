@@ -126,7 +126,7 @@ extension Cluster {
   }
 
   /// The part of the unstarted attempts that waits in backlogs. The others are starting on their nodes.
-  fileprivate var backlogFraction: Double {
+  var backlogFraction: Double {
     var count = 0
     for index in racks.rows.indices { for waiting in racks.rows[index].backlog { count += waiting.count } }
     for index in nodes.racks.indices {

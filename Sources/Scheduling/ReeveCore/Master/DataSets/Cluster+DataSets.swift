@@ -34,12 +34,12 @@ extension Cluster {
         }
         var nodes = NodeFeasibility(of: self)
         guard nodes.haveAllReported else { return nil }
-        let names = shares.isEmpty ? "" : " (known shares: \(NodeFeasibility.list(shares.sorted())))"
+        let names = shares.isEmpty ? "" : " (shared directories: \(NodeFeasibility.list(shares.sorted())))"
         return Refusal(
           .invalid,
           field: field,
           "the input \(input.quoted) names neither a job of yours nor a shared directory\(names)",
-          hint: "list the shares with `reeve data`; to wait for \(set.quoted), use --allow-pending"
+          hint: "list them with `reeve data`; to wait for \(set.quoted), use --allow-pending"
         )
       }
     }
@@ -91,7 +91,7 @@ extension Cluster {
       throw Refusal(
         .notFound,
         field: "node",
-        "share \(set.quoted) not found on node \(name.quoted)",
+        "shared directory \(set.quoted) not found on node \(name.quoted)",
         hint: "list its nodes with `reeve data \(set)`"
       )
     }

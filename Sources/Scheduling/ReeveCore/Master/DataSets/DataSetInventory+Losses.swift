@@ -62,7 +62,9 @@ extension [DataSetInventory.Entry] {
 
   /// Describes lost directories of a data set. `nil`: there are none.
   package func problem(in set: String) -> String? {
-    first.map { "it has lost \($0.path.isEmpty ? "the share \(set.quoted)" : "\(set):\($0.path)")" }
+    first.map {
+      "it has lost \($0.path.isEmpty ? "the shared directory \(set.quoted)" : "\(set):\($0.path)")"
+    }
   }
 }
 

@@ -22,7 +22,7 @@ extension AllocatorView {
     if freeCount < shape.nodes, rooms.joined().count >= shape.nodes {
       sentences.append("Without --same-rack, enough nodes would be free.")
     }
-    var explanation = Explanation(task: view, code: tasksAhead > 0 ? .priority : .resources, sentence: "")
+    var explanation = Explanation(task: view, code: tasksAhead > 0 ? .behindOthers : .resources, sentence: "")
     if let (request, plan) = plans.first(where: { $0.request.run?.front.first == view.number }) {
       if let recorded, recorded.code == .gathering { sentences.append(recorded.sentence) }
       explanation.code =

@@ -190,7 +190,7 @@ extension MasterCore {
       explanation.code = .awaitsMachine
       explanation.sentence =
         "Waiting for \(shape.nodes > 1 ? shape.nodesText : "a new machine"). \(sentences)"
-    case .noRack, .drained, .unhealthy, .failing, .gathering, .reserved, .priority, .resources:
+    case .noRack, .drained, .unhealthy, .failing, .gathering, .reserved, .behindOthers, .resources:
       explanation.sentence += " \(sentences)"
     default: break
     }

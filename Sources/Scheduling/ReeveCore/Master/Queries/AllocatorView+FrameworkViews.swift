@@ -135,15 +135,7 @@ extension AllocatorView {
 
   func roleViews(with usage: UsageRecorder, at now: Instant) -> [RoleView] {
     let (fairAmounts, total) = (fairDivision(), cluster.total)
-    // Roles leave out the same backlogs as their users.
-    let users = competingUsers(fairAmounts)
-    var backlogs: [String: ResourceSet] = [:]
-    cluster.forEachChargedUse { user, role, used in
-      let charged = cluster.chargedUse(of: user)
-      guard let shown = users[cluster.state.jobs.users[user].name]?.used, shown != charged else { return }
-      let held = shown.dominantShare(of: charged) * used.dominantShare(of: total)
-      backlogs[role, default: .zero] += used - part(of: used, at: held)
-    }
+    let backlogs = backlogsByRole
     return cluster.state.frameworks.roleNames.map { name in
       let members = cluster.state.frameworks.live.filter { cluster.state.frameworks[$0].info.role == name }
       let offered = members.reduce(ResourceSet.zero) { $1 == .batch ? $0 : $0 + frameworks[$1].offered }
@@ -163,6 +155,16 @@ extension AllocatorView {
         wasted: usage.wasted(ofRole: name)
       )
     }
+  }
+
+  /// The requests of the jobs' tasks that wait in the backlogs of racks. Views don't count them as use.
+  var backlogsByRole: [String: ResourceSet] {
+    let waitingPart = cluster.backlogFraction
+    var sums: [String: ResourceSet] = [:]
+    cluster.state.jobs.users.forEachJobUse { _, use in
+      sums[use.role, default: .zero] += use.unstarted.scaled(by: waitingPart)
+    }
+    return sums
   }
 
   /// The smallest shape of a role for which the last planning pass had no room.

@@ -10,7 +10,7 @@ extension AllocatorView {
   )
     -> Explanation
   {
-    let reason = recordedReason(for: view, in: job)
+    let reason = recordedReason(for: cluster.state.template(of: view.number), view.shape, in: job)
     let recorded = reason.flatMap { words(for: $0, of: view) }.map {
       Explanation(task: view, code: $0.code, sentence: $0.sentence)
     }
@@ -33,7 +33,7 @@ extension AllocatorView {
       let nodes = suitableNodes(for: view.shape)
       return Explanation(
         task: view,
-        code: .priority,
+        code: .behindOthers,
         sentence:
           "Waiting in the queue: \(tasksAhead == 1 ? "1 task" : "\(tasksAhead) tasks") ahead, "
           + "\(cluster.state.policy.order.words)." + (hasRoom ? nodes.outOfService : nodes.withoutRoom)

@@ -53,13 +53,10 @@ extension AllocatorView {
   }
 
   /// Why the allocator has last passed over the lane of a task. `nil`: it hasn't reached the lane yet.
-  func recordedReason(for view: TaskView, in job: JobNumber) -> WaitReason? {
-    guard let shape = cluster.shapes.existingNumber(view.shape),
+  func recordedReason(for template: TemplateNumber, _ request: Shape, in job: JobNumber) -> WaitReason? {
+    guard let shape = cluster.shapes.existingNumber(request),
       let index = queue.ready.queue(of: cluster.state.jobs.user(of: job), in: cluster.state.role(ofJob: job)),
-      let lane = queue.ready.lane(
-        of: queue.laneKey(of: cluster.state.template(of: view.number), shape, in: job, cluster),
-        in: index
-      )
+      let lane = queue.ready.lane(of: queue.laneKey(of: template, shape, in: job, cluster), in: index)
     else { return nil }
     return queue.ready.wait(at: lane)?.reason
   }

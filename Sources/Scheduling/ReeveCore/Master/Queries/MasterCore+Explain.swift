@@ -27,7 +27,9 @@ extension MasterCore {
   func explain(_ task: TaskNumber, at now: Now) -> Explanation {
     let job = cluster.state.jobs.job(of: task)
     let taskIndex = cluster.state.jobs[job].taskIndex(task)
-    let view = view(of: task, in: job, details: false)
+    var view = view(of: task, in: job, details: false)
+    var reasons = pendingReasons(at: now)
+    view.pendingReason = reasons.reason(at: taskIndex, of: cluster.state.jobs[job])
     switch view.state {
     case .succeeded, .failed, .cancelled, .skipped:
       // The runtime needs the details for the sentence.
@@ -47,7 +49,8 @@ extension MasterCore {
     if let explanation = waitsForNode(view, job, taskIndex) ?? waitsForProducer(view) { return explanation }
     if let share = queue.shareWaits.share(delaying: cluster.state.template(of: task), in: job, cluster.state)
     {
-      let sentence = "Waiting for a node with the share \(share.quoted). List the shares with `reeve data`."
+      let sentence =
+        "Waiting for a node with the shared directory \(share.quoted). List them with `reeve data`."
       return Explanation(task: view, code: .dependency, sentence: sentence)
     }
     if view.isInBackOff {

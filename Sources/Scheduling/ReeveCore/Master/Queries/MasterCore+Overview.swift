@@ -33,20 +33,17 @@ extension MasterCore {
     let (fairAmounts, total) = (allocation.fairDivision(), cluster.total)
     // An ended framework whose tasks still stop gives way to a new one with its ID.
     let table = cluster.state.frameworks
-    let rest = table.live.reduce(total) { $1 == .batch ? $0 : $0 - table[$1].used }
     return table.live.filter { $0 == .batch || table[table[$0].info.qualifiedID] == $0 }.map { number in
       let row = cluster.state.frameworks[number]
-      // Tasks in the backlogs of racks count as use, but the queue can't hold more than the frameworks leave.
-      let excess = number == .batch ? max(1, row.used.dominantShare(of: rest)) : 1
-      let (share, fairShare) = (
-        allocation.share(of: number, in: total) / excess, fairAmounts.frameworks[number] ?? 0
-      )
+      let used = number == .batch ? allocation.backlogsByRole.values.reduce(row.used, -) : row.used
+      let share = (used + frameworks[number].offered).dominantShare(of: total)
+      let fairShare = fairAmounts.frameworks[number] ?? 0
       let (code, sentence) = allocation.explainNoOffer(number, has: share, due: fairShare, at: now)
       var view = FrameworkView(
         info: row.info,
         state: number == .batch || frameworks[number].session != nil ? .connected : .away,
         leaves: leaves(number).map { max(.zero, $0 - now) } ?? .zero,
-        used: excess > 1 ? row.used.scaled(by: (1 + 1e-12) / excess) : row.used,
+        used: used,
         offered: frameworks[number].offered.standard,
         share: share,
         fairShare: fairShare,

@@ -17,9 +17,9 @@ extension MasterCore {
   func answer(_ query: Query, at now: Now) -> Answer {
     switch query {
     case .jobs(let filter): listJobs(filter, at: now)
-    case .tasks(let filter): listTasks(filter)
+    case .tasks(let filter): listTasks(filter, at: now)
     case .spans(let query): .spans(spans(for: query, at: now))
-    case .queue(let limit): listQueue(limit)
+    case .queue(let limit): listQueue(limit, at: now)
     case .nodes: .nodes(nodeViews(withImages: false))
     case .images: .nodes(nodeViews(withImages: true))
     case .nodeLoads: .nodes(cluster.addingLoads(to: nodeViews(withImages: false)))
@@ -67,6 +67,12 @@ extension MasterCore {
     }
     let limit = min(max(1, filter.limit), Self.jobsMax)
     let recentSince = WallTime(microseconds: now.wall.microseconds - settings.recent.microseconds)
+    guard !filter.isBySize else {
+      let sizes = cluster.jobsBySize.lazy.filter {
+        state.jobs.mayMatch($0.job, filter, recentSince: recentSince)
+      }
+      return .jobs(sizes.prefix(limit).map { progress(of: $0.job, holding: $0.held) }, next: 0)
+    }
     var budget = WorkBudget(steps: Self.jobStepsMax)
     var matchingJobs: [JobProgress] = []
     var last = JobNumber(0)
@@ -81,6 +87,12 @@ extension MasterCore {
       if filter.state == nil || filter.state == progress.shown { matchingJobs.append(progress) }
     }
     return .jobs(matchingJobs, next: 0)
+  }
+
+  private func progress(of number: JobNumber, holding held: ResourceSet) -> JobProgress {
+    var progress = progress(of: number)
+    progress.occupancy = Occupancy(reserved: held, of: cluster.total)
+    return progress
   }
 
   func progress(of number: JobNumber) -> JobProgress {
@@ -131,7 +143,7 @@ extension MasterCore {
     return progress
   }
 
-  private func listTasks(_ filter: Query.TaskFilter) -> Answer {
+  private func listTasks(_ filter: Query.TaskFilter, at now: Now) -> Answer {
     let viewsMax = filter.details ? Self.detailedMax : Self.tasksMax
     var page = TaskPage(after: filter.after, limit: min(max(1, filter.limit), viewsMax))
     do throws(Refusal) {
@@ -145,7 +157,7 @@ extension MasterCore {
         try cluster.state.select(filter.selector, onto: &page)
       }
     } catch { return .refused(error) }
-    var shownTasks = ShownTasks(page.runs.taskCount)
+    var shownTasks = ShownTasks(page.runs.taskCount, reasons: pendingReasons(at: now))
     for run in page.runs {
       let tasks = (run.first.rawValue..<run.end.rawValue).lazy.map { TaskNumber($0) }
       let job = cluster.state.jobs.job(of: run.first)
@@ -157,9 +169,9 @@ extension MasterCore {
     return .tasks(shownTasks.views, next: page.next)
   }
 
-  private func listQueue(_ limit: Int) -> Answer {
+  private func listQueue(_ limit: Int, at now: Now) -> Answer {
     let limit = min(max(1, limit), 10_000)
-    var shownTasks = ShownTasks(limit)
+    var shownTasks = ShownTasks(limit, reasons: pendingReasons(at: now))
     // The queue can contain any number of held or cancelled tasks.
     var scanBudget = Self.examinedMax
     // A task whose priority was changed and restored is in the queue twice.
@@ -214,6 +226,7 @@ extension MasterCore {
         shownTasks.views[shownTasks.views.count - 1].resources = size.resources
       }
       fill(&shownTasks.views[shownTasks.views.count - 1], taskIndex, of: job, &lookup)
+      shownTasks.addReason(at: taskIndex, of: job)
       shownTasks.countDetails(steps: lookup?.steps ?? 0)
     }
   }

@@ -56,13 +56,11 @@ extension MasterCore {
   }
 
   func spans(for query: SpanQuery, at now: Now) -> SpanPage {
-    SpanScan.page(
-      for: query,
-      in: cluster.state,
-      queue: queue,
-      at: (now.wall, now.machineWall),
-      feasibility: startFeasibility(at: now)
-    )
+    SpanScan.page(for: query, in: cluster.state, reasons: pendingReasons(at: now))
+  }
+
+  func pendingReasons(at now: Now) -> PendingReasons {
+    PendingReasons(allocation, feasibility: startFeasibility(at: now), machineWall: now.machineWall)
   }
 
   /// `nil`: a new leader doesn't know the nodes yet, because their racks haven't connected.

@@ -7,9 +7,13 @@ struct ShownTasks {
   /// The size of all texts, except the names of tasks.
   private var textBytes = 0
   private var budget = WorkBudget(steps: WorkBudget.stepsMax / 4)
+  private var reasons: PendingReasons
   private static let bytesMax = 2 << 20
 
-  init(_ count: Int) { views.reserveCapacity(count) }
+  init(_ count: Int, reasons: PendingReasons) {
+    self.reasons = reasons
+    views.reserveCapacity(count)
+  }
 
   var isFull: Bool { textBytes >= Self.bytesMax || budget.isExhausted }
 
@@ -21,6 +25,13 @@ struct ShownTasks {
       + view.constraints.wireBytesMax + view.placement.units.wireBytesMax
       + view.placement.antiAffinity.utf8.count
       + 4
+  }
+
+  /// Says in the last view why its task is pending.
+  mutating func addReason(at taskIndex: Int, of job: Job) {
+    let earlierNodeCount = reasons.examinedNodeCount
+    views[views.count - 1].pendingReason = reasons.reason(at: taskIndex, of: job)
+    budget.spend(steps: reasons.examinedNodeCount - earlierNodeCount)
   }
 
   /// Counts the value and the details of the last view, and the work of finding them.

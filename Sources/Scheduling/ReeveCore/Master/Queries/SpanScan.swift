@@ -13,22 +13,14 @@ struct SpanScan {
   private static let dependenciesMax = 100
 
   private let state: ClusterState
-  private let queue: SchedulingQueue?
-  private let now: (wall: WallTime, machine: WallTime)
-  /// `nil`: all tasks can start.
-  private var feasibility: StartFeasibility?
+  /// `nil`: all tasks have ended.
+  private var reasons: PendingReasons?
   private var query: SpanQuery
   private var page = SpanPage()
   private var room = Cost.page
 
-  static func page(
-    for query: SpanQuery,
-    in state: ClusterState,
-    queue: SchedulingQueue?,
-    at now: (wall: WallTime, machine: WallTime),
-    feasibility: StartFeasibility?
-  ) -> SpanPage {
-    var scan = SpanScan(state: state, queue: queue, now: now, feasibility: feasibility, query: query)
+  static func page(for query: SpanQuery, in state: ClusterState, reasons: PendingReasons?) -> SpanPage {
+    var scan = SpanScan(state: state, reasons: reasons, query: query)
     let isComplete = query.keys == nil ? scan.addAllJobs() : scan.addNamedJobs()
     if !isComplete { scan.page.next = scan.query }
     return scan.page
@@ -150,7 +142,7 @@ struct SpanScan {
     if span.state == .running {
       addAttempt(of: task, to: &span)
     } else if !span.state.isTerminal {
-      span.phase = phase(at: run.upperBound - 1, of: job, beginTime: span.entry.beginTime)
+      span.pendingReason = reason(of: run, in: job)
     }
     return span
   }
@@ -162,26 +154,15 @@ struct SpanScan {
       separator: ","
     )
     span.started = active.started
-    if active.killReason != .none || state.gangs[task]?.stopCause != nil { span.phase = .stopping }
+    span.isStopping = active.killReason != .none || state.gangs[task]?.stopCause != nil
   }
 
-  private mutating func phase(at index: Int, of job: Job, beginTime: WallTime) -> TaskSpan.Phase {
-    let task = job.task(index)
-    if job.states.isHeld(index) { return state.limits.operatorHolds.hasTask(task) ? .heldByOperator : .held }
-    guard job.states[index] == .queued else { return job.states[index] == .blocked ? .blocked : .queued }
-    if now.machine < beginTime || queue?.backoffs.contains(task) == true { return .delayed }
-    if let key = state.arrayKey(of: task, job.number), queue?.throttle.isCounted(task, of: key) == false {
-      return .throttled
-    }
-    let shape = state.shape(of: job.template(at: index))
-    let need = state.templates[job.template(at: index).submitted.index].timeNeed
-    let earlierNodeCount = examinedNodeCount
-    let canStart = feasibility?.canStart(shape, needing: need) ?? true
-    room -= Cost.node * (examinedNodeCount - earlierNodeCount)
-    return canStart ? .queued : .unschedulable
+  private mutating func reason(of indices: Range<Int>, in job: Job) -> PendingReason {
+    let earlierNodeCount = reasons?.examinedNodeCount ?? 0
+    let reason = reasons?.reason(at: indices.lowerBound, of: job) ?? .none
+    room -= Cost.node * ((reasons?.examinedNodeCount ?? 0) - earlierNodeCount)
+    return reason
   }
-
-  private var examinedNodeCount: Int { feasibility?.examinedNodeCount ?? 0 }
 
   private mutating func entry(at index: Int, of job: Job) -> TaskSpan.Entry {
     let template = state.templates[job.template(at: index).index]
@@ -277,6 +258,6 @@ package struct ArchivedSpans: Sendable {
   package init(_ job: ArchivedJob) { state.insert(job) }
 
   package func page(for query: SpanQuery) -> SpanPage {
-    SpanScan.page(for: query, in: state, queue: nil, at: (.none, .none), feasibility: nil)
+    SpanScan.page(for: query, in: state, reasons: nil)
   }
 }

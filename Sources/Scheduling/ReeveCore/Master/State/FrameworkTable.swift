@@ -20,7 +20,7 @@ package struct FrameworkTable: Equatable, Sendable {
 
   package private(set) var rows = SparseArray([
     RegisteredFramework(
-      info: FrameworkInfo(id: JobID(Role.batchName), role: Role.batchName),
+      info: FrameworkInfo(id: FrameworkInfo.batchID, role: Role.batchName),
       job: JobNumber(0)
     )
   ])

@@ -116,14 +116,8 @@ extension Job {
 }
 
 extension JobTable {
-  /// The hint for Slurm's name of an array task, such as `12_3` or its serial. `nil`: no job has that task.
+  /// The hint for the serial of a task where a job is needed. `nil`: no task has that serial.
   func arrayHint(for id: String) -> String? {
-    if let (part, _) = task(numbered: JobID(id)) {
-      return "\(id) is one task; for its whole job, write \(self[part].spec.id)"
-    }
-    guard let separator = id.lastIndex(of: "_"), let index = UInt32(id[separator...].dropFirst()),
-      self[JobID(String(id[..<separator]))] != nil
-    else { return nil }
-    return "for a task of an array, write \(id[..<separator]).\(index)"
+    task(numbered: JobID(id)).map { "\(id) is one task; for its whole job, write \(self[$0.part].spec.id)" }
   }
 }

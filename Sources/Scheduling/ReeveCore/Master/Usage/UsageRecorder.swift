@@ -100,20 +100,12 @@ extension AllocatorView {
     let competing = users.all.filter {
       users[$0].used != .zero || users[$0].pendingCount > 0 && queue.ready.hasOwnQueue($0)
     }
-    // Tasks in the backlogs of racks count as use, so the sum can exceed the cluster. The excess is taken from
-    // the users above their fair share.
-    func isAbove(_ user: UserNumber) -> Bool {
-      cluster.chargedUse(of: user).dominantShare(of: total) > fairShares.users[user] ?? 0
-    }
-    var (sum, rest) = (ResourceSet.zero, total)
-    for user in competing {
-      let used = cluster.chargedUse(of: user)
-      if isAbove(user) { sum += used } else { rest -= used }
-    }
-    let excess = sum.dominantShare(of: rest)
+    let waitingPart = cluster.backlogFraction
     return competing.reduce(into: [:]) { views, user in
-      var used = cluster.chargedUse(of: user)
-      if excess > 1, isAbove(user) { used = used.scaled(by: (1 + 1e-12) / excess) }
+      // Tasks in the backlogs of racks are charged, but hold nothing yet.
+      let used = users[user].jobUses.reduce(cluster.chargedUse(of: user)) {
+        $0 - $1.unstarted.scaled(by: waitingPart)
+      }
       let pair = SharePair(
         share: min(1, used.dominantShare(of: total)),
         fairShare: fairShares.users[user] ?? 0

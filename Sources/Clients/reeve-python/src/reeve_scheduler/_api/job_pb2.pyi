@@ -78,7 +78,7 @@ class GridAxis(_message.Message):
     def __init__(self, name: _Optional[str] = ..., values: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class Job(_message.Message):
-    __slots__ = ["cancelling_users", "changed_input_repeats", "comment", "create_time", "data_warnings", "end_time", "exit_code", "files_expire_time", "framework_id", "job_id", "labels", "locality", "lost_output_repeats", "name", "number", "open", "option_warnings", "power_cut_task_count", "progress", "reason", "requeues", "resume_report", "reused_by", "role", "signal", "state", "stopped", "task_counts", "user"]
+    __slots__ = ["cancelling_users", "changed_input_repeats", "comment", "create_time", "data_warnings", "end_time", "exit_code", "files_expire_time", "framework_id", "job_id", "labels", "locality", "lost_output_repeats", "name", "number", "occupancy", "open", "option_warnings", "power_cut_task_count", "progress", "reason", "requeues", "resume_report", "reused_by", "role", "signal", "state", "stopped", "task_counts", "user"]
     class LabelsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -101,6 +101,7 @@ class Job(_message.Message):
     LOST_OUTPUT_REPEATS_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     NUMBER_FIELD_NUMBER: _ClassVar[int]
+    OCCUPANCY_FIELD_NUMBER: _ClassVar[int]
     OPEN_FIELD_NUMBER: _ClassVar[int]
     OPTION_WARNINGS_FIELD_NUMBER: _ClassVar[int]
     POWER_CUT_TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
@@ -130,6 +131,7 @@ class Job(_message.Message):
     lost_output_repeats: int
     name: str
     number: int
+    occupancy: _common_pb2.Occupancy
     open: bool
     option_warnings: _containers.RepeatedScalarFieldContainer[str]
     power_cut_task_count: int
@@ -144,7 +146,7 @@ class Job(_message.Message):
     stopped: bool
     task_counts: TaskCounts
     user: str
-    def __init__(self, job_id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., state: _Optional[_Union[JobState, str]] = ..., task_counts: _Optional[_Union[TaskCounts, _Mapping]] = ..., open: bool = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., files_expire_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., cancelling_users: _Optional[_Iterable[str]] = ..., locality: _Optional[_Union[JobLocality, _Mapping]] = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., stopped: bool = ..., power_cut_task_count: _Optional[int] = ..., progress: _Optional[_Union[JobProgress, _Mapping]] = ..., framework_id: _Optional[str] = ..., lost_output_repeats: _Optional[int] = ..., changed_input_repeats: _Optional[int] = ..., requeues: _Optional[int] = ..., data_warnings: _Optional[_Iterable[str]] = ..., role: _Optional[str] = ..., resume_report: _Optional[_Union[ResumeReport, _Mapping]] = ..., reused_by: _Optional[str] = ..., option_warnings: _Optional[_Iterable[str]] = ..., number: _Optional[int] = ..., comment: _Optional[str] = ...) -> None: ...
+    def __init__(self, job_id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., state: _Optional[_Union[JobState, str]] = ..., task_counts: _Optional[_Union[TaskCounts, _Mapping]] = ..., open: bool = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., files_expire_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., cancelling_users: _Optional[_Iterable[str]] = ..., locality: _Optional[_Union[JobLocality, _Mapping]] = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., stopped: bool = ..., power_cut_task_count: _Optional[int] = ..., progress: _Optional[_Union[JobProgress, _Mapping]] = ..., framework_id: _Optional[str] = ..., lost_output_repeats: _Optional[int] = ..., changed_input_repeats: _Optional[int] = ..., requeues: _Optional[int] = ..., data_warnings: _Optional[_Iterable[str]] = ..., role: _Optional[str] = ..., resume_report: _Optional[_Union[ResumeReport, _Mapping]] = ..., reused_by: _Optional[str] = ..., option_warnings: _Optional[_Iterable[str]] = ..., number: _Optional[int] = ..., comment: _Optional[str] = ..., occupancy: _Optional[_Union[_common_pb2.Occupancy, _Mapping]] = ...) -> None: ...
 
 class JobLocality(_message.Message):
     __slots__ = ["node_local_starts", "rack_local_starts", "remote_bytes", "remote_starts"]

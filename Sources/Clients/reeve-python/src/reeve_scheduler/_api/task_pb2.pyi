@@ -14,6 +14,7 @@ EXPLANATION_CODE_AWAITS_MACHINE: ExplanationCode
 EXPLANATION_CODE_AWAITS_NODE: ExplanationCode
 EXPLANATION_CODE_BACK_OFF: ExplanationCode
 EXPLANATION_CODE_BEGIN_TIME: ExplanationCode
+EXPLANATION_CODE_BEHIND_OTHERS: ExplanationCode
 EXPLANATION_CODE_CONSTRAINTS: ExplanationCode
 EXPLANATION_CODE_DEPENDENCY: ExplanationCode
 EXPLANATION_CODE_DISK_LOW: ExplanationCode
@@ -29,7 +30,6 @@ EXPLANATION_CODE_NOT_YET_CONSIDERED: ExplanationCode
 EXPLANATION_CODE_NO_RACK: ExplanationCode
 EXPLANATION_CODE_OFFERED: ExplanationCode
 EXPLANATION_CODE_PREEMPTING: ExplanationCode
-EXPLANATION_CODE_PRIORITY: ExplanationCode
 EXPLANATION_CODE_RESERVED: ExplanationCode
 EXPLANATION_CODE_RESOURCES: ExplanationCode
 EXPLANATION_CODE_RUNNING: ExplanationCode
@@ -45,6 +45,19 @@ PENDING_PHASE_FETCHING_IMAGE: PendingPhase
 PENDING_PHASE_FETCHING_INPUTS: PendingPhase
 PENDING_PHASE_QUEUED: PendingPhase
 PENDING_PHASE_UNSPECIFIED: PendingPhase
+PENDING_REASON_ARRAY_LIMIT: PendingReason
+PENDING_REASON_ASSIGNED: PendingReason
+PENDING_REASON_BACK_OFF: PendingReason
+PENDING_REASON_BEGIN_TIME: PendingReason
+PENDING_REASON_BEHIND_OTHERS: PendingReason
+PENDING_REASON_DEPENDENCY: PendingReason
+PENDING_REASON_HELD: PendingReason
+PENDING_REASON_HELD_BY_OPERATOR: PendingReason
+PENDING_REASON_LIMIT: PendingReason
+PENDING_REASON_NO_NODE: PendingReason
+PENDING_REASON_RESERVED: PendingReason
+PENDING_REASON_RESOURCES: PendingReason
+PENDING_REASON_UNSPECIFIED: PendingReason
 TASK_HOOK_EPILOG: TaskHook
 TASK_HOOK_PROLOG: TaskHook
 TASK_HOOK_UNSPECIFIED: TaskHook
@@ -170,7 +183,7 @@ class RankTerm(_message.Message):
     def __init__(self, name: _Optional[str] = ..., value: _Optional[float] = ..., weight: _Optional[float] = ...) -> None: ...
 
 class Task(_message.Message):
-    __slots__ = ["array_index", "array_value_preview", "attempt_count", "attempt_id", "awaits_node", "create_time", "details", "end_time", "exit_code", "gpu_usage", "held", "hook", "job_id", "labels", "node", "node_count", "pending_phase", "power_cut", "priority", "rack", "reason", "resources", "reused_from", "signal", "start_time", "state", "task_id", "usage"]
+    __slots__ = ["array_index", "array_value_preview", "attempt_count", "attempt_id", "awaits_node", "create_time", "details", "end_time", "exit_code", "gpu_usage", "held", "hook", "job_id", "labels", "node", "node_count", "pending_phase", "pending_reason", "power_cut", "priority", "rack", "reason", "resources", "reused_from", "signal", "start_time", "state", "task_id", "usage"]
     class LabelsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -195,6 +208,7 @@ class Task(_message.Message):
     NODE_COUNT_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
     PENDING_PHASE_FIELD_NUMBER: _ClassVar[int]
+    PENDING_REASON_FIELD_NUMBER: _ClassVar[int]
     POWER_CUT_FIELD_NUMBER: _ClassVar[int]
     PRIORITY_FIELD_NUMBER: _ClassVar[int]
     RACK_FIELD_NUMBER: _ClassVar[int]
@@ -223,6 +237,7 @@ class Task(_message.Message):
     node: str
     node_count: int
     pending_phase: PendingPhase
+    pending_reason: PendingReason
     power_cut: bool
     priority: int
     rack: str
@@ -234,7 +249,7 @@ class Task(_message.Message):
     state: TaskState
     task_id: str
     usage: TaskUsage
-    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., array_index: _Optional[int] = ..., state: _Optional[_Union[TaskState, str]] = ..., pending_phase: _Optional[_Union[PendingPhase, str]] = ..., held: bool = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., node: _Optional[str] = ..., rack: _Optional[str] = ..., attempt_id: _Optional[str] = ..., attempt_count: _Optional[int] = ..., priority: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., start_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., usage: _Optional[_Union[TaskUsage, _Mapping]] = ..., details: _Optional[_Union[TaskDetails, _Mapping]] = ..., power_cut: bool = ..., awaits_node: bool = ..., array_value_preview: _Optional[str] = ..., reused_from: _Optional[str] = ..., node_count: _Optional[int] = ..., gpu_usage: _Optional[_Union[_common_pb2.GpuUsage, _Mapping]] = ..., hook: _Optional[_Union[TaskHook, str]] = ...) -> None: ...
+    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., array_index: _Optional[int] = ..., state: _Optional[_Union[TaskState, str]] = ..., pending_phase: _Optional[_Union[PendingPhase, str]] = ..., held: bool = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., node: _Optional[str] = ..., rack: _Optional[str] = ..., attempt_id: _Optional[str] = ..., attempt_count: _Optional[int] = ..., priority: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., start_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., usage: _Optional[_Union[TaskUsage, _Mapping]] = ..., details: _Optional[_Union[TaskDetails, _Mapping]] = ..., power_cut: bool = ..., awaits_node: bool = ..., array_value_preview: _Optional[str] = ..., reused_from: _Optional[str] = ..., node_count: _Optional[int] = ..., gpu_usage: _Optional[_Union[_common_pb2.GpuUsage, _Mapping]] = ..., hook: _Optional[_Union[TaskHook, str]] = ..., pending_reason: _Optional[_Union[PendingReason, str]] = ...) -> None: ...
 
 class TaskDetails(_message.Message):
     __slots__ = ["apart", "apart_by", "append_output", "array_value", "attempts", "begin_time", "cancelling_user", "checkpoint", "command", "comment", "commit_time", "constraints", "custom_resources", "dependencies", "driver", "env", "exclusive", "failure_hint", "gpus", "image", "inherited_priority", "inputs", "job_number", "live_usage", "max_memory_bytes", "members", "message", "mounts", "network", "outputs", "parameters", "per_node", "placement", "power_cut_message", "prefer", "priority_source", "progress", "progress_message", "pull", "queue_time", "redacted", "rerun_message", "resource_ids", "results", "same_rack", "script_path", "secrets", "settings_only", "stderr_path", "stderr_tail", "stdout_path", "stdout_tail", "submit_directory", "time_limit"]
@@ -420,6 +435,9 @@ class TaskState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class PendingPhase(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class PendingReason(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class ExplanationCode(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):

@@ -14,15 +14,6 @@ DESCRIPTOR: _descriptor.FileDescriptor
 LOG_STREAM_STDERR: LogStream
 LOG_STREAM_STDOUT: LogStream
 LOG_STREAM_UNSPECIFIED: LogStream
-RECORD_PHASE_BLOCKED: RecordPhase
-RECORD_PHASE_DELAYED: RecordPhase
-RECORD_PHASE_HELD: RecordPhase
-RECORD_PHASE_HELD_BY_OPERATOR: RecordPhase
-RECORD_PHASE_QUEUED: RecordPhase
-RECORD_PHASE_STOPPING: RecordPhase
-RECORD_PHASE_THROTTLED: RecordPhase
-RECORD_PHASE_UNSCHEDULABLE: RecordPhase
-RECORD_PHASE_UNSPECIFIED: RecordPhase
 SIGNAL_TARGET_ALL: SignalTarget
 SIGNAL_TARGET_COMMAND: SignalTarget
 SIGNAL_TARGET_STEPS: SignalTarget
@@ -315,7 +306,7 @@ class StreamRecordsResponse(_message.Message):
     def __init__(self, records: _Optional[_Iterable[_Union[JobRecord, _Mapping]]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class TaskRecord(_message.Message):
-    __slots__ = ["array_index", "array_step", "count", "cpu_micros", "end_micros", "nodes", "number", "peak_memory_bytes", "phase", "position", "priority", "reason", "restart_count", "start_micros", "state", "status"]
+    __slots__ = ["array_index", "array_step", "count", "cpu_micros", "end_micros", "nodes", "number", "peak_memory_bytes", "pending_reason", "position", "priority", "reason", "restart_count", "start_micros", "state", "status", "stopping"]
     ARRAY_INDEX_FIELD_NUMBER: _ClassVar[int]
     ARRAY_STEP_FIELD_NUMBER: _ClassVar[int]
     COUNT_FIELD_NUMBER: _ClassVar[int]
@@ -324,7 +315,7 @@ class TaskRecord(_message.Message):
     NODES_FIELD_NUMBER: _ClassVar[int]
     NUMBER_FIELD_NUMBER: _ClassVar[int]
     PEAK_MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
-    PHASE_FIELD_NUMBER: _ClassVar[int]
+    PENDING_REASON_FIELD_NUMBER: _ClassVar[int]
     POSITION_FIELD_NUMBER: _ClassVar[int]
     PRIORITY_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
@@ -332,6 +323,7 @@ class TaskRecord(_message.Message):
     START_MICROS_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     STATUS_FIELD_NUMBER: _ClassVar[int]
+    STOPPING_FIELD_NUMBER: _ClassVar[int]
     array_index: int
     array_step: int
     count: int
@@ -340,7 +332,7 @@ class TaskRecord(_message.Message):
     nodes: str
     number: int
     peak_memory_bytes: int
-    phase: RecordPhase
+    pending_reason: _task_pb2.PendingReason
     position: int
     priority: int
     reason: _common_pb2.FailureReason
@@ -348,7 +340,8 @@ class TaskRecord(_message.Message):
     start_micros: int
     state: _task_pb2.TaskState
     status: int
-    def __init__(self, position: _Optional[int] = ..., count: _Optional[int] = ..., array_index: _Optional[int] = ..., array_step: _Optional[int] = ..., number: _Optional[int] = ..., state: _Optional[_Union[_task_pb2.TaskState, str]] = ..., phase: _Optional[_Union[RecordPhase, str]] = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., status: _Optional[int] = ..., nodes: _Optional[str] = ..., start_micros: _Optional[int] = ..., end_micros: _Optional[int] = ..., cpu_micros: _Optional[int] = ..., peak_memory_bytes: _Optional[int] = ..., priority: _Optional[int] = ..., restart_count: _Optional[int] = ...) -> None: ...
+    stopping: bool
+    def __init__(self, position: _Optional[int] = ..., count: _Optional[int] = ..., array_index: _Optional[int] = ..., array_step: _Optional[int] = ..., number: _Optional[int] = ..., state: _Optional[_Union[_task_pb2.TaskState, str]] = ..., pending_reason: _Optional[_Union[_task_pb2.PendingReason, str]] = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., status: _Optional[int] = ..., nodes: _Optional[str] = ..., start_micros: _Optional[int] = ..., end_micros: _Optional[int] = ..., cpu_micros: _Optional[int] = ..., peak_memory_bytes: _Optional[int] = ..., priority: _Optional[int] = ..., restart_count: _Optional[int] = ..., stopping: bool = ...) -> None: ...
 
 class TaskSelector(_message.Message):
     __slots__ = ["job_id", "label", "state", "task_id", "user"]
@@ -416,7 +409,4 @@ class LogStream(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class SignalTarget(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
-    __slots__ = []
-
-class RecordPhase(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

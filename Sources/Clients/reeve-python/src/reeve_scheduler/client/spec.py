@@ -537,6 +537,9 @@ _OTHER_NAMES = {
     "gpu": "gpus",
     "begin": "begin_time",
     "grace": "grace_period",
+    "warn": "warning",
+    "apartBy": "apart_by",
+    "memory_max": "max_memory",
     "cwd": "directory",
     "environment": "env",
 }
