@@ -92,6 +92,9 @@ static const unsigned char live_js[] = {
 static const unsigned char login_js[] = {
 #embed "Files/login.js"
 };
+static const unsigned char menu_js[] = {
+#embed "Files/menu.js"
+};
 static const unsigned char node_js[] = {
 #embed "Files/node.js"
 };
@@ -219,6 +222,7 @@ static const struct reeve_web_file files[] = {
     FILE("listing.js", listing_js),
     FILE("live.js", live_js),
     FILE("login.js", login_js),
+    FILE("menu.js", menu_js),
     FILE("node.js", node_js),
     FILE("nodes.js", nodes_js),
     FILE("orders.js", orders_js),

@@ -1,7 +1,7 @@
 // The router. It maps URLs to pages, and navigates between them without a reload.
 // All modules load at the start, so that a later outage or a slow link can't break a page.
 
-import { caller, identify, maySubmit } from './access.js';
+import { caller, identify } from './access.js';
 import { logOut } from './api.js';
 import channels from './channels.js';
 import cluster from './cluster.js';
@@ -11,6 +11,7 @@ import job from './job.js';
 import jobs from './jobs.js';
 import { away } from './live.js';
 import login from './login.js';
+import { completeMenu, drawMenu } from './menu.js';
 import node from './node.js';
 import nodes from './nodes.js';
 import overview from './overview.js';
@@ -77,7 +78,8 @@ async function show(render, names = []) {
 
 // Shows the parts of the header that depend on the login.
 function showCaller() {
-  document.querySelector('header [href="/submit"]').hidden = !maySubmit();
+  drawMenu();
+  if (caller) completeMenu();
   document.getElementById('find').hidden = !caller;
   // Loading the page again also closes its event streams and forgets its data.
   const onclick = () => logOut().then(() => location.assign('/'), () => away(true));
@@ -90,9 +92,7 @@ function showCaller() {
 
 function go() {
   if (page?.requery && page.path === location.pathname) return page.requery();
-  for (const link of document.querySelectorAll('header nav a')) {
-    link.ariaCurrent = link.pathname === `/${location.pathname.split('/')[1]}` ? 'page' : null;
-  }
+  drawMenu();
   const [pattern, render] = routes.find(([pattern]) => pattern.test(location.pathname));
   return show(render, pattern.exec(location.pathname).slice(1));
 }
