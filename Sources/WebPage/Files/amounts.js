@@ -62,15 +62,18 @@ export function between(start, end) {
 
 const minutes = { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' };
 const clocks = new Intl.DateTimeFormat(undefined, { ...minutes, second: '2-digit' });
+const shortClocks = new Intl.DateTimeFormat(undefined, minutes);
 const days = new Intl.DateTimeFormat(undefined, { ...minutes, month: 'short', day: 'numeric' });
 const dates = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'long', hourCycle: 'h23' });
 
 export const fullDate = (time) => dates.format(new Date(time));
 
-export function clock(time) {
+export const clockMinute = (time) => clock(time, shortClocks);
+
+export function clock(time, today = clocks) {
   if (!time) return '–';
   const date = new Date(time);
-  return date.toDateString() === new Date().toDateString() ? clocks.format(date) : days.format(date);
+  return date.toDateString() === new Date().toDateString() ? today.format(date) : days.format(date);
 }
 
 // Rounds up to a round number. With `base` 1024, a size is round in its own unit, such as GiB.

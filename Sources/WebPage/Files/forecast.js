@@ -1,29 +1,57 @@
-// Loads the forecast of a job or task, and words it as the command line does.
+// Loads forecasts, and words them as estimates.
 
-import { clock } from './amounts.js';
+import { clockMinute } from './amounts.js';
 
-// No page waits for a forecast. `receive` gets null if it has failed or isn't wanted.
-export function followForecast(page, request, isWanted, receive) {
+const minute = 60_000;
+const limitsCondition = 'if all tasks use their time limits';
+// The error of a forecast grows with its distance. Each pair has a distance and the rounding up to it, in minutes.
+const precisions = [[15, 1], [120, 5], [720, 15], [Infinity, 60]];
+
+// No page waits for forecasts. `receive` gets none if the call fails, or if `requestOf` returns no request.
+export function followForecasts(page, requestOf, receive) {
   page.every(5, async () => {
-    const response = isWanted() ? await page.call('ForecastJobs', request).catch(() => null) : null;
-    if (!page.signal.aborted) receive(response?.forecasts[0] ?? null);
+    const request = requestOf();
+    const response = request ? await page.call('ForecastJobs', request).catch(() => null) : null;
+    if (!page.signal.aborted) receive(response?.forecasts ?? []);
   });
 }
 
 export function forecastText({ start, end }, isPending) {
-  const condition = ' if nothing more urgent arrives';
-  const first = isPending && start && sentenceOf('Start', start, condition);
-  return [first, end && (!first || start.likelyTime) && sentenceOf('End', end, first ? '' : condition)].filter(Boolean).join(' ');
+  const first = isPending && start ? sentenceOf('Start', start, limitsCondition) : '';
+  const condition = first.includes(limitsCondition) ? 'in that case' : limitsCondition;
+  return [first, end && (!first || start.likelyTime) && sentenceOf('End', end, condition)].filter(Boolean).join(' ');
 }
 
-function sentenceOf(event, { likelyTime, lateTime, notBeforeTime, obstacle, blockingTask }, condition) {
-  const future = (word, time, rest = '') => Date.parse(time) > Date.now() + 1000 && `${word} ${clock(time)}${rest}`;
-  const likely = likelyTime ? future('at about', likelyTime) || 'now' : future('not before', notBeforeTime);
-  const times = [likely, future('by', lateTime, condition)].filter(Boolean).join(', ');
-  if (times) return `${event}s ${times}.`;
+function sentenceOf(event, forecastTime, condition) {
+  const likely = estimateText(forecastTime);
+  if (!likely) return `${event} unknown: ${obstacleText(forecastTime)}.`;
+  const late = roundedClock(forecastTime.lateTime);
+  if (!late) return `${event}s ${likely}.`;
+  const limited = `at about ${late}`;
+  const times = limited === likely ? likely : `${likely}, or ${limited}`;
+  return `${event}s ${times} ${condition}.`;
+}
+
+// The likely time, such as "at about 14:10". `null`: see `obstacleText`.
+export function estimateText({ likelyTime, notBeforeTime }) {
+  const time = roundedClock(likelyTime ?? notBeforeTime);
+  if (likelyTime) return time ? `at about ${time}` : 'about now';
+  return time && `probably after ${time}`;
+}
+
+export function obstacleText({ obstacle, blockingTask }) {
   const reasons = {
     'unknown-run-time': `${blockingTask || 'a task'} has no time limit`,
     'needs-change': "waiting isn't enough",
   };
-  return `${event} unknown: ${reasons[obstacle] ?? "the latest forecast doesn't cover it"}.`;
+  return reasons[obstacle] ?? "the latest forecast doesn't cover it";
+}
+
+// `null`: the time is absent, or less than half a minute away.
+function roundedClock(time) {
+  const distance = (Date.parse(time) - Date.now()) / minute;
+  if (!time || distance < 0.5) return null;
+  const step = minute * precisions.find(([limit]) => distance < limit)[1];
+  const midnight = new Date(time).setHours(0, 0, 0, 0);
+  return clockMinute(midnight + Math.round((Date.parse(time) - midnight) / step) * step);
 }

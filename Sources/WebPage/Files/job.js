@@ -7,7 +7,7 @@ import { failures, waiting } from './causes.js';
 import { deliveries } from './channels.js';
 import { draw, h, link, named, tabs, time } from './dom.js';
 import { efficiencyOf } from './efficiency.js';
-import { followForecast, forecastText } from './forecast.js';
+import { followForecasts, forecastText } from './forecast.js';
 import { Graph } from './graph.js';
 import { HeatMap } from './heatmap.js';
 import { Listing } from './listing.js';
@@ -87,7 +87,8 @@ export default async function show(page, jobId, tab) {
   };
   paint();
   page.watch({ jobIds: [jobId] }, { job: receive });
-  followForecast(page, { jobIds: [jobId], includeSteps: true }, () => !known.job.endTime && !job.frameworkId, (forecast) => {
+  const forecastRequest = () => !known.job.endTime && !job.frameworkId && { jobIds: [jobId], includeSteps: true };
+  followForecasts(page, forecastRequest, ([forecast]) => {
     known.forecast = forecast;
     drawHead(head, known);
   });

@@ -4,7 +4,7 @@ import { between, count, decimal, fullDate, size, span } from './amounts.js';
 import { sentence } from './causes.js';
 import { draw, fact, h, link, named, pairs, sortsBy, table, time } from './dom.js';
 import { drawExplanation } from './explain.js';
-import { followForecast, forecastText } from './forecast.js';
+import { followForecasts, forecastText } from './forecast.js';
 import { labels } from './job.js';
 import { Output } from './output.js';
 import { quoted } from './page.js';
@@ -62,7 +62,7 @@ export default async function show(page, jobId, taskId) {
       paint();
     },
   });
-  followForecast(page, { jobIds: [jobId], taskIds: [taskId] }, () => !hasEnded(task), (next) => {
+  followForecasts(page, () => !hasEnded(task) && { jobIds: [jobId], taskIds: [taskId] }, ([next]) => {
     forecast = next;
     drawHead(head, task, job, forecast);
   });

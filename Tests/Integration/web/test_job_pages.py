@@ -103,7 +103,7 @@ def test_job_and_task_show_their_forecast(browser):
     browser.see("Ends at about", ".forecast")
     browser.wait("the timeline shows the forecast", PIXEL, "forecast")
     browser.open("/jobs/planned/tasks/second")
-    browser.see("if nothing more urgent arrives", ".forecast")
+    browser.see("if all tasks use their time limits", ".forecast")
     Client().CancelJob(job_id="planned")
     wait_for_end("planned")
 
@@ -206,7 +206,7 @@ def test_waiting_job_and_queue_give_the_reason(browser):
     train = {"task_id": "train", "command": ["true"], "array": {"count": 3}, "gpus": 2}
     user = Client().CreateJob(job_id="huge", spec={"tasks": [train], "allow_pending": True})["user"]
     browser.open("/queue")
-    browser.see(f"{user} Can't run.", ".queue tr")
+    browser.see(f"{user} unknown waiting isn't enough Can't run.", ".queue tr")
     see_all(browser, ".queue th a", "huge")
     reason = Client().ExplainTask(job_id="huge", task_id="train.0")["message"].replace("`", "")
     browser.see(reason, ".queue")
