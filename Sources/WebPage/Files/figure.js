@@ -1,6 +1,6 @@
 // A key figure: one large number, with its total below it.
 
-import { percent, reservedText, resourceTitle } from './amounts.js';
+import { decimal, percent, reservedText, resourceTitle, size, sum } from './amounts.js';
 import { h } from './dom.js';
 
 export function figure(name, value, more, part, href) {
@@ -14,10 +14,14 @@ export function figure(name, value, more, part, href) {
   );
 }
 
-// The figure of one resource of an `occupancy`.
-export function taken(amount, more, href) {
+// The figure of one resource of an `occupancy`. `usages`: the measured load of each of its nodes.
+export function taken(amount, usages, href) {
   const { name, reserved, total } = amount;
-  const text = [reservedText(amount), more];
+  const measured = new Map([
+    ['cpus', decimal(sum(usages, (usage) => usage.cpus))],
+    ['memory', size(sum(usages, (usage) => usage.memoryBytes))],
+  ]);
+  const text = [reservedText(amount), usages.length > 0 && measured.has(name) && h('div', `${measured.get(name)} in use`)];
   return figure(`${resourceTitle(name)} reserved`, percent(reserved, total), text, total && reserved / total, href);
 }
 

@@ -38,8 +38,7 @@ function drawNode(holder, node, renew) {
   const usage = !isAbsent(node) && node.usage;
   const pressure = usage ? { CPU: usage.cpuPressure, memory: usage.memoryPressure, disk: usage.ioPressure } : {};
   const waits = Object.entries(pressure).map(([name, value]) => `${name} ${percent(value, 1)} of the time`).join(', ');
-  const measured = new Map(usage ? [['cpus', decimal(usage.cpus)], ['memory', size(usage.memoryBytes)]] : []);
-  const figureOf = (amount) => taken(amount, measured.has(amount.name) && `, ${measured.get(amount.name)} in use`);
+  const figureOf = (amount) => taken(amount, usage ? [usage] : []);
   draw(
     holder,
     h('p.quiet', h('a', { href: '/nodes' }, 'Nodes'), ' / ', link(node.rack, 'nodes', { rack: node.rack })),

@@ -65,11 +65,11 @@ function noticeOf(node) {
 const busyCpus = (node) => (isAbsent(node) || !node.usage ? -1 : node.usage.cpus);
 
 const columnsOf = (nodes) => [
-  ['Node', 'minmax(4em, 1fr)', (node) => link(node.name, 'nodes', node.name), (node) => node.name],
+  ['Node', 'minmax(6em, 1fr)', (node) => link(node.name, 'nodes', node.name), (node) => node.name],
   ['State', '6.5em', nodeState, (node) => node.state],
   ['++Rack', 'minmax(4em, 0.7fr)', ({ rack }) => link(rack, 'nodes', { rack }), (node) => node.rack],
   ['+#Tasks', '3.5em', runningCell, (node) => node.runningTaskCount],
-  ['Reserved', '9.5em', (node) => (node.occupancy ? [meter(partOf(node)), fullness(node.occupancy.fullest)] : '–'), partOf],
+  ['Reserved', 'minmax(6em, 9.5em)', (node) => (node.occupancy ? [meter(partOf(node)), fullness(node.occupancy.fullest)] : '–'), partOf],
   reservation('+#', 'cpus', '5.5em'),
   nodes.some((node) => node.customResources.gpu) && reservation('+#', 'gpu', '4.5em'),
   reservation('++#', 'memory', '9.5em'),

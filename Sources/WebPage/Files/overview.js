@@ -1,14 +1,17 @@
 // The overview page of the cluster. Each number links to the corresponding list.
 
 import { maySubmit } from './access.js';
-import { between, count, decimal, size } from './amounts.js';
+import { between, count, customTexts, decimal, size } from './amounts.js';
 import { watchProblems } from './attention.js';
 import { draw, h, link, named } from './dom.js';
-import { figure, taken } from './figure.js';
+import { figure, meter, taken } from './figure.js';
+import { fullness } from './nodes.js';
 import { Plot, usage } from './plot.js';
-import { badge, bar, cancellations, doneText, reasonText, states, withSkipped, workOf } from './states.js';
+import { badge, bar, cancellations, doneText, reasonText, states, withSkipped } from './states.js';
 
 const reserved = usage('total', 'reserved');
+// More jobs or users would push the plots out of sight.
+const [jobsMax, usersMax] = [8, 5];
 
 export default async function show(page) {
   page.title();
@@ -17,7 +20,8 @@ export default async function show(page) {
   const attention = h('section.card.attention');
   const now = h('section.figures', { 'aria-label': 'Now' });
   const tasks = h('section');
-  const jobs = h('section');
+  const jobs = h('section.jobs');
+  const users = h('section.users');
   const failures = h('section');
   const gpus = new Plot(page, 'GPUs', reserved, count);
   gpus.element.hidden = true;
@@ -27,16 +31,17 @@ export default async function show(page) {
     start,
     attention,
     now,
+    h('div.columns', jobs, h('div', users, tasks, failures)),
     h('section.plots', { 'aria-label': 'The last hour' }, plots.map(([plot]) => plot.element)),
-    h('div.columns', h('div', tasks, failures), jobs),
   );
   // The number of tasks that end per second.
   let rate = null;
   let latest = null;
+  let usages = [];
   const paint = (cluster) => {
     latest = cluster;
     draw(start, firstStep(cluster));
-    drawNow(now, cluster, rate);
+    drawNow(now, cluster, rate, usages);
     drawTasks(tasks, cluster.taskCounts);
     drawFailures(failures, cluster.counters.unsuccessful);
   };
@@ -45,7 +50,7 @@ export default async function show(page) {
     const last = samples.at(-1);
     rate = last ? last.endedCount / interval : null;
     // An idle cluster sends no overview, but its rate must fall to 0.
-    if (latest) drawNow(now, latest, rate);
+    if (latest) drawNow(now, latest, rate, usages);
     gpus.element.hidden = !samples.some((sample) => sample.gpus);
     const steps = stepsOf(samples, interval);
     for (const [plot, valuesOf] of plots) {
@@ -53,13 +58,33 @@ export default async function show(page) {
       plot.set(series, last?.sampleTime, interval);
     }
   };
-  const running = async () =>
-    drawJobs(jobs, (await page.call('ListJobs', { pageSize: 8, states: 'running', recent: true })).jobs);
+  const measure = async () => {
+    // Like the reserved amounts, the measured ones cover the nodes that accept tasks.
+    const nodes = await page.list('ListNodes', { states: 'up' });
+    usages = nodes.map((node) => node.usage).filter(Boolean);
+    if (latest) drawNow(now, latest, rate, usages);
+  };
+  const largest = async () => {
+    const [running, owners, { occupancy }] = await Promise.all([largestJobs(page), page.list('ListUsers'), page.call('GetOverview')]);
+    drawJobs(jobs, running);
+    drawUsers(users, owners, occupancy);
+  };
   const live = async () => {
     paint(await page.call('GetOverview'));
     page.watch({}, { overview: paint });
   };
-  await Promise.all([live(), page.every(10, history), page.every(3, running), watchProblems(page, attention)]);
+  await Promise.all([live(), page.every(10, history), page.every(10, measure), page.every(3, largest), watchProblems(page, attention)]);
+}
+
+async function largestJobs(page) {
+  const filter = { states: 'running', recent: true };
+  const { jobs } = await page.call('ListJobs', { ...filter, orderBy: 'size desc', pageSize: jobsMax }).catch(async (error) => {
+    if (error.status !== 400) throw error;
+    // The leader can't order by size, so the number of tasks has to do.
+    const newest = await page.call('ListJobs', { ...filter, pageSize: 100 });
+    return { jobs: newest.jobs.sort((a, b) => b.taskCounts.running - a.taskCounts.running).slice(0, jobsMax) };
+  });
+  return jobs;
 }
 
 function firstStep({ nodeCount, jobCount }) {
@@ -101,7 +126,7 @@ function plotsOf(page, gpus) {
   ];
 }
 
-function drawNow(holder, cluster, rate) {
+function drawNow(holder, cluster, rate, usages) {
   const nodes = `of ${count(cluster.nodeCount)} in ${count(cluster.rackCount, 'rack')}`;
   const up = cluster.nodeCount && cluster.upNodeCount / cluster.nodeCount;
   const amounts = cluster.occupancy.resources.filter(({ name, reserved }) => name !== 'disk' || reserved);
@@ -109,7 +134,7 @@ function drawNow(holder, cluster, rate) {
   const completed = `${count(cluster.taskCounts.completed)} completed`;
   draw(
     holder,
-    amounts.map((amount) => taken(amount, null, '/nodes')),
+    amounts.map((amount) => taken(amount, usages, '/nodes')),
     figure('Nodes up', count(cluster.upNodeCount), nodes, up, '/cluster'),
     figure('Active jobs', count(cluster.activeJobCount), `of ${count(cluster.jobCount)}`, undefined, '/jobs'),
     figure('Tasks ended', perSecond, completed, undefined, '/tasks?state=completed'),
@@ -144,18 +169,50 @@ function drawFailures(holder, unsuccessful) {
   );
 }
 
+const partOf = ({ reserved, total }) => reserved / (total || 1);
+
+// One job or user, with its part of the cluster in the resource of which it has most.
+function largestItem(key, name, { resources, fullest }, busyCpus, note) {
+  const { cpus, memory, disk, ...custom } = Object.fromEntries(resources.map(({ name, reserved }) => [name, reserved]));
+  const busy = Number.isFinite(busyCpus) ? `, ${decimal(busyCpus)} in use` : '';
+  const amounts = [count(cpus, 'CPU') + busy, size(memory), ...customTexts(custom)];
+  const part = h('span', fullness(fullest), meter(partOf(fullest)));
+  return h('li', { key }, h('span', name), part, h('small', amounts.join(' · ')), h('small', note));
+}
+
 function drawJobs(holder, jobs) {
-  const item = (job) =>
-    h(
-      'li',
-      h('span', link(job.jobId, 'jobs', job.jobId), job.name !== job.jobId && [' ', h('small', named(job.name))]),
-      h('span.quiet', `${doneText(job)} · ${between(job.createTime, job.endTime)}`),
-      bar(workOf(job)),
-    );
+  const item = (job) => {
+    const title = job.name !== job.jobId && [' ', h('small', named(job.name))];
+    const name = [link(job.jobId, 'jobs', job.jobId), title, ' · ', named(job.user)];
+    const note = `${doneText(job)} done · ${between(job.createTime)}`;
+    if (job.occupancy) return largestItem(job.jobId, name, job.occupancy, job.busyCpus, note);
+    return h('li', { key: job.jobId }, h('span', name), h('small', `${count(job.taskCounts.running)} running · ${note}`));
+  };
   draw(
     holder,
-    h('h2', h('a', { href: '/jobs?state=running' }, 'Running jobs')),
+    h('h2', h('a', { href: '/jobs?state=running' }, 'Largest running jobs')),
     jobs.length === 0 && h('p.quiet', 'None.'),
-    h('ul.running', jobs.map(item)),
+    h('ul.largest', jobs.map(item)),
+  );
+}
+
+function occupancyOf({ used, usedCustomResources }, cluster) {
+  const amounts = new Map(Object.entries({ ...usedCustomResources, cpus: used.cpus, memory: used.memoryBytes, disk: used.diskBytes }));
+  const resources = cluster.resources.map(({ name, total }) => ({ name, total, reserved: amounts.get(name) ?? 0 }));
+  return { resources, fullest: resources.reduce((a, b) => (partOf(b) > partOf(a) ? b : a)) };
+}
+
+function drawUsers(holder, users, cluster) {
+  const active = users.filter(({ share }) => share.actual > 0).sort((a, b) => b.share.actual - a.share.actual);
+  const item = (user) => {
+    const name = link(user.name, 'jobs', { user: user.name });
+    return largestItem(user.name, name, occupancyOf(user, cluster), null, `${count(user.pendingTaskCount)} pending`);
+  };
+  draw(
+    holder,
+    h('h2', link('Largest users', 'shares')),
+    active.length === 0 && h('p.quiet', 'No tasks run.'),
+    h('ul.largest', active.slice(0, usersMax).map(item)),
+    active.length > usersMax && h('p.quiet', `And ${count(active.length - usersMax, 'more user')}.`),
   );
 }

@@ -52,7 +52,7 @@ def take_all(cluster, folder):
         browser.see("running 44")
         take(browser, "cluster", "/cluster", "node-11", ".hierarchy")
         take(browser, "job", "/jobs/genomes/timeline", "truncated FASTQ", ".card:has(.picture[style])")
-        take(browser, "overview", "/", "Needs attention", ".columns")
+        take(browser, "overview", "/", "Needs attention", ".plots")
 
 
 def main(folder):
