@@ -134,6 +134,9 @@ static const unsigned char pulse_js[] = {
 static const unsigned char queue_js[] = {
 #embed "Files/queue.js"
 };
+static const unsigned char reservations_js[] = {
+#embed "Files/reservations.js"
+};
 static const unsigned char resubmit_js[] = {
 #embed "Files/resubmit.js"
 };
@@ -236,6 +239,7 @@ static const struct reeve_web_file files[] = {
     FILE("pools.js", pools_js),
     FILE("pulse.js", pulse_js),
     FILE("queue.js", queue_js),
+    FILE("reservations.js", reservations_js),
     FILE("resubmit.js", resubmit_js),
     FILE("results.js", results_js),
     FILE("rows.js", rows_js),

@@ -5,9 +5,11 @@ import { path } from './api.js';
 import { draw, h, link, named, tabs, time } from './dom.js';
 import { Hierarchy } from './hierarchy.js';
 import { versionText } from './nodes.js';
+import { reservationLegend } from './reservations.js';
 
 // The style sheet has this many colours. Smaller owners are grey.
 const colourCount = 8;
+const kinds = ['user', 'framework'];
 
 export default async function show(page) {
   page.title('Cluster');
@@ -19,22 +21,28 @@ export default async function show(page) {
   // The name of the owner of each colour.
   let coloured = [];
   const colourOf = (name) => (coloured.includes(name) ? `var(--owner-${coloured.indexOf(name)})` : 'var(--pending)');
+  // The choice is made once, so that the colours don't change their meaning.
+  let defaultKind = null;
   const paint = (cluster, { masters }, frameworks, racks, nodes) => {
-    const kind = new URLSearchParams(location.search).get('by') === 'user' ? 'user' : 'framework';
+    defaultKind ??= frameworks.some(({ jobId, taskCounts }) => jobId && taskCounts.running) ? 'framework' : 'user';
+    const kind = kinds.find((by) => by === new URLSearchParams(location.search).get('by')) ?? defaultKind;
+    const hasMixedVersions = new Set([...masters, ...racks, ...nodes].map(({ version }) => version).filter(Boolean)).size > 1;
     const nameOf = (load) => (kind === 'user' ? load.user : load.frameworkId);
     const owners = ownersOf(nodes, nameOf, kind === 'user' ? [] : frameworks);
     coloured = assignColours(coloured, owners);
-    const cards = coloured.filter(Boolean).map((name) => ownerCard(owners.get(name), kind, colourOf(name)));
+    const largest = coloured.filter(Boolean).map((name) => owners.get(name)).sort((a, b) => b.part - a.part);
+    const cards = largest.map((owner) => ownerCard(owner, kind, colourOf(owner.name)));
     const rest = owners.size - cards.length;
     drawHead(head, cluster, kind);
     draw(
       top,
+      reservationLegend(nodes),
       h('ul.level.owners', cards, rest > 0 && h('li.card', link(count(rest, `more ${kind}`), 'shares'))),
       h('p.edge', { hidden: !owners.size }, h('span', 'The leader decides the shares')),
-      h('ul.level.masters', masters.map((master) => masterCard(master, cluster)), masters.length < 2 && vacancy(masters)),
+      h('ul.level.masters', masters.map((master) => masterCard(master, cluster, hasMixedVersions)), masters.length < 2 && vacancy(masters)),
       h('p.edge', h('span', nodes.length ? 'Each rack scheduler decides the node' : 'No node has joined yet')),
     );
-    return hierarchy.set(racks, nodes, { nameOf, colourOf });
+    return hierarchy.set(racks, nodes, { nameOf, colourOf }, hasMixedVersions);
   };
   await page.every(2, async () => {
     const answers = await Promise.all([
@@ -54,7 +62,7 @@ function drawHead(holder, { nodeCount, upNodeCount, rackCount }, kind) {
     holder,
     h('h1', 'Cluster'),
     h('span.quiet', `${count(upNodeCount)} of ${count(nodeCount, 'node')} up in ${count(rackCount, 'rack')}`),
-    h('div.last', tabs('Colours', ['framework', 'user'].map((by) => [`By ${by}`, path('cluster', { by }), by === kind]))),
+    h('div.last', tabs('Colours', kinds.map((by) => [`By ${by}`, path('cluster', { by }), by === kind]))),
   );
 }
 
@@ -93,12 +101,12 @@ function ownerCard({ name, tasks, cpus, custom, framework }, kind, colour) {
   );
 }
 
-function masterCard({ address, leader, lag, faults, ...master }, { term, leaderStartTime }) {
+function masterCard({ address, leader, lag, faults, ...master }, { term, leaderStartTime }, showsVersion) {
   return h(
     `li.card${leader ? '.leader' : ''}`,
     h('div', h('b', leader ? 'Leader' : 'Standby'), ' ', h('small', named(address))),
     h('div', leader ? [`term ${term} · since `, time(leaderStartTime)] : `lag ${count(lag, 'write')}`),
-    h('div', faults?.length ? h('b', `impaired: ${faults.join(', ')}`) : 'healthy', ` · ${versionText(master)}`),
+    h('div', faults?.length ? h('b', `impaired: ${faults.join(', ')}`) : 'healthy', showsVersion && ` · ${versionText(master)}`),
   );
 }
 

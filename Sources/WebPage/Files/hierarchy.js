@@ -4,6 +4,7 @@ import { count, reservedText, resourceNoun, sum } from './amounts.js';
 import { path } from './api.js';
 import { draw, h, link, named, visible } from './dom.js';
 import { fullness, isAbsent, nodeState, rackProblem, signs, versionText } from './nodes.js';
+import { marksOf, notesOf } from './reservations.js';
 
 // In a larger cluster, nodes are small columns without a name.
 const namedNodesMax = 48;
@@ -20,7 +21,7 @@ export class Hierarchy {
   #version = 0;
 
   // `owners`: `{nameOf(load), colourOf(name)}`.
-  async set(racks, nodes, owners) {
+  async set(racks, nodes, owners, showsVersions) {
     const version = ++this.#version;
     const members = Map.groupBy(nodes, (node) => node.rack);
     const isDense = nodes.length > namedNodesMax;
@@ -31,7 +32,7 @@ export class Hierarchy {
     for (const rack of racks) {
       const all = members.get(rack.name) ?? [];
       const { heading, holders } = this.#parts.get(rack.name);
-      draw(heading, rackHeading(rack, all));
+      draw(heading, rackHeading(rack, all, showsVersions));
       for (const [i, holder] of holders.entries()) {
         const some = all.slice(i * nodesPerFrame, (i + 1) * nodesPerFrame);
         // A rack's nodes are one tab stop. The arrow keys move between them.
@@ -67,14 +68,14 @@ export class Hierarchy {
   }
 }
 
-function rackHeading(rack, nodes) {
+function rackHeading(rack, nodes, showsVersion) {
   const problem = rackProblem(rack, nodes);
   const load = rack.total.cpus > 0 && fullness(rack.occupancy.fullest);
   return h(
     'div.title',
     h('h3', link(rack.name, 'nodes', { rack: rack.name })),
     problem && h('b.problem', problem),
-    rack.version && h('small', versionText(rack)),
+    showsVersion && h('small', versionText(rack)),
     !problem && h('small.last', rack.state === 'recovering' ? rack.state : load),
   );
 }
@@ -88,12 +89,12 @@ function tile(node, { nameOf, colourOf }, isDense, tabindex) {
   }));
   const tasks = loads.map((of) => `${of.name}: ${count(of.tasks, 'task')}`);
   const amounts = node.occupancy?.resources.filter(({ reserved }) => reserved).map(amountText) ?? [];
-  const lines = [`${node.name}: ${node.state}`, node.problem, ...tasks, ...amounts];
+  const lines = [`${node.name}: ${node.state}`, node.problem, node.outdated && versionText(node), ...notesOf(node), ...tasks, ...amounts];
   const title = lines.filter(Boolean).map(visible).join('\n');
   const content = isDense
     ? [{ 'aria-label': title, style: { '--stack': stack(loads) } }, signs[node.state]]
     : [named(node.name), tileNote(node), h('span.slots', loads.map(blocks))];
-  return h(`a.node.${node.state}`, { key: node.name, href: path('nodes', node.name), title, tabindex }, content);
+  return h(`a.node.${node.state}${marksOf(node)}`, { key: node.name, href: path('nodes', node.name), title, tabindex }, content);
 }
 
 const amountText = (amount) => `${reservedText(amount)} ${resourceNoun(amount.name)}`;
