@@ -1,4 +1,4 @@
-// The page of the shares: frameworks with their offers, roles, users and the policy.
+// The page of the shares: users, roles, frameworks with their offers, and the policy.
 
 import { count, customTexts, decimal, percent, size, span, sum } from './amounts.js';
 import { sentence } from './causes.js';
@@ -22,7 +22,7 @@ const chosen = (kind) => new URLSearchParams(location.search).get(kind);
 
 export default async function show(page) {
   page.title('Shares');
-  page.same('reeve frameworks; reeve roles; reeve offers', 'ListFrameworks');
+  page.same('reeve users; reeve roles; reeve frameworks; reeve offers', 'ListUsers');
   const [cards, form] = [h('div.shares'), h('form')];
   page.element.append(
     h('div.title', h('h1', 'Shares'), h('span.quiet', 'A share is the largest part of any resource. Lines mark the fair share.')),
@@ -31,28 +31,37 @@ export default async function show(page) {
   );
   page.watch();
   await page.every(3, async () => {
-    const [frameworks, roles, users, offers, waiting, policy, usage] = await Promise.all([
+    const [frameworks, roles, users, offers, policy, usage] = await Promise.all([
       page.list('ListFrameworks'),
       page.list('ListRoles'),
-      page.list('ListUsers'),
+      loadUsers(page),
       page.list('ListOffers'),
-      page.call('ExplainJobs', { limit: waitingJobsMax }),
       page.call('GetPolicy'),
       page.call('GetUsage', { groups: ['user'] }),
     ]);
     const hasEnded = chosen('framework') && !frameworks.some(({ frameworkId }) => frameworkId === chosen('framework'));
+    const external = frameworks.filter(({ jobId }) => jobId);
+    const hasFrameworks = external.length > 0 || chosen('framework');
     draw(
       cards,
       hasEnded && h('p.advice', 'Framework ', named(chosen('framework')), " isn't running, so it has no share."),
-      card('Frameworks', table(['Framework', ...shareHeads, 'Role', '#Running', 'Demand'], frameworks.map(frameworkRow))),
-      offerCard(frameworks.filter(({ jobId }) => jobId), offers),
-      roleCard(roles, frameworks, waiting),
-      userCard(users, frameworks, waiting, policy),
+      userCard(users, policy),
+      roleCard(roles),
+      hasFrameworks && card('Frameworks', table(['Framework', ...shareHeads, 'Role', '#Running', 'Demand'], frameworks.map(frameworkRow))),
+      offerCard(external, offers),
       usageCard(usage.rows),
     );
     drawPolicy(form, policy);
   });
   requestAnimationFrame(() => cards.querySelector('.chosen')?.scrollIntoView({ block: 'center' }));
+}
+
+// `ListUsers` can lack users that only wait.
+async function loadUsers(page) {
+  const [users, { jobs }] = await Promise.all([page.list('ListUsers'), page.call('ExplainJobs', { limit: waitingJobsMax })]);
+  const missing = new Set(jobs.map(({ job }) => job.user));
+  for (const { name } of users) missing.delete(name);
+  return users.concat(await Promise.all([...missing].map((user) => page.call('GetUser', { user }))));
 }
 
 function card(title, ...parts) {
@@ -74,9 +83,8 @@ function usageCard(rows) {
   return rows.length > 0 && card('Accounting', h('p.quiet', 'Ended attempts of the last 30 days.'), table(heads, rows.map(cells)));
 }
 
-// A name, and below it the reasons why it gets no more.
-function nameCell(name, isChosen, reasons, note) {
-  return [h(isChosen ? 'b.chosen' : 'b', name), note && [' ', h('small', named(note))], h('div.quiet', firstLines(reasons))];
+function nameCell(name, isChosen, note) {
+  return [h(isChosen ? 'b.chosen' : 'b', name), note && [' ', h('small', named(note))]];
 }
 
 function firstLines(all) {
@@ -133,7 +141,7 @@ function frameworkRow(framework) {
   const demands = framework.demands.filter((demand) => demand.count);
   const note = jobId ? [displayName !== id && displayName, user].filter(Boolean).join(' · ') : 'job queue';
   return [
-    nameCell(jobId ? link(id, 'jobs', jobId) : link(id, 'queue'), id === chosen('framework'), [sentence(waitMessage)], note),
+    [nameCell(jobId ? link(id, 'jobs', jobId) : link(id, 'queue'), id === chosen('framework'), note), h('p.quiet', sentence(waitMessage))],
     ...shareCells(framework),
     named(role),
     count(taskCounts.running),
@@ -163,52 +171,31 @@ function offerCard(frameworks, offers) {
   );
 }
 
-function reasonsOf(frameworks) {
-  const waiting = frameworks.filter(({ waitReason }) => waitReason !== 'no-demand');
-  return waiting.map(({ frameworkId, waitMessage }) => [named(frameworkId), ': ', sentence(waitMessage)]);
-}
-
-const jobReason = ({ job, explanation }) => [link(`Job ${job.jobId}`, 'jobs', job.jobId), ': ', sentence(explanation.message)];
-
-function roleCard(roles, frameworks, { jobs, omittedCount }) {
-  const row = (role) => {
-    const reasons = [
-      ...jobs.filter(({ job }) => job.role === role.name).map(jobReason),
-      ...reasonsOf(frameworks.filter((framework) => framework.jobId && framework.role === role.name)),
-    ];
-    if (!reasons.length && !omittedCount) reasons.push('No demand.');
-    return [
-      nameCell(named(role.name), false, reasons, count(role.frameworkCount, 'framework')),
-      ...shareCells(role),
-      role.weight,
-      ...[role.guarantee, role.limit].map((quota) => (quota ? amountsText(quota) : '–')),
-    ];
-  };
+// A single role has the whole cluster, unless a limit applies.
+function roleCard(roles) {
+  if (roles.length < 2 && !roles[0]?.limit) return null;
+  const row = (role) => [
+    nameCell(named(role.name)),
+    ...shareCells(role),
+    role.weight,
+    ...[role.guarantee, role.limit].map((quota) => (quota ? amountsText(quota) : '–')),
+  ];
   return card('Roles', table(['Role', ...shareHeads, '#Weight', 'Guarantee', 'Limit'], roles.map(row)));
 }
 
-// `ListUsers` can lack users that only wait.
-function userCard(users, frameworks, { jobs, omittedCount }, { userShares }) {
-  const external = frameworks.filter(({ jobId }) => jobId);
+function userCard(users, { userShares }) {
   const weights = new Map(Object.entries(userShares));
-  const names = new Set([...users.map(({ name }) => name), ...jobs.map(({ job }) => job.user), ...external.map(({ user }) => user)]);
-  const row = (name) => {
-    const user = users.find((user) => user.name === name) ?? { used: { cpus: 0, memoryBytes: 0 } };
-    const reasons = [
-      ...jobs.filter(({ job }) => job.user === name).map(jobReason),
-      ...reasonsOf(external.filter((framework) => framework.user === name)),
-    ];
-    if (!reasons.length && !omittedCount) reasons.push('No demand.');
-    return [
-      nameCell(link(name, 'jobs', { user: name }), name === chosen('user'), reasons),
-      ...shareCells(user),
-      weights.get(name) ?? 1,
-      count(user.used.cpus),
-      sortsBy(user.used.memoryBytes, size(user.used.memoryBytes)),
-      customTexts(user.usedCustomResources ?? {}).join(', ') || '–',
-      user.disabled ? 'disabled' : user.limits?.resources ? amountsText(user.limits.resources) : '–',
-    ];
-  };
-  const heads = ['User', ...shareHeads, '#Weight', '#CPUs', '#Memory', 'Other', 'Limit'];
-  return card('Users', names.size ? table(heads, [...names].sort().map(row)) : h('p.quiet', 'No tasks run or wait.'));
+  const row = ({ name, used, pendingTaskCount: pending, ...user }) => [
+    nameCell(link(name, 'jobs', { user: name }), name === chosen('user')),
+    ...shareCells(user),
+    weights.get(name) ?? 1,
+    count(used.cpus),
+    sortsBy(used.memoryBytes, size(used.memoryBytes)),
+    customTexts(user.usedCustomResources).join(', ') || '–',
+    pending ? link(count(pending), 'queue') : 0,
+    user.disabled ? 'disabled' : user.limits?.resources ? amountsText(user.limits.resources) : '–',
+  ];
+  const heads = ['User', ...shareHeads, '#Weight', '#CPUs', '#Memory', 'Other', '#Pending', 'Limit'];
+  const largest = users.toSorted((a, b) => b.share.actual - a.share.actual);
+  return card('Users', users.length ? table(heads, largest.map(row)) : h('p.quiet', 'No tasks run or wait.'));
 }

@@ -53,7 +53,7 @@ def test_the_picture_colours_tasks_by_framework_or_user(browser, cluster):
     for rack in Client().ListRacks()["racks"]:
         browser.see(rack["address"], f".scheduler:has([href$='{rack['name']}'])")
     browser.see("dask framework 2 tasks · 2 CPUs share 50%")
-    browser.wait("each framework has its colour", BLOCKS, "1,2")
+    browser.wait("each framework has its colour", BLOCKS, "2,1")
     browser.check("cluster")
     browser.click(".tabs a", "By user")
     browser.see(f"{USER} user 3 tasks")
@@ -64,8 +64,9 @@ def test_shares_say_why_a_framework_gets_no_more(browser, cluster):
     browser.open("/jobs/dask")
     browser.click("main [href='/shares?framework=dask']")
     browser.see('Role "lab" has reached its limit. 50% 50% lab 2 3 × 1 CPU, 64MiB memory', "tr:has(.chosen)")
-    browser.see("has reached its limit. 50% 50% 3 1 CPU 2 CPUs", ".roles tr")
-    browser.see("has reached its limit. 75% 75% 1 3", ".users tr")
+    browser.see("lab 50% 50% 3 1 CPU 2 CPUs", ".roles tr")
+    browser.see(f"{USER} 75% 75% 1 3", ".users tr")
+    assert browser.text().count("has reached its limit") == 1
     (counts,) = (each["offer_counts"] for each in Client().ListFrameworks()["frameworks"] if each["framework_id"] == "dask")
     browser.see(" ".join(["dask 0", *(counts.get(end, "0") for end in ["accepted", "declined", "expired", "rescinded"])]), ".offers")
     browser.check("shares")
@@ -90,7 +91,8 @@ def test_the_overview_names_failures_without_skipped_tasks(browser, cluster):
     browser.see("CPUs reserved 75%")
     browser.see("Job broken has 1 failed task", ".attention")
     browser.see("Job huge has tasks that can never run", ".attention")
-    assert "in use" not in browser.text() and "first command" not in browser.text()
+    browser.see("in use", ".figure")
+    assert "first command" not in browser.text()
     browser.check("overview")
 
 
@@ -144,7 +146,8 @@ def test_a_schedule_is_run_paused_and_removed(browser, api_cluster):
 
 def test_a_pool_shows_the_error_of_its_provider(browser, api_cluster):
     api_cluster.reeve("pools", "set", "spot", "--provider", "/bin/false", "--cpus", "1", "--memory", "1GiB", "--price", "1")
-    browser.open("/pools")
+    browser.open("/nodes")
+    browser.click("#siblings a", "Pools")
     browser.see("0 of 10 machines in use")
     browser.see("`list` exited with code 1")
     browser.check("pools")
