@@ -18,8 +18,8 @@ export const notesOf = (node) => [node.plannedFor && `planned for ${node.planned
 
 // The legend of these marks, with one line for each task and each window.
 export function reservationLegend(nodes) {
-  const ownerLink = (owner) => (owner.includes('/') ? link(owner, 'jobs', owner.split('/')[0]) : link(owner, 'shares', { framework: owner }));
-  const planned = legendLines('planned', nodes, (node) => node.plannedFor, (owner) => ['planned for ', ownerLink(owner)]);
+  const linkOf = (owner) => (owner.includes('/') ? link(owner, 'jobs', owner.split('/')[0]) : link(owner, 'shares', { framework: owner }));
+  const planned = legendLines('planned', nodes, (node) => node.plannedFor, (owner) => ['planned for ', linkOf(owner)]);
   const windows = legendLines('window', nodes, windowOf, (text) => ['with ', named(text)]);
   return h('ul.legend.reservations', planned, windows);
 }
