@@ -92,6 +92,9 @@ static const unsigned char live_js[] = {
 static const unsigned char login_js[] = {
 #embed "Files/login.js"
 };
+static const unsigned char menu_js[] = {
+#embed "Files/menu.js"
+};
 static const unsigned char node_js[] = {
 #embed "Files/node.js"
 };
@@ -130,6 +133,9 @@ static const unsigned char pulse_js[] = {
 };
 static const unsigned char queue_js[] = {
 #embed "Files/queue.js"
+};
+static const unsigned char reservations_js[] = {
+#embed "Files/reservations.js"
 };
 static const unsigned char resubmit_js[] = {
 #embed "Files/resubmit.js"
@@ -219,6 +225,7 @@ static const struct reeve_web_file files[] = {
     FILE("listing.js", listing_js),
     FILE("live.js", live_js),
     FILE("login.js", login_js),
+    FILE("menu.js", menu_js),
     FILE("node.js", node_js),
     FILE("nodes.js", nodes_js),
     FILE("orders.js", orders_js),
@@ -232,6 +239,7 @@ static const struct reeve_web_file files[] = {
     FILE("pools.js", pools_js),
     FILE("pulse.js", pulse_js),
     FILE("queue.js", queue_js),
+    FILE("reservations.js", reservations_js),
     FILE("resubmit.js", resubmit_js),
     FILE("results.js", results_js),
     FILE("rows.js", rows_js),
