@@ -1,6 +1,8 @@
 #include "files.h"
 
+#include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 #include <unistd.h>
 
 void read_file(int at, const char *path, char *text, size_t size) {
@@ -11,4 +13,14 @@ void read_file(int at, const char *path, char *text, size_t size) {
   }
   text[used] = 0;
   if (file >= 0) close(file);
+}
+
+bool write_file(int at, const char *path, int flags, const char *text) {
+  int file = openat(at, path, O_WRONLY | O_CLOEXEC | flags, 0600);
+  if (file < 0) return false;
+  bool done = write(file, text, strlen(text)) == (ssize_t)strlen(text);
+  int error = errno;
+  close(file);
+  errno = error;
+  return done;
 }

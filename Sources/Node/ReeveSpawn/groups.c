@@ -11,6 +11,7 @@
 
 #include "buffer.h"
 #include "group_limits.h"
+#include "hierarchy_setup.h"
 #include "members.h"
 #include "oom_alarms.h"
 #include "user_groups.h"

@@ -22,7 +22,7 @@
 #include "endings.h"
 #include "exits.h"
 #include "guard.h"
-#include "hierarchies.h"
+#include "hierarchy_setup.h"
 #include "launch.h"
 #include "ledger.h"
 #include "loans.h"
