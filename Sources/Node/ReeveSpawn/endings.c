@@ -17,6 +17,7 @@
 #include "guests.h"
 #include "launch.h"
 #include "log.h"
+#include "process_look.h"
 #include "process_tree.h"
 #include "processes.h"
 #include "protocol.h"

@@ -95,6 +95,7 @@ bool guard_take(struct reaped *reaped) {
     close(notices[0]);
     notices[0] = -1;
     guard = 0;
+    held_pipes_forget_guard();
   }
   return count == (ssize_t)sizeof *reaped;
 }
@@ -149,7 +150,7 @@ static int watch_over(pid_t supervisor) {
   for (bool is_done = false;;) {
     siginfo_t info = {0};
     int number = sigtimedwait(&heard, &info, is_done ? NULL : &soon);
-    if (number == SIGTERM || number == SIGINT || number == SIGNAL_OF_UNIT) pass_on(supervisor, sender_of(info.si_pid));
+    if (number == SIGTERM || number == SIGINT || number == SIGNAL_OF_UNIT) pass_on(supervisor, sender_of(info.si_pid, 0));
     held_pipes_receive();
     resume(supervisor);
     int status;
@@ -190,7 +191,7 @@ void guard_stand(void) {
     if (child == 0) {
       guard = own;
       close(notices[1]);
-      held_pipes_leave_guard();
+      held_pipes_leave_guard(guard);
       adopt_orphans();
       return;
     }

@@ -8,7 +8,6 @@
 
 #include "buffer.h"
 #include "exits.h"
-#include "guard.h"
 #include "log.h"
 
 // Far fewer than the socket can hold, and than the lowest usual limit of open files.
@@ -32,12 +31,18 @@ union rights {
 
 static int ends[2];                // of the guard, and of the supervisor
 static struct buffer all, removed;  // `struct held`, and the attempts for the next message
+static pid_t guard;                 // 0: it has exited
 
 void held_pipes_prepare(void) {
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends) != 0) die("socketpair: %s", strerror(errno));
 }
 
-void held_pipes_leave_guard(void) { close(ends[0]); }
+void held_pipes_leave_guard(pid_t pid) {
+  close(ends[0]);
+  guard = pid;
+}
+
+void held_pipes_forget_guard(void) { guard = 0; }
 
 bool held_pipes_inherit(uint64_t attempt, int pipes[2]) {
   struct held *rows = (struct held *)all.bytes;
@@ -77,7 +82,7 @@ void held_pipes_receive(void) {
 /// Sends the waiting removals, and the pipes of an attempt. `pipes` may be NULL.
 static void send_to_guard(uint64_t attempt, const int pipes[2]) {
   static unsigned sent;
-  if (guard_pid() == 0) {
+  if (guard == 0) {
     removed.length = 0;
     return;
   }
@@ -93,7 +98,7 @@ static void send_to_guard(uint64_t attempt, const int pipes[2]) {
   }
   bool is_sent = sendmsg(ends[1], &header, MSG_NOSIGNAL) >= 0;
   if (is_sent && length > 0) buffer_consume(&removed, length);
-  if (!is_sent || pipes == NULL || ++sent % MESSAGES_PER_WAKEUP == 0) kill(guard_pid(), HELD_PIPES_SIGNAL);
+  if (!is_sent || pipes == NULL || ++sent % MESSAGES_PER_WAKEUP == 0) kill(guard, HELD_PIPES_SIGNAL);
 }
 
 void held_pipes_add(uint64_t attempt, const int pipes[2]) {

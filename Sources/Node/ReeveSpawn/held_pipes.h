@@ -18,8 +18,11 @@ void held_pipes_prepare(void);
 /// In the guard: takes and closes pipes, as the supervisor has requested.
 void held_pipes_receive(void);
 
-/// In a new supervisor: closes the guard's end of the socket.
-void held_pipes_leave_guard(void);
+/// In a new supervisor: closes the guard's end of the socket. `pid` is that of the guard.
+void held_pipes_leave_guard(pid_t pid);
+
+/// Stops sending to the guard, because it has exited.
+void held_pipes_forget_guard(void);
 
 /// Passes the pipes of an attempt to the guard.
 void held_pipes_add(uint64_t attempt, const int pipes[2]);

@@ -12,6 +12,7 @@
 #include "files.h"
 #include "guard.h"
 #include "log.h"
+#include "process_look.h"
 #include "protocol.h"
 #include "reports.h"
 #include "strays.h"

@@ -29,6 +29,7 @@
 #include "log.h"
 #include "namespaces.h"
 #include "outputs.h"
+#include "process_look.h"
 #include "processes.h"
 #include "protocol.h"
 #include "senders.h"
@@ -148,7 +149,7 @@ static void start(void) {
 static void take_order_to_end(const struct signalfd_siginfo *signal) {
   static uint32_t last_sender;
   pid_t pid = (pid_t)signal->ssi_pid;
-  enum sender sender = pid != 0 && pid == guard_pid() ? (enum sender)signal->ssi_int : sender_of(pid);
+  enum sender sender = pid != 0 && pid == guard_pid() ? (enum sender)signal->ssi_int : sender_of(pid, guard_pid());
   if (sender == SENDER_TASK) {
     if (signal->ssi_pid != last_sender) note("signal from task ignored signal=%u pid=%u", signal->ssi_signo, signal->ssi_pid);
     last_sender = signal->ssi_pid;

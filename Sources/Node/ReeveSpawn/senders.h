@@ -10,4 +10,5 @@ enum sender {
   SENDER_GONE,   // not known: the process has ended and was reaped
 };
 
-enum sender sender_of(pid_t pid);
+/// `guard` is the pid of this process's guard. 0: it has none.
+enum sender sender_of(pid_t pid, pid_t guard);

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <stdbool.h>
-#include <stdint.h>
 #include <sys/types.h>
 
 struct group;
@@ -21,15 +20,3 @@ bool has_strays(const struct group *group, pid_t session);
 /// Kills every process that `is_meant` selects. Returns whether there were any.
 /// `is_meant` must ignore its `session` argument, which is always 0.
 bool kill_chosen(bool (*is_meant)(pid_t pid, pid_t session));
-
-void each_process(void (*visit)(pid_t pid));
-
-struct process_look {
-  pid_t parent;         // -1: there is no such process
-  bool runs;            // it exists and is not a zombie
-  uint64_t started_ms;  // since boot; 0: there is no such process
-  uint64_t cpu_us;      // including the children that it has waited for
-  uint64_t memory;      // bytes
-};
-
-struct process_look process_look(pid_t pid);

@@ -14,8 +14,8 @@
 #include "hierarchies.h"
 #include "log.h"
 #include "members.h"
+#include "process_look.h"
 #include "protocol.h"
-#include "strays.h"
 
 // Sessions within sessions, as of a terminal. The bound is for cycles, which reused pids can cause.
 #define SESSION_DEPTH_MAX 4

@@ -9,6 +9,7 @@
 #include "ReeveSpawn/guard.h"
 #include "ReeveSpawn/hierarchies.h"
 #include "ReeveSpawn/ledger.h"
+#include "ReeveSpawn/process_look.h"
 #include "ReeveSpawn/reports.h"
 #include "ReeveSpawn/strays.h"
 #include "ReeveSpawn/tasks.h"

@@ -1,8 +1,8 @@
 // The kernel's texts about processes: /proc/PID/stat and its log. A task chooses the names of its processes and groups in them.
 #define _GNU_SOURCE
 #include "ReeveSpawn/hierarchies.h"
+#include "ReeveSpawn/process_look.h"
 #include "ReeveSpawn/process_tree.h"
-#include "ReeveSpawn/strays.h"
 #include "ReeveSpawn/victims.h"
 #include "harness.h"
 
