@@ -3,10 +3,14 @@
 
 #include "table.h"
 
-/// Reads the records of earlier supervisors, and restores the unacknowledged results.
-/// Running tasks are adopted if this supervisor replaces a killed one.
-/// In all other cases they are killed, because their results could not be collected.
+/// Reads the records of earlier supervisors into `living` and `ended`.
 void ledger_load(void);
+
+/// Completes a loaded task in `living` from its RECORD_TASK. If the record is invalid, the task gets no slot.
+void ledger_restore(struct task *task);
+
+/// Records the boot to which the following records belong.
+void ledger_boot(void);
 
 /// Records the state of a task. Flush it before creating the process, because otherwise the task might start twice.
 void ledger_begin(const struct task *task);
@@ -16,6 +20,9 @@ void ledger_start(const struct task *task);
 
 /// Records the task's kill command.
 void ledger_order(const struct task *task);
+
+/// Records that the next supervisor needn't know an attempt.
+void ledger_acknowledge(uint64_t attempt);
 
 /// Forgets an ended attempt, because the agent has acknowledged its result.
 void ledger_forget(uint64_t attempt);

@@ -24,7 +24,6 @@
 #include "guard.h"
 #include "hierarchy_setup.h"
 #include "launch.h"
-#include "ledger.h"
 #include "loans.h"
 #include "log.h"
 #include "namespaces.h"
@@ -32,6 +31,7 @@
 #include "process_look.h"
 #include "processes.h"
 #include "protocol.h"
+#include "recovery.h"
 #include "senders.h"
 #include "signal_queue.h"
 #include "strays.h"
@@ -124,7 +124,7 @@ static void start(void) {
   guard_stand();
   write_pid();
   hierarchies_prepare(options.needs_devices);
-  ledger_load();
+  recover_tasks();
   victims_follow();
   sigset_t handled;
   sigemptyset(&handled);

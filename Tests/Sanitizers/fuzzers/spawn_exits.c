@@ -8,8 +8,8 @@
 #include "ReeveSpawn/files.h"
 #include "ReeveSpawn/guard.h"
 #include "ReeveSpawn/hierarchies.h"
-#include "ReeveSpawn/ledger.h"
 #include "ReeveSpawn/process_look.h"
+#include "ReeveSpawn/recovery.h"
 #include "ReeveSpawn/reports.h"
 #include "ReeveSpawn/strays.h"
 #include "ReeveSpawn/tasks.h"
@@ -66,6 +66,6 @@ void fuzz(const uint8_t *bytes, size_t size) {
   uint8_t *file = memcpy(malloc(size), bytes, size);
   add_checksums(file, size);
   input_replace(file, size);
-  ledger_load();
+  recover_tasks();
   report_all(&(struct buffer){0});
 }
