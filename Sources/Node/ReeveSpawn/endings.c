@@ -15,6 +15,7 @@
 #include "groups.h"
 #include "guard.h"
 #include "guests.h"
+#include "inputs.h"
 #include "launch.h"
 #include "log.h"
 #include "process_look.h"
@@ -23,7 +24,6 @@
 #include "protocol.h"
 #include "reports.h"
 #include "strays.h"
-#include "tasks.h"
 #include "usage.h"
 #include "victims.h"
 
@@ -42,6 +42,7 @@
 // Further orphans are reaped in the next turn, because a fork bomb never runs out of them.
 #define ORPHANS_A_TURN 256
 
+static bool is_shutting_down;
 static uint32_t draining, adopted;
 static uint32_t awaiting;  // results that are delayed until the supervisor has read its signals
 static uint64_t next_look_ms = UINT64_MAX, next_adopted_look_ms = UINT64_MAX;
@@ -67,7 +68,7 @@ static bool shows_signal(int status) {
 }
 
 static uint64_t hold_ms(const struct task *task) {
-  if (task->reason != 0 || launch_has_failed(task->launch) || tasks_shutting_down()) return 0;
+  if (task->reason != 0 || launch_has_failed(task->launch) || is_shutting_down) return 0;
   uint64_t ran = boot_ms() - task->started_ms;
   if (shows_signal(task->status) || ran / HELD_PART > HELD_MAX_MS) return HELD_MAX_MS;
   if (ran >= HELD_FROM_RUN_MS) return ran / HELD_PART;
@@ -82,6 +83,7 @@ void endings_signals_read(void) {
 }
 
 void endings_shut_down(uint8_t reason) {
+  is_shutting_down = true;
   for (struct task *task = living.first; task != NULL; task = task->next) {
     if (task->state != TASK_DRAINING) continue;
     if (task->reason == 0) task->reason = reason;
@@ -166,7 +168,7 @@ static bool settle(struct task *task) {
   if (!namespaces_give_back(&task->namespaces) || state == OUTPUT_COPYING) return false;
   if (state == OUTPUT_STORED || task->reason != 0) return true;
   if (task->output_due_ms == 0) task->output_due_ms = boot_ms() + OUTPUT_PATIENCE_MS;
-  if (boot_ms() < task->output_due_ms && tasks_shutting_down() == 0) return false;
+  if (boot_ms() < task->output_due_ms && !is_shutting_down) return false;
   task->reason = REASON_OUTPUT_LOST;
   return true;
 }
@@ -199,9 +201,9 @@ static void finish(struct task *task, struct buffer *out) {
   struct slot *slot = task->slot;
   struct text killed = victim_of(task);
   usage_complete(task);
-  tasks_end_input(task->attempt);
+  input_end(task->attempt, &task->input);
   output_close(&task->output);
-  tasks_leave_group(task);
+  group_give_back(&task->group);
   if (error != 0) {
     report_failure(task, error, step, (struct text){(const unsigned char *)slot->path, (uint32_t)strlen(slot->path)}, out);
     slot_release(slot, true);
@@ -316,7 +318,7 @@ static void take_reaped(const struct reaped *reaped) {
   note_exit(task, reaped->status);
 }
 
-void tasks_reap(struct buffer *out) {
+void endings_reap(struct buffer *out) {
   processes_expire();
   int orphans = 0;
   while (orphans < ORPHANS_A_TURN) {

@@ -10,7 +10,7 @@
 #include "table.h"
 
 /// Reaps exited children. Results go to the exits file and to `out`.
-void tasks_reap(struct buffer *out);
+void endings_reap(struct buffer *out);
 
 /// Handles the processes that the guard has reaped. Call it when `guard_file` is readable.
 void endings_take_reaped(struct buffer *out);
@@ -18,7 +18,7 @@ void endings_take_reaped(struct buffer *out);
 /// Starts to watch a task of the previous supervisor. The guard reaps its processes.
 void endings_adopt(struct task *task);
 
-/// Releases the results that were delayed for a pending signal. Call `tasks_reap` afterwards.
+/// Releases the results that were delayed for a pending signal. Call `endings_reap` afterwards.
 void endings_signals_read(void);
 
 /// Gives `reason` to draining tasks that the node's shutdown may have ended, and stops delaying results.

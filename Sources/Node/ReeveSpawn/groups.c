@@ -284,7 +284,10 @@ static bool is_clean(struct group *group) {
   return group->is_leaf && group_files_number(&group->files, FILE_MEMORY_USAGE, "") <= LEFT_MAX;
 }
 
-void group_give_back(struct group *group) {
+void group_give_back(struct group **held) {
+  struct group *group = *held;
+  if (group == NULL) return;
+  *held = NULL;
   if (group->is_adopted || !is_clean(group)) {
     group_discard(group);
     return;

@@ -60,8 +60,8 @@ uint64_t group_memory(const struct group *group);
 /// Peak memory in bytes since `group_take`, minus the file cache that remains now. 0: the host doesn't report it.
 uint64_t group_memory_peak(struct group *group);
 
-/// Keeps the group for reuse, or removes it. The group must be empty.
-void group_give_back(struct group *group);
+/// Keeps the group for reuse, or removes it. The group must be empty. `*held` may be NULL, and is NULL afterwards.
+void group_give_back(struct group **held);
 
 /// Removes the group as soon as it is empty.
 void group_discard(struct group *group);

@@ -169,7 +169,7 @@ static void take_signals(void) {
     if (found[i].ssi_signo != SIGCHLD) take_order_to_end(&found[i]);
   }
   endings_signals_read();
-  tasks_reap(&agent_out);
+  endings_reap(&agent_out);
 }
 
 static void take_timer(void) {

@@ -6,7 +6,6 @@
 #include "budgets.h"
 #include "log.h"
 #include "processes.h"
-#include "tasks.h"
 
 // After its first signal, an account may continue for this time. Its further signals then share one snapshot.
 #define SLICE_MS 50
@@ -56,6 +55,6 @@ void signal_queue_serve(void) {
   processes_expire();
   for (struct budget *budget = budgets; budget != NULL; budget = budget->next) budget->slice_end_ms = 0;
   for (struct task *task = living.first; task != NULL; task = task->next) {
-    if (task->signals.length > 0 && tasks_takes_signals(task)) serve(task);
+    if (task->signals.length > 0 && task_takes_signals(task)) serve(task);
   }
 }

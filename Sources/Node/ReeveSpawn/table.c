@@ -74,3 +74,5 @@ void list_remove(struct task_list *list, struct task *task) {
   task->next = task->previous = NULL;
   list->count--;
 }
+
+bool task_takes_signals(const struct task *task) { return task->state == TASK_RUNNING || task->is_spared || task->is_flushing; }

@@ -96,3 +96,6 @@ void table_remove(struct task *task, struct task_list *list);
 
 void list_add(struct task_list *list, struct task *task);
 void list_remove(struct task_list *list, struct task *task);
+
+/// Whether signals and kill commands still have an effect on the task.
+bool task_takes_signals(const struct task *task);

@@ -45,11 +45,6 @@ uint64_t tasks_next_tick(void) {
 
 // MARK: Starting
 
-void tasks_leave_group(struct task *task) {
-  if (task->group != NULL) group_give_back(task->group);
-  task->group = NULL;
-}
-
 void tasks_end_input(uint64_t attempt) {
   struct task *task = table_find(attempt);
   if (task != NULL) input_end(task->attempt, &task->input);
@@ -76,7 +71,7 @@ static struct launch_result start_limited(struct task *task, const struct comman
     result = launch(command, &around, &task->launch);
   }
   if (task->group != NULL) group_files_trim(group_files_of(task->group));
-  if (result.pid == 0) tasks_leave_group(task);
+  if (result.pid == 0) group_give_back(&task->group);
   return result;
 }
 
@@ -211,11 +206,9 @@ void tasks_adopt(struct task *task) {
 
 // MARK: Killing
 
-bool tasks_takes_signals(const struct task *task) { return task->state == TASK_RUNNING || task->is_spared || task->is_flushing; }
-
 void tasks_order_kill(uint64_t attempt, uint8_t reason, uint32_t grace_ms) {
   struct task *task = table_find(attempt);
-  if (task == NULL || !tasks_takes_signals(task)) return;
+  if (task == NULL || !task_takes_signals(task)) return;
   task->grace_ms = grace_ms;
   if (!task->order_waits) orders_waiting++;
   task->order_waits = true;
@@ -226,7 +219,7 @@ void tasks_order_kill(uint64_t attempt, uint8_t reason, uint32_t grace_ms) {
 
 void tasks_signal(uint64_t attempt, uint8_t number, uint8_t target) {
   struct task *task = table_find(attempt);
-  if (task == NULL || !tasks_takes_signals(task) || number == 0 || number >= NSIG) return;
+  if (task == NULL || !task_takes_signals(task) || number == 0 || number >= NSIG) return;
   bool is_for_all = target == 0 && (number == SIGSTOP || number == SIGCONT || number == SIGKILL);
   if (!is_for_all) {
     signal_queue_add(task, number, target);
@@ -246,14 +239,14 @@ void tasks_carry_out_orders(struct buffer *out) {
   if (orders_waiting == 0) return;
   exits_flush();
   // Reap first, so that a task that has already exited keeps its own status. It still gets the kill command's reason.
-  tasks_reap(out);
+  endings_reap(out);
   processes_expire();
   uint64_t now = boot_ms();
   for (struct task *task = living.first; task != NULL && orders_waiting > 0; task = task->next) {
     if (!task->order_waits) continue;
     task->order_waits = false;
     orders_waiting--;
-    if (!tasks_takes_signals(task)) continue;
+    if (!task_takes_signals(task)) continue;
     // Many programs give up at a second SIGTERM, or start to write their state again.
     if (task->kill_at_ms == 0) processes_stop(task);
     uint64_t kill_at = now + task->grace_ms;
@@ -320,7 +313,7 @@ void tasks_tick(struct buffer *out) {
   outputs_tick(now);
   oom_scores_tick(now);
   if (next_kill_ms <= now) {
-    tasks_reap(out);
+    endings_reap(out);
     end_those_over(now, out);
     kill_overdue(now);
   }

@@ -20,9 +20,6 @@ void tasks_change(const struct command *command);
 /// Sends a signal as SIGNAL in protocol.h describes. This is not a kill command, so a resulting exit has no reason.
 void tasks_signal(uint64_t attempt, uint8_t number, uint8_t target);
 
-/// Whether signals and kill commands still have an effect on the task.
-bool tasks_takes_signals(const struct task *task);
-
 /// Closes the pipe that is a task's standard input.
 void tasks_end_input(uint64_t attempt);
 
@@ -39,9 +36,6 @@ uint8_t tasks_shutting_down(void);
 
 /// Adopts a task of the previous supervisor.
 void tasks_adopt(struct task *task);
-
-/// Releases the task's control group, which must be empty.
-void tasks_leave_group(struct task *task);
 
 /// Does the timed work: output trimming, OOM scores, time limits, SIGKILL after a grace, and checks of draining tasks.
 void tasks_tick(struct buffer *out);
