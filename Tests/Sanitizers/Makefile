@@ -19,7 +19,7 @@ LIBRARIES = -ljansson -lmbedtls -lmbedx509 -lmbedcrypto $(shell pkg-config --lib
 # The files of the product in each fuzzer, and the functions of other files that the fuzzer replaces with `__wrap_NAME`.
 driver = $(addprefix ReeveDriver/,failure text settings tools $(1))
 spawn = $(addprefix ReeveSpawn/,buffer log $(1))
-step = $(addprefix ReeveStep/,link system text gang $(1))
+step = $(addprefix ReeveStep/,failure link system text gang $(1))
 accounts_FILES = $(call driver,accounts)
 engine_FILES = $(call driver,engine_api http)
 engine_WRAPS = http_connect nanosleep

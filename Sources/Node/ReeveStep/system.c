@@ -1,44 +1,14 @@
 #define _GNU_SOURCE
 #include "system.h"
 
-#include <stdarg.h>
 #include <sys/random.h>
 #include <sys/resource.h>
 #include <time.h>
 
 // A process that hangs in the kernel is left to the supervisor after this time.
 #define KILL_WAIT_MS 5000
-#define MESSAGE_BYTES_MAX 1024
-
-struct failure_style failure = {.program = "reeve-step", .exit_code = EXIT_MEMBER_FAILED};
 
 // MARK: Ending
-
-void note_for_agent(const char *reason, const char *message) {
-  int file = failure.file == NULL ? -1 : open(failure.file, O_WRONLY | O_CREAT | O_TRUNC, 0600);
-  if (file >= 0) dprintf(file, "%s %s\n", reason, message);
-  close_file(&file);
-}
-
-noreturn void fail(const char *format, ...) {
-  char message[MESSAGE_BYTES_MAX];
-  va_list arguments;
-  va_start(arguments, format);
-  vsnprintf(message, sizeof message, format, arguments);
-  va_end(arguments);
-  note_for_agent(failure.reason, message);
-  dprintf(STDERR_FILENO, "%s: error: %s\n", failure.program, message);
-  _exit(failure.exit_code);
-}
-
-void print_warning(const char *format, ...) {
-  char message[MESSAGE_BYTES_MAX];
-  va_list arguments;
-  va_start(arguments, format);
-  vsnprintf(message, sizeof message, format, arguments);
-  va_end(arguments);
-  dprintf(STDERR_FILENO, "%s: warning: %s\n", failure.program, message);
-}
 
 int exit_code_of(int status) { return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status); }
 

@@ -1,4 +1,4 @@
-// Failures, time, signals and descendants of this process.
+// Time, files, signals and descendants of this process.
 #pragma once
 
 #include <errno.h>
@@ -14,26 +14,10 @@
 #include <unistd.h>
 
 #include "../ReeveSpawn/process_tree.h"
+#include "failure.h"
 #include "text.h"
 
 #define NEVER INT64_MAX
-#define EXIT_MEMBER_FAILED 125
-#define EXIT_NOT_STARTED 127
-#define REASON_EXIT_CODE "exit-code"
-#define REASON_START "could-not-start"
-#define REASON_DATA "data-missing"
-#define REASON_LOST "node-lost"
-
-/// The way in which `fail` reports.
-extern struct failure_style {
-  const char *program;
-  int exit_code;
-  const char *file, *reason;  // for the agent. NULL: only standard error gets the message
-} failure;
-
-void note_for_agent(const char *reason, const char *message);
-noreturn void fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
-void print_warning(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /// The exit code that a shell shows for a wait status.
 int exit_code_of(int status);

@@ -2,8 +2,9 @@
 #include "text.h"
 
 #include <stdarg.h>
+#include <unistd.h>
 
-#include "system.h"
+#include "failure.h"
 
 void *resized(void *memory, size_t size) {
   void *result = realloc(memory, MAX(size, 1));
