@@ -1,7 +1,7 @@
 #define _GNU_SOURCE
 #include "input.h"
 
-#include "runner.h"
+#include "runner_start.h"
 
 #define CHUNK_BYTES 65536
 

@@ -6,12 +6,8 @@
 #include "environment.h"
 #include "gang.h"
 #include "network.h"
-#include "step.h"
 
 #define MPI_LAUNCHERS "mpirun mpiexec mpirun.openmpi mpiexec.openmpi mpirun.mpich mpiexec.mpich mpiexec.hydra"
-#define REMOTE_SHELL "/bin/sh"
-// With this command, Open MPI asks which shell runs its remote commands.
-#define SHELL_PROBE "echo $SHELL"
 
 /// Sets each of the variables, unless the user has.
 static void set_defaults(const char *names, const char *value) {
@@ -151,8 +147,7 @@ void launchers_prepare(int torch_port) {
 
 bool is_mpi_launcher(const char *program) { return is_listed(basename(program), MPI_LAUNCHERS); }
 
-/// Whether this is a call of mpirun that would send the path of this sandbox to all nodes.
-static bool lacks_directory(char **command) {
+bool launcher_lacks_directory(char **command) {
   for (char **word = command; *word != NULL; word++) {
     if (is_listed(*word, "-wdir --wdir -wd --wd") || has_prefix(*word, "--wdir=")) return false;
   }
@@ -190,7 +185,7 @@ noreturn void launchers_execute(char **command) {
   if (is_launcher && strchr(program, '/') == NULL) program = find_other_program(program);
   if (program == NULL) fail("the program %s isn't in the PATH; install MPI on all nodes", command[0]);
   if (is_launcher) prepare_launcher();
-  bool needs_directory = lacks_directory(command);
+  bool needs_directory = launcher_lacks_directory(command);
   struct words words = {0};
   for (char **word = command; *word != NULL; word++) {
     words_add(&words, word == command ? program : *word);
@@ -201,42 +196,4 @@ noreturn void launchers_execute(char **command) {
   }
   execvp(program, words.items);
   fail("cannot start %s: %m", program);
-}
-
-/// Launchers add options of ssh, such as `-x`.
-static char **skip_options(char **arguments) {
-  while (*arguments != NULL && **arguments == '-') arguments += is_listed(*arguments, "-o -l -p") && arguments[1] != NULL ? 2 : 1;
-  return arguments;
-}
-
-/// Warns once if mpirun has bypassed `launchers_execute`. Open MPI would silently use the home directory.
-static void check_caller(int rank) {
-  if (is_equal(gang.members[rank].paths[PATH_SANDBOX], gang.members[gang.rank].paths[PATH_SANDBOX])) return;
-  const char *path = formatted("/proc/%d/cmdline", getppid());
-  if (access(path, R_OK) != 0) return;
-  struct buffer line = read_file(path);
-  if (line.length == 0 || !lacks_directory(words_unpack(line.bytes, line.length).items) || mkdir(gang_file("warned"), 0700) != 0) return;
-  print_warning("the sandbox has another path on %s; use `mpirun -wdir /proc/self/cwd`", gang.members[rank].host);
-}
-
-int remote_shell_main(char **arguments) {
-  char **host = skip_options(arguments), **words = *host == NULL ? host : skip_options(host + 1);
-  if (*words == NULL) fail("missing command; use `reeve-rsh HOST COMMAND`");
-  gang_load();
-  int rank = 0;
-  while (rank < gang.count && !is_equal(gang.members[rank].host, *host)) rank++;
-  for (int other = 0; other < gang.count && rank == gang.count; other++) {
-    if (member_has_name(other, *host)) rank = other;
-  }
-  if (rank == gang.count) fail("%s isn't a node of this task; use one of REEVE_HOSTS", *host);
-  check_caller(rank);
-  struct step_options options = {.flags = STEP_IS_REMOTE_SHELL, .size = 1, .node_count = 1, .first_node = rank, .overlaps = true};
-  for (; arguments < words; arguments++) {
-    if (is_equal(*arguments, "-n")) options.input = "/dev/null";
-  }
-  struct buffer script = {0};
-  for (; *words != NULL; words++) buffer_join(&script, " ", "%s", *words);
-  if (is_equal(script.bytes, SHELL_PROBE)) return puts(REMOTE_SHELL) < 0;
-  options.command = (char *[]){REMOTE_SHELL, "-c", script.bytes, NULL};
-  return exit_code_of(step_run(&options));
 }

@@ -3,6 +3,8 @@
 
 #include "system.h"
 
+#define REMOTE_SHELL "/bin/sh"
+
 /// Writes the host files and links of this member, and sets its variables.
 void launchers_prepare(int torch_port);
 
@@ -15,8 +17,8 @@ bool has_old_open_mpi(void);
 /// Replaces this process by a command. In a sandbox, it tells mpirun to use the sandbox of each node.
 noreturn void launchers_execute(char **command);
 
-/// The program `reeve-rsh`.
-int remote_shell_main(char **arguments);
+/// Whether this is a call of mpirun that would send the path of this sandbox to all nodes.
+bool launcher_lacks_directory(char **command);
 
 /// Fails if the command is a launcher, and --per-node starts several copies of it.
 void launchers_reject_copies(char **command, int copies);

@@ -4,6 +4,7 @@
 #include "gang.h"
 #include "launchers.h"
 #include "member.h"
+#include "remote_shell.h"
 #include "step.h"
 
 /// Only the cluster can reach another job. The program `reeve` asks it.

@@ -4,15 +4,15 @@
 #include <ftw.h>
 #include <sys/ioctl.h>
 
+#include "../ReeveSpawn/flush.h"
 #include "input.h"
+#include "runner_start.h"
 #include "terminal.h"
 
 // Ranks wait if the client is this far behind.
 #define UNSENT_BYTES_MAX (256 << 10)
 #define CHUNK_BYTES 65536
 #define PMIX_END_MS 2000
-
-struct runner runner;
 
 /// Whether the task has got SIGTERM. Programs may then outlive their wrapper scripts and the client.
 static bool is_stopping;

@@ -1,16 +1,20 @@
 #define _GNU_SOURCE
+#include "runner_start.h"
+
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 
+#include "../ReeveSpawn/flush.h"
 #include "environment.h"
 #include "gang.h"
 #include "launchers.h"
 #include "network.h"
-#include "runner.h"
 #include "terminal.h"
 
 // Wrapper scripts use the lower descriptors.
 #define PMI_DESCRIPTOR_MIN 10
+
+struct runner runner;
 
 static struct {
   struct words command, pmix;

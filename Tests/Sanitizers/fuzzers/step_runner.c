@@ -1,9 +1,11 @@
 // The frames from the client of a step to a runner on another member. Its ranks never start, and neither does reeve-pmix.
 #define _GNU_SOURCE
+#include "ReeveStep/environment.h"
 #include "ReeveStep/gang.h"
 #include "ReeveStep/launchers.h"
 #include "ReeveStep/network.h"
 #include "ReeveStep/runner.h"
+#include "ReeveStep/runner_start.h"
 #include "harness.h"
 
 /// The child would take these variables.
