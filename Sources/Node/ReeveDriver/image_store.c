@@ -174,6 +174,22 @@ static struct words variables_in(const char *root) {
   return words_split(text == NULL ? "" : text, "\n");
 }
 
+static char *decoded(const char *hex) {
+  size_t length = strlen(hex) / 2;
+  char *text = memset(resized(NULL, length + 1), 0, length + 1);
+  for (size_t i = 0; i < length; i++) sscanf(hex + 2 * i, "%2hhx", (unsigned char *)&text[i]);
+  return text;
+}
+
+void image_read_settings(const char *directory, struct stored_image *image) {
+  const char *text = file_text(formatted("%s/settings", directory));
+  struct words words = words_split(text == NULL ? "" : text, " \n");
+  for (size_t i = 0; i < words.count; i++) {
+    if (*words.items[i] == 'D') image->directory = decoded(words.items[i] + 1);
+    else words_add(*words.items[i] == 'V' ? &image->variables : &image->command, decoded(words.items[i] + 1));
+  }
+}
+
 struct stored_image image_open(const struct image_store *store, const char *image) {
   if (*image == '/') {
     check_path(store, image);
@@ -187,7 +203,7 @@ struct stored_image image_open(const struct image_store *store, const char *imag
     fail(REASON_IMAGE, "the image %s was removed from the node: run the task with --pull always", image);
   }
   struct stored_image stored = {.root = formatted("%s/rootfs", version)};
-  skopeo_read_settings(version, &stored);
+  image_read_settings(version, &stored);
   return stored;
 }
 

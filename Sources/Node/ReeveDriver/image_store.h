@@ -34,6 +34,9 @@ int image_remove(const struct image_store *store, const char *image);
 /// Finds the image of a task, and keeps it from being removed until this process ends.
 struct stored_image image_open(const struct image_store *store, const char *image);
 
+/// Adds the variables, the command and its directory that `pull` has stored in `directory`, if there are any.
+void image_read_settings(const char *directory, struct stored_image *image);
+
 /// Starts the image's own command in its working directory. Call it before the mounts are read.
 void image_choose_directory(const struct stored_image *image, char *const *given_command);
 
@@ -46,6 +49,3 @@ char *image_passwords(void);
 const char *skopeo_image_kinds(void);
 char *skopeo_look_up(const char *name);
 char *skopeo_pull(const char *name, const char *digest, const char *directory);
-
-/// Adds the variables, the command and its directory that `skopeo_pull` has stored in `directory`, if there are any.
-void skopeo_read_settings(const char *directory, struct stored_image *image);

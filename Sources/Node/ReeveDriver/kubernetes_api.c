@@ -134,3 +134,9 @@ struct kubernetes_answer kubernetes_call(const char *method, const char *path, c
   free(stream.body);
   return answer;
 }
+
+json_t *kubernetes_get(const char *path) {
+  struct kubernetes_answer answer = kubernetes_call("GET", path, NULL);
+  if (answer.status == 200) return answer.body;
+  fail(REASON_DRIVER, "cannot use Kubernetes (%s): check the cluster and REEVE_KUBERNETES_CONFIG", answer.message);
+}

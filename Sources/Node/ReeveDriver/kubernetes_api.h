@@ -26,6 +26,9 @@ struct kubernetes_answer {
 /// Sends a request once, and waits for its answer.
 struct kubernetes_answer kubernetes_call(const char *method, const char *path, const json_t *body);
 
+/// Returns the object at a path of the API, or fails.
+json_t *kubernetes_get(const char *path);
+
 /// The value at a path of keys, such as `metadata.uid`. NULL: missing.
 json_t *kubernetes_value(const json_t *object, const char *path);
 

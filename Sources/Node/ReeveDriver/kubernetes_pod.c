@@ -14,6 +14,7 @@
 #include "engine_api.h"
 #include "failure.h"
 #include "kubernetes_scripts.h"
+#include "kubernetes_status.h"
 #include "settings.h"
 #include "start_directory.h"
 #include "tools.h"
@@ -21,6 +22,9 @@
 #define NODE_KEY "reeve/node"
 // Container runtimes set this one.
 #define POD_UMASK 022
+// By default, the agent gives `clean` ten seconds.
+#define DELETION_WAIT_MS 8000
+#define DELETION_LOOK_MS 200
 
 const char *kubernetes_pod_name(const char *attempt) {
   // The name is also the host name, which has at most 63 letters in lower case. The hash keeps it unique.
@@ -272,4 +276,22 @@ json_t *kubernetes_pod_specification(const char *attempt, const char *image, cha
       "automountServiceAccountToken", false, "enableServiceLinks", false, "terminationGracePeriodSeconds", grace_seconds,
       "securityContext", rights(), "containers", container(image, command, has_shell, annotations, volumes), "volumes", volumes);
   return json_pack("{s:s,s:s,s:o,s:o}", "apiVersion", "v1", "kind", "Pod", "metadata", metadata, "spec", specification);
+}
+
+int kubernetes_clean(const char *attempt) {
+  const char *name = kubernetes_pod_name(attempt);
+  const char *path = kubernetes_pod_query(name);
+  int64_t deadline = engine_now_ms() + DELETION_WAIT_MS;
+  for (const json_t *pod; (pod = json_array_get(json_object_get(kubernetes_get(path), "items"), 0)) != NULL;) {
+    if (!kubernetes_is_being_deleted(pod)) {
+      struct kubernetes_answer answer = kubernetes_delete_pod(pod);
+      if (answer.status == 200 || answer.status == 404) continue;
+      fail(REASON_DRIVER, "cannot delete the pod %s (%s): check the cluster and the driver's rights", name, answer.message);
+    }
+    if (engine_now_ms() >= deadline) {
+      fail(REASON_DRIVER, "the pod %s is still terminating: check the machine %s", name, kubernetes_text(pod, "spec.nodeName"));
+    }
+    engine_pause(DELETION_LOOK_MS);
+  }
+  return 0;
 }

@@ -22,3 +22,6 @@ json_t *kubernetes_pod_specification(const char *attempt, const char *image, cha
 
 /// Deletes the pod, unless another one has taken its name. Its processes get SIGTERM, and SIGKILL after the grace period.
 struct kubernetes_answer kubernetes_delete_pod(const json_t *pod);
+
+/// The verb `clean`. It deletes the attempt's pod, and waits until it is gone.
+int kubernetes_clean(const char *attempt);

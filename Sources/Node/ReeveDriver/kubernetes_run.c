@@ -256,7 +256,7 @@ static void finish_output(void) {
 static void replace_pod(const char *attempt, const json_t *specification) {
   http_close(&watch);
   http_close(&output);
-  kubernetes_driver.clean(attempt);
+  kubernetes_clean(attempt);
   *version = 0;
   is_gone = false;
   start_limit.deadline_ms = 0;

@@ -65,19 +65,3 @@ char *skopeo_pull(const char *name, const char *digest, const char *directory) {
   remove_tree("layers");
   return formatted("%s", digest);
 }
-
-static char *decoded(const char *hex) {
-  size_t length = strlen(hex) / 2;
-  char *text = memset(resized(NULL, length + 1), 0, length + 1);
-  for (size_t i = 0; i < length; i++) sscanf(hex + 2 * i, "%2hhx", (unsigned char *)&text[i]);
-  return text;
-}
-
-void skopeo_read_settings(const char *directory, struct stored_image *image) {
-  const char *text = file_text(formatted("%s/settings", directory));
-  struct words words = words_split(text == NULL ? "" : text, " \n");
-  for (size_t i = 0; i < words.count; i++) {
-    if (*words.items[i] == 'D') image->directory = decoded(words.items[i] + 1);
-    else words_add(*words.items[i] == 'V' ? &image->variables : &image->command, decoded(words.items[i] + 1));
-  }
-}

@@ -26,7 +26,7 @@ void fuzz(const uint8_t *, size_t) {
   use_text(metadata_directory("configuration"));
   use_text(metadata_directory_of_sif("image.sif"));
   struct stored_image image = {.directory = ""};
-  skopeo_read_settings("image", &image);
+  image_read_settings("image", &image);
   use_text(image.directory);
   use_text(last_line(input_text()));
 }
