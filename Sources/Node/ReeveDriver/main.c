@@ -1,4 +1,9 @@
 // reeve-driver: the built-in drivers. A driver runs between the supervisor and the command of a task.
+//
+// Its files form layers, from the top. Calls go down, or one way within a layer:
+// 1. main, and the verbs of each driver: engine, kubernetes, apptainer, charliecloud, bubblewrap
+// 2. their parts: engine_*, kubernetes_*, launcher, skopeo, image_store, relay
+// 3. the base: command, http, settings, tools, text, failure
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>

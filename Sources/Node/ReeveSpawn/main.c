@@ -1,6 +1,12 @@
 // reeve-spawn: the supervisor, which is the parent of a node's tasks.
 // It outlives the agent, so that the agent can crash or be upgraded without harming a task.
 // It keeps every result until the agent has acknowledged it. protocol.h describes their messages.
+//
+// Its files form layers, from the top. Calls go down, or one way within a layer:
+// 1. requests: main, agent, recovery
+// 2. the life of a task: tasks, endings, signal_queue, processes, usage, guests, ledger, reports
+// 3. its resources: launch, outputs, inputs, slots, namespaces, groups, hierarchy_setup, members, hierarchies
+// 4. the base: guard, held_pipes, exits, table, process_look, files, buffer, log
 #define _GNU_SOURCE
 #include <errno.h>
 #include <getopt.h>
