@@ -2,6 +2,8 @@
 //
 // libpmix listens on a TCP port that all users of the node can reach. It believes the user ID that a client claims,
 // and serves no rank while it waits for the first message of a connection.
+// It offers no other way: version 4 has dropped Unix sockets, and never calls the `listener` of the server's module.
+// Its check with MUNGE needs a daemon, and comes only after that wait.
 #include <errno.h>
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>
