@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <syslog.h>
 #include <unistd.h>
 
 /// Part of Swift's standard library, which has no header for it.
@@ -22,9 +23,13 @@ static void keep_freed_memory(void) {
   free(block);
 }
 
+/// Without root, each thread of Dispatch logs that it keeps the usual priority. LIBDISPATCH_LOG=stderr still shows its notices.
+static void drop_notices_of_dispatch(void) { setlogmask(LOG_UPTO(LOG_DEBUG) & ~LOG_MASK(LOG_NOTICE)); }
+
 /// glibc passes the arguments of `main` to constructors. Priority 101 makes this constructor run first.
 __attribute__((constructor(101))) static void begin(int count, char **arguments) {
   open_standard_streams();
   keep_freed_memory();
+  drop_notices_of_dispatch();
   if (_swift_stdlib_overrideUnsafeArgvArgc != NULL) _swift_stdlib_overrideUnsafeArgvArgc(arguments, count);
 }
