@@ -126,7 +126,7 @@ static int find_addresses(struct cluster *cluster, const char *given, const stru
 }
 
 static bool is_private(const char *path, mode_t mode, char *why, size_t why_size) {
-  if ((mode & 077) == 0) return true;
+  if ((mode & (S_IRWXG | S_IRWXO)) == 0) return true;
   snprintf(why, why_size, "The token file \"%s\" can be read by others. Run: chmod 600 %s", path, path);
   return false;
 }

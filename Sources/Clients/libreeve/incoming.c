@@ -131,7 +131,8 @@ static struct word enum_word(const ProtobufCEnumDescriptor *type, int number) {
   size_t prefix = strlen(type->values[0].name) - strlen("UNSPECIFIED");
   snprintf(word.text, sizeof word.text, "%s", value == NULL ? "unknown" : value->name + prefix);
   // `tolower` would depend on the program's locale.
-  for (char *letter = word.text; *letter != 0; letter++) *letter = *letter == '_' ? '-' : (char)(*letter | 0x20);
+  const char lower_case_bit = 'a' - 'A';
+  for (char *letter = word.text; *letter != 0; letter++) *letter = *letter == '_' ? '-' : (char)(*letter | lower_case_bit);
   return word;
 }
 

@@ -57,7 +57,7 @@ bool login_is_one(const char *text) {
 
 bool login_is_token(const char *text) {
   for (const char *each = text; *each != 0; each++) {
-    if (*each <= 0x20 || *each >= 0x7f) return false;
+    if (*each <= ' ' || *each > '~') return false;
   }
   return strlen(text) >= TOKEN_BYTES_MIN;
 }

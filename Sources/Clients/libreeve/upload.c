@@ -171,6 +171,7 @@ static void fill_block(FILE *archive) { fwrite(zeros, 1, (size_t)-ftell(archive)
 
 static void write_header(FILE *archive, char type, const char *name, const char *target, const struct stat *file) {
   const unsigned long long eleven_digits = 077777777777;
+  const unsigned seven_digits = 07777777;
   char header[TAR_BLOCK] = {0};
   memcpy(header, name, strnlen(name, TAR_NAME_MAX));
   snprintf(header + 100, 8, "%07o", file->st_mode & S_IXUSR ? 0755 : 0644);
@@ -184,7 +185,7 @@ static void write_header(FILE *archive, char type, const char *name, const char 
   // The checksum is computed with spaces in its own place.
   unsigned sum = 8 * ' ';
   for (size_t i = 0; i < sizeof header; i++) sum += (unsigned char)header[i];
-  snprintf(header + 148, 8, "%07o", sum & 07777777);
+  snprintf(header + 148, 8, "%07o", sum & seven_digits);
   fwrite(header, 1, sizeof header, archive);
 }
 

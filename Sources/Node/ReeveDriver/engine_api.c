@@ -50,8 +50,9 @@ char *engine_escaped(const char *text) {
 
 // FNV-1a.
 char *engine_hash(const char *text) {
-  uint64_t hash = 0xcbf29ce484222325;
-  for (; *text != 0; text++) hash = (hash ^ (unsigned char)*text) * 0x100000001b3;
+  const uint64_t offset_basis = 0xcbf29ce484222325, prime = 0x100000001b3;
+  uint64_t hash = offset_basis;
+  for (; *text != 0; text++) hash = (hash ^ (unsigned char)*text) * prime;
   return formatted("%016llx", (unsigned long long)hash);
 }
 

@@ -27,6 +27,8 @@ struct password_search {
   size_t size;
 };
 
+enum { DIGIT_BITS = 6, DIGIT_MASK = (1 << DIGIT_BITS) - 1 };
+
 /// Base64 in its form for URLs, with padding.
 static char *encoded(const char *text) {
   static const char digits[] = BASE64_FOR_URLS;
@@ -35,7 +37,7 @@ static char *encoded(const char *text) {
   for (size_t start = 0; start < length; start += 3) {
     uint32_t bits = 0;
     for (size_t i = 0; i < 3; i++) bits = bits << 8 | (start + i < length ? (unsigned char)text[start + i] : 0);
-    for (size_t i = 0; i < 4; i++) *end++ = start + i <= length ? digits[bits >> (18 - 6 * i) & 63] : '=';
+    for (size_t i = 0; i < 4; i++) *end++ = start + i <= length ? digits[bits >> (DIGIT_BITS * (3 - i)) & DIGIT_MASK] : '=';
   }
   *end = 0;
   return result;
@@ -49,8 +51,8 @@ static char *decoded(const char *text) {
   for (; *text != 0 && *text != '='; text++) {
     const char *digit = strchr(digits, *text);
     if (digit == NULL) return NULL;
-    bits = bits << 6 | (uint32_t)(digit - digits);
-    count += 6;
+    bits = bits << DIGIT_BITS | (uint32_t)(digit - digits);
+    count += DIGIT_BITS;
     if (count >= 8) *end++ = (char)(bits >> (count -= 8));
   }
   *end = 0;

@@ -12,6 +12,8 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include "../ReeveSpawn/process_tree.h"
+
 // Engines put whole stack traces into some errors.
 #define MESSAGE_MAX 2048
 
@@ -64,5 +66,5 @@ noreturn void end_by_signal(int number) {
   sigaddset(&only, number);
   sigprocmask(SIG_UNBLOCK, &only, NULL);
   raise(number);
-  _exit(128 + number);
+  _exit(EXIT_SIGNAL_BASE + number);
 }

@@ -8,6 +8,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "../ReeveSpawn/process_tree.h"
 #include "command.h"
 #include "engine_api.h"
 #include "failure.h"
@@ -178,7 +179,7 @@ static noreturn void end_by_sigterm(void) {
   signal(SIGTERM, SIG_DFL);
   raise(SIGTERM);
   engine_pause(0);
-  _exit(128 + SIGTERM);
+  _exit(EXIT_SIGNAL_BASE + SIGTERM);
 }
 
 /// Deletion is the only way to signal a pod. Returns whether the server has accepted it.

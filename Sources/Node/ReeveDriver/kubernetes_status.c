@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <string.h>
 
+#include "../ReeveSpawn/process_tree.h"
 #include "failure.h"
 #include "kubernetes_pod.h"
 #include "kubernetes_scripts.h"
@@ -101,7 +102,7 @@ static const char *disruption(const json_t *pod, bool is_gone) {
 
 int kubernetes_exit_code(const json_t *pod, bool is_stopped, bool is_gone) {
   const json_t *end = container(pod, "state.terminated");
-  if (is_stopped && end == NULL) return 128 + SIGKILL;
+  if (is_stopped && end == NULL) return EXIT_SIGNAL_BASE + SIGKILL;
   const char *cause = is_stopped ? NULL : disruption(pod, is_gone);
   // The kubelet has other words for a machine that runs low.
   if (cause != NULL && (strstr(cause, "ephemeral local storage usage") != NULL || strstr(cause, "local ephemeral storage limit") != NULL)) {
@@ -113,7 +114,7 @@ int kubernetes_exit_code(const json_t *pod, bool is_stopped, bool is_gone) {
   int code = (int)json_integer_value(json_object_get(end, "exitCode"));
   if (is(end, "reason", "OOMKilled")) {
     failure_note(REASON_MEMORY, "the pod exceeded its memory limit (OOMKilled)");
-    return code == 0 ? 128 + SIGKILL : code;
+    return code == 0 ? EXIT_SIGNAL_BASE + SIGKILL : code;
   }
   const char *message = kubernetes_text(end, "message");
   bool is_of_wrapper = has_prefix(message, KUBERNETES_START_FAILURE);

@@ -24,11 +24,11 @@ void relay_request_pauses(void) { command_show_handler(DETACHED_SIGNAL_CARRIER);
 
 void relay_send(int channel, const struct signalfd_siginfo *received) {
   struct relayed_signal relayed = {(int)received->ssi_signo, PURPOSE_NONE, TARGET_NONE};
-  if (received->ssi_code == SI_QUEUE) relayed.purpose = (enum signal_purpose)(received->ssi_int & 0xFF);
-  int carried = received->ssi_int >> 8 & 0xFF;
+  if (received->ssi_code == SI_QUEUE) relayed.purpose = (enum signal_purpose)(uint8_t)received->ssi_int;
+  int carried = (uint8_t)(received->ssi_int >> CARRIED_NUMBER_SHIFT);
   if (relayed.purpose != PURPOSE_NONE && carried != 0) {
     relayed.number = carried;
-    relayed.target = (enum signal_target)(received->ssi_int >> 16);
+    relayed.target = (enum signal_target)(received->ssi_int >> CARRIED_TARGET_SHIFT);
   }
   send(channel, &relayed, sizeof relayed, MSG_NOSIGNAL | MSG_DONTWAIT);
 }

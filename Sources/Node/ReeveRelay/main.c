@@ -7,6 +7,7 @@
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
+#include "../ReeveSpawn/process_tree.h"
 #include "../ReeveSpawn/unix_sockets.h"
 #include "child.h"
 #include "session.h"
@@ -36,7 +37,7 @@ static int hold(char **words) {
   prctl(PR_SET_DUMPABLE, 0);
   signal(WTERMSIG(status), SIG_DFL);
   raise(WTERMSIG(status));
-  return 128 + WTERMSIG(status);
+  return EXIT_SIGNAL_BASE + WTERMSIG(status);
 }
 
 /// Waits for the terminal as long as the client does, because the task's other nodes may start much later.

@@ -222,7 +222,7 @@ static void turn(int signals) {
 
 static void send_exit(void) {
   uint8_t number = WIFSIGNALED(child.status) ? WTERMSIG(child.status) : 0;
-  frame_add(&unsent, FRAME_EXIT, (uint8_t[]){number != 0 ? 128 + number : WEXITSTATUS(child.status), number}, 2);
+  frame_add(&unsent, FRAME_EXIT, (uint8_t[]){number != 0 ? EXIT_SIGNAL_BASE + number : WEXITSTATUS(child.status), number}, 2);
   for (;;) {
     struct pollfd files[] = {{client.from, POLLIN, 0}, {client.to, unsent.length > 0 ? POLLOUT : 0, 0}};
     received.length = 0;

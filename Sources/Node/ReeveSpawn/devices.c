@@ -13,6 +13,8 @@
 #include "files.h"
 
 #define MINOR_BITS 20
+// The lower bits of `access_type` have the type of the device.
+#define ACCESS_SHIFT 16
 
 bool devices_are_equal(const struct devices *first, const struct devices *second) {
   return first->count == second->count && memcmp(first->numbers, second->numbers, first->count * sizeof(uint32_t)) == 0;
@@ -48,7 +50,7 @@ enum { RESULT = BPF_REG_0, REQUEST, ACCESS, NUMBER, MINOR };
 static const struct bpf_insn prologue[] = {
     LOAD(ACCESS, access_type),
     ALLOW_UNLESS(BPF_DEVCG_DEV_CHAR),
-    ALLOW_UNLESS((BPF_DEVCG_ACC_READ | BPF_DEVCG_ACC_WRITE) << 16),
+    ALLOW_UNLESS((BPF_DEVCG_ACC_READ | BPF_DEVCG_ACC_WRITE) << ACCESS_SHIFT),
     LOAD(NUMBER, major),
     LOAD(MINOR, minor),
     {BPF_ALU | BPF_LSH | BPF_K, NUMBER, 0, 0, MINOR_BITS},

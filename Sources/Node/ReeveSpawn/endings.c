@@ -60,10 +60,10 @@ static bool is_term_pending(void) {
   return sigpending(&pending) == 0 && sigismember(&pending, SIGTERM) == 1;
 }
 
-/// Whether an external signal ended the process or one of its children. Shells exit with 128 plus the signal's number.
+/// Whether an external signal ended the process or one of its children.
 static bool shows_signal(int status) {
   int code = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
-  int number = WIFSIGNALED(status) ? WTERMSIG(status) : code > 128 ? code - 128 : 0;
+  int number = WIFSIGNALED(status) ? WTERMSIG(status) : code > EXIT_SIGNAL_BASE ? code - EXIT_SIGNAL_BASE : 0;
   return number == SIGTERM || number == SIGKILL || number == SIGHUP || number == SIGINT;
 }
 

@@ -15,6 +15,7 @@
 #define NEW_NAME "exits.new"
 #define HEADER_SIZE 12
 #define COMPACT_AT (1u << 20)
+#define CRC32_POLYNOMIAL 0xEDB88320u
 
 static int file = -1;
 static off_t size;
@@ -27,12 +28,12 @@ static uint32_t crc32_of(const unsigned char *bytes, size_t count) {
   if (table[1] == 0) {
     for (uint32_t i = 0; i < 256; i++) {
       uint32_t value = i;
-      for (int bit = 0; bit < 8; bit++) value = (value >> 1) ^ (value & 1 ? 0xEDB88320u : 0);
+      for (int bit = 0; bit < 8; bit++) value = (value >> 1) ^ (value & 1 ? CRC32_POLYNOMIAL : 0);
       table[i] = value;
     }
   }
   uint32_t crc = ~0u;
-  for (size_t i = 0; i < count; i++) crc = (crc >> 8) ^ table[(crc ^ bytes[i]) & 0xFF];
+  for (size_t i = 0; i < count; i++) crc = (crc >> 8) ^ table[(uint8_t)(crc ^ bytes[i])];
   return ~crc;
 }
 

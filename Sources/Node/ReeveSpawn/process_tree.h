@@ -26,6 +26,10 @@ enum signal_target { TARGET_NONE, TARGET_COMMAND, TARGET_STEPS, TARGET_ALL };
 // A driver catches this signal if the supervisor can't find its container. It carries SIGSTOP, SIGCONT and SIGTERM in
 // the same way. Real-time signals keep their order, whereas SIGCONT and SIGTSTP would discard each other.
 #define DETACHED_SIGNAL_CARRIER (SIGRTMAX - 1)
+enum { CARRIED_NUMBER_SHIFT = 8, CARRIED_TARGET_SHIFT = 16 };
+
+// Shells report a death by a signal as this exit code plus the signal's number.
+#define EXIT_SIGNAL_BASE 128
 
 // The names of the step server's processes. The second one is that of a member, once it passes signals on.
 #define STEP_NAME "reeve-step"
@@ -283,7 +287,7 @@ static inline bool tree_has_wrapped_handler(const struct process_tree *tree, pid
 /// It is an exit, because the agent saves no checkpoint after a death by a signal.
 static inline int status_after_handler(int wrapper_status) {
   bool died_of_term = WIFSIGNALED(wrapper_status) && WTERMSIG(wrapper_status) == SIGTERM;
-  return died_of_term ? W_EXITCODE(128 + SIGTERM, 0) : wrapper_status;
+  return died_of_term ? W_EXITCODE(EXIT_SIGNAL_BASE + SIGTERM, 0) : wrapper_status;
 }
 
 /// Signals the selected processes that handle the signal.

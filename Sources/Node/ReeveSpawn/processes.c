@@ -147,7 +147,7 @@ static bool signal_detached(const struct task *task, int number, enum signal_pur
   // The driver must run as the agent's user, because any command could take its name to escape a pause.
   snprintf(owner, sizeof owner, "\nUid:\t%u\t", getuid());
   return strstr(status, owner) != NULL && status_has_signals(status, "\nSigCgt:", SIGNAL_BIT(DETACHED_SIGNAL_CARRIER))
-         && sigqueue(task->pid, DETACHED_SIGNAL_CARRIER, (union sigval){.sival_int = purpose | number << 8}) == 0;
+         && sigqueue(task->pid, DETACHED_SIGNAL_CARRIER, (union sigval){.sival_int = purpose | number << CARRIED_NUMBER_SHIFT}) == 0;
 }
 
 void processes_stop(struct task *task) {
@@ -177,7 +177,7 @@ void processes_notify(struct task *task, int number, uint8_t target) {
   if (!launch_has_left(task->launch)) return;
   if (runs_driver(task)) {
     if (target == TARGET_NONE) signal_driver(task, number, PURPOSE_WARNING);
-    else signal_driver(task, USER_SIGNAL_CARRIER, PURPOSE_USER | number << 8 | target << 16);
+    else signal_driver(task, USER_SIGNAL_CARRIER, PURPOSE_USER | number << CARRIED_NUMBER_SHIFT | target << CARRIED_TARGET_SHIFT);
     return;
   }
   select_processes(task);

@@ -253,7 +253,7 @@ void slot_trim(struct slot *slot, uint64_t most) {
 /// Whether the next task can get a directory as it is.
 static bool is_empty(int directory) {
   struct stat found;
-  if (fstat(directory, &found) != 0 || (found.st_mode & 0777) != PRIVATE_MODE || lseek(directory, 0, SEEK_SET) != 0) return false;
+  if (fstat(directory, &found) != 0 || (found.st_mode & ACCESSPERMS) != PRIVATE_MODE || lseek(directory, 0, SEEK_SET) != 0) return false;
   // This has room for `.`, `..` and one entry of any length.
   union {
     struct dirent64 first;

@@ -3,13 +3,16 @@
 
 #include <stdlib.h>
 
-#define BUCKETS 8192u
+#define BUCKET_BITS 13
+#define BUCKETS (1u << BUCKET_BITS)
+// 2^64 divided by the golden ratio, for Fibonacci hashing.
+#define HASH_FACTOR 0x9E3779B97F4A7C15u
 
 struct task_list living, ended;
 static struct task *by_attempt[BUCKETS], *by_pid[BUCKETS];
 
 static struct task **attempt_bucket(uint64_t attempt) {
-  return &by_attempt[(attempt * 0x9E3779B97F4A7C15u) >> 51];
+  return &by_attempt[(attempt * HASH_FACTOR) >> (64 - BUCKET_BITS)];
 }
 
 static struct task **pid_bucket(pid_t pid) { return &by_pid[(uint32_t)pid % BUCKETS]; }

@@ -75,7 +75,7 @@ static bool fork_pmix(void) {
     unsetenv("LD_PRELOAD");
     const char *self = own_program();
     execl(formatted("%.*sreeve-pmix", (int)(basename(self) - self), self), "reeve-pmix", runner.pmix_directory, NULL);
-    _exit(127);
+    _exit(EXIT_NOT_STARTED);
   }
   close(ends[1]);
   runner.pmix = link_open(ends[0], LINK_LOCAL);
@@ -132,7 +132,7 @@ static noreturn void become_rank(const struct rank *rank, const int *files, int 
   signals_reset();
   execute_rank(request.command.items + 1);
   write_all(report, (char *)&(int){errno}, sizeof(int));
-  _exit(127);
+  _exit(EXIT_NOT_STARTED);
 }
 
 /// The runner's end comes first.

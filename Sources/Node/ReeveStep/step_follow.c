@@ -69,7 +69,7 @@ static void fail_for_exit(int rank, const char *suffix) {
 }
 
 static void handle_abort(int rank, int code) {
-  fail_rank(rank, W_EXITCODE(code & 0xff, 0), formatted("called MPI_Abort with %d", code));
+  fail_rank(rank, W_EXITCODE((uint8_t)code, 0), formatted("called MPI_Abort with %d", code));
 }
 
 /// Names a rank that has died without a chance to say why. The other ranks continue.

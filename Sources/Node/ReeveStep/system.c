@@ -10,7 +10,7 @@
 
 // MARK: Ending
 
-int exit_code_of(int status) { return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status); }
+int exit_code_of(int status) { return WIFSIGNALED(status) ? EXIT_SIGNAL_BASE + WTERMSIG(status) : WEXITSTATUS(status); }
 
 noreturn void end_like(int status) {
   if (WIFSIGNALED(status)) {

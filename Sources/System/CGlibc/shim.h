@@ -50,9 +50,10 @@ static inline int open_beneath(int directory, const char *path, int flags) {
   return (int)syscall(SYS_openat2, directory, path, &how, sizeof how);
 }
 
-// Frees a range of a file, which keeps its size. The numbers are FALLOC_FL_PUNCH_HOLE and FALLOC_FL_KEEP_SIZE.
+// Frees a range of a file, which keeps its size.
 static inline int punch_hole(int file, int64_t offset, int64_t count) {
-  return (int)syscall(SYS_fallocate, file, 2 | 1, offset, count);
+  enum { KEEP_SIZE = 1, PUNCH_HOLE = 2 };
+  return (int)syscall(SYS_fallocate, file, PUNCH_HOLE | KEEP_SIZE, offset, count);
 }
 // unistd.h declares this function only with _GNU_SOURCE.
 int syncfs(int file);
