@@ -8,6 +8,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "../ReeveSpawn/process_tree.h"
 #include "command.h"
 #include "engine_api.h"
 #include "failure.h"
@@ -178,7 +179,7 @@ static noreturn void end_by_sigterm(void) {
   signal(SIGTERM, SIG_DFL);
   raise(SIGTERM);
   engine_pause(0);
-  _exit(128 + SIGTERM);
+  _exit(EXIT_SIGNAL_BASE + SIGTERM);
 }
 
 /// Deletion is the only way to signal a pod. Returns whether the server has accepted it.
@@ -256,7 +257,7 @@ static void finish_output(void) {
 static void replace_pod(const char *attempt, const json_t *specification) {
   http_close(&watch);
   http_close(&output);
-  kubernetes_driver.clean(attempt);
+  kubernetes_clean(attempt);
   *version = 0;
   is_gone = false;
   start_limit.deadline_ms = 0;

@@ -1,6 +1,12 @@
 // reeve-spawn: the supervisor, which is the parent of a node's tasks.
 // It outlives the agent, so that the agent can crash or be upgraded without harming a task.
 // It keeps every result until the agent has acknowledged it. protocol.h describes their messages.
+//
+// Its files form layers, from the top. Calls go down, or one way within a layer:
+// 1. requests: main, agent, recovery
+// 2. the life of a task: tasks, endings, signal_queue, processes, usage, guests, ledger, reports
+// 3. its resources: launch, outputs, inputs, slots, namespaces, groups, hierarchy_setup, members, hierarchies
+// 4. the base: guard, held_pipes, exits, table, process_look, files, buffer, log
 #define _GNU_SOURCE
 #include <errno.h>
 #include <getopt.h>
@@ -22,15 +28,16 @@
 #include "endings.h"
 #include "exits.h"
 #include "guard.h"
-#include "hierarchies.h"
+#include "hierarchy_setup.h"
 #include "launch.h"
-#include "ledger.h"
 #include "loans.h"
 #include "log.h"
 #include "namespaces.h"
 #include "outputs.h"
+#include "process_look.h"
 #include "processes.h"
 #include "protocol.h"
+#include "recovery.h"
 #include "senders.h"
 #include "signal_queue.h"
 #include "strays.h"
@@ -123,7 +130,7 @@ static void start(void) {
   guard_stand();
   write_pid();
   hierarchies_prepare(options.needs_devices);
-  ledger_load();
+  recover_tasks();
   victims_follow();
   sigset_t handled;
   sigemptyset(&handled);
@@ -148,7 +155,7 @@ static void start(void) {
 static void take_order_to_end(const struct signalfd_siginfo *signal) {
   static uint32_t last_sender;
   pid_t pid = (pid_t)signal->ssi_pid;
-  enum sender sender = pid != 0 && pid == guard_pid() ? (enum sender)signal->ssi_int : sender_of(pid);
+  enum sender sender = pid != 0 && pid == guard_pid() ? (enum sender)signal->ssi_int : sender_of(pid, guard_pid());
   if (sender == SENDER_TASK) {
     if (signal->ssi_pid != last_sender) note("signal from task ignored signal=%u pid=%u", signal->ssi_signo, signal->ssi_pid);
     last_sender = signal->ssi_pid;
@@ -168,7 +175,7 @@ static void take_signals(void) {
     if (found[i].ssi_signo != SIGCHLD) take_order_to_end(&found[i]);
   }
   endings_signals_read();
-  tasks_reap(&agent_out);
+  endings_reap(&agent_out);
 }
 
 static void take_timer(void) {

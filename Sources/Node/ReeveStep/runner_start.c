@@ -1,16 +1,20 @@
 #define _GNU_SOURCE
+#include "runner_start.h"
+
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 
+#include "../ReeveSpawn/flush.h"
 #include "environment.h"
 #include "gang.h"
 #include "launchers.h"
 #include "network.h"
-#include "runner.h"
 #include "terminal.h"
 
 // Wrapper scripts use the lower descriptors.
 #define PMI_DESCRIPTOR_MIN 10
+
+struct runner runner;
 
 static struct {
   struct words command, pmix;
@@ -71,7 +75,7 @@ static bool fork_pmix(void) {
     unsetenv("LD_PRELOAD");
     const char *self = own_program();
     execl(formatted("%.*sreeve-pmix", (int)(basename(self) - self), self), "reeve-pmix", runner.pmix_directory, NULL);
-    _exit(127);
+    _exit(EXIT_NOT_STARTED);
   }
   close(ends[1]);
   runner.pmix = link_open(ends[0], LINK_LOCAL);
@@ -128,7 +132,7 @@ static noreturn void become_rank(const struct rank *rank, const int *files, int 
   signals_reset();
   execute_rank(request.command.items + 1);
   write_all(report, (char *)&(int){errno}, sizeof(int));
-  _exit(127);
+  _exit(EXIT_NOT_STARTED);
 }
 
 /// The runner's end comes first.
