@@ -47,11 +47,11 @@ extension Reeve_Api_V1_ForecastTime {
   /// The likely time, such as `at about 14:10`. Empty: unknown.
   package func phrase(at now: WallTime) -> String {
     guard !hasLikelyTime else { return phrase(for: likelyTime.wall, at: now) }
-    return clock(notBeforeTime.wall, rounding: .down, at: now).map { "not before \($0)" } ?? ""
+    return clock(notBeforeTime.wall, at: now).map { "probably after \($0)" } ?? ""
   }
 
   private func phrase(for time: WallTime, at now: WallTime) -> String {
-    if let clock = clock(time, rounding: .toNearestOrEven, at: now) { return "at about \(clock)" }
+    if let clock = clock(time, at: now) { return "at about \(clock)" }
     return time.microseconds > now.microseconds + 2_000_000 ? "within a minute" : "now"
   }
 
@@ -80,19 +80,29 @@ extension Reeve_Api_V1_ForecastTime {
     return "\(event) unknown: \(reason)."
   }
 
-  /// The local time, with the date unless it is today. Distant times are coarser. `nil`: it is less than a minute away.
-  private func clock(_ time: WallTime, rounding rule: FloatingPointRoundingRule, at now: WallTime) -> String?
-  {
-    func text(_ seconds: Int, _ format: String) -> String {
-      var (seconds, parts, bytes) = (seconds, tm(), [UInt8](repeating: 0, count: 32))
+  /// The error of a forecast grows with its distance. Each pair has a distance and the rounding up to it, in minutes.
+  private static let precisions = [(15, 1), (120, 5), (720, 15)]
+
+  /// The rounded local time, with the date unless it is today. `nil`: it is less than a minute away.
+  private func clock(_ time: WallTime, at now: WallTime) -> String? {
+    func local(_ seconds: Int) -> tm {
+      var seconds = seconds
+      var parts = tm()
       localtime_r(&seconds, &parts)
+      return parts
+    }
+    func text(_ seconds: Int, _ format: String) -> String {
+      var parts = local(seconds)
+      var bytes = [UInt8](repeating: 0, count: 32)
       let count = strftime(&bytes, bytes.count, format, &parts)
       return String(decoding: bytes[..<count], as: UTF8.self)
     }
-    let (seconds, present) = (Int(time.microseconds / 1_000_000), Int(now.microseconds / 1_000_000))
+    let seconds = Int(time.microseconds / 1_000_000)
+    let present = Int(now.microseconds / 1_000_000)
     guard seconds >= present + 60 else { return nil }
-    let unit = seconds < present + 7_200 ? 60 : seconds < present + 86_400 ? 600 : 3_600
-    let shown = Int((Double(seconds) / Double(unit)).rounded(rule)) * unit
+    let step = 60 * (Self.precisions.first { seconds - present < 60 * $0.0 }?.1 ?? 60)
+    let offset = local(seconds).tm_gmtoff
+    let shown = (seconds + offset + step / 2) / step * step - offset
     return text(shown, text(shown, "%F") == text(present, "%F") ? "%R" : "%R on %F")
   }
 }

@@ -4,16 +4,28 @@ import ReeveModel
 /// The summary of a cluster, for scripts and at the top of `reeve top`.
 package struct OverviewSheet: Sendable {
   private let overview: Reeve_Api_V1_Overview
+  private let usages: [Reeve_Api_V1_NodeUsage]
 
-  package init(_ overview: Reeve_Api_V1_Overview) { self.overview = overview }
+  package init(_ overview: Reeve_Api_V1_Overview, nodes: [Reeve_Api_V1_Node] = []) {
+    self.overview = overview
+    usages = nodes.filter { $0.state == .up && $0.hasUsage }.map(\.usage)
+  }
 
-  /// A summary for people in three lines.
+  /// Empty: no node has measured its load.
+  private var measuredLine: String {
+    guard !usages.isEmpty else { return "" }
+    let cpus = Amounts.cpus(usages.reduce(0) { $0 + $1.cpus }.millis)
+    let memory = Amounts.size(usages.reduce(0) { $0.saturatingAdd($1.memoryBytes) })
+    return "in use    \(cpus) CPUs, \(memory) memory\n"
+  }
+
+  /// A summary for people.
   package var text: String {
     let amounts = overview.occupancy.resources.filter { $0.name != "disk" || $0.reserved > 0 }
     return """
       nodes     \(overview.upNodeCount) of \(overview.nodeCount) up
       reserved  \(amounts.map(\.text).joined(separator: ", "))
-      tasks     \(overview.taskCounts.running) running, \(overview.taskCounts.pending) pending in \
+      \(measuredLine)tasks     \(overview.taskCounts.running) running, \(overview.taskCounts.pending) pending in \
       \(Amounts.count(Int(overview.activeJobCount), "job")), policy \(overview.queueOrder.shown)
 
       """

@@ -44,7 +44,7 @@ async function latestJobs(page) {
 
 // Returns one list of findings for each kind.
 async function findProblems(page, cluster, jobs) {
-  const [{ masters, clusterVersion }, racks, nodes, frameworks, { jobs: stuck }, outdatedNodes] = await Promise.all([
+  const [{ masters, lostAddresses, clusterVersion }, racks, nodes, frameworks, { jobs: stuck }, outdatedNodes] = await Promise.all([
     page.call('ListMasters'),
     page.list('ListRacks'),
     page.list('ListNodes', { states: ['lost', 'suspect', 'unhealthy', 'failing'] }),
@@ -60,7 +60,7 @@ async function findProblems(page, cluster, jobs) {
     nodeFindings(nodes.filter((node) => !brokenRacks.some((rack) => rack.name === node.rack))),
     jobFindings(jobs),
     stuck.map(stuckFinding),
-    masterFindings(cluster, masters),
+    masterFindings(cluster, masters, lostAddresses),
     versionFindings({ master: masters, rack: racks, node: outdatedNodes }),
     upgradeFindings(masters, clusterVersion),
     frameworks.filter(competes).filter(staysBelowShare).map(shareFinding),
@@ -123,7 +123,7 @@ function stuckFinding({ job, explanation }) {
   return { key: title, title, href: path('jobs', job.jobId), cause: sentence(explanation.message) };
 }
 
-function masterFindings({ storeFull, term, leaderStartTime, nodeCount }, masters) {
+function masterFindings({ storeFull, term, leaderStartTime, nodeCount }, masters, lostAddresses) {
   const finding = (title, cause, more) => ({ key: title, title, cause, href: '/cluster', isMinor: true, ...more });
   const behind = ({ address, lag }) => finding(`Standby ${address} is behind`, `It lacks ${count(lag, 'write')}.`);
   const impaired = ({ address, leader, faults }) =>
@@ -134,6 +134,7 @@ function masterFindings({ storeFull, term, leaderStartTime, nodeCount }, masters
     !masters.length && finding("The masters' store doesn't answer", 'Check etcd or the data directory.', { isMinor: false }),
     term > 1 && isRecent(leaderStartTime) && finding(`New leader in term ${term}`, change),
     masters.length === 1 && nodeCount > 1 && finding('No standby', 'If the leader dies, no tasks start until it returns.'),
+    ...lostAddresses.map((address) => finding(`Master ${address} is lost`, 'Start it again.', { isMinor: false })),
     ...masters.filter(({ faults }) => faults?.length).map(impaired),
     ...masters.filter(({ lag }) => lag > lagMax).map(behind),
   ].filter(Boolean);

@@ -17,25 +17,26 @@ export function followForecasts(page, requestOf, receive) {
 }
 
 export function forecastText({ start, end }, isPending) {
-  const first = isPending && start ? sentenceOf('Start', start, limitsCondition) : '';
-  const condition = first.includes(limitsCondition) ? 'in that case' : limitsCondition;
-  return [first, end && (!first || start.likelyTime) && sentenceOf('End', end, condition)].filter(Boolean).join(' ');
+  const first = isPending && start && sentenceOf('Start', start);
+  return [first, end && (!first || start.likelyTime) && sentenceOf('End', end)].filter(Boolean).join(' ');
 }
 
-function sentenceOf(event, forecastTime, condition) {
+function sentenceOf(event, forecastTime) {
   const likely = estimateText(forecastTime);
   if (!likely) return `${event} unknown: ${obstacleText(forecastTime)}.`;
   const late = roundedClock(forecastTime.lateTime);
-  if (!late) return `${event}s ${likely}.`;
+  const isEstimate = roundedClock(forecastTime.likelyTime) !== null;
+  const observed = isEstimate ? `${likely} if run times are as observed` : likely;
+  if (!late) return `${event}s ${observed}.`;
   const limited = `at about ${late}`;
-  const times = limited === likely ? likely : `${likely}, or ${limited}`;
-  return `${event}s ${times} ${condition}.`;
+  const times = limited === likely ? likely : `${observed}, or ${limited}`;
+  return `${event}s ${times} ${limitsCondition}.`;
 }
 
 // The likely time, such as "at about 14:10". `null`: see `obstacleText`.
 export function estimateText({ likelyTime, notBeforeTime }) {
   const time = roundedClock(likelyTime ?? notBeforeTime);
-  if (likelyTime) return time ? `at about ${time}` : 'about now';
+  if (likelyTime) return time ? `at about ${time}` : 'within a minute';
   return time && `probably after ${time}`;
 }
 
@@ -47,10 +48,10 @@ export function obstacleText({ obstacle, blockingTask }) {
   return reasons[obstacle] ?? "the latest forecast doesn't cover it";
 }
 
-// `null`: the time is absent, or less than half a minute away.
+// `null`: the time is absent, or less than a minute away.
 function roundedClock(time) {
   const distance = (Date.parse(time) - Date.now()) / minute;
-  if (!time || distance < 0.5) return null;
+  if (!time || distance < 1) return null;
   const step = minute * precisions.find(([limit]) => distance < limit)[1];
   const midnight = new Date(time).setHours(0, 0, 0, 0);
   return clockMinute(midnight + Math.round((Date.parse(time) - midnight) / step) * step);

@@ -65,8 +65,12 @@ export default async function show(page) {
     if (latest) drawNow(now, latest, rate, usages);
   };
   const largest = async () => {
-    const [running, owners, { occupancy }] = await Promise.all([largestJobs(page), page.list('ListUsers'), page.call('GetOverview')]);
-    drawJobs(jobs, running);
+    const [running, owners, { occupancy }] = await Promise.all([
+      page.call('ListJobs', { orderBy: 'size desc', pageSize: jobsMax }),
+      page.list('ListUsers'),
+      page.call('GetOverview'),
+    ]);
+    drawJobs(jobs, running.jobs);
     drawUsers(users, owners, occupancy);
   };
   const live = async () => {
@@ -74,17 +78,6 @@ export default async function show(page) {
     page.watch({}, { overview: paint });
   };
   await Promise.all([live(), page.every(10, history), page.every(10, measure), page.every(3, largest), watchProblems(page, attention)]);
-}
-
-async function largestJobs(page) {
-  const filter = { states: 'running', recent: true };
-  const { jobs } = await page.call('ListJobs', { ...filter, orderBy: 'size desc', pageSize: jobsMax }).catch(async (error) => {
-    if (error.status !== 400) throw error;
-    // The leader can't order by size, so the number of tasks has to do.
-    const newest = await page.call('ListJobs', { ...filter, pageSize: 100 });
-    return { jobs: newest.jobs.sort((a, b) => b.taskCounts.running - a.taskCounts.running).slice(0, jobsMax) };
-  });
-  return jobs;
 }
 
 function firstStep({ nodeCount, jobCount }) {
@@ -172,10 +165,9 @@ function drawFailures(holder, unsuccessful) {
 const partOf = ({ reserved, total }) => reserved / (total || 1);
 
 // One job or user, with its part of the cluster in the resource of which it has most.
-function largestItem(key, name, { resources, fullest }, busyCpus, note) {
+function largestItem(key, name, { resources, fullest }, note) {
   const { cpus, memory, disk, ...custom } = Object.fromEntries(resources.map(({ name, reserved }) => [name, reserved]));
-  const busy = Number.isFinite(busyCpus) ? `, ${decimal(busyCpus)} in use` : '';
-  const amounts = [count(cpus, 'CPU') + busy, size(memory), ...customTexts(custom)];
+  const amounts = [count(cpus, 'CPU'), size(memory), ...customTexts(custom)];
   const part = h('span', fullness(fullest), meter(partOf(fullest)));
   return h('li', { key }, h('span', name), part, h('small', amounts.join(' · ')), h('small', note));
 }
@@ -185,8 +177,7 @@ function drawJobs(holder, jobs) {
     const title = job.name !== job.jobId && [' ', h('small', named(job.name))];
     const name = [link(job.jobId, 'jobs', job.jobId), title, ' · ', named(job.user)];
     const note = `${doneText(job)} done · ${between(job.createTime)}`;
-    if (job.occupancy) return largestItem(job.jobId, name, job.occupancy, job.busyCpus, note);
-    return h('li', { key: job.jobId }, h('span', name), h('small', `${count(job.taskCounts.running)} running · ${note}`));
+    return largestItem(job.jobId, name, job.occupancy, note);
   };
   draw(
     holder,
@@ -206,7 +197,7 @@ function drawUsers(holder, users, cluster) {
   const active = users.filter(({ share }) => share.actual > 0).sort((a, b) => b.share.actual - a.share.actual);
   const item = (user) => {
     const name = link(user.name, 'jobs', { user: user.name });
-    return largestItem(user.name, name, occupancyOf(user, cluster), null, `${count(user.pendingTaskCount)} pending`);
+    return largestItem(user.name, name, occupancyOf(user, cluster), `${count(user.pendingTaskCount)} pending`);
   };
   draw(
     holder,

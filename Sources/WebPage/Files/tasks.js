@@ -65,6 +65,7 @@ export function frameworkTaskActions(tasks, done) {
 export function endingOf(task) {
   if (task.exitCode && task.reason === 'exit-code') return `exit code ${task.exitCode}`;
   if (task.signal && task.reason === 'signal') return `signal ${task.signal}`;
+  if (task.state === 'pending') return task.pendingReason;
   return hasEnded(task) && task.reason ? reasonText(task.reason) : '–';
 }
 

@@ -203,4 +203,4 @@ def test_a_million_tasks_and_a_fail_over_get_a_bounded_answer(cluster):
         before, answer = cpu_ticks(), pool.submit(forecast, cluster, "--after many")
         wait_for("the forecast", lambda: cpu_ticks() > before + 20)
         os.kill(leader, signal.SIGKILL)
-        assert answer.result().startswith("Starts not before")
+        assert answer.result().startswith("Starts probably after")

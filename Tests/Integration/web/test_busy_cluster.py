@@ -74,10 +74,13 @@ def test_the_queue_has_a_start_and_a_reason_for_each_job(browser):
 @pytest.mark.parametrize(
     ("minutes", "sentence"),
     [
-        ({"likelyTime": 0.2}, "Starts about now."),
-        ({"likelyTime": 3.4}, "Starts at about 08:03."),
+        ({"likelyTime": 0.2}, "Starts within a minute."),
+        ({"likelyTime": 3.4}, "Starts at about 08:03 if run times are as observed."),
         ({"likelyTime": 42, "lateTime": 42.1}, "Starts at about 08:40 if all tasks use their time limits."),
-        ({"likelyTime": 200, "lateTime": 800}, "Starts at about 11:15, or at about 21:00 if all tasks use their time limits."),
+        (
+            {"likelyTime": 200, "lateTime": 800},
+            "Starts at about 11:15 if run times are as observed, or at about 21:00 if all tasks use their time limits.",
+        ),
         ({"notBeforeTime": 61}, "Starts probably after 09:00."),
         ({"notBeforeTime": -5}, "Start unknown: the latest forecast doesn't cover it."),
     ],

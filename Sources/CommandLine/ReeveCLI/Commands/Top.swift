@@ -15,7 +15,7 @@ struct Top: Command {
         reeve top         Update the display until you press Ctrl-C
         reeve top --once  Print it once
 
-      You see the reserved resources, the jobs that hold most of them, and then the newest other ones.
+      You see the reserved and the measured resources, the jobs that hold most of them, and then the newest other ones.
       """
   )
 
@@ -50,7 +50,7 @@ struct Top: Command {
     let numbers = Set(largest.map(\.number))
     let jobs =
       largest + (try await client.jobs(unfinished, limit: limit)).filter { !numbers.contains($0.number) }
-    StandardOutput.write(OverviewSheet(overview).text + "\n")
+    StandardOutput.write(OverviewSheet(overview, nodes: try await client.nodes()).text + "\n")
     let output = ListOutput<JobRow>(.table)
     output.page(JobRow.rows(of: Array(jobs.prefix(limit)), for: client.connection.user, .table))
     output.end()

@@ -46,7 +46,7 @@ extension UserCall {
         let newer = try await sharedForecast(of: missing, withSteps: request.includeSteps, after: begin).1
         found.merge(newer) { $1 }
       } catch let refusal as Refusal where refusal.code == .rateLimited && !found.isEmpty {
-        // A list of a busy cluster always has new jobs. They get "not before".
+        // A list of a busy cluster always has new jobs. They get no time.
       }
     }
     var messages = selectors.map { found[$0] ?? forecast.message(for: nil) }
