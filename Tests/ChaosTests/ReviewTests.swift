@@ -28,7 +28,8 @@ import Testing
     var spec = JobSpec(id: "a")
     spec.templates = [TaskTemplate(command: ["true"])]
     for name in ["t0", "t1"] { spec.append(name: name, template: 0, arguments: ["1"], after: []) }
-    let (first, second) = ([TaskRange(first: TaskNumber(1), count: 1)], TaskNumber(2))
+    let first = [TaskRange(first: TaskNumber(1), count: 1)]
+    let second = TaskNumber(2)
     func id(_ n: UInt64) -> AttemptID { AttemptID(term: Term(1), number: n) }
     var entries = Record.entries(spec).prefix(4).map(\.entry) + [JournalEntry.held(first)]
     for n in 1...losses {

@@ -13,12 +13,17 @@ extension ClusterTests.ParallelTests {
       var reason: String
 
       init(_ options: String..., command: [String], status: Int, _ reason: String = "") {
-        (self.options, self.command, self.status, self.reason) = (options, command, status, reason)
+        self.options = options
+        self.command = command
+        self.status = status
+        self.reason = reason
       }
 
       init(_ options: String..., script: String, status: Int, _ reason: String = "") {
-        (self.options, command) = (options, ["bash", "-c", script])
-        (self.status, self.reason) = (status, reason)
+        self.options = options
+        command = ["bash", "-c", script]
+        self.status = status
+        self.reason = reason
       }
     }
 

@@ -47,7 +47,8 @@ extension ClusterTests.ParallelTests {
 
       /// Verb and name of each process that dies in this round.
       func roles(_ round: Int) -> [(String, String?)] {
-        let (rack, node) = ("rack-\(round % 2)", "node-\(round % 4)")
+        let rack = "rack-\(round % 2)"
+        let node = "node-\(round % 4)"
         return switch self {
         case .master: [("master", nil)]
         case .rack: [("rack", rack)]
@@ -122,7 +123,8 @@ extension ClusterTests.ParallelTests {
         let options = ["--id", "one", "--output", "made", "--", "sh", "-c", script]
         #expect(try await cluster.reeve(["submit"] + options).status == 0)
         try await waitUntil("it has begun") { try await cluster.reeve("logs", "one").stdout == "begun\n" }
-        let (rack, agent) = (try cluster.pid("rack"), try cluster.pid("agent"))
+        let rack = try cluster.pid("rack")
+        let agent = try cluster.pid("agent")
         kill(rack, SIGSTOP)
         _ = try cluster.write("", to: "go")
         try await waitUntil("its files have moved") {
@@ -197,7 +199,8 @@ extension ClusterTests.ParallelTests {
         try await cluster.killRole("master")
         try await cluster.killRole("agent", node)
         _ = try cluster.write("", to: "go")
-        let (ran, waited) = (try await run.end(), try await wait.end())
+        let ran = try await run.end()
+        let waited = try await wait.end()
         #expect(ran.status == 5 && ran.stdout == "one\ntwo\n", "\(ran)")
         #expect(waited.status == 5, "\(waited)")
       }

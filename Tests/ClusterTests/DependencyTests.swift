@@ -18,7 +18,8 @@ extension ClusterTests.ParallelTests {
         let byName = Dictionary(uniqueKeysWithValues: tasks.map { ($0.name, $0) })
         for task in job.tasks {
           for dependency in task.after {
-            let (ended, started) = (try #require(byName[dependency]?.ended), byName[task.id]?.started)
+            let ended = try #require(byName[dependency]?.ended)
+            let started = byName[task.id]?.started
             #expect(ended <= (started ?? ""), "\(dependency) before \(task.id)")
           }
         }

@@ -21,7 +21,8 @@ private struct EchoService: RegistrableRPCService {
       serializer: ProtobufSerializer<Bytes>()
     ) { request, context in
       StreamingServerResponse { _ in
-        let (stream, outbox) = (context.directStream(), Outbox<Bytes>())
+        let stream = context.directStream()
+        let outbox = Outbox<Bytes>()
         let writer = Task { try await pump(outbox) { try await stream.write($0) { $0 } } }
         let error = await #expect(throws: Refusal.self) {
           try await stream.read(request.messages) { message in
@@ -63,7 +64,8 @@ extension ClusterTests.ParallelTests {
 
     /// Keeps three messages under way, so that the readers are sometimes idle and sometimes behind.
     private func echo(_ sizes: [Int], on channel: Channel) async throws -> [Int] {
-      let (outbox, stream) = (Outbox<Int>(), LatestValue<DirectStream>())
+      let outbox = Outbox<Int>()
+      let stream = LatestValue<DirectStream>()
       for size in sizes.prefix(3) { outbox.post(size) }
       // The server must ignore this header. Otherwise a client could take over another stream.
       let request = StreamingClientRequest<Bytes>(metadata: ["reeve-stream": "0"]) { writer in

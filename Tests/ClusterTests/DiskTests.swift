@@ -11,7 +11,8 @@ extension ClusterTests.ParallelTests {
   )
   struct DiskTests {
     /// The first segment takes 4 MiB. The rest is too small for another one.
-    private static let (small, large) = ("size=7m", "size=64m")
+    private static let small = "size=7m"
+    private static let large = "size=64m"
 
     @Test func `new jobs are refused and running tasks can end until there is space again`() async throws {
       try await TemporaryCluster.prepare(nodes: 1, cpus: 4) { cluster in

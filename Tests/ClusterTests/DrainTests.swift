@@ -13,7 +13,8 @@ extension ClusterTests.ParallelTests {
         let names = try await cluster.reeve("nodes", "list", "-o", "name").stdout.split(separator: "\n").map(
           String.init
         )
-        let (first, second) = (names[0], names[1])
+        let first = names[0]
+        let second = names[1]
         let file = "\(cluster.directory)/go"
         let script =
           "echo $REEVE_NODE >> \(cluster.directory)/ran; while [ ! -e \(file) ]; do sleep 0.1; done"

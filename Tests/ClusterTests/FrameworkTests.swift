@@ -104,13 +104,13 @@ extension ClusterTests.ParallelTests {
       try await TemporaryCluster.prepare(nodes: 1, cpus: 2) { cluster in
         try await cluster.start(["--driver", "toy=\(try ToyDriver.install(in: cluster))"])
         try await Framework.with(cluster.framework("boxed")) { framework in
-          var (offers, updates) = (
-            framework.offers.makeAsyncIterator(), framework.updates.makeAsyncIterator()
-          )
+          var offers = framework.offers.makeAsyncIterator()
+          var updates = framework.updates.makeAsyncIterator()
           let slot = Resources(cpus: 1)
           for (driver, attribute) in [("toy", "driver"), ("", "images")] {
             var task = TaskSpec(id: attribute, command: ["echo", "inside"], resources: slot)
-            (task.image, task.driver) = ("app", driver)
+            task.image = "app"
+            task.driver = driver
             try await framework.demand([Demand(resources: slot, count: 1)])
             let anywhere = try #require(await offers.next())
             let error = await #expect(throws: ClusterError.self) {
@@ -119,7 +119,8 @@ extension ClusterTests.ParallelTests {
             #expect(error?.field == "accept.tasks[0].\(driver.isEmpty ? "image" : "driver")")
 
             var demand = Demand(resources: slot, count: 1)
-            (demand.image, demand.driver) = (task.image, driver)
+            demand.image = task.image
+            demand.driver = driver
             try await framework.demand([demand])
             try await framework.accept(try #require(await offers.next()), [task])
             var update = TaskUpdate()
@@ -160,9 +161,9 @@ extension ClusterTests.ParallelTests {
           }
           let nodes = try await framework.locate(["made:f"]).flatMap(\.nodes)
           var demand = Demand(resources: Resources(cpus: 2), gpus: 1, count: 1)
-          (demand.customResources, demand.inputs, demand.preferenceTimeout.seconds) = (
-            ["port": 2], ["made:f"], 600
-          )
+          demand.customResources = ["port": 2]
+          demand.inputs = ["made:f"]
+          demand.preferenceTimeout.seconds = 600
           try await framework.demand([demand])
           let task = TaskSpec(id: "w", command: ["sh", "-c", "echo $REEVE_CPUS $REEVE_PORT; exec sleep 600"])
           var offer = Offer()
@@ -183,7 +184,13 @@ extension ClusterTests.ParallelTests {
           let inverse = try #require(await inverseOffers.next()?.first)
           #expect(inverse.taskIds == ["w"] && inverse.reason == .drain && !inverse.hasTimeLeft)
           try await framework.kill(inverse.taskIds)
-          try await framework.setProgress(.with { ($0.unit, $0.total, $0.completed) = ("calls", 7, 7) })
+          try await framework.setProgress(
+            .with {
+              $0.unit = "calls"
+              $0.total = 7
+              $0.completed = 7
+            }
+          )
           try await framework.tearDown()
           return job
         }

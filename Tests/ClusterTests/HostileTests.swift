@@ -131,25 +131,41 @@ extension ClusterTests.ParallelTests {
         let most: UInt64 = 1 << 62 - 1
         var report = Reeve_V1_RackReport()
         report.countedIn = most
-        (report.waiting.attempts, report.waiting.tasks) = ([.max, .max], [most, 0])
-        (report.returned.attempts, report.returned.tasks) = ([.max, 0], [most, most])
-        (report.lost.attempts, report.lost.tasks, report.lost.nodes) = ([.max], [most], [.max])
-        (report.running.attempts, report.running.tasks) = ([.max, .max], [most, most])
-        (report.running.nodes, report.running.startedMicros) = ([.max, 0], [0, 1 << 57])
-        (report.ends.attempts, report.ends.tasks, report.ends.nodes) = ([.max], [most], [.max])
-        (report.ends.reasons, report.ends.statuses) = ([0], [.min])
-        (report.ends.startedMicros, report.ends.endedMicros) = ([1 << 57], [0])
+        report.waiting.attempts = [.max, .max]
+        report.waiting.tasks = [most, 0]
+        report.returned.attempts = [.max, 0]
+        report.returned.tasks = [most, most]
+        report.lost.attempts = [.max]
+        report.lost.tasks = [most]
+        report.lost.nodes = [.max]
+        report.running.attempts = [.max, .max]
+        report.running.tasks = [most, most]
+        report.running.nodes = [.max, 0]
+        report.running.startedMicros = [0, 1 << 57]
+        report.ends.attempts = [.max]
+        report.ends.tasks = [most]
+        report.ends.nodes = [.max]
+        report.ends.reasons = [0]
+        report.ends.statuses = [.min]
+        report.ends.startedMicros = [1 << 57]
+        report.ends.endedMicros = [0]
         var node = NodeOffer(node: NodeNumber(.max), free: .zero, occupants: .max)
-        (node.free.memory, node.extras.wholeGPUs) = (-1 << 58, .max)
+        node.free.memory = -1 << 58
+        node.extras.wholeGPUs = .max
         node.profile = NodeProfile(name: "", total: .zero)
         let backlog = RackOffer.ShapeBacklog(shape: ShapeNumber(.max), count: .max)
         report.offer = Reeve_V1_RackOffer(RackOffer(nodes: [node, node], backlog: [backlog, backlog]))
-        (report.offer.roles, report.offer.lowestPriorities) = ([.max], [.min])
+        report.offer.roles = [.max]
+        report.offer.lowestPriorities = [.min]
         var state = Reeve_V1_NodeState()
-        (state.number, state.state, state.running) = (.max, "up", .max)
+        state.number = .max
+        state.state = "up"
+        state.running = .max
         report.nodes = [state, state]
-        var (statement, difference) = (Reeve_V1_RackUp(), Reeve_V1_RackUp())
-        (statement.statement, difference.report) = (report, report)
+        var statement = Reeve_V1_RackUp()
+        var difference = Reeve_V1_RackUp()
+        statement.statement = report
+        difference.report = report
         let messages = [hello, statement, difference, difference]
         try await API.run(cluster) { try await $0.open(rack: messages) }
         try await works(cluster, pids)
@@ -168,7 +184,8 @@ extension ClusterTests.ParallelTests {
               as: cluster.certificate(ProcessName(.node, "n"))
             ) { client in
               var request = Reeve_V1_LocateRequest()
-              (request.node, request.rack) = (node, rack)
+              request.node = node
+              request.rack = rack
               _ = try await Reeve_V1_Directory.Client(wrapping: client).locate(request)
             }
           }

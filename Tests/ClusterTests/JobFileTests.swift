@@ -9,7 +9,9 @@ extension ClusterTests.ParallelTests {
       var words: [String]
 
       init(_ text: String, _ status: Int32 = 3, _ words: String...) {
-        (self.text, self.status, self.words) = (text, status, words)
+        self.text = text
+        self.status = status
+        self.words = words
       }
 
       /// A task with this field.

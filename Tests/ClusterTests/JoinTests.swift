@@ -97,8 +97,10 @@ extension ClusterTests.ParallelTests {
         try await withGRPC(try API.port(cluster.address)) { channel in
           let access = Reeve_V1_Access.Client(wrapping: channel)
           var request = Reeve_V1_JoinRequest()
-          (request.invitation, request.secret) = (invitation.id, invitation.secret)
-          (request.node, request.publicKey) = ("node-0", Data(ProcessKey().publicBytes))
+          request.invitation = invitation.id
+          request.secret = invitation.secret
+          request.node = "node-0"
+          request.publicKey = Data(ProcessKey().publicBytes)
           let taken = await #expect(throws: RPCError.self) { try await access.join(request) }
           #expect(taken?.message.contains("already exists") == true)
           // The second request is one whose first answer was lost.
@@ -112,13 +114,16 @@ extension ClusterTests.ParallelTests {
     @Test func `a joined node renews its certificate, but only for its own key`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let invitation = try Invitation(parsing: try await invite(cluster))
-        let (key, port) = (ProcessKey(), try API.port(cluster.address))
+        let key = ProcessKey()
+        let port = try API.port(cluster.address)
         var certificate = try cluster.certificate(ProcessName(.node, "replaced"))
         certificate.key = key.privateBytes
         certificate.bytes = try await withGRPC(port) { channel in
           var request = Reeve_V1_JoinRequest()
-          (request.invitation, request.secret) = (invitation.id, invitation.secret)
-          (request.node, request.publicKey) = ("guest", Data(key.publicBytes))
+          request.invitation = invitation.id
+          request.secret = invitation.secret
+          request.node = "guest"
+          request.publicKey = Data(key.publicBytes)
           return Array(try await Reeve_V1_Access.Client(wrapping: channel).join(request).certificate)
         }
         let first = try invitation.authority.verify(certificate.bytes)
@@ -141,16 +146,26 @@ extension ClusterTests.ParallelTests {
             try await directory.locate(.with { $0.node = "node-0" })
           }
           let sought = await #expect(throws: RPCError.self) {
-            try await directory.findHolders(.with { ($0.node, $0.cluster) = ("node-0", api.cluster) })
+            try await directory.findHolders(
+              .with {
+                $0.node = "node-0"
+                $0.cluster = api.cluster
+              }
+            )
           }
           #expect(located?.code == .permissionDenied && sought?.code == .permissionDenied)
           let own = try await directory.locate(.with { $0.node = "x" })
           for (name, number) in [("x", UInt32(1)), ("x", 97), ("x", 98), ("invented", own.node)] {
             var up = Reeve_V1_NodeUp()
             up.statement = .with {
-              ($0.cluster, $0.rack, $0.ticket) = (api.cluster, own.rack, own.ticket)
-              ($0.node, $0.name, $0.address) = (number, name, "127.0.0.1:1")
-              ($0.total.cpuMillis, $0.total.memory) = (1_000, 1 << 50)
+              $0.cluster = api.cluster
+              $0.rack = own.rack
+              $0.ticket = own.ticket
+              $0.node = number
+              $0.name = name
+              $0.address = "127.0.0.1:1"
+              $0.total.cpuMillis = 1_000
+              $0.total.memory = 1 << 50
             }
             let error = await #expect(throws: RPCError.self) { try await api.open(node: up) }
             #expect(error?.code == .permissionDenied, "\(name) \(number): \(error?.message ?? "")")

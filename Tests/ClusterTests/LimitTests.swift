@@ -85,7 +85,8 @@ extension ClusterTests.ParallelTests {
         let truth = ended.stdout.split(whereSeparator: \.isWhitespace).compactMap { Double($0) }
         try #require(truth.count == 2, "\(ended)")
         let shown = try await cluster.reeve("show", "known/python3", "--json").stdout
-        let (cpu, memory) = (try number("cpuSeconds", in: shown), try number("memoryPeak", in: shown))
+        let cpu = try number("cpuSeconds", in: shown)
+        let memory = try number("memoryPeak", in: shown)
         #expect(abs(cpu / truth[0] - 1) < 0.02, "\(cpu) s of cpu time, and not \(truth[0])")
         #expect(abs(memory / truth[1] - 1) < 0.05, "\(memory) bytes, and not \(truth[1])")
       }

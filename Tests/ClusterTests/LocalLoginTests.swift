@@ -96,7 +96,8 @@ extension ClusterTests.ParallelTests {
         try await waitUntil("the task runs") { cluster.text("attempt").hasSuffix("\n") }
         let words = cluster.text("attempt").split(whereSeparator: \.isWhitespace).map(String.init)
         var request = Reeve_V1_LoginTaskRequest()
-        (request.job, request.task) = ("far", words[1])
+        request.job = "far"
+        request.task = words[1]
         request.attempt = try #require(AttemptID(text: words[0])).rawValue
         func login(as node: String) async throws -> String {
           let certificate = try cluster.certificate(ProcessName(.node, node))

@@ -19,7 +19,10 @@ extension ClusterTests.ParallelTests {
     }
 
     private func shell(_ command: String, id: String = "") -> Reeve_Api_V1_TaskSpec {
-      .with { ($0.taskID, $0.shellCommand) = (id, command) }
+      .with {
+        $0.taskID = id
+        $0.shellCommand = command
+      }
     }
 
     @Test func `jobs are submitted, followed and changed`() async throws {
@@ -75,7 +78,13 @@ extension ClusterTests.ParallelTests {
 
     private func runShortJobs(_ client: ClusterClient) async throws {
       let waiting = Task {
-        try await client.run(.with { ($0.tasks, $0.hold) = ([shell("true")], true) }, id: "held")
+        try await client.run(
+          .with {
+            $0.tasks = [shell("true")]
+            $0.hold = true
+          },
+          id: "held"
+        )
       }
       #expect(try await client.run(.with { $0.tasks = [shell("test $LANG = C")] }).state == .completed)
       #expect(try await client.run(.with { $0.tasks = [shell("false")] }, id: "short").state == .failed)
@@ -96,7 +105,8 @@ extension ClusterTests.ParallelTests {
       let file = "open: true\ntasks: [{id: first, command: 'echo 1 > one', outputs: [one]}]"
       try #require(try await client.submit(jobFile: file, id: "flow").open)
       var second = shell("echo 2 > two", id: "second")
-      (second.outputs, second.dependencies) = (["two"], [.with { $0.taskID = "first" }])
+      second.outputs = ["two"]
+      second.dependencies = [.with { $0.taskID = "first" }]
       #expect(try await client.add([second], to: "flow") == ["second"])
       try await client.close(job: "flow")
       let completed = Mutex(Set<String>())
@@ -110,7 +120,10 @@ extension ClusterTests.ParallelTests {
     private func listLargeJobWithOutage(_ client: ClusterClient) async throws {
       let listed = Mutex<[String]>([])
       let isInterrupted = Atomic(false)
-      let request = Reeve_Api_V1_ListTasksRequest.with { ($0.jobID, $0.pageSize) = ("large", 1_000) }
+      let request = Reeve_Api_V1_ListTasksRequest.with {
+        $0.jobID = "large"
+        $0.pageSize = 1_000
+      }
       try await client.tasks(request) { tasks in
         if listed.withLock({ !$0.isEmpty }), !isInterrupted.exchange(true, ordering: .relaxed) {
           throw RPCError(code: .unavailable, message: "the connection was lost")
@@ -122,7 +135,8 @@ extension ClusterTests.ParallelTests {
     }
 
     private func copyFiles(_ client: ClusterClient, _ cluster: TemporaryCluster) async throws {
-      let (project, copy) = ("\(cluster.directory)/project", "\(cluster.directory)/copy")
+      let project = "\(cluster.directory)/project"
+      let copy = "\(cluster.directory)/copy"
       try FileManager.default.createDirectory(atPath: project, withIntermediateDirectories: true)
       let text = String(repeating: "line\n", count: 300_000)
       _ = try cluster.write(text, to: "project/in")
@@ -148,7 +162,8 @@ extension ClusterTests.ParallelTests {
 
     private func changeLargeJob(_ client: ClusterClient) async throws {
       let spec = Reeve_Api_V1_JobSpec.with {
-        ($0.tasks, $0.hold) = ((0..<2_500).map { shell("echo \($0)") }, true)
+        $0.tasks = (0..<2_500).map { shell("echo \($0)") }
+        $0.hold = true
       }
       #expect(try await client.submit(spec, id: "large").taskCounts.total == 2_500)
       try await client.setPriority(5, of: "large")

@@ -134,7 +134,8 @@ extension ClusterTests.ParallelTests {
           let user = UserToken(caller: Caller(user: "ada", access: .user), expires: expires)
           return try LoginIssuer(token).login(user, at: [try Address(parsing: cluster.address)]).text
         }
-        let (own, other) = (try Token.read(cluster.token), Token(text: String(repeating: "f", count: 64)))
+        let own = try Token.read(cluster.token)
+        let other = Token(text: String(repeating: "f", count: 64))
         let later = WallTime.machine.wholeSeconds + 3_600
         for (text, problem) in [
           (String(try login(of: own, expires: later).dropLast(100)), "incomplete"),

@@ -53,17 +53,15 @@ extension ClusterTests.ParallelTests {
 
     @Test func `each kind of client can call only its own methods`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
-        let (ports, token) = (try await cluster.ports(), cluster.lines("data/token").first)
-        let (node, rack) = (
-          try cluster.certificate(ProcessName(.node, "node-0")), try cluster.certificate(.rack)
-        )
+        let ports = try await cluster.ports()
+        let token = cluster.lines("data/token").first
+        let node = try cluster.certificate(ProcessName(.node, "node-0"))
+        let rack = try cluster.certificate(.rack)
         let ofUsers =
           Reeve_V1_Scheduler.Method.descriptors + Reeve_Api_V1_ClusterService.Method.descriptors
           + Reeve_Api_V1_FrameworkService.Method.descriptors
-        let (ofRacks, ofNodes) = (
-          Reeve_V1_RackSession.Method.descriptors,
-          Reeve_V1_Directory.Method.descriptors + MethodDescriptor.peerMethods
-        )
+        let ofRacks = Reeve_V1_RackSession.Method.descriptors
+        let ofNodes = Reeve_V1_Directory.Method.descriptors + MethodDescriptor.peerMethods
         for method in ofUsers + ofRacks { _ = try await failure(method, ports[0], as: node) }
         for method in ofUsers + ofNodes { _ = try await failure(method, ports[0], as: rack) }
         for method in ofRacks + ofNodes { _ = try await failure(method, ports[0], token: token) }
@@ -82,7 +80,8 @@ extension ClusterTests.ParallelTests {
 
     @Test func `a foreign certificate and a clock that is a week ahead get their reason`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
-        let (port, method) = (try API.port(cluster.address), Reeve_V1_RackSession.Method.Open.descriptor)
+        let port = try API.port(cluster.address)
+        let method = Reeve_V1_RackSession.Method.Open.descriptor
         let foreign = try TestCertificate(.rack, of: Token(text: String(repeating: "f", count: 64)))
         #expect(try await failure(method, port, as: foreign).contains("another cluster"))
         let early = try cluster.certificate(

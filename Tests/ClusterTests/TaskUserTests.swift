@@ -80,7 +80,8 @@ extension ClusterTests.ParallelTests {
     @Test func `a task that can't get its account waits, and says the next step`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         chmod(cluster.directory, 0o755)
-        let (closed, program) = ("\(cluster.directory)/closed", try Built.reeve())
+        let closed = "\(cluster.directory)/closed"
+        let program = try Built.reeve()
         #expect(mkdir(closed, 0o700) == 0)
         let agent = try cluster.program(
           program,

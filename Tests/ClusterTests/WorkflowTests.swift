@@ -55,7 +55,8 @@ extension ClusterTests.ParallelTests {
       for (name, parents) in parents {
         for parent in parents {
           // Times have a fixed form with milliseconds, so they can be compared as text.
-          let (ended, started) = (byName[parent]?.ended ?? "?", byName[name]?.started ?? "")
+          let ended = byName[parent]?.ended ?? "?"
+          let started = byName[name]?.started ?? ""
           if ended > started { early.append("\(name) at \(started), \(parent) at \(ended)") }
         }
       }

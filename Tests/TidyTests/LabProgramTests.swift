@@ -5,7 +5,8 @@ import Testing
 @Suite("The program reeve-lab") struct LabProgramTests {
   @Test(arguments: ["bench", "simulate"])
   func `both ways to ask for help print the same`(verb: String) throws {
-    let (asked, option) = (try Program.run(["help", verb]), try Program.run([verb, "--help"]))
+    let asked = try Program.run(["help", verb])
+    let option = try Program.run([verb, "--help"])
     #expect(asked.status == 0 && !asked.output.isEmpty && asked.output == option.output)
   }
 

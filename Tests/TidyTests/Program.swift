@@ -64,7 +64,8 @@ enum Program {
     process.standardError = try FileHandle(forWritingTo: files[2])
     // Threads of the concurrency runtime block most signals, and the program would inherit that. A shell could
     // then wait forever for its children.
-    var (none, own) = (sigset_t(), sigset_t())
+    var none = sigset_t()
+    var own = sigset_t()
     sigemptyset(&none)
     pthread_sigmask(SIG_SETMASK, &none, &own)
     defer { pthread_sigmask(SIG_SETMASK, &own, nil) }

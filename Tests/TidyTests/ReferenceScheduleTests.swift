@@ -21,7 +21,8 @@ struct ReferenceScheduleTests {
 
   @Test(arguments: logs) func `the mean wait is within 2 % of the reference`(log: String) throws {
     let file = "traces/\(log).swf.gz"
-    let (names, limit) = (Self.policies.joined(separator: ","), ["--max-jobs", "1000"])
+    let names = Self.policies.joined(separator: ",")
+    let limit = ["--max-jobs", "1000"]
     let expected = try Self.reference(file, limit + ["--policies", names])
     let runs = try Self.simulate(file, limit + ["--policy", names])
     #expect(runs.map { $0["policy"] as? String } == Self.policies)
@@ -39,7 +40,8 @@ struct ReferenceScheduleTests {
     log: String,
     nodes: Int
   ) throws {
-    let (file, limit) = ("traces/\(log).swf.gz", ["--max-jobs", "500"])
+    let file = "traces/\(log).swf.gz"
+    let limit = ["--max-jobs", "500"]
     let expected =
       try Self.reference(file, limit + ["--policies", "easy"])["policies"] as? [String: [String: Any]]
     let reference = try #require(expected?["easy"]?["mean_wait_s"] as? Double)

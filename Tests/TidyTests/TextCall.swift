@@ -54,7 +54,9 @@ private struct ArgumentScanner {
       case "(", "[", "{":
         _ = self.texts()
         code += "()"
-      case ",": (code, label) = ("", "")
+      case ",":
+        code = ""
+        label = ""
       case ":" where !code.isEmpty && code.allSatisfy(\.isLetter) && label.isEmpty: (code, label) = ("", code)
       default: if !character.isWhitespace { code.append(character) }
       }

@@ -47,7 +47,8 @@ import Testing
   }
 
   @Test func `each public declaration has a docstring, which names its errors`() throws {
-    var (count, throwingCount) = (0, 0)
+    var count = 0
+    var throwingCount = 0
     for file in try SourceTree.files(["swift"]) where !file.isTest {
       for (number, line) in file.lines(with: ["public "]) {
         guard line.contains(/^ *(?:[@\w]+ )*public (?!import)/) else { continue }

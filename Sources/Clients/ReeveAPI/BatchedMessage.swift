@@ -25,7 +25,8 @@ extension BatchedMessage {
   ///   and sending don't encode it twice.
   package static func batches(of messages: [Self]) throws -> [Self] {
     guard messages.count > 1 else { return messages }
-    var (batches, content) = ([Self](), [UInt8]())
+    var batches = [Self]()
+    var content = [UInt8]()
     for message in messages {
       let bytes: [UInt8] = try message.serializedBytes()
       if !content.isEmpty, content.count + bytes.count > batchBytesMax {

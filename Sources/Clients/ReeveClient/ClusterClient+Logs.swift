@@ -95,7 +95,8 @@ private final class DeliveredOutput: Sendable {
     state.withLock { state in
       if state.attempt != reply.attemptID {
         if !state.attempt.isEmpty { state.ends = [0, 0] }
-        (state.attempt, state.sizes) = (reply.attemptID, [0, 0])
+        state.attempt = reply.attemptID
+        state.sizes = [0, 0]
       }
       let stream = reply.stream == .stderr ? 1 : 0
       let deliveredEnd = state.ends[stream] ?? reply.offset

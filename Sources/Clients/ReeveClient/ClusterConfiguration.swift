@@ -30,7 +30,8 @@ package struct ClusterConfiguration: Sendable {
   /// - Throws: `invalid` with the line of a mistake, or if the file exists and can't be read.
   package init(environment: (String) -> String? = ClusterAddress.variable) throws(Refusal) {
     path = ClusterAddress.configurationDirectory(environment: environment) + "/config.yaml"
-    let (source, home) = (try Self.bytes(of: path), environment("HOME") ?? "")
+    let source = try Self.bytes(of: path)
+    let home = environment("HOME") ?? ""
     do throws(Refusal) {
       let file = try YAMLParser.parseSettings(source)
       for (key, value) in try file.settings(in: 0) {
@@ -93,7 +94,8 @@ package struct ClusterConfiguration: Sendable {
       throw unreadable()
     }
     defer { fclose(file) }
-    var (bytes, chunk) = ([UInt8](), [UInt8](repeating: 0, count: 4_096))
+    var bytes = [UInt8]()
+    var chunk = [UInt8](repeating: 0, count: 4_096)
     while case let count = fread(&chunk, 1, chunk.count, file), count > 0 { bytes += chunk[..<count] }
     guard ferror(file) == 0 else { throw unreadable() }
     return bytes

@@ -80,7 +80,8 @@ package final class ReeveClient: Sendable {
     once: Bool = false,
     _ body: @escaping @Sendable (Connection) async throws -> R
   ) async throws -> R {
-    let (outage, operation) = (Outage(outagePolicy), UInt64.random(in: 0 ... .max))
+    let outage = Outage(outagePolicy)
+    let operation = UInt64.random(in: 0 ... .max)
     while true {
       var mayHaveArrived = false
       do {
@@ -256,7 +257,8 @@ package final class ReeveClient: Sendable {
 
   private func finishDialing(with result: Result<Connection, any Error>) {
     state.withLock { state in
-      (state.connection, state.dialing) = (try? result.get(), nil)
+      state.connection = try? result.get()
+      state.dialing = nil
       for waiter in state.waiters { waiter.yield(with: result) }
       state.waiters = []
     }

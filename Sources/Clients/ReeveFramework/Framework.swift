@@ -166,7 +166,8 @@ public final class Framework: Sendable {
   ///   wrong field. Tasks can't have dependencies, a begin time or constraints.
   public func accept(_ offers: [Offer], _ tasks: [TaskSpec], as requestID: String? = nil) async throws {
     let accept = Reeve_Api_V1_AcceptOffers.with {
-      ($0.offerIds, $0.tasks) = (offers.map(\.offerID), tasks)
+      $0.offerIds = offers.map(\.offerID)
+      $0.tasks = tasks
       // The master would choose another ID for each repetition.
       $0.requestID = requestID.flatMap { $0.isEmpty ? nil : $0 } ?? JobID.random().text
     }
@@ -209,7 +210,12 @@ public final class Framework: Sendable {
   /// - Throws: `not-found` or `conflict` if the task isn't running, `unavailable` if its rack is disconnected, and
   ///   `invalid` or `too-large` for a wrong line.
   public func message(_ task: String, _ line: [UInt8]) async throws {
-    try await send { $0.sendMessage = .with { ($0.taskID, $0.line) = (task, Data(line)) } }
+    try await send {
+      $0.sendMessage = .with {
+        $0.taskID = task
+        $0.line = Data(line)
+      }
+    }
   }
 
   /// Finds the nodes that have some files.
@@ -330,10 +336,13 @@ public final class Framework: Sendable {
 
   private var subscription: Request {
     var subscribe = Reeve_Api_V1_Subscribe()
-    (subscribe.frameworkID, subscribe.displayName, subscribe.role) = (options.id, options.name, options.role)
+    subscribe.frameworkID = options.id
+    subscribe.displayName = options.name
+    subscribe.role = options.role
     subscribe.failoverTimeout = Google_Protobuf_Duration(rounding: options.failover)
     subscribe.answerTime = Google_Protobuf_Duration(rounding: options.answerTime)
-    (subscribe.batches, subscribe.jobID) = (true, jobID ?? "")
+    subscribe.batches = true
+    subscribe.jobID = jobID ?? ""
     return .with { $0.subscribe = subscribe }
   }
 
@@ -367,7 +376,8 @@ public final class Framework: Sendable {
   private func begin(_ outbox: Outbox<Request>, job: String) {
     mailboxes.begin(outbox)
     let voidRequests = state.withLock { state in
-      (state.outbox, state.jobID) = (outbox, job)
+      state.outbox = outbox
+      state.jobID = job
       if let progress = state.progress { outbox.post(Request.with { $0.setProgress = progress }) }
       if !state.demand.isEmpty { state.sendDemand() }
       var voidRequests: [UnansweredRequest] = []

@@ -44,7 +44,9 @@ extension Resources {
   /// Creates a size with CPUs in steps of 0.001. Memory and disk are limits of the tasks, unless they are 0.
   public init(cpus: Double, memoryBytes: Int64 = 0, diskBytes: Int64 = 0) {
     self.init()
-    (self.cpus, self.memoryBytes, self.diskBytes) = (cpus, memoryBytes, diskBytes)
+    self.cpus = cpus
+    self.memoryBytes = memoryBytes
+    self.diskBytes = diskBytes
   }
 }
 
@@ -52,7 +54,8 @@ extension Constraint {
   /// Requires that the attribute has one of the values. Every node has the attributes `node` and `rack`.
   public init(_ attribute: String, in values: [String]) {
     self.init()
-    (self.attribute, self.values) = (attribute, values)
+    self.attribute = attribute
+    self.values = values
   }
 
   /// Requires that the attribute has none of the values. Nodes without the attribute qualify, too.
@@ -82,8 +85,13 @@ extension Demand {
     pinned: Bool = false
   ) {
     self.init()
-    (self.key, self.resources, self.count) = (key, resources, Int32(clamping: count))
-    (self.constraints, self.prefer, self.pinned, self.gpus) = (constraints, prefer, pinned, gpus)
+    self.key = key
+    self.resources = resources
+    self.count = Int32(clamping: count)
+    self.constraints = constraints
+    self.prefer = prefer
+    self.pinned = pinned
+    self.gpus = gpus
   }
 }
 
@@ -96,9 +104,12 @@ extension TaskSpec {
   ///     `nil`: a whole slice.
   public init(id: String, command: [String], resources: Resources? = nil) {
     self.init()
-    (taskID, self.command) = (id, command)
+    taskID = id
+    self.command = command
     guard let resources else { return }
-    (cpus, memoryBytes, diskBytes) = (resources.cpus, resources.memoryBytes, resources.diskBytes)
+    cpus = resources.cpus
+    memoryBytes = resources.memoryBytes
+    diskBytes = resources.diskBytes
   }
 }
 

@@ -27,19 +27,25 @@ struct ErrorReport {
   init(_ error: any Error, root: any ParsableCommand.Type, words: [String]) {
     let path = CommandPath(root, words)
     if let refusal = Refusal(error) {
-      (status, code) = (ExitStatus.of(refusal), refusal.code.rawValue)
+      status = ExitStatus.of(refusal)
+      code = refusal.code.rawValue
       field = ClusterClient.namingArgument(refusal).field
-      (message, hint) = (refusal.message, refusal.hint)
+      message = refusal.message
+      hint = refusal.hint
     } else if Reeve.exitCode(for: error).isSuccess {
       let text = root.fullMessage(for: error)
       let isShort = words.contains("-h") && !words.contains("--help")
       status = ExitStatus.done
       message = text.hasPrefix("OVERVIEW:") ? HelpText(path, isShort: isShort).text : text + "\n"
     } else if let error = error as? UsageError ?? UsageError(fromParser: error, in: path) {
-      (status, code) = (ExitStatus.usage, "usage")
-      (field, message, hint) = (error.field, error.message, error.hint)
+      status = ExitStatus.usage
+      code = "usage"
+      field = error.field
+      message = error.message
+      hint = error.hint
     } else if let error = error as? any HintedError {
-      (message, hint) = (error.message, error.hint)
+      message = error.message
+      hint = error.hint
     } else {
       message = "\(error)"
     }

@@ -83,7 +83,8 @@ extension ClusterClient {
     for selector in selectors { try selector.validateNamed() }
     let messages = selectors.map { Reeve_Api_V1_TaskSelector($0) }
     let response = try await change { services -> Reeve_Api_V1_ChangeTasksResponse in
-      let (tasks, options) = (services.tasks, services.options)
+      let tasks = services.tasks
+      let options = services.options
       switch taskChange {
       case .cancel: return try await tasks.cancelTasks(.with { $0.selectors = messages }, options: options)
       case .hold: return try await tasks.holdTasks(.with { $0.selectors = messages }, options: options)
@@ -91,19 +92,28 @@ extension ClusterClient {
       case .requeue: return try await tasks.requeueTasks(.with { $0.selectors = messages }, options: options)
       case .signal(let signal, let target):
         return try await tasks.signalTasks(
-          .with { ($0.selectors, $0.signal, $0.target) = (messages, signal, target) },
+          .with {
+            $0.selectors = messages
+            $0.signal = signal
+            $0.target = target
+          },
           options: options
         )
       case .priority(let priority):
         return try await tasks.updateTasks(
-          .with { ($0.selectors, $0.priority) = (messages, priority) },
+          .with {
+            $0.selectors = messages
+            $0.priority = priority
+          },
           options: options
         )
       case .retry(let alsoCancelled, let alsoCompleted, let size):
         return try await tasks.retryTasks(
           .with {
-            ($0.selectors, $0.includeCancelled) = (messages, alsoCancelled)
-            ($0.includeCompleted, $0.change) = (alsoCompleted, Reeve_Api_V1_ResourceChange(size))
+            $0.selectors = messages
+            $0.includeCancelled = alsoCancelled
+            $0.includeCompleted = alsoCompleted
+            $0.change = Reeve_Api_V1_ResourceChange(size)
           },
           options: options
         )
@@ -117,7 +127,8 @@ extension ClusterClient {
   {
     try selector.validateNamed()
     let request = Reeve_Api_V1_ResizeTasksRequest.with {
-      ($0.selector, $0.change) = (Reeve_Api_V1_TaskSelector(selector), Reeve_Api_V1_ResourceChange(size))
+      $0.selector = Reeve_Api_V1_TaskSelector(selector)
+      $0.change = Reeve_Api_V1_ResourceChange(size)
     }
     return try await change {
       try await $0.tasks.resizeTasks(request, options: $0.options)

@@ -52,7 +52,10 @@ extension ClusterClient {
   @concurrent package func images() async throws -> [Reeve_Api_V1_Image] {
     try await allPages { token, services in
       let page = try await services.nodes.listImages(
-        .with { ($0.pageToken, $0.pageSize) = (token, .max) },
+        .with {
+          $0.pageToken = token
+          $0.pageSize = .max
+        },
         options: services.options
       )
       return (page.images, page.nextPageToken)

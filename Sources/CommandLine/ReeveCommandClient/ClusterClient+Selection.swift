@@ -15,7 +15,8 @@ extension ClusterClient {
   @concurrent package func jobs(_ filter: Reeve_Api_V1_ListJobsRequest, limit: Int) async throws
     -> [Reeve_Api_V1_Job]
   {
-    var (request, matches) = (filter, [Reeve_Api_V1_Job]())
+    var request = filter
+    var matches = [Reeve_Api_V1_Job]()
     repeat {
       request.pageSize = Int32(clamping: limit - matches.count)
       let page = try await call { [request] in try await $0.jobs.listJobs(request, options: $0.options) }
@@ -143,7 +144,9 @@ extension ClusterClient {
 extension Reeve_Api_V1_TaskSelector {
   init(_ selector: TaskSelector) {
     self.init()
-    (jobID, taskID, user) = (selector.job, selector.task ?? "", selector.user ?? "")
+    jobID = selector.job
+    taskID = selector.task ?? ""
+    user = selector.user ?? ""
     state = Reeve_Api_V1_TaskState.allCases.first { $0.shown == selector.state } ?? .unspecified
     label = selector.label.map { "\($0.name)=\($0.value)" } ?? ""
   }
@@ -153,7 +156,10 @@ extension Reeve_Api_V1_ListTasksRequest {
   package init(_ selector: TaskSelector, pageSize: Int) {
     self.init()
     let message = Reeve_Api_V1_TaskSelector(selector)
-    (jobID, taskID, label, user) = (message.jobID, message.taskID, message.label, message.user)
+    jobID = message.jobID
+    taskID = message.taskID
+    label = message.label
+    user = message.user
     if message.state != .unspecified { states = [message.state] }
     self.pageSize = Int32(clamping: pageSize)
   }

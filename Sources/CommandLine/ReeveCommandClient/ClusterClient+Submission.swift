@@ -55,7 +55,10 @@ extension ClusterClient {
   }
 
   private func submitSmall(_ job: JobSpec, _ resume: Data) async throws -> Submitted {
-    let request = Reeve_V1_SubmitRequest.with { ($0.job, $0.resume) = (Reeve_V1_JobSpec(job), resume) }
+    let request = Reeve_V1_SubmitRequest.with {
+      $0.job = Reeve_V1_JobSpec(job)
+      $0.resume = resume
+    }
     let reply = try await call { services in
       try await services.scheduler.submit(request, options: callOptions).unlessRateLimited()
     }
@@ -98,7 +101,8 @@ extension ClusterClient {
     job.addKey()
     guard job.wireBytesMax <= Self.unaryBytesMax else { return try await submit(job, resuming: options) }
     let request = try Reeve_V1_RunRequest.with {
-      ($0.submission, $0.outputTask) = (Reeve_V1_SubmitRequest(job), task)
+      $0.submission = Reeve_V1_SubmitRequest(job)
+      $0.outputTask = task
       $0.submission.resume = try options?.serializedBytes() ?? Data()
     }
     let (reply, updates) = try await call { try await $0.open(request) }

@@ -28,7 +28,8 @@ package struct TaskSocketClient: ~Copyable {
 
   package borrowing func reportProgress(_ progress: TaskProgress) throws(Refusal) {
     var progressMessage = Reeve_V1_TaskProgress()
-    (progressMessage.fraction, progressMessage.message) = (progress.fraction, progress.message)
+    progressMessage.fraction = progress.fraction
+    progressMessage.message = progress.message
     _ = try ask(.progress(progressMessage))
   }
 

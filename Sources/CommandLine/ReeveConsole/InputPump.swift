@@ -24,7 +24,9 @@ struct InputPump: Sendable {
   private static let attemptCheckInterval = Duration.seconds(5)
 
   init(client: ClusterClient, job: JobID, task: String) {
-    (self.client, self.job, self.task) = (client, job, task)
+    self.client = client
+    self.job = job
+    self.task = task
   }
 
   /// Runs until this process ends.

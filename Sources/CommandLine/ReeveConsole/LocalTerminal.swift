@@ -26,7 +26,10 @@ package enum LocalTerminal {
   static var size: Reeve_Api_V1_TerminalSize {
     var size = winsize()
     _ = ioctl(STDIN_FILENO, UInt(TIOCGWINSZ), &size)
-    return .with { ($0.rows, $0.columns) = (Int32(size.ws_row), Int32(size.ws_col)) }
+    return .with {
+      $0.rows = Int32(size.ws_row)
+      $0.columns = Int32(size.ws_col)
+    }
   }
 
   static var type: String { getenv("TERM").map { String(cString: $0) } ?? "" }
@@ -36,7 +39,8 @@ package enum LocalTerminal {
     state.withLock { state in
       var settings = termios()
       guard !state.isClosed, !state.isRaw, tcgetattr(STDIN_FILENO, &settings) == 0 else { return }
-      (state.settings, state.isRaw) = (settings, true)
+      state.settings = settings
+      state.isRaw = true
       cfmakeraw(&settings)
       tcsetattr(STDIN_FILENO, TCSANOW, &settings)
     }

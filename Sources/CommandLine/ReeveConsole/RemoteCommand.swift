@@ -29,7 +29,9 @@ package final class RemoteCommand: Sendable {
   private static let attachPause = Duration.milliseconds(500)
 
   package init(_ client: ClusterClient, hasTerminal: Bool, readsInput: Bool = true) {
-    (self.client, self.hasTerminal, self.readsInput) = (client, hasTerminal, readsInput)
+    self.client = client
+    self.hasTerminal = hasTerminal
+    self.readsInput = readsInput
   }
 
   var hasStarted: Bool { state.withLock { $0.startCount > 0 } }
@@ -78,9 +80,13 @@ package final class RemoteCommand: Sendable {
     // The lock keeps a change of the size from getting lost.
     state.withLock { state in
       var start = start
-      if hasTerminal { (start.terminal, start.terminalType) = (LocalTerminal.size, LocalTerminal.type) }
+      if hasTerminal {
+        start.terminal = LocalTerminal.size
+        start.terminalType = LocalTerminal.type
+      }
       requests.post(.with { $0.start = start })
-      (state.requests, state.unconfirmedBytes) = (requests, 0)
+      state.requests = requests
+      state.unconfirmedBytes = 0
     }
     confirmations.post(())
     defer { LocalTerminal.restore() }
@@ -92,7 +98,13 @@ package final class RemoteCommand: Sendable {
     while true {
       let earlierStarts = state.withLock { $0.startCount }
       do {
-        _ = try await run(.with { ($0.jobID, $0.taskID, $0.attach) = (job.text, task, true) })
+        _ = try await run(
+          .with {
+            $0.jobID = job.text
+            $0.taskID = task
+            $0.attach = true
+          }
+        )
         return
       } catch let refusal as Refusal where refusal.code == .unavailable {
         if state.withLock({ $0.startCount }) > earlierStarts {

@@ -84,7 +84,10 @@ package struct RunSession: Sendable {
     keepsJob: Bool,
     _ client: ClusterClient
   ) {
-    (self.job, self.input, self.keepsJob, self.client) = (job, input, keepsJob, client)
+    self.job = job
+    self.input = input
+    self.keepsJob = keepsJob
+    self.client = client
     terminal = job.hasTerminal ? RemoteCommand(client, hasTerminal: true) : nil
   }
 
@@ -96,12 +99,14 @@ package struct RunSession: Sendable {
       let submitted = try await job.submit()
       return .submitted(submitted.id, output: submitted.output)
     }
-    var (id, interruption): (JobID?, RunInterruption?) = (nil, nil)
+    var id: JobID? = nil
+    var interruption: RunInterruption? = nil
     while let events = await events.next() {
       for event in events {
         switch event {
         case .submitted(let submitted, let output):
-          (id, submittedID.value) = (submitted, submitted)
+          id = submitted
+          submittedID.value = submitted
           start {
             try await job.reportStart(of: submitted)
             let attachment = terminal.map { attach($0, to: submitted) }
@@ -199,7 +204,9 @@ package struct RunSession: Sendable {
 
   private func follow(_ id: JobID, after output: JobUpdates?) async throws -> LogsEnd {
     let logRequest = Reeve_Api_V1_StreamLogsRequest.with {
-      ($0.jobID, $0.taskID, $0.follow) = (id.text, job.taskName, true)
+      $0.jobID = id.text
+      $0.taskID = job.taskName
+      $0.follow = true
     }
     let outagePolicy = OutagePolicy.announced { StandardError.write($0 + "\n") }
     let isLost = LatestValue<Bool>()

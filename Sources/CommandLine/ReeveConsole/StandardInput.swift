@@ -9,7 +9,10 @@ package enum StandardInput {
     /// Whether nothing follows.
     package var isWhole: Bool
 
-    package init(bytes: [UInt8] = [], isWhole: Bool = true) { (self.bytes, self.isWhole) = (bytes, isWhole) }
+    package init(bytes: [UInt8] = [], isWhole: Bool = true) {
+      self.bytes = bytes
+      self.isWhole = isWhole
+    }
   }
 
   private static let headBytes = 64 << 10

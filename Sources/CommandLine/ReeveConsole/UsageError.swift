@@ -10,7 +10,9 @@ package struct UsageError: Error, CustomStringConvertible {
   package var field: String
 
   package init(_ message: String, hint: String = "", field: String = "") {
-    (self.message, self.hint, self.field) = (message, hint, field)
+    self.message = message
+    self.hint = hint
+    self.field = field
   }
 
   package var description: String {

@@ -53,7 +53,9 @@ enum EnclosingJob {
   /// Empty: the process has ended, or belongs to another user.
   private static func fields(in path: String, endedBy end: UInt8) -> [String] {
     guard let file = fopen(path, "re") else { return [] }
-    var (field, capacity, fields) = (UnsafeMutablePointer<CChar>?.none, 0, [String]())
+    var field = UnsafeMutablePointer<CChar>?.none
+    var capacity = 0
+    var fields = [String]()
     while getdelim(&field, &capacity, Int32(end), file) > 0, let field {
       fields.append(String(cString: field))
     }

@@ -18,7 +18,10 @@ struct SlurmError: Error {
     self.init(verbatim: lines.joined(separator: "\n"), status: status)
   }
 
-  init(verbatim text: String, status: Int32 = 1) { (self.text, self.status) = (text, status) }
+  init(verbatim text: String, status: Int32 = 1) {
+    self.text = text
+    self.status = status
+  }
 
   init(_ error: GetoptError, status: Int32) {
     let name = SlurmProgram.name

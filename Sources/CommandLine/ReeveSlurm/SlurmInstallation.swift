@@ -54,7 +54,8 @@ package enum SlurmInstallation {
   }
 
   private static func storedVariables() -> [String: String] {
-    let (path, name) = (SlurmProgram.path, SlurmProgram.name)
+    let path = SlurmProgram.path
+    let name = SlurmProgram.name
     let searched = (ClusterAddress.variable("PATH") ?? "").split(separator: ":").map { "\($0)/\(name)" }
     guard let link = path == name ? searched.first(where: { access($0, X_OK) == 0 }) : path else {
       return [:]

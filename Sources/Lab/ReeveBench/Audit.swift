@@ -81,14 +81,18 @@ extension BenchCluster {
 
   /// Shows the progress on standard error, and throws when there is none.
   private func followProgress(of scenario: String) async throws {
-    var (last, since) = (Reeve_Api_V1_TaskCounts(), ContinuousClock.now)
+    var last = Reeve_Api_V1_TaskCounts()
+    var since = ContinuousClock.now
     var state = ""
     // Without tasks, a scenario may be preparing. But its clients can hang, too.
     while ContinuousClock.now - since < Self.timeout * (last.unfinished > 0 ? 1 : 3) {
       try await Task.sleep(for: .seconds(10))
       do {
         let counts = try await client.overview().taskCounts
-        if (counts.ended, counts.total) != (last.ended, last.total) { (last, since) = (counts, .now) }
+        if (counts.ended, counts.total) != (last.ended, last.total) {
+          last = counts
+          since = .now
+        }
         state = "\(counts.ended) of \(counts.total) tasks have ended, and \(counts.running) are running"
       } catch { state = "the master doesn't answer: \(error)" }
       try Task.checkCancellation()
@@ -144,7 +148,8 @@ final class JournalArchive: Sendable {
   private static let pause = Duration.milliseconds(100)
 
   init(of source: String, in directory: String) {
-    (self.source, self.directory) = (source, directory)
+    self.source = source
+    self.directory = directory
     copying = Task { @concurrent in
       while !Task.isCancelled {
         Self.link(from: source, to: directory)
@@ -168,7 +173,8 @@ final class JournalArchive: Sendable {
     for path in [directory, "\(directory)/journal"] { mkdir(path, 0o700) }
     let names = (try? FileManager.default.contentsOfDirectory(atPath: "\(source)/journal")) ?? []
     for name in names where name.hasSuffix(".segment") {
-      let (oldPath, newPath) = ("\(source)/journal/\(name)", "\(directory)/journal/\(name)")
+      let oldPath = "\(source)/journal/\(name)"
+      let newPath = "\(directory)/journal/\(name)"
       // A segment that was too short for its first entry has been replaced under the same name.
       if inode(newPath) != inode(oldPath) { unlink(newPath) }
       Glibc.link(oldPath, newPath)

@@ -47,7 +47,9 @@ struct BenchCluster: Sendable {
     body: @Sendable (BenchCluster) async throws -> R
   ) async throws -> R {
     var variedSetting = setting
-    (variedSetting.nodes, variedSetting.racks, variedSetting.cpus) = (1, 1, "1")
+    variedSetting.nodes = 1
+    variedSetting.racks = 1
+    variedSetting.cpus = "1"
     return try await with(variedSetting) { cluster in
       _ = try await cluster.client.submit(.bench(["/bin/sleep", "100000"]).ofOne())
       return try await body(cluster)
@@ -115,9 +117,14 @@ struct BenchCluster: Sendable {
     stop: @escaping @Sendable () -> Void
   ) throws(Refusal) {
     client = ClusterClient(try ClusterAddress.find { variables[$0] })
-    (executable, realNodes) = (setting.executable, setting.isVirtual ? 0 : setting.nodes)
-    (self.directory, self.variables, masterDirectory) = (directory, variables, "\(directory)/data/master")
-    (self.starter, self.relayedBytes, self.stop) = (starter, relayedBytes, stop)
+    executable = setting.executable
+    realNodes = setting.isVirtual ? 0 : setting.nodes
+    self.directory = directory
+    self.variables = variables
+    masterDirectory = "\(directory)/data/master"
+    self.starter = starter
+    self.relayedBytes = relayedBytes
+    self.stop = stop
   }
 
   /// Waits for the lines that `upProcess` prints when all nodes are there.

@@ -10,7 +10,8 @@ struct BucketTransferScenario: Scenario {
 
   @concurrent func run(_ setting: BenchSetting, report: @escaping @Sendable (Figure) -> Void) async throws {
     guard let bucket = setting.bucket else { return }
-    let (s3, object) = (S3Client(), try S3Location(bucket).appending("reeve-bench-\(UUID().uuidString)"))
+    let s3 = S3Client()
+    let object = try S3Location(bucket).appending("reeve-bench-\(UUID().uuidString)")
     // The first request opens a connection, and shows a wrong bucket early.
     _ = try await s3.head(object)
     let directory = try TemporaryDirectory(name)
@@ -18,7 +19,8 @@ struct BucketTransferScenario: Scenario {
     let path = "\(directory.path)/file"
     try Self.fill(path)
     report(Figure("s3.memory.before", Self.memoryPeak, "MiB"))
-    var (uploads, downloads): ([Double], [Double]) = ([], [])
+    var uploads: [Double] = []
+    var downloads: [Double] = []
     do {
       for _ in 0..<setting.repeats {
         uploads.append(try await Self.speed { try await s3.upload(file: path, to: object) })

@@ -8,13 +8,17 @@ import ReeveModel
 struct FailoverScenario: Scenario {
   let name = "failover"
   let summary = "Time from the death of the leader to the next start of a task"
-  private static let (nodes, tasks) = (1_000, 100_000)
-  private static let (kills, handOvers) = (30, 10)
+  private static let nodes = 1_000
+  private static let tasks = 100_000
+  private static let kills = 30
+  private static let handOvers = 10
   private static let timeout = Duration.seconds(60)
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
     var largeSetting = setting.virtual(nodes: Self.nodes)
-    (largeSetting.cpus, largeSetting.memory, largeSetting.runTime) = ("128", "128GiB", "1h")
+    largeSetting.cpus = "128"
+    largeSetting.memory = "128GiB"
+    largeSetting.runTime = "1h"
     try await BenchCluster.with(largeSetting) { cluster in
       try await start(Self.tasks, on: cluster.client)
       let accounts = ProcessCosts(cluster)

@@ -12,7 +12,8 @@ struct ForecastScenario: Scenario {
     var full = setting.virtual()
     full.runTime = "24h"
     try await BenchCluster.with(full) { try await measureAnswer(nodes: setting.virtualNodes, $0, report) }
-    let (plain, asked) = (try await runMixed(setting, askers: 0), try await runMixed(setting, askers: 4))
+    let plain = try await runMixed(setting, askers: 0)
+    let asked = try await runMixed(setting, askers: 4)
     report(Figure("forecast.mixed_time_ratio", asked.time / plain.time, "ratio"))
     report(Figure("forecast.mixed_memory_ratio", Double(asked.memory) / Double(plain.memory), "ratio"))
   }
@@ -28,7 +29,8 @@ struct ForecastScenario: Scenario {
       return job
     }
     for job in jobs { _ = try await cluster.client.submit(job) }
-    let (turns, start) = (try await TurnCounts(of: cluster), ContinuousClock.now)
+    let turns = try await TurnCounts(of: cluster)
+    let start = ContinuousClock.now
     async let answer = cluster.client.forecast(of: jobs[jobs.count - 1].id.text)
     // The first commit during a forecast copies the shared parts of the state.
     try await Task.sleep(for: .milliseconds(50))

@@ -12,7 +12,8 @@ struct GangScenario: Scenario {
     var virtual = setting.virtual()
     virtual.runTime = "1h"
     try await BenchCluster.audited(virtual, name, report) { cluster in
-      var (starts, stops) = ([Double](), [Double]())
+      var starts = [Double]()
+      var stops = [Double]()
       for _ in 0..<setting.repeats {
         var job = JobSpec.bench(["/bin/true"]).ofOne()
         job.templates[0].nodes = setting.virtualNodes

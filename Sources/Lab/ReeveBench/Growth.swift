@@ -4,7 +4,8 @@ import ReeveModel
 struct GrowthScenario: Scenario {
   let name = "growth"
   let summary = "CPU time per task as --tasks and --virtual nodes grow"
-  private static let (fewTasks, fewNodes) = (10_000, 10)
+  private static let fewTasks = 10_000
+  private static let fewNodes = 10
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
     let (few, largeClusterCost) = try await BenchCluster.with(setting.virtual()) { cluster in

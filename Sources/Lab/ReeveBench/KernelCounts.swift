@@ -44,7 +44,8 @@ final class KernelCounts {
       let number = 241
     #endif
     guard let symbol = dlsym(nil, "syscall") else { return -1 }
-    let (tracepointType, closeOnExec): (UInt64, Int) = (2, 8)
+    let tracepointType: UInt64 = 2
+    let closeOnExec: Int = 8
     let attributes = [tracepointType, tracepoint, 0, 0, 0, 0, 0, 0]
     return Int32(unsafeBitCast(symbol, to: Call.self)(number, attributes, Int(thread), -1, -1, closeOnExec))
   }

@@ -70,7 +70,8 @@ struct LatencyScenario: Scenario {
     _ report: @Sendable (Figure) -> Void
   ) async throws {
     var times: [StageTrace.Stage: [Double]] = [:]
-    let (kernel, earlier) = (KernelCounts(cluster), StageTrace.Counter.allCases.map { trace[$0] })
+    let kernel = KernelCounts(cluster)
+    let earlier = StageTrace.Counter.allCases.map { trace[$0] }
     for _ in 0..<Self.tries {
       trace.begin()
       // This process doesn't count its own request.
@@ -102,7 +103,8 @@ struct LatencyScenario: Scenario {
     _ report: @Sendable (Figure) -> Void
   ) async throws -> Double {
     let accounts = ProcessCosts(cluster)
-    let (start, endedBefore) = (ContinuousClock.now, try await cluster.client.overview().taskCounts.ended)
+    let start = ContinuousClock.now
+    let endedBefore = try await cluster.client.overview().taskCounts.ended
     var times: [Double] = []
     try await accounts.during {
       for _ in 0..<tries { times.append(try await Self.runTask(on: cluster)) }

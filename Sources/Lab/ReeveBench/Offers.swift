@@ -20,19 +20,21 @@ struct OffersScenario: Scenario {
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
     var variedSetting = setting
-    (
-      variedSetting.nodes, variedSetting.racks, variedSetting.isVirtual, variedSetting.cpus,
-      variedSetting.memory
-    ) = (1, 1, true, "1", "1GiB")
+    variedSetting.nodes = 1
+    variedSetting.racks = 1
+    variedSetting.isVirtual = true
+    variedSetting.cpus = "1"
+    variedSetting.memory = "1GiB"
     variedSetting.runTime = "20ms"
     try await BenchCluster.with(variedSetting) { cluster in
       Self.reportFigures("freed", try await Self.letGo(on: cluster), report)
       Self.reportFigures("ended", try await Self.ended(on: cluster), report)
     }
     var largeSetting = setting
-    (largeSetting.nodes, largeSetting.isVirtual, largeSetting.cpus, largeSetting.memory) = (
-      50, true, "64", "64GiB"
-    )
+    largeSetting.nodes = 50
+    largeSetting.isVirtual = true
+    largeSetting.cpus = "64"
+    largeSetting.memory = "64GiB"
     try await BenchCluster.with(largeSetting) { cluster in
       try await Self.with(["busy"], on: cluster) { frameworks in
         // The first run is a warm-up.
@@ -97,7 +99,8 @@ struct OffersScenario: Scenario {
       guard await offers[0].next() != nil else { throw noOffer }
       var waitTimes: [Double] = []
       for turn in 0..<turns {
-        let (from, to) = (turn % 2, (turn + 1) % 2)
+        let from = turn % 2
+        let to = (turn + 1) % 2
         // This framework wants the slot, and waits for it.
         try await frameworks[to].demand([Demand(key: UInt32(turn), resources: slot, count: 1)])
         let letGo = ContinuousClock.now
@@ -120,7 +123,8 @@ struct OffersScenario: Scenario {
       guard var openOffer = await offers[0].next() else { throw noOffer }
       var waitTimes: [Double] = []
       for turn in 0..<turns {
-        let (from, to) = (turn % 2, (turn + 1) % 2)
+        let from = turn % 2
+        let to = (turn + 1) % 2
         let task = TaskSpec(id: "turn-\(turn)", command: ["true"], resources: slot)
         try await frameworks[from].accept(openOffer, [task])
         try await frameworks[to].demand([Demand(key: UInt32(turn), resources: slot, count: 1)])

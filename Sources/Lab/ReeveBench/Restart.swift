@@ -61,7 +61,8 @@ struct RestartScenario: Scenario {
   /// Writes a history of 300 days that a master's core has recorded turn by turn.
   private func write(_ ended: Int, tasksPerJob: Int, to data: String) throws {
     let files = try files(in: data)
-    let (jobs, days) = (ended / tasksPerJob, 300)
+    let jobs = ended / tasksPerJob
+    let days = 300
     var load = MasterLoad()
     load.entries = []
     load.begin()

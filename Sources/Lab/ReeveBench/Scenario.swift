@@ -77,8 +77,12 @@ extension BenchSetting {
   /// `nodes`: the number of nodes. `nil`: the number in this setting.
   func virtual(nodes: Int? = nil) -> BenchSetting {
     var cluster = self
-    (cluster.nodes, cluster.isVirtual, cluster.masters) = (nodes ?? virtualNodes, true, 3)
-    (cluster.racks, cluster.cpus, cluster.memory) = (max(1, cluster.nodes / Self.rackSize), "64", "64GiB")
+    cluster.nodes = nodes ?? virtualNodes
+    cluster.isVirtual = true
+    cluster.masters = 3
+    cluster.racks = max(1, cluster.nodes / Self.rackSize)
+    cluster.cpus = "64"
+    cluster.memory = "64GiB"
     return cluster
   }
 }

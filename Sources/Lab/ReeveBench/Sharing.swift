@@ -168,7 +168,8 @@ struct SharingLoad {
       let shares = frameworks.live.filter { frameworks[$0].info.role == "role-\(role)" }.map {
         frameworks[$0].used.standard.dominantShare(of: Self.rack)
       }
-      let (sum, squares) = (shares.reduce(0, +), shares.reduce(0) { $0 + $1 * $1 })
+      let sum = shares.reduce(0, +)
+      let squares = shares.reduce(0) { $0 + $1 * $1 }
       return squares > 0 ? sum * sum / (Double(shares.count) * squares) : 1
     }
   }

@@ -45,7 +45,8 @@ struct SpawnScenario: Scenario {
     _ floors: Floors,
     _ report: @Sendable (Figure) -> Void
   ) {
-    let (session, directory) = (floors.best(.session), floors.best(.directory))
+    let session = floors.best(.session)
+    let directory = floors.best(.directory)
     report(Figure("\(name).tasks_per_second", rates.median, "tasks/s"))
     report(Figure("\(name).tasks_per_second_max", rates.maximum, "tasks/s"))
     report(Figure("\(name).floor", session, "tasks/s"))

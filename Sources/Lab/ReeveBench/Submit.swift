@@ -42,7 +42,8 @@ struct SubmitScenario: Scenario {
   }
 
   private func measureMillion(_ cluster: BenchCluster, _ report: @Sendable (Figure) -> Void) async throws {
-    let (job, smallJob) = (JobSpec.distinct(1_000_000), JobSpec.distinct(10))
+    let job = JobSpec.distinct(1_000_000)
+    let smallJob = JobSpec.distinct(10)
     _ = try await cluster.client.submit(smallJob)
     let memoryBefore = cluster.masterMemory
     let queryTask = Task { try await cluster.counts(of: smallJob.id, times: .max) }

@@ -50,7 +50,8 @@ extension BenchCluster {
     _ = try await run(.array(20_000))
     var rates: [Double] = []
     for count in [1, varietyCount] {
-      let (submissions, start) = (jobs(count), ContinuousClock.now)
+      let submissions = jobs(count)
+      let start = ContinuousClock.now
       try await withThrowingTaskGroup(of: Void.self) { group in
         for (job, client) in submissions {
           group.addTask { observations.recordAnswer(try await client.submit(job)) }

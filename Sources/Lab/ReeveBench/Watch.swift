@@ -21,14 +21,19 @@ struct WatchScenario: Scenario {
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
     var busySetting = setting
-    (busySetting.nodes, busySetting.isVirtual, busySetting.runTime) = (Self.nodes, true, "1s")
-    (busySetting.cpus, busySetting.memory) = ("\(Self.slots / Self.nodes)", "64GiB")
+    busySetting.nodes = Self.nodes
+    busySetting.isVirtual = true
+    busySetting.runTime = "1s"
+    busySetting.cpus = "\(Self.slots / Self.nodes)"
+    busySetting.memory = "64GiB"
     try await BenchCluster.with(busySetting) { cluster in
       let jobs = (0..<4).map { _ in JobSpec.trues(60_000 * setting.repeats) }
       for job in jobs { _ = try await cluster.client.submit(job) }
       try await Task.sleep(for: .seconds(3))
-      var (unwatched, watched) = ([Double](), [Double]())
-      let (ages, accounts) = (Ages(), ProcessCosts(cluster))
+      var unwatched = [Double]()
+      var watched = [Double]()
+      let ages = Ages()
+      let accounts = ProcessCosts(cluster)
       for _ in 0..<setting.repeats {
         unwatched.append(try await rate(cluster))
         let memoryBefore = cluster.masterMemory
@@ -68,7 +73,8 @@ struct WatchScenario: Scenario {
 
   /// Measures the number of tasks that end per second.
   private func rate(_ cluster: BenchCluster) async throws -> Double {
-    let (start, endedBefore) = (ContinuousClock.now, try await cluster.client.overview().taskCounts.ended)
+    let start = ContinuousClock.now
+    let endedBefore = try await cluster.client.overview().taskCounts.ended
     try await Task.sleep(for: Self.time)
     let endedAfter = try await cluster.client.overview().taskCounts.ended
     return Double(endedAfter - endedBefore) / (ContinuousClock.now - start).seconds

@@ -35,7 +35,8 @@ extension Bench {
       cpus: cpus,
       repeats: repeats
     )
-    (setting.virtualNodes, setting.tasks) = (virtual, tasks)
+    setting.virtualNodes = virtual
+    setting.tasks = tasks
     setting.inventory = try inventory.map { try readLog($0, as: [NodeBlueprint].init(inventory:)) }
     setting.pods = try pods.map { try readLog($0, as: [TaskTemplate].init(pods:)) }
     setting.bucket = bucket

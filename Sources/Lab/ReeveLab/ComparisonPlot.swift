@@ -15,7 +15,8 @@ struct ComparisonPlot {
 
   /// Points per line. A run then adds less than 2 kB.
   private static let pointsPerLine = 100
-  private static let (width, height) = (320.0, 180.0)
+  private static let width = 320.0
+  private static let height = 180.0
   /// The palette of Okabe and Ito, which suits colour-blind readers.
   private static let colours = ["#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9"]
   private static let units: [(name: String, seconds: Double)] = [
@@ -25,7 +26,8 @@ struct ComparisonPlot {
   var svg: String {
     let bottom = 250 + 18 * ((runs.count + 3) / 4)
     let legend = runs.enumerated().map { i, run in
-      let (x, y) = (50 + i % 4 * 180, 254 + i / 4 * 18)
+      let x = 50 + i % 4 * 180
+      let y = 254 + i / 4 * 18
       return #"<path d="M\#(x) \#(y - 4)h20" \#(Self.stroke(i))/><text x="\#(x + 26)" y="\#(y)">"#
         + "\(run.policy), \(run.racks) \(run.racks == 1 ? "rack" : "racks")</text>"
     }

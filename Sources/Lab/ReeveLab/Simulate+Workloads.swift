@@ -29,7 +29,8 @@ extension Simulate {
     if let cells = workloads.shares, workloads.forecast {
       for cell in try ShareMatrix.numbers(in: cells) {
         let accuracy = try ForecastAccuracy(of: ShareCell.matrix[cell - 1], seed: first)
-        let (count, exact) = (accuracy.waits.count, accuracy.exactCount)
+        let count = accuracy.waits.count
+        let exact = accuracy.exactCount
         let fields = [("cell", cell), ("starts", count), ("within_1s", exact)].map {
           Field($0.0, .integer($0.1))
         }
@@ -65,7 +66,8 @@ extension Simulate {
     case .log: return try logWorkload(name)
     case .workflow:
       var workflow = WorkflowWorkload(try readLog(name, as: readWorkflow))
-      (workflow.nodes, workflow.areTimesKnown) = (nodes ?? workflow.nodes, !workloads.unknownTimes)
+      workflow.nodes = nodes ?? workflow.nodes
+      workflow.areTimesKnown = !workloads.unknownTimes
       return workflow
     case .pods:
       guard let inventory = workloads.inventory else {
@@ -78,12 +80,16 @@ extension Simulate {
         try readLog(name, as: [TaskTemplate].init(pods:)),
         on: try readLog(inventory, as: [NodeBlueprint].init(inventory:))
       )
-      (pods.usesWholeGPUs, pods.hasConstraints, pods.seed) = (workloads.wholeGpus, workloads.gpuModels, first)
+      pods.usesWholeGPUs = workloads.wholeGpus
+      pods.hasConstraints = workloads.gpuModels
+      pods.seed = first
       return pods
     case .blocks:
       var blocks = BlockWorkload(blocks: workloads.blocks ?? 1)
-      (blocks.nodes, blocks.replicas) = (nodes ?? blocks.nodes, workloads.replicas ?? blocks.replicas)
-      (blocks.runTimes, blocks.seed) = (workloads.runTime ?? blocks.runTimes, first)
+      blocks.nodes = nodes ?? blocks.nodes
+      blocks.replicas = workloads.replicas ?? blocks.replicas
+      blocks.runTimes = workloads.runTime ?? blocks.runTimes
+      blocks.seed = first
       blocks.usesPreferences = workloads.prefer
       return blocks
     }
@@ -102,7 +108,8 @@ extension Simulate {
       )
     }
     var log = try LogWorkload(trace, cores: cores, nodes: nodes ?? 1, memory: workloads.memory)
-    (log.hasUsers, log.judgesForecasts) = (workloads.users, workloads.forecast)
+    log.hasUsers = workloads.users
+    log.judgesForecasts = workloads.forecast
     return log
   }
 

@@ -265,7 +265,10 @@ extension World {
     master.syncMax = .milliseconds(8)
     master.diesInSync = false
     master.diesInSnapshot = false
-    for i in agents.indices { (agents[i].machine.unhealthyUntil, agents[i].machine.failsUntil) = (nil, nil) }
+    for i in agents.indices {
+      agents[i].machine.unhealthyUntil = nil
+      agents[i].machine.failsUntil = nil
+    }
     for process in everybody {
       passWindows(on: process)
       self[process].isDoomed = false

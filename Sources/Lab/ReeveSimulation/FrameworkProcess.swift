@@ -51,7 +51,12 @@ struct FrameworkProcess: Sendable {
     tasks = Dictionary(uniqueKeysWithValues: (0..<count).map { ("t\($0)", .toDo) })
   }
 
-  mutating func startOver() { (job, tasks, ends, accepts) = (nil, ["t0": .toDo], [:], 0) }
+  mutating func startOver() {
+    job = nil
+    tasks = ["t0": .toDo]
+    ends = [:]
+    accepts = 0
+  }
 
   func names(_ progress: TaskStage) -> [String] { tasks.filter { $0.value == progress }.keys.sorted() }
   var hasEnded: Bool { tasks.values.allSatisfy { $0 == .ended } }
@@ -91,7 +96,8 @@ extension Workload {
       if random.chance(0.3) {
         template.resources = random.pick(nodes).total
         template.resources.disk = 0
-        (template.constraints, template.placement) = ([], .none)
+        template.constraints = []
+        template.placement = .none
         template.nodes = 1
         widen(&template, probability: 0.5)
       }

@@ -47,7 +47,8 @@ extension Workload {
   mutating func addLimitedUser(until end: Instant) {
     guard !nodes.isEmpty, random.chance(0.2) else { return }
     var change = UserChange(name: "greedy")
-    (change.limits.priority, change.limits.pendingTasks) = (Int32(random.within(0...2)), 12)
+    change.limits.priority = Int32(random.within(0...2))
+    change.limits.pendingTasks = 12
     var template = TaskTemplate(command: ["work"], resources: Resources(cpuMillis: 1_000, memory: 128 << 20))
     template.priority = Limits.priority.upperBound
     var requests: [Client.PlannedRequest] = []
@@ -129,7 +130,8 @@ extension Workload {
   mutating func part(_ count: Int, of node: Node, priority: Int) -> TaskTemplate {
     let resources = Resources(cpuMillis: node.total.cpuMillis / Int64(count), memory: 128 << 20)
     var template = TaskTemplate(command: ["work"], resources: resources)
-    (template.priority, template.grace) = (Int32(priority), .milliseconds(500))
+    template.priority = Int32(priority)
+    template.grace = .milliseconds(500)
     if node.units[CustomResourceAmount.gpuName] != nil, random.chance(0.5) {
       template.placement.units = [CustomResourceAmount(gpuMillis: 1_000 / Int64(count))]
     }

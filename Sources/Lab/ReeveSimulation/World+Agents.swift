@@ -54,7 +54,8 @@ extension World {
 
   /// Gives a new agent the results that the supervisor has kept.
   private mutating func recoverEnds(of agentIndex: Int) {
-    let (machine, time) = (agents[agentIndex].machine, clock(of: .agent(agentIndex)))
+    let machine = agents[agentIndex].machine
+    let time = clock(of: .agent(agentIndex))
     let doubted = machine.writes.record?.doubtedResults ?? []
     var effects: [AgentEffect] = []
     for var end in machine.ends {

@@ -158,7 +158,8 @@ extension World {
     spec.addition = "a\(frameworks[frameworkIndex].accepts)"
     spec.templates = [frameworks[frameworkIndex].template]
     // The tasks get these from their demand.
-    (spec.templates[0].constraints, spec.templates[0].placement) = ([], .none)
+    spec.templates[0].constraints = []
+    spec.templates[0].placement = .none
     for name in names {
       // Frameworks never see a short task running.
       let behaviour = Behaviour(milliseconds: name.hasSuffix("0") ? 2_000 : 1, status: 0)
@@ -227,7 +228,8 @@ extension World {
       // Random drains hardly ever meet a task of a framework.
       if state == .running, update.task == "t0", now < faults.healsAt, random.chance(0.3) {
         let deadline = random.chance(0.5) ? random.span(.milliseconds(1), .seconds(2)) : nil
-        let (drain, end) = (clients[0].plannedRequests.count, now + .seconds(2))
+        let drain = clients[0].plannedRequests.count
+        let end = now + .seconds(2)
         clients[0].plannedRequests += [
           .init(request: .order(.drain([update.node], within: deadline), []), time: now, mayBeUnknown: true),
           .init(

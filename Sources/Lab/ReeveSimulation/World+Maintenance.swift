@@ -17,7 +17,8 @@ extension World {
   /// A window comes with tasks, because random ones hardly ever meet it.
   private mutating func planWindow(of agentIndex: Int) {
     var chance = Generator(seed: options.seed << 32 ^ UInt64(now.microseconds))
-    let (notice, duration) = (chance.span(.seconds(1), .seconds(12)), chance.span(.seconds(1), .seconds(10)))
+    let notice = chance.span(.seconds(1), .seconds(12))
+    let duration = chance.span(.seconds(1), .seconds(10))
     let wall = max(wallClock(of: .master), wallClock(of: .agent(agentIndex)))
     let start = WallTime(microseconds: wall.microseconds + notice.microseconds)
     guard chance.chance(0.3 / Double(agents.count)),
@@ -78,7 +79,8 @@ extension World {
       }
       if case .nodeForgotten(let node) = entry, node == agent.location?.node { periods = [] }
     }
-    let (path, wall) = (pathToLeader(of: agentIndex), wallClock(of: .agent(agentIndex)))
+    let path = pathToLeader(of: agentIndex)
+    let wall = wallClock(of: .agent(agentIndex))
     if !path.isEmpty, periods.count < 2 { planWindow(of: agentIndex) }
     let enough = 4 + Int(4 * faults.slowestMessage.seconds)
     check.ticks = periods.reduce(into: [:]) { ticks, period in

@@ -8,7 +8,8 @@ extension World {
     mayFlipBit()
     recover()
     electReplica()
-    (master.ledSince, scheduling) = (now, SchedulingChecks())
+    master.ledSince = now
+    scheduling = SchedulingChecks()
     let replayedState = master.core.state
     observe(.replayed(replayedState))
     master.undurableEffects.removeAll()

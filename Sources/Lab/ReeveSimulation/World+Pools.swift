@@ -103,11 +103,11 @@ extension World {
   mutating func handleEvent(_ event: CloudEvent) {
     switch event {
     case .call(let call, let incarnation):
-      var (reply, delay) = (answer(call), random.skewedSpan(.milliseconds(1), .seconds(2)))
+      var reply = answer(call)
+      var delay = random.skewedSpan(.milliseconds(1), .seconds(2))
       if occurs(.providerHung, times: 0.3) {
-        (reply, delay) = (
-          call.reply(ProviderFailure(.failed, "no answer")), random.span(.seconds(5), .seconds(60))
-        )
+        reply = call.reply(ProviderFailure(.failed, "no answer"))
+        delay = random.span(.seconds(5), .seconds(60))
       } else if occurs(.printedGarbage, times: 0.2) {
         reply = call.reply(ProviderFailure(.failed, "the answer isn't JSON"))
       }

@@ -44,7 +44,9 @@ extension World {
           isLate: false
         )
     }
-    (group.leader, group.successor, group.election) = (group.random.pick(winners), "", Election())
+    group.leader = group.random.pick(winners)
+    group.successor = ""
+    group.election = Election()
     if group.all[group.leader].faults.contains(.disk) {
       post(.masterEvent(.diskChanged(isLow: true)), to: .master)
     }
@@ -66,7 +68,8 @@ extension World {
       if isLeading, group.all[i].faults == .archive, !leader.faults.contains(.archive),
         group.random.chance(0.3)
       {
-        (group.all[i].archive, group.all[i].faults) = (leader.archive, [])
+        group.all[i].archive = leader.archive
+        group.all[i].faults = []
       }
       compareArchive(of: group.all[i])
     }
@@ -87,11 +90,13 @@ extension World {
   }
 
   private mutating func impair(_ i: Int, in group: inout Replicas) {
-    let (hasFaults, wasFull) = (now < faults.healsAt, group.all[i].faults.contains(.disk))
+    let hasFaults = now < faults.healsAt
+    let wasFull = group.all[i].faults.contains(.disk)
     func lasts(_ isPresent: Bool, beginning chance: Double) -> Bool {
       hasFaults && group.random.chance(isPresent ? 0.96 : chance)
     }
-    let (isFull, isAway) = (lasts(wasFull, beginning: 0.005), lasts(group.all[i].isAway, beginning: 0.03))
+    let isFull = lasts(wasFull, beginning: 0.005)
+    let isAway = lasts(group.all[i].isAway, beginning: 0.03)
     group.all[i].isAway = isAway && i != group.leader
     if isFull != wasFull {
       group.all[i].faults.formSymmetricDifference(.disk)
@@ -116,7 +121,8 @@ extension World {
       group.all[i].followed = snapshots[1]
       invariants.tally[.returnedAfterTrim] += 1
       if !isPlanted(.trustsOutdatedArchive) {
-        (group.all[i].archive, group.all[i].faults) = ([:], group.all[i].faults.union(.archive))
+        group.all[i].archive = [:]
+        group.all[i].faults = group.all[i].faults.union(.archive)
       }
     }
     for entry in master.disk.durable.dropFirst(group.all[i].followed.position) {

@@ -5,7 +5,8 @@ extension World {
   /// Adds a client with schedules. Their minutes pass by steps of the master's clock, because simulations are short.
   mutating func addSchedules() {
     var chance = Generator(seed: options.seed ^ 0x5c4e_d01e)
-    let (start, end) = (Instant(microseconds: 0), faults.healsAt)
+    let start = Instant(microseconds: 0)
+    let end = faults.healsAt
     var requests: [Client.PlannedRequest] = []
     for minutes in [1, 2, 5] {
       guard let cron = try? CronLine("*/\(minutes) * * * *") else { continue }

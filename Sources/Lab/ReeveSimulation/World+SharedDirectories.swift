@@ -83,7 +83,8 @@ extension World {
   /// Runs at each tick of an agent. It sometimes reports its files, and they sometimes change.
   mutating func scanDataSet(on agentIndex: Int) {
     guard let files = share.disks[agentIndex], random.chance(0.5) else { return }
-    let (scan, name) = (share.scan(on: agentIndex), agents[agentIndex].name)
+    let scan = share.scan(on: agentIndex)
+    let name = agents[agentIndex].name
     callMaster(from: agentIndex, nil) { .dataSetScanned($0, scan, set: SimulatedDataSet.name, node: name) }
     if faults.isHealed || random.chance(0.2) { share.unmounted.remove(agentIndex) }
     guard !faults.isHealed, share.recorded.contains(agentIndex), random.chance(0.05) else { return }

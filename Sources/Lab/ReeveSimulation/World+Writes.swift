@@ -14,7 +14,8 @@ struct SimulatedWrites: Sendable {
 extension World {
   /// Gives a new agent its record.
   mutating func recoverWrites(of agentIndex: Int) {
-    let (machine, time) = (agents[agentIndex].machine, clock(of: .agent(agentIndex)))
+    let machine = agents[agentIndex].machine
+    let time = clock(of: .agent(agentIndex))
     let boot = "\(machine.writes.boots)"
     let record =
       machine.writes.record?.reopened(in: boot, results: machine.ends.map(\.attempt))

@@ -148,7 +148,10 @@ package final class EtcdClient: Sendable {
       state.withLock { $0.unansweredSince = nil }
       return result
     } catch let error as JournalError where error.code == .diskFull {
-      state.withLock { ($0.unansweredSince, $0.fullAt) = (nil, .now) }
+      state.withLock {
+        $0.unansweredSince = nil
+        $0.fullAt = .now
+      }
       throw error
     }
   }
@@ -203,7 +206,8 @@ package final class EtcdClient: Sendable {
     guard let user = url.user else { return nil }
     if let cachedToken = state.withLock({ $0.token }) { return cachedToken }
     var request = Etcdserverpb_AuthenticateRequest()
-    (request.name, request.password) = (user.name, user.password)
+    request.name = user.name
+    request.password = user.password
     let token = try await Etcdserverpb_Auth.Client(wrapping: channel)
       .authenticate(request, options: Self.options(time)).token
     state.withLock { $0.token = token }

@@ -51,7 +51,8 @@ package final class EtcdJournal: Journal, Sendable {
         return (pageEntries, hasMore)
       }
       for (position, payload) in pageEntries { try body(position, payload) }
-      (last, hasMore) = (pageEntries.last?.0 ?? last, hasNextPage)
+      last = pageEntries.last?.0 ?? last
+      hasMore = hasNextPage
     }
   }
 

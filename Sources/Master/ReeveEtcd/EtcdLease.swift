@@ -100,7 +100,8 @@ package final class EtcdLease: Lease {
     // The address stays empty until the new leader listens. Until then, the master is listed as its own
     // successor.
     var next = record
-    (next.address, next.successor) = ("", record.address)
+    next.address = ""
+    next.successor = record.address
     let answer = try await store.transact(
       if: [.isAbsent(store.key("leader"))],
       [
@@ -132,7 +133,8 @@ package final class EtcdLease: Lease {
     let isWorthReporting = state.withLock { state in
       state.record.faults = faults
       if let position, state.record.count != position, now - state.reportedAt > .seconds(1) {
-        (state.record.count, state.reportedAt) = (position, now)
+        state.record.count = position
+        state.reportedAt = now
       }
       return state.record != state.published
     }
@@ -178,7 +180,10 @@ package final class EtcdLease: Lease {
   }
 
   package func listens(at address: String, http: String) {
-    state.withLock { ($0.record.address, $0.record.http) = (address, http) }
+    state.withLock {
+      $0.record.address = address
+      $0.record.http = http
+    }
     try? ReservedThreads.wait { try await self.publishRecord() }
   }
 

@@ -26,7 +26,8 @@ package final class EtcdLog: Sendable {
   ///   - cluster: The ID of the cluster.
   ///   - warn: Called with a sentence if a write has to wait.
   package init(_ store: EtcdStore, cluster: UInt128, warn: @escaping @Sendable (String) -> Void) {
-    (self.store, self.cluster) = (store, cluster)
+    self.store = store
+    self.cluster = cluster
     self.warn = warn
     codec = Mutex(FrameCodec(cluster: cluster))
     slowCodec = Mutex(FrameCodec(cluster: cluster))
@@ -123,7 +124,8 @@ package final class EtcdLog: Sendable {
 
   /// Deletes the beginning of the journal, and frees the space of everything that was deleted.
   private func trimJournal(through needless: UInt64, under lease: EtcdLease) async throws {
-    var (last, revision) = (try await firstPosition() - 1, Int64(0))
+    var last = try await firstPosition() - 1
+    var revision = Int64(0)
     repeat {
       last = min(needless, last + Self.trimmedMax)
       let firstKeptKey = store.key("journal/\(Self.sortableKey(last + 1))")

@@ -65,7 +65,9 @@ package struct EtcdStore: Sendable {
     within time: Duration? = nil
   ) async throws -> Etcdserverpb_TxnResponse {
     var request = Etcdserverpb_TxnRequest()
-    (request.compare, request.success, request.failure) = (comparisons, operations, failureOperations)
+    request.compare = comparisons
+    request.success = operations
+    request.failure = failureOperations
     // Values get time for a link of 1 Mbit/s.
     let transferTime = Duration.microseconds(8 * operations.reduce(0) { $0 + $1.requestPut.value.count })
     return try await client.transact(request, within: time ?? timeout + transferTime)
@@ -210,13 +212,17 @@ extension Etcdserverpb_Compare {
   /// Compares the revision at which the key was created.
   static func isOf(_ revision: Int64, _ key: Data) -> Self {
     var compare = Self()
-    (compare.target, compare.key, compare.createRevision) = (.create, key, revision)
+    compare.target = .create
+    compare.key = key
+    compare.createRevision = revision
     return compare
   }
 
   static func holds(_ value: Data, _ key: Data) -> Self {
     var compare = Self()
-    (compare.target, compare.key, compare.value) = (.value, key, value)
+    compare.target = .value
+    compare.key = key
+    compare.value = value
     return compare
   }
 }
@@ -224,7 +230,9 @@ extension Etcdserverpb_Compare {
 extension Etcdserverpb_RequestOp {
   static func put(_ key: Data, _ value: Data, lease: Int64 = 0) -> Self {
     var operation = Self()
-    (operation.requestPut.key, operation.requestPut.value, operation.requestPut.lease) = (key, value, lease)
+    operation.requestPut.key = key
+    operation.requestPut.value = value
+    operation.requestPut.lease = lease
     return operation
   }
 
@@ -233,7 +241,8 @@ extension Etcdserverpb_RequestOp {
     var operation = Self()
     operation.requestRange.key = key
     if let end { operation.requestRange.rangeEnd = end }
-    (operation.requestRange.limit, operation.requestRange.keysOnly) = (limit, keysOnly)
+    operation.requestRange.limit = limit
+    operation.requestRange.keysOnly = keysOnly
     return operation
   }
 

@@ -14,7 +14,9 @@ struct APIFailure: Error {
   private var headers = HTTPFields()
 
   init(_ refusal: Refusal, status: HTTPResponse.Status, headers: HTTPFields = [:]) {
-    (self.refusal, self.status, self.headers) = (refusal, status, headers)
+    self.refusal = refusal
+    self.status = status
+    self.headers = headers
   }
 
   init(_ error: any Error) {
@@ -70,7 +72,10 @@ struct APIFailure: Error {
 extension Reeve_Api_V1_ApiError {
   package init(_ refusal: Refusal) {
     self.init()
-    (code, field, message, hint) = (refusal.code.rawValue, refusal.field, refusal.message, refusal.hint)
+    code = refusal.code.rawValue
+    field = refusal.field
+    message = refusal.message
+    hint = refusal.hint
   }
 }
 

@@ -34,8 +34,10 @@ package struct ClusterMetrics: Sendable {
     text.add(.nodes, by: "state", [("up", nodesUp), ("out", Double(overview.nodes) - nodesUp)])
     let connected = Double(overview.racksConnected)
     text.add(.racks, by: "state", [("connected", connected), ("away", Double(overview.racks) - connected)])
-    let (occupancy, gpu) = (overview.occupancy, CustomResourceAmount.gpuName)
-    let (total, free) = (occupancy.total.standard, occupancy.free.standard)
+    let occupancy = overview.occupancy
+    let gpu = CustomResourceAmount.gpuName
+    let total = occupancy.total.standard
+    let free = occupancy.free.standard
     for (metric, total, free) in [
       (Metric.cpus, Double(total.cpuMillis) / 1_000, Double(free.cpuMillis) / 1_000),
       (.gpus, Double(occupancy.total[gpu]) / 1_000, Double(occupancy.free[gpu]) / 1_000),
@@ -71,7 +73,8 @@ package struct ClusterMetrics: Sendable {
     ]
     for (metric, kind, path) in counters {
       for (group, sum) in rows {
-        let (key, amount) = ([metric.rawValue, kind, group.user, group.role], sum[keyPath: path])
+        let key = [metric.rawValue, kind, group.user, group.role]
+        let amount = sum[keyPath: path]
         let highest: Double = highestSums.withLock { sums in
           sums[key] = max(sums[key] ?? 0, amount)
           return sums[key] ?? 0

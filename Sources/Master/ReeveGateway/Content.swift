@@ -30,9 +30,11 @@ struct Content: ResponseGenerator {
     if bytes.count >= Self.packedFrom {
       let accepted = Self.acceptedEncodings(in: request.headers[.acceptEncoding] ?? "")
       if accepted.contains("zstd") {
-        (body, headers[.contentEncoding]) = (zstd, "zstd")
+        body = zstd
+        headers[.contentEncoding] = "zstd"
       } else if accepted.contains("gzip"), let gzip {
-        (body, headers[.contentEncoding]) = (gzip, "gzip")
+        body = gzip
+        headers[.contentEncoding] = "gzip"
       }
     }
     return Response(
@@ -54,9 +56,9 @@ struct Content: ResponseGenerator {
   private var gzip: ByteBuffer? {
     var stream = z_stream()
     // The largest window, plus 16 for the format of gzip.
-    let (window, memoryLevel, size): (Int32, Int32, Int32) = (
-      MAX_WBITS + 16, 8, Int32(MemoryLayout<z_stream>.size)
-    )
+    let window: Int32 = MAX_WBITS + 16
+    let memoryLevel: Int32 = 8
+    let size: Int32 = Int32(MemoryLayout<z_stream>.size)
     // zlib keeps the address of the stream.
     return withUnsafeMutablePointer(to: &stream) { stream in
       guard
@@ -72,7 +74,8 @@ struct Content: ResponseGenerator {
         ) == Z_OK
       else { return nil }
       defer { deflateEnd(stream) }
-      var (buffer, result) = (ByteBuffer(), Z_OK)
+      var buffer = ByteBuffer()
+      var result = Z_OK
       buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: Int(deflateBound(stream, uLong(bytes.count))))
       { room in
         bytes.withUnsafeBufferPointer { input in

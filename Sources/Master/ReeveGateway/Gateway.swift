@@ -46,7 +46,11 @@ package struct Gateway: Sendable {
   ) {
     self.publicAPI = publicAPI
     connections = WebConnections(budgets)
-    (self.cluster, self.feed, self.gate, self.settings, self.log) = (cluster, feed, gate, settings, log)
+    self.cluster = cluster
+    self.feed = feed
+    self.gate = gate
+    self.settings = settings
+    self.log = log
     authenticator = RequestAuthenticator(sessions, settings: settings)
   }
 

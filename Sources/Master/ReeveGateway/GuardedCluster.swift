@@ -14,7 +14,10 @@ package struct GuardedCluster: Sendable {
   private let feed: EventHub
 
   package init(_ cluster: any ClusterAPI, feed: EventHub, permit: Permit, token: UserToken?) {
-    (self.cluster, self.feed, self.permit, self.token) = (cluster, feed, permit, token)
+    self.cluster = cluster
+    self.feed = feed
+    self.permit = permit
+    self.token = token
   }
 
   package typealias TopicNames = [EventHub.Topic: [EventHub.Topic]]

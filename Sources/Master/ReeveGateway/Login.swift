@@ -22,7 +22,8 @@ struct Login: Sendable {
       if let user = authenticator.sessions.takeLink(code) {
         let (cookie, key) = try await logIn(user, context)
         // Browsers send a fragment to no server.
-        (response.headers[.setCookie], response.headers[.location]) = (cookie, "/#key=\(key)")
+        response.headers[.setCookie] = cookie
+        response.headers[.location] = "/#key=\(key)"
       } else {
         gate.recordRejection(of: request.uri.path, from: context.peer)
       }

@@ -20,7 +20,9 @@ struct RequestAuthenticator: Sendable {
   private let usesHTTPS: Bool
 
   init(_ sessions: WebSessions, settings: WebSettings) {
-    (self.sessions, verifier, usesHTTPS) = (sessions, sessions.verifier, settings.usesHTTPS)
+    self.sessions = sessions
+    verifier = sessions.verifier
+    usesHTTPS = settings.usesHTTPS
     cookieName = "reeve-\(sessions.clusterDigest.prefix(8))"
     acceptedHostNames = Set(
       (settings.names + ["localhost", ProcessInfo.processInfo.hostName]).map { $0.lowercased() }

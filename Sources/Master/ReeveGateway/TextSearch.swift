@@ -45,7 +45,8 @@ package struct TextSearch: Sendable {
     }
     var matchingTasks: [TaskNumber] = []
     // These buffers are reused for all tasks. A job can have a million of them.
-    var (id, command) = (Array("\(spec.id)/".utf8), [UInt8]())
+    var id = Array("\(spec.id)/".utf8)
+    var command = [UInt8]()
     let stem = id.count
     for entry in 0..<spec.entryCount {
       let template = templates[Int(spec.taskTemplates[entry])]
@@ -108,8 +109,12 @@ package struct TextSearch: Sendable {
 
 extension [UInt8] {
   fileprivate mutating func append(digitsOf number: UInt32) {
-    var (remainder, unit) = (number, 1 as UInt32)
-    while remainder >= 10 { (remainder, unit) = (remainder / 10, unit * 10) }
+    var remainder = number
+    var unit = 1 as UInt32
+    while remainder >= 10 {
+      remainder = remainder / 10
+      unit = unit * 10
+    }
     while unit > 0 {
       append(UInt8(0x30 + number / unit % 10))
       unit /= 10

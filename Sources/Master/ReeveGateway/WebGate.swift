@@ -20,13 +20,17 @@ struct WebGate: Sendable {
     connections: WebConnections
   ) {
     self.connections = connections
-    (self.cluster, self.feed, self.gate, self.authenticator) = (cluster, feed, gate, authenticator)
+    self.cluster = cluster
+    self.feed = feed
+    self.gate = gate
+    self.authenticator = authenticator
   }
 
   /// Admits a request if its user is logged in, and the user's level allows the action.
   /// - Throws: `APIFailure.loginRequired`, or a `Refusal` if the level is too low or the rate too high.
   func admit(_ request: Request, _ context: WebContext, for action: AccessAction) async throws -> Admission {
-    let (headers, key) = (request.headers, RequestAuthenticator.pageKey(in: request))
+    let headers = request.headers
+    let key = RequestAuthenticator.pageKey(in: request)
     let user: UserToken
     do { user = try authenticator.user(of: headers, key: key) } catch {
       gate.recordRejection(of: request.uri.path, from: context.peer)

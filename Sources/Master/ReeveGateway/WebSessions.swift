@@ -31,7 +31,8 @@ package final class WebSessions: Sendable {
   ///   - token: the cluster's token. Another token makes all sessions invalid.
   ///   - verifier: tells whether the token of a session has expired or was revoked.
   package init(path: String, token: Token, verifier: TokenVerifier) {
-    (self.token, self.verifier) = (token, verifier)
+    self.token = token
+    self.verifier = verifier
     file = Mutex(path)
     let text = String(decoding: FileManager.default.contents(atPath: path) ?? Data(), as: UTF8.self)
     sessions = Mutex(Dictionary(text.split(separator: "\n").compactMap(Self.parse)) { $1 })

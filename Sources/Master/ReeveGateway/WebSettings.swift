@@ -9,7 +9,10 @@ package struct WebSettings: Sendable {
   let tls: TLSConfiguration?
 
   /// Creates the settings for a page without a certificate.
-  package init(names: [String] = []) { (self.names, tls) = (names, nil) }
+  package init(names: [String] = []) {
+    self.names = names
+    tls = nil
+  }
 
   /// Reads a certificate chain and its key from PEM files.
   /// - Throws: if a file is unusable, or the key doesn't belong to the certificate.
@@ -43,7 +46,8 @@ package struct WebSettings: Sendable {
         hint: "use the certificate's key"
       )
     }
-    (self.names, self.tls) = (names, tls)
+    self.names = names
+    self.tls = tls
   }
 
   package var usesHTTPS: Bool { tls != nil }

@@ -77,7 +77,8 @@ package struct MasterOptions: Sendable {
     self.answerTimeMax = answerTimeMax
     self.nodeLosses = nodeLosses
     self.keepFinished = keepFinished
-    (self.keepHistory, self.archiveAfter) = (keepHistory, archiveAfter)
+    self.keepHistory = keepHistory
+    self.archiveAfter = archiveAfter
     self.storage = storage
   }
 

@@ -63,7 +63,8 @@ extension MasterRuntime {
     _ listeners: LockedDictionary<RequestNumber, Outbox<Message>>,
     _ event: (RequestNumber) -> MasterEvent
   ) -> (number: RequestNumber, outbox: Outbox<Message>) {
-    let (number, outbox) = (nextRequest(), Outbox<Message>())
+    let number = nextRequest()
+    let outbox = Outbox<Message>()
     listeners.insert(outbox, for: number)
     post(event(number))
     return (number, outbox)

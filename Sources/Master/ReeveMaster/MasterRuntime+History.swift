@@ -37,9 +37,10 @@ extension MasterRuntime {
   func complete(_ update: TaskUpdate) -> TaskUpdate {
     guard let number = update.resultNumber, let state = update.state else { return update }
     var view = TaskView(number: number, name: update.task, job: JobID(""), state: state)
-    (view.reason, view.status, view.attempt, view.node) = (
-      update.reason, update.status, update.attempt, update.node
-    )
+    view.reason = update.reason
+    view.status = update.status
+    view.attempt = update.attempt
+    view.node = update.node
     if state != .succeeded {
       view.details = TaskView.Details(command: [], environment: [], after: [], end: nil)
     }
@@ -48,9 +49,10 @@ extension MasterRuntime {
     let isSameAttempt = view.attempt == AttemptID.none || view.attempt == stored.attempt
     if isSameAttempt, stored.reason.outcome == state { view = stored }
     var update = update
-    (update.reason, update.status, update.attempt, update.node) = (
-      view.reason, view.status, view.attempt, view.node
-    )
+    update.reason = view.reason
+    update.status = view.status
+    update.attempt = view.attempt
+    update.node = view.node
     // The first node of a gang needn't be the cause, so the message names none.
     view.node = ""
     if state != .succeeded { update.message = view.sentenceOfEnd }

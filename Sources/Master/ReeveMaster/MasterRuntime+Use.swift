@@ -33,7 +33,8 @@ extension MasterRuntime {
     let usageByAttempt = await readUse(of: attempts, within: Self.usageTimeout)
     for i in running {
       guard let usage = usageByAttempt[views[i].attempt] else { continue }
-      (views[i].usage, views[i].gpuUse) = (usage.total, usage.gpuUse)
+      views[i].usage = usage.total
+      views[i].gpuUse = usage.gpuUse
       if let last = views[i].details?.attempts.indices.last {
         views[i].details?.attempts[last].image = usage.image
       }
@@ -94,10 +95,12 @@ extension MasterRuntime {
 extension TaskView {
   /// Sets the usage of each member. The task gets their sum only if all are known.
   fileprivate mutating func addUsage(ofMembers reports: [AttemptID: AttemptUse]) {
-    var (members, sum) = (details?.members ?? [], TaskEnd.Usage())
+    var members = details?.members ?? []
+    var sum = TaskEnd.Usage()
     for i in members.indices {
       if let report = reports[members[i].attempt] {
-        (members[i].usage, members[i].live) = (report.total, report.live)
+        members[i].usage = report.total
+        members[i].live = report.live
       }
       sum.add(members[i].usage)
     }

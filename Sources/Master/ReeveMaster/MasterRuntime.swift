@@ -134,8 +134,13 @@ final class MasterRuntime: Sendable {
   {
     self.log = log
     budgets = UserBudgets(log: log, onFreedMemory: FreedMemory.trimSoon)
-    (cluster, room, history, archive) = (files.cluster, files.journal.room, files.history, files.archive)
-    (self.token, keepFinished, clock) = (token, options.keepFinished, BootClock())
+    cluster = files.cluster
+    room = files.journal.room
+    history = files.history
+    archive = files.archive
+    self.token = token
+    keepFinished = options.keepFinished
+    clock = BootClock()
     storage = try options.storage.map { try ClusterStorage($0, of: files.cluster) }
     self.logins = logins
     upgrade = ClusterUpgrade(in: StoreLayout(options.data))
@@ -249,7 +254,8 @@ final class MasterRuntime: Sendable {
   func handle(_ request: FrameworkRequest, serial: UInt64, on session: SessionNumber) throws(Refusal)
     -> MasterEvent
   {
-    var (request, promisedBytes) = (request, 0)
+    var request = request
+    var promisedBytes = 0
     if case .accept(let offers, let spec, _, let defaults) = request {
       let bytes = spec.wireBytesMax + defaults.count * SliceDefaults.wireBytesMax
       if let refusal = Self.refusal(ofBytes: bytes) { throw refusal }

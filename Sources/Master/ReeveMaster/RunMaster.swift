@@ -101,7 +101,8 @@ private struct MasterEnding {
   _ ending: MasterEnding,
   _ log: Logger
 ) async throws {
-  let (lease, replica) = (succession.lease, succession.replica)
+  let lease = succession.lease
+  let replica = succession.replica
   let keeper = LeaseKeeper(lease, data: options.data, log: log)
   let files = try MasterFiles(
     under: succession.files,

@@ -33,7 +33,8 @@ final class AttemptFiles: Sendable {
 
   /// Replaces the file atomically. Concurrent readers get the old content.
   func write(_ bytes: Data, of attempt: AttemptID) throws {
-    let (path, newPath) = (path(attempt), "\(path(attempt)).new")
+    let path = path(attempt)
+    let newPath = "\(path).new"
     try bytes.write(to: URL(filePath: newPath))
     guard rename(newPath, path) == 0 else {
       throw DataError(.system, "can't write \(path): \(String(cString: strerror(errno)))")

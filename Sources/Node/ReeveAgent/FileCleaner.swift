@@ -151,9 +151,11 @@ struct FileCleaner: Sendable {
     var needs = FileNeeds(keptFor: .zero)
     repeat {
       var request = Reeve_V1_FindFileNeedsRequest()
-      (request.jobs, request.inputs) = (remainingJobs.prefix(Self.jobsMax).map(\.text), withInputs)
+      request.jobs = remainingJobs.prefix(Self.jobsMax).map(\.text)
+      request.inputs = withInputs
       let part = try await ask(request, within: limit)
-      (needs.keptFor, needs.hasSeveralUsers) = (part.keptFor, part.hasSeveralUsers)
+      needs.keptFor = part.keptFor
+      needs.hasSeveralUsers = part.hasSeveralUsers
       needs.unfinished += part.unfinished
       needs.recent += part.recent
       needs.inputs += part.inputs

@@ -73,7 +73,8 @@ final class GPUSampler: Sendable {
         }
         guard let use = GPUUse(combining: parts) else { continue }
         var sum = samples[attempt] ?? Samples()
-        (sum.count, sum.loadMillis) = (sum.count + 1, sum.loadMillis + Int(use.loadMillis))
+        sum.count = sum.count + 1
+        sum.loadMillis = sum.loadMillis + Int(use.loadMillis)
         sum.peakMebibytes = max(sum.peakMebibytes, use.peakMebibytes)
         samples[attempt] = sum
       }

@@ -30,8 +30,12 @@ struct HookRunner: Sendable {
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) {
-    (options, node, directory) = (agent.health, agent.membership.node, agent.data + "/hooks")
-    (self.accounts, self.log, self.post) = (accounts, log, post)
+    options = agent.health
+    node = agent.membership.node
+    directory = agent.data + "/hooks"
+    self.accounts = accounts
+    self.log = log
+    self.post = post
     guard !options.hooks.isEmpty else {
       try? FileManager.default.removeItem(atPath: directory)
       return nil

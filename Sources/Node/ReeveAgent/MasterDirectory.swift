@@ -19,7 +19,8 @@ final class MasterDirectory: Sendable {
   private static let idleTime = TimeSpan.seconds(5)
 
   init(_ masters: MasterEndpoints, credentials: Credentials) {
-    (self.masters, self.credentials) = (masters, credentials)
+    self.masters = masters
+    self.credentials = credentials
   }
 
   /// Runs `body` on a connection that no other call uses. It runs again if the spare connection has broken.

@@ -12,7 +12,9 @@ final class MasterTunnel: Sendable {
   private let servedRequests = Mutex<Set<UInt64>>([])
 
   init(_ dialer: AgentDialer, servedBy acceptor: ConnectionAcceptor, log: Logger) {
-    (self.dialer, self.acceptor, self.log) = (dialer, acceptor, log)
+    self.dialer = dialer
+    self.acceptor = acceptor
+    self.log = log
   }
 
   /// Ignores the repetitions of a request. A tunnel ends when the master closes it or is silent.

@@ -41,12 +41,13 @@ struct MemoryLimiter: Sendable {
       unlink(record)
       return nil
     }
-    (offeredBytes, directory, inheritedAttempts) = (
-      options.membership.resources.memory, options.data, running.all.map(\.key)
-    )
-    (self.isByKernel, self.supervisor, self.runningAttempts, self.log) = (
-      isByKernel, supervisor, running, log
-    )
+    offeredBytes = options.membership.resources.memory
+    directory = options.data
+    inheritedAttempts = running.all.map(\.key)
+    self.isByKernel = isByKernel
+    self.supervisor = supervisor
+    self.runningAttempts = running
+    self.log = log
     let previous = (try? String(contentsOfFile: record, encoding: .utf8)).flatMap { Int64($0) }
     transitionalLimitBytes =
       inheritedAttempts.isEmpty ? offeredBytes : max(offeredBytes, previous ?? Self.unlimitedBytes)

@@ -31,7 +31,8 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     post: @escaping @Sendable (AgentEvent) -> Void
   ) {
     self.sandboxes = sandboxes
-    (fetcher, shares) = (data.fetcher, data.shared.shares)
+    fetcher = data.fetcher
+    shares = data.shared.shares
     self.live = live
     self.cleaner = cleaner
     self.post = post

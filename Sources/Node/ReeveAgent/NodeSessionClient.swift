@@ -87,7 +87,8 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
       else { return reached }
       reached.opened.close()
       var complaint = Reeve_V1_LocateRequest()
-      (complaint.unreachable, complaint.reached) = (location.address, location.alternatives[index])
+      complaint.unreachable = location.address
+      complaint.reached = location.alternatives[index]
       _ = try await locate(complaint, within: timeout)
       throw error
     }
@@ -160,7 +161,8 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
       runtime.post(.rackDisconnected(session))
     }
     runtime.post(.rackConnected(session))
-    let (stream, parts) = (LatestValue<DirectStream>(), MessageParts<NodeCommands>())
+    let stream = LatestValue<DirectStream>()
+    let parts = MessageParts<NodeCommands>()
     try await openStream(answeredWithin: timeout + connection.allowance) { answered in
       try await Reeve_V1_NodeSession.Client(wrapping: connection.opened.channel).open(
         options: callOptions,

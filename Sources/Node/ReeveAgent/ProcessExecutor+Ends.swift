@@ -73,6 +73,33 @@ extension ProcessExecutor {
     return nil
   }
 
+  /// Publishes the files of an attempt. If that fails, so does the attempt.
+  private func collectFiles(
+    of attempt: AttemptID,
+    _ tag: AttemptMetadata,
+    into outputs: inout TaskOutputs,
+    _ end: inout TaskEnd
+  ) {
+    // Later members are also stopped after a success. They have no outputs, but their inputs count.
+    let hasFollowed = tag.memberRank ?? 0 > 0 && [.none, .gangStopped].contains(end.reason)
+    let problem = data.collect(
+      attempt,
+      in: sandboxes.workDirectory(of: attempt, name: tag.name),
+      publishing: end.reason == .none || hasFollowed,
+      report: { outputs.set(files: $0) }
+    )
+    guard let problem else { return }
+    if !hasFollowed, let reason = data.stopReason(of: attempt) {
+      end.reason = reason
+      end.detail = TaskEnd.Detail(
+        message: "The command had succeeded, but its outputs weren't published yet."
+      )
+    } else {
+      end.reason = .dataMissing
+      end.detail = TaskEnd.Detail(message: problem)
+    }
+  }
+
   private func end(of process: ProcessEnd, _ tag: AttemptMetadata, _ verdict: DriverVerdict?) -> TaskEnd {
     let attempt = AttemptID(process.attempt)
     var end = TaskEnd(process, tag: tag)
@@ -83,28 +110,13 @@ extension ProcessExecutor {
     if end.reason == .driverFailed, let verdict { drivers.monitor.checkSoon(verdict.imageUse.driver) }
     let mustFreeDisk = disk.review(&end, of: process, tag)
     var outputs = data.outputs[attempt] ?? TaskOutputs()
-    if tag.hasData {
-      // Later members are also stopped after a success. They have no outputs, but their inputs count.
-      let hasFollowed = tag.memberRank ?? 0 > 0 && [.none, .gangStopped].contains(end.reason)
-      let problem = data.collect(
-        attempt,
-        in: sandboxes.workDirectory(of: attempt, name: tag.name),
-        publishing: end.reason == .none || hasFollowed,
-        report: { outputs.set(files: $0) }
-      )
-      if let problem { (end.reason, end.detail) = (.dataMissing, TaskEnd.Detail(message: problem)) }
-      if problem != nil, !hasFollowed, let reason = data.stopReason(of: attempt) {
-        end.reason = reason
-        end.detail = TaskEnd.Detail(
-          message: "The command had succeeded, but its outputs weren't published yet."
-        )
-      }
-    }
+    if tag.hasData { collectFiles(of: attempt, tag, into: &outputs, &end) }
     if let rule = tag.ownCheckpoint { keepState(of: process, tag, rule, &end) }
     if end.reason != .none {
       let hasOutput = process.stdoutBytes + process.stderrBytes > 0 || tag.outputFiles != .none
       let tails = hasOutput ? sandboxes.tails(of: attempt, tag) : ([], [])
-      let (message, isDisconnected) = (end.detail?.message ?? "", end.detail?.isDisconnected ?? false)
+      let message = end.detail?.message ?? ""
+      let isDisconnected = end.detail?.isDisconnected ?? false
       end.detail = TaskEnd.Detail(message: message, stdoutTail: tails.0, stderrTail: tails.1)
       end.detail?.isDisconnected = isDisconnected
     } else if !outputs.isEmpty {

@@ -105,7 +105,8 @@ extension ProcessExecutor {
 
   private func restore(_ spawn: AgentEffect.Spawn, on node: NodeNumber, for request: SpawnRequest) {
     guard let rule = spawn.template.checkpoint else { return start(spawn, on: node, request, problem: nil) }
-    let (attempt, name) = (spawn.attempt, spawn.keptAs)
+    let attempt = spawn.attempt
+    let name = spawn.keptAs
     live.checkpoints.prepare(attempt, spawn.task, called: name) { [self] preparation in
       let directory = "\(sandboxes.workDirectory(of: attempt, name: name))/\(rule.directory)"
       do {

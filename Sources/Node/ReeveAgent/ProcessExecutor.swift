@@ -297,7 +297,8 @@ final class ProcessExecutor: Executor {
     tag.userID = account?.user ?? geteuid()
     tag.directory = directoryOnNode
     tag.image = spawn.image
-    (tag.memberRank, tag.hasStepServer) = (spawn.member?.rank, spawn.needsStepServer)
+    tag.memberRank = spawn.member?.rank
+    tag.hasStepServer = spawn.needsStepServer
     tag.locality = spawn.locality
     tag.hasMemoryLimit = template.memoryLimit != nil
     if !tag.isExclusive { tag.processors = live.pin(spawn.attempt, template.resources) }

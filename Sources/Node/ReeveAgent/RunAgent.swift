@@ -22,19 +22,20 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
   let node = options.membership.node
   let log = Logger(label: "reeve.agent.\(node)")
   try checkPrograms(of: options, log: log)
-  let (clock, startupEvents) = (BootClock(), StartupEventBuffer())
+  let clock = BootClock()
+  let startupEvents = StartupEventBuffer()
   let (supervisor, supervisorState) = try options.connectSupervisor(log: log) { startupEvents.handle($0) }
   raiseFileLimit()
   let loop = CoreLoop<AgentCore>(clock: clock)
   let post: @Sendable (AgentEvent) -> Void = { loop.post($0) }
   let opened = try OpenedNode(options, supervisor, supervisorState, log: log, post: post)
-  let (store, sandboxes, live, drivers) = (opened.data.store, opened.sandboxes, opened.live, opened.drivers)
+  let store = opened.data.store
+  let sandboxes = opened.sandboxes
+  let live = opened.live
+  let drivers = opened.drivers
   drivers.monitor.start()
   defer { drivers.stop() }
-  let (data, steps, gpus) = (opened.data, opened.steps, opened.gpuFilter)
-  let processes = ProcessExecutor(supervisor, options, sandboxes, data, live, drivers, steps, gpus, log) {
-    loop.post($0)
-  }
+  let processes = opened.executor(supervisor, options, log: log) { loop.post($0) }
   let runtime = AgentRuntime(
     options.membership,
     tasks: processes,
@@ -157,6 +158,17 @@ private struct OpenedNode {
     let results = supervisorState.ended.map { AttemptID($0.attempt) }
     writes = try WriteSyncer(directory: options.data, results: results, log: log, post: post)
     try writes.open()
+  }
+}
+
+extension OpenedNode {
+  fileprivate func executor(
+    _ supervisor: Supervisor,
+    _ options: AgentOptions,
+    log: Logger,
+    post: @escaping @Sendable ([AgentEvent]) -> Void
+  ) -> ProcessExecutor {
+    ProcessExecutor(supervisor, options, sandboxes, data, live, drivers, steps, gpuFilter, log, post: post)
   }
 }
 

@@ -32,7 +32,8 @@ final class TaskAccounts: Sendable {
   ///   - rights: The operator's settings.
   ///   - directory: The node's directory.
   init(_ rights: TaskRights, in directory: String) {
-    (self.rights, self.directory) = (rights, directory)
+    self.rights = rights
+    self.directory = directory
   }
 
   /// The account for the tasks of a job's owner. `nil`: that of the agent.

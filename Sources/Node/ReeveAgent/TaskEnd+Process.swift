@@ -33,7 +33,8 @@ extension TaskEnd {
       reason = .nodeLost
       detail = Detail(message: "The node was shut down.")
     case ProcessEnd.unknown:
-      (reason, status) = (.exitUnknown, 0)
+      reason = .exitUnknown
+      status = 0
       detail = Detail(
         message: "The task's result is unknown, because its supervisor was killed or the machine restarted."
       )
@@ -91,7 +92,8 @@ extension TaskEnd {
     let advice =
       failure.errno == EACCES
       ? " Ask an operator to install Reeve in a directory that all users can enter." : ""
-    (reason, status) = (.driverFailed, 125)
+    reason = .driverFailed
+    status = 125
     detail = Detail(
       message: "The node's program reeve-driver couldn't be started: \(failure.message).\(advice)"
     )

@@ -104,7 +104,8 @@ struct TaskEnvironment {
     let temporary = isOnNode ? shortPath.temporary(of: slot) : "\(directory)/\(slot.temporary)"
     let cores = max(1, template.resources.cpuMillis / 1_000)
     let inherited = shared(inheriting: template.inheritedEnvironment, as: account)
-    var (variables, marks) = (inherited.variables, inherited.marks)
+    var variables = inherited.variables
+    var marks = inherited.marks
     variables += [
       "REEVE_JOB_ID=\(spawn.job)", "REEVE_TASK_ID=\(spawn.name)", "REEVE_ATTEMPT=\(spawn.attempt)",
       "REEVE_SANDBOX=\(sandbox)", "REEVE_MESSAGES=\(directory)/\(slot.messages)", "REEVE_CPUS=\(cores)",
@@ -112,7 +113,8 @@ struct TaskEnvironment {
       "TMPDIR=\(temporary)",
     ]
     // A task with a node for itself may use all of its CPUs.
-    let (isExclusive, ranks) = (template.placement.isExclusive, Int64(template.ranksPerNode ?? 1))
+    let isExclusive = template.placement.isExclusive
+    let ranks = Int64(template.ranksPerNode ?? 1)
     let isForSlurm = template.isForSlurm
     let processCPUs = isForSlurm ? template.cpusOfEachSlurmProcess : nil
     if !inherited.hasThreads, !isExclusive || ranks > 1 || processCPUs != nil {

@@ -34,7 +34,9 @@ final class WriteSyncer: Sendable {
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) throws {
-    (self.directory, self.log, self.post) = (directory, log, post)
+    self.directory = directory
+    self.log = log
+    self.post = post
     let boot = Machine.currentBootID
     let storedRecord = try Self.readRecord(directory + "/writes")
     first =

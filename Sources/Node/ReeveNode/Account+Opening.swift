@@ -15,7 +15,8 @@ extension Account {
     var processGroups = [gid_t](repeating: 0, count: Int(max(0, getgroups(0, nil))))
     guard getgroups(Int32(processGroups.count), &processGroups) == processGroups.count, Self.setGroups(groups)
     else { return nil }
-    let (ownGroup, ownUser) = (setFileGroup(groups[0]), setFileUser(user))
+    let ownGroup = setFileGroup(groups[0])
+    let ownUser = setFileUser(user)
     // These calls report no errors. They return the previous value.
     let hasChanged = setFileGroup(groups[0]) == groups[0] && setFileUser(user) == user
     let value = hasChanged ? body() : nil

@@ -42,7 +42,8 @@ package struct Account: Equatable, Sendable {
   /// - Returns: `nil` if there is no such user.
   package init?(named name: String) {
     guard let lookupResult = Self.lookUp(name) else { return nil }
-    let (user, main) = (lookupResult.user, lookupResult.group)
+    let user = lookupResult.user
+    let main = lookupResult.group
     var count = Int32(Self.groupsMax)
     let groups = [gid_t](unsafeUninitializedCapacity: Self.groupsMax) { room, initializedCount in
       getgrouplist(name, main, room.baseAddress, &count)

@@ -17,9 +17,8 @@ struct ControlGroups {
   /// The directories of the groups that the first process of a task doesn't share with its supervisor.
   static func directories(ofTask pid: Int32) -> [String] {
     guard let parent = ProcessStatus(of: pid)?.parent else { return [] }
-    let (ownMemberships, parentGroups) = (
-      memberships(in: "/proc/\(pid)/cgroup"), memberships(in: "/proc/\(parent)/cgroup")
-    )
+    let ownMemberships = memberships(in: "/proc/\(pid)/cgroup")
+    let parentGroups = memberships(in: "/proc/\(parent)/cgroup")
     let mounts = mounts("")
     return ownMemberships.filter { group in !parentGroups.contains { $0 == group } }.compactMap {
       controllers,
@@ -99,7 +98,8 @@ struct ControlGroups {
       guard let dash = fields.firstIndex(of: "-"), fields.count > dash + 3, fields.count > 4 else {
         return nil
       }
-      let (mountRoot, mountPoint) = (String(fields[3]), String(fields[4]))
+      let mountRoot = String(fields[3])
+      let mountPoint = String(fields[4])
       switch fields[dash + 1] {
       case "cgroup2": return Mount(mountPoint: mountPoint, rootGroup: mountRoot, options: [])
       case "cgroup":

@@ -29,7 +29,9 @@ package final class DriverCall: Sendable {
     package var lastLine: String?
 
     package init(ending: Ending, output: String = "", lastLine: String? = nil) {
-      (self.ending, self.output, self.lastLine) = (ending, output, lastLine)
+      self.ending = ending
+      self.output = output
+      self.lastLine = lastLine
     }
   }
 

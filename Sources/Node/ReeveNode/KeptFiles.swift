@@ -40,7 +40,9 @@ package struct KeptFileListing: Sendable {
   private static let uploadStay = TimeSpan.seconds(3_600)
 
   package init(directory: String, _ archive: AttemptArchive, _ store: DataStore, sharedCheckpoints: String?) {
-    (self.directory, self.archive, self.store) = (directory, archive, store)
+    self.directory = directory
+    self.archive = archive
+    self.store = store
     let isOnThisDisk = sharedCheckpoints.flatMap(SandboxUse.device) == SandboxUse.device(of: directory)
     self.sharedCheckpoints = isOnThisDisk ? sharedCheckpoints : nil
   }
@@ -76,7 +78,8 @@ package struct KeptFileListing: Sendable {
 
   /// The contents of the archive and of the store.
   private func results(oldUntil: WallTime) -> [KeptFiles] {
-    var (kept, orphans) = ([KeptFiles.Content: KeptFiles](), [KeptFiles]())
+    var kept = [KeptFiles.Content: KeptFiles]()
+    var orphans = [KeptFiles]()
     func add(
       _ content: KeptFiles.Content,
       _ owner: FileOwners.Key,
@@ -109,7 +112,8 @@ package struct KeptFileListing: Sendable {
     }
     let unusedUploads = Set(store.uploads(unusedFor: Self.uploadStay))
     for row in store.rows {
-      let (item, modified) = (row.held.item, WallTime(microseconds: row.stamp.modifiedNanos / 1_000))
+      let item = row.held.item
+      let modified = WallTime(microseconds: row.stamp.modifiedNanos / 1_000)
       let isOld = item.name.isUpload ? unusedUploads.contains(item.name) : modified <= oldUntil
       add(
         !item.name.isWritten ? .input(item.name) : .job(JobID(item.name.set)),

@@ -24,7 +24,8 @@ package struct NodeDirectory: Sendable {
   /// because they may have relied on the mode of their parent.
   package func openToTasks() throws(FileError) {
     let parts = path.split(separator: "/")
-    let (agents, data) = (parts.dropLast(), parts.dropLast(2))
+    let agents = parts.dropLast()
+    let data = parts.dropLast(2)
     try Self.allowPassage(through: path, closing: ["finished", "store", "input", "checkpoints", "copies"])
     try Self.allowPassage(through: "/" + agents.joined(separator: "/"), closing: [])
     try Self.allowPassage(

@@ -114,7 +114,9 @@ package struct OutputLog: Sendable {
     package var account: Account?
 
     package init(_ path: String, in sandbox: String = "/", of account: Account?) {
-      (self.path, self.sandbox, self.account) = (path, sandbox, account)
+      self.path = path
+      self.sandbox = sandbox
+      self.account = account
     }
 
     /// Opens the file with the rights of the task, and calls `body` with it.

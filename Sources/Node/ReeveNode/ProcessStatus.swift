@@ -20,7 +20,9 @@ struct ProcessStatus {
     guard fields.count > 3, let state = fields[0].first, let parent = Int32(fields[1]),
       let session = Int32(fields[3])
     else { return nil }
-    (self.state, self.parent, self.session) = (state, parent, session)
+    self.state = state
+    self.parent = parent
+    self.session = session
     startTicks = fields.dropFirst(19).first.flatMap { UInt64($0) } ?? 0
   }
 }

@@ -21,7 +21,8 @@ package enum SandboxUse {
   )
     -> DiskUse
   {
-    var (usage, countedInodes) = (DiskUse(), Set<UInt64>())
+    var usage = DiskUse()
+    var countedInodes = Set<UInt64>()
     func add(_ file: cached_status) {
       usage.bytes = usage.bytes.saturatingAdd(Int64(clamping: file.bytes))
       usage.files += 1
@@ -70,7 +71,8 @@ package enum SandboxUse {
     guard directory >= 0 else { return [] }
     var files: [cached_status] = []
     Files.visit(directory) { name in
-      var (link, file) = (cached_status(), cached_status())
+      var link = cached_status()
+      var file = cached_status()
       // The mode of the link shows how the file was opened.
       guard get_cached_status(directory, name, false, &link), countsReaders || link.mode & S_IWUSR != 0,
         get_cached_status(directory, name, true, &file), file.links == 0

@@ -59,7 +59,8 @@ package final class ShellCommand: Sendable {
     )
     program.mergesErrors = true
     program.gracePeriod = gracePeriod
-    (self.program, self.timeout) = (program, timeout)
+    self.program = program
+    self.timeout = timeout
   }
 
   /// Runs the line and waits for it. Takes slightly longer than the timeout at most.

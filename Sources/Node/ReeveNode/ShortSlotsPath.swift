@@ -15,7 +15,8 @@ package struct ShortSlotsPath: Sendable {
   ///   - directory: the node's directory.
   ///   - parent: the directory for the links of all nodes of this user.
   package init(in directory: String, parent: String = usualParent) {
-    (slots, self.parent) = ("\(directory)/slots", parent)
+    slots = "\(directory)/slots"
+    self.parent = parent
     link = "\(parent)/\(String(KeptAttempt.hash(slots) >> 24, radix: 36))"
   }
 
@@ -37,7 +38,8 @@ package struct ShortSlotsPath: Sendable {
     guard isParentOwn else { return }
     for name in (try? Files.list(parent)) ?? [] {
       let path = "\(parent)/\(name)"
-      var (fileStatus, now) = (stat(), timespec())
+      var fileStatus = stat()
+      var now = timespec()
       clock_gettime(CLOCK_REALTIME, &now)
       guard lstat(path, &fileStatus) == 0, fileStatus.st_mtim.tv_sec + Self.staleAfter < now.tv_sec else {
         continue

@@ -121,7 +121,10 @@ extension ProcessEnd {
     stdoutBytes = try frame.readNumber()
     stderrBytes = try frame.readNumber()
     let changes: UInt8 = try frame.readNumber()
-    (workTouched, hasTemporaryFiles) = (changes & 1 != 0, changes & 2 != 0)
+    let workFlag: UInt8 = 1
+    let temporaryFlag: UInt8 = 2
+    workTouched = changes & workFlag != 0
+    hasTemporaryFiles = changes & temporaryFlag != 0
     tag = try frame.takeBytes()
     slot = try frame.takeString()
     killed = try frame.takeString()

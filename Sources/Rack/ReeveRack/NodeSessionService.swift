@@ -33,7 +33,8 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
         runtime.post(.nodeDisconnected(session, number))
       }
     }
-    let (stream, parts) = (context.directStream(), MessageParts<NodeReport>())
+    let stream = context.directStream()
+    let parts = MessageParts<NodeReport>()
     do {
       try await converse(
         outbox: outbox,

@@ -73,7 +73,8 @@ struct RackSessionClient: Sendable {
       if runtime.orphanedSince.value == nil { runtime.orphanedSince.value = BootClock.boot() }
       runtime.post(.masterDisconnected(session))
     }
-    let (stream, parts) = (LatestValue<DirectStream>(), MessageParts<RackCommands>())
+    let stream = LatestValue<DirectStream>()
+    let parts = MessageParts<RackCommands>()
     try await openStream(answeredWithin: timeout) { answered in
       try await Reeve_V1_RackSession.Client(wrapping: channel).open(
         options: callOptions,

@@ -15,7 +15,8 @@ package enum Amounts {
 
   /// Formats a part of a size. A common unit is written once: `3.1/5.9GiB`, `512MiB/2GiB`.
   package static func size(_ part: Int64, of total: Int64) -> String {
-    let (first, second) = (size(part), size(total))
+    let first = size(part)
+    let second = size(total)
     let number = first.prefix { !$0.isLetter }
     let hasSameUnit = first[number.endIndex...] == second.drop { !$0.isLetter }
     return "\(hasSameUnit ? String(number) : first)/\(second)"

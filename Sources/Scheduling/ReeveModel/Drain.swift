@@ -9,7 +9,9 @@ package struct Drain: Hashable, Sendable {
   package var culprit = ""
 
   package init(endsAt: WallTime? = nil, record: DrainRecord = DrainRecord(), isMaintenance: Bool = false) {
-    (self.endsAt, self.record, self.isMaintenance) = (endsAt, record, isMaintenance)
+    self.endsAt = endsAt
+    self.record = record
+    self.isMaintenance = isMaintenance
   }
 }
 
@@ -20,7 +22,9 @@ package struct DrainRecord: Hashable, Sendable {
   package var time: WallTime
 
   package init(reason: String = "", author: String = "", time: WallTime = .none) {
-    (self.reason, self.author, self.time) = (reason, author, time)
+    self.reason = reason
+    self.author = author
+    self.time = time
   }
 
   static func validate(reason: String) throws(Refusal) {
@@ -43,7 +47,10 @@ package struct MaintenanceWindow: Hashable, Sendable {
   /// The most windows of a node. Each change journals all of them.
   package static let countMax = 16
 
-  package init(period: Range<WallTime>, record: DrainRecord) { (self.period, self.record) = (period, record) }
+  package init(period: Range<WallTime>, record: DrainRecord) {
+    self.period = period
+    self.record = record
+  }
 }
 
 /// An operator's change of the maintenance windows of nodes.
@@ -74,7 +81,9 @@ package struct ServiceChange: Hashable, Sendable {
   package var excusedTask: TaskNumber?
 
   package init(node: NodeNumber, isDrained: Bool, windows: [Range<WallTime>] = []) {
-    (self.node, self.isDrained, self.windows) = (node, isDrained, windows)
+    self.node = node
+    self.isDrained = isDrained
+    self.windows = windows
   }
 
   /// Whether the node takes the tasks of all users, now and later.

@@ -5,7 +5,8 @@ extension RandomAccessCollection {
   /// import.
   /// - Complexity: O(log count).
   @inlinable package func partitioningIndex(where belongsInSecondPartition: (Element) -> Bool) -> Index {
-    var (low, count) = (startIndex, self.count)
+    var low = startIndex
+    var count = self.count
     while count > 0 {
       let half = count / 2
       let middle = index(low, offsetBy: half)

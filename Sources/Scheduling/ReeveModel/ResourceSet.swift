@@ -12,7 +12,10 @@
     /// Thousandths of a unit.
     package var millis: Int64
 
-    package init(name: String, millis: Int64) { (self.name, self.millis) = (name, millis) }
+    package init(name: String, millis: Int64) {
+      self.name = name
+      self.millis = millis
+    }
 
     /// The sum as users write it, such as `gpu=2.5`.
     package var text: String { "\(name)=\(Quantity.text(unitMillis: millis))" }

@@ -19,9 +19,8 @@ package enum RunTimes: Hashable, Sendable {
     case ("uniform", 2):
       let ends = parts[1].split(separator: "-", omittingEmptySubsequences: false).map(String.init)
       guard ends.count == 2 else { throw Self.refusal(of: text, field) }
-      let (shortest, longest) = (
-        try Quantity.duration(ends[0], field: field), try Quantity.duration(ends[1], field: field)
-      )
+      let shortest = try Quantity.duration(ends[0], field: field)
+      let longest = try Quantity.duration(ends[1], field: field)
       guard shortest <= longest else {
         throw Refusal(
           .invalid,

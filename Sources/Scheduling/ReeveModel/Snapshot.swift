@@ -164,7 +164,8 @@ package struct SnapshotNode: Hashable, Sendable {
     self.incarnation = incarnation
     self.isReturning = isReturning
     self.isForgotten = isForgotten
-    (self.drain, self.windows) = (drain, windows)
+    self.drain = drain
+    self.windows = windows
     self.isKept = isKept
   }
 }

@@ -24,16 +24,22 @@ struct LocalTime {
     guard parts.map(\.utf8.count) == [4, 2, 2], let year = Self.wholeNumber(parts[0]),
       let month = Self.wholeNumber(parts[1]), (1...12).contains(month), let day = Self.wholeNumber(parts[2])
     else { return nil }
-    (fields.tm_year, fields.tm_mon, fields.tm_mday) = (year - 1_900, month - 1, day)
+    fields.tm_year = year - 1_900
+    fields.tm_mon = month - 1
+    fields.tm_mday = day
     return .date
   }
 
   mutating func addDay() {
     // At noon, no change to or from summer time can lead to another day.
     var next = fields
-    (next.tm_mday, next.tm_hour, next.tm_isdst) = (next.tm_mday + 1, 12, -1)
+    next.tm_mday = next.tm_mday + 1
+    next.tm_hour = 12
+    next.tm_isdst = -1
     mktime(&next)
-    (fields.tm_year, fields.tm_mon, fields.tm_mday) = (next.tm_year, next.tm_mon, next.tm_mday)
+    fields.tm_year = next.tm_year
+    fields.tm_mon = next.tm_mon
+    fields.tm_mday = next.tm_mday
   }
 
   /// Names that Slurm has for hours.
@@ -44,7 +50,9 @@ struct LocalTime {
   /// Sets the time of day from `18:30`, `18:30:15`, `6:30pm` or `noon`. `false`: the text is none.
   mutating func setClock(_ text: String) -> Bool {
     if let hour = Self.hoursByName[text] {
-      (fields.tm_hour, fields.tm_min, fields.tm_sec) = (hour, 0, 0)
+      fields.tm_hour = hour
+      fields.tm_min = 0
+      fields.tm_sec = 0
       return true
     }
     let isHalf = text.hasSuffix("am") || text.hasSuffix("pm")
@@ -55,7 +63,8 @@ struct LocalTime {
       isHalf ? (1...12).contains(numbers[0]) : numbers[0] < 24
     else { return false }
     fields.tm_hour = isHalf ? numbers[0] % 12 + (text.hasSuffix("pm") ? 12 : 0) : numbers[0]
-    (fields.tm_min, fields.tm_sec) = (numbers[1], parts.count > 2 ? numbers[2] : 0)
+    fields.tm_min = numbers[1]
+    fields.tm_sec = parts.count > 2 ? numbers[2] : 0
     return true
   }
 

@@ -4,8 +4,11 @@ package import ReeveModel
 extension Reeve_Api_V1_Dependency {
   package init(on task: String, of job: String, _ kind: DependencyKind) {
     self.init()
-    (taskID, jobID, each) = (task, job, kind.isEach)
-    (alternative, followsSlurm) = (kind.isAlternative, kind.followsSlurm)
+    taskID = task
+    jobID = job
+    each = kind.isEach
+    alternative = kind.isAlternative
+    followsSlurm = kind.followsSlurm
     condition =
       switch kind.condition {
       case .succeeded: .unspecified

@@ -12,7 +12,9 @@ package struct ExplanationSheet: Sendable {
     forecast: Reeve_Api_V1_Forecast? = nil,
     at now: WallTime = .none
   ) {
-    (self.explanation, self.forecast, self.now) = (explanation, forecast, now)
+    self.explanation = explanation
+    self.forecast = forecast
+    self.now = now
     // A shared forecast can be older than the start.
     if explanation.task.state != .pending { self.forecast?.clearStart() }
   }

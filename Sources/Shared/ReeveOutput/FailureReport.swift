@@ -94,7 +94,8 @@ extension Reeve_Api_V1_JobFailures {
   /// Each group with its cause and an example, for people.
   package var text: String {
     let lines = groups.flatMap { group -> [String] in
-      let (task, tasks) = (group.example, Amounts.count(Int(group.taskCount), "task"))
+      let task = group.example
+      let tasks = Amounts.count(Int(group.taskCount), "task")
       let nodes = group.nodeCount > 1 ? "\(group.nodeCount) nodes" : task.node
       let cause = task.failureWords + (nodes.isEmpty ? "" : " on \(nodes)")
       let head =

@@ -1,17 +1,20 @@
 /// Returns whether one name comes before another in natural order: `node-9` before `node-10`.
 package func byName(_ a: String, _ b: String) -> Bool {
   // The indices of strings are slow: with them, most of the time for a list of nodes is its sorting.
-  var (a, b) = (a, b)
+  var a = a
+  var b = b
   return a.withUTF8 { first in b.withUTF8 { precedes(first[...], $0[...]) } }
 }
 
 private typealias NameBytes = Slice<UnsafeBufferPointer<UInt8>>
 
 private func precedes(_ a: NameBytes, _ b: NameBytes) -> Bool {
-  var (a, b) = (a, b)
+  var a = a
+  var b = b
   while let x = a.first, let y = b.first {
     if isDigit(x), isDigit(y) {
-      let (firstNumber, secondNumber) = (number(&a), number(&b))
+      let firstNumber = number(&a)
+      let secondNumber = number(&b)
       // Leading zeros are removed, so the longer number is the larger one.
       if firstNumber.count != secondNumber.count { return firstNumber.count < secondNumber.count }
       if !firstNumber.elementsEqual(secondNumber) {

@@ -56,7 +56,8 @@ package struct Summary: Sendable {
 
   /// Summarises a task, which must have its details.
   package init(_ task: Reeve_Api_V1_Task, of job: Reeve_Api_V1_Job, at now: WallTime) {
-    let (row, details) = (TaskRow(task, labels: job.labels), task.details)
+    let row = TaskRow(task, labels: job.labels)
+    let details = task.details
     add("task", task.fullName)
     add("state", Self.state(of: task, phase: row.phase, at: now))
     add("message", details.message)
@@ -133,7 +134,8 @@ package struct Summary: Sendable {
     }
     let ranks = members.indices.filter(isAtFault) + members.indices.filter { !isAtFault($0) }
     var lines = ranks.prefix(Self.memberLines).sorted().map { rank -> String in
-      let (member, attempt) = (members[rank], members[rank].attempt)
+      let member = members[rank]
+      let attempt = members[rank].attempt
       let state =
         isAtFault(rank) ? attempt.failureWords : attempt.ended || attempt.hasStartTime ? "" : "starting"
       let parts = [
@@ -155,7 +157,8 @@ package struct Summary: Sendable {
   }
 
   private mutating func addRequest(of task: Reeve_Api_V1_Task) {
-    let (resources, details) = (task.resources, task.details)
+    let resources = task.resources
+    let details = task.details
     var parts = [Amounts.cpuCount(resources.cpuMillis), "\(Amounts.size(resources.memoryBytes)) memory"]
     if details.maxMemoryBytes > 0 { parts[1] += " (up to \(Amounts.size(details.maxMemoryBytes)))" }
     if resources.diskBytes > 0 { parts.append("\(Amounts.size(resources.diskBytes)) disk") }
@@ -194,7 +197,8 @@ package struct Summary: Sendable {
     if let cpus = liveUsage.cpus.last?.millis, let memory = liveUsage.memoryBytes.last {
       return "\(Amounts.cpuCount(cpus)), \(Amounts.size(memory)) memory"
     }
-    let (time, peak) = (usage.cpuTime.span, usage.peakMemoryBytes)
+    let time = usage.cpuTime.span
+    let peak = usage.peakMemoryBytes
     guard time != .zero || peak > 0 else { return "" }
     return "\(Amounts.span(time)) CPU time, \(Amounts.size(peak)) peak memory"
   }

@@ -41,7 +41,8 @@ package struct Timeline: Sendable {
       Table.Column("STEP"), Table.Column("TIME"), Table.Column("DELAY", isNumber: true),
       Table.Column("ATTEMPT"),
     ])
-    var (last, rows) = (steps.first?.at ?? .none, [[String]]())
+    var last = steps.first?.at ?? .none
+    var rows = [[String]]()
     for step in steps {
       let span = TimeSpan(microseconds: step.at.microseconds - last.microseconds)
       rows.append([

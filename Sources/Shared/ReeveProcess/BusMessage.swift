@@ -103,7 +103,8 @@ package struct BusReply: Equatable {
     let bodyStart = 16 + (number(at: 12, in: bytes) + 7) / 8 * 8
     let end = bodyStart + number(at: 4, in: bytes)
     guard bytes.count >= end else { return nil }
-    (isAnswer, isError) = (bytes[1] == 2 || bytes[1] == 3, bytes[1] == 3)
+    isAnswer = bytes[1] == 2 || bytes[1] == 3
+    isError = bytes[1] == 3
     var body = Array(bytes[bodyStart..<end])
     if body.starts(with: [1, UInt8(ascii: "s"), 0, 0]) { body.removeFirst(4) }
     text = String(decoding: body.dropFirst(4).prefix(number(at: 0, in: body)), as: UTF8.self)

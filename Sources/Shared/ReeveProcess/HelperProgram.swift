@@ -41,8 +41,12 @@ package struct HelperProgram: Sendable {
     timeLimit: TimeLimit,
     outputLimit: OutputLimit = .whole(bytes: 8 << 20)
   ) {
-    (self.arguments, self.variables, self.inheritsVariables) = (arguments, variables, inheritsVariables)
-    (self.input, self.timeLimit, self.outputLimit) = (input, timeLimit, outputLimit)
+    self.arguments = arguments
+    self.variables = variables
+    self.inheritsVariables = inheritsVariables
+    self.input = input
+    self.timeLimit = timeLimit
+    self.outputLimit = outputLimit
   }
 
   /// Runs the program, and blocks until it has ended or was killed.

@@ -27,7 +27,8 @@ package final class RunningProgram {
   private static let killTimeout = Duration.seconds(1)
 
   package init(_ program: HelperProgram) throws(ProcessSpawn.SpawnError) {
-    (self.program, unsent) = (program, program.input[...])
+    self.program = program
+    unsent = program.input[...]
     stdin = try ProgramPipe(isInput: true)
     stdout = try ProgramPipe(isInput: false)
     stderr = try ProgramPipe(isInput: false)
@@ -84,7 +85,8 @@ package final class RunningProgram {
   }
 
   private func receive() {
-    let (newOutput, newErrors) = (stdout.receive(), stderr.receive())
+    let newOutput = stdout.receive()
+    let newErrors = stderr.receive()
     if case .silence = program.timeLimit, !newOutput.isEmpty || !newErrors.isEmpty { start = .now }
     output += newOutput
     if case .tail(let bytes) = program.outputLimit { output.removeFirst(max(0, output.count - bytes)) }
@@ -160,7 +162,8 @@ private final class ProgramPipe {
 
   /// Returns the available bytes.
   func receive() -> [UInt8] {
-    var (bytes, chunk) = ([UInt8](), [UInt8](repeating: 0, count: 16 << 10))
+    var bytes = [UInt8]()
+    var chunk = [UInt8](repeating: 0, count: 16 << 10)
     while ownEnd >= 0, bytes.count < Self.receiveBytesMax {
       let count = read(ownEnd, &chunk, chunk.count)
       if count == 0 { Self.close(&ownEnd) }

@@ -23,7 +23,8 @@ package struct ServiceManager: Sendable {
   /// A batch job or a service with `User=` must stay in its control group. Users get controllers only with
   /// version 2 of control groups.
   package static var current: ServiceManager? {
-    let (user, group) = (geteuid(), group(of: getpid()))
+    let user = geteuid()
+    let group = group(of: getpid())
     let socket = user == 0 ? "/run/systemd/private" : "/run/user/\(user)/systemd/private"
     let hasDelegation =
       group.starts(with: ["user.slice", "user-\(user).slice"])

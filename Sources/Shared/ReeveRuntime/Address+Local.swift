@@ -47,7 +47,8 @@ extension Address {
     guard descriptor >= 0 else { return nil }
     defer { close(descriptor) }
     guard connect(descriptor, target.ai_addr, target.ai_addrlen) == 0 else { return nil }
-    var (storage, length) = (sockaddr_storage(), socklen_t(MemoryLayout<sockaddr_storage>.size))
+    var storage = sockaddr_storage()
+    var length = socklen_t(MemoryLayout<sockaddr_storage>.size)
     var name = [CChar](repeating: 0, count: 128)
     let isKnown = withUnsafeMutablePointer(to: &storage) { storage in
       storage.withMemoryRebound(to: sockaddr.self, capacity: 1) { socketAddress in

@@ -38,7 +38,10 @@ package struct AnswerTimeout: Sendable {
   /// A node's timeout runs while its agent pauses, so a longer pause could lose a healthy node.
   private static let jitterMax = TimeSpan.seconds(2)
 
-  package init(_ first: TimeSpan) { (self.first, span) = (first, first) }
+  package init(_ first: TimeSpan) {
+    self.first = first
+    span = first
+  }
 
   package mutating func grow() {
     span = max(first, min(TimeSpan(microseconds: 2 * span.microseconds), Self.longest))

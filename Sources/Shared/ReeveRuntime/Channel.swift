@@ -23,7 +23,9 @@ package struct OpenChannel: Sendable {
     on executor: (any TaskExecutor)?
   ) {
     let channel = GRPCClient(transport: transport, interceptors: interceptors)
-    (self.channel, self.transport, self.socket) = (channel, transport, socket)
+    self.channel = channel
+    self.transport = transport
+    self.socket = socket
     // Errors of a connection also appear in the calls on it.
     connections = Task(executorPreference: executor) { @concurrent in try? await channel.runConnections() }
   }
@@ -148,7 +150,10 @@ package struct UntrustedServer: Error, CustomStringConvertible {
       let certifiedKind = try authority.verify(certificate).name.kind
       guard certifiedKind != kind else { return nil }
       reason = "it is \(certifiedKind.noun), not \(kind.noun)"
-    } catch { (reason, hint) = (error.message, error.hint) }
+    } catch {
+      reason = error.message
+      hint = error.hint
+    }
     refusal = Refusal(
       .denied,
       field: "certificate",

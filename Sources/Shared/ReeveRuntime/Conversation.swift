@@ -8,7 +8,10 @@ package struct PeerTimeout: Error, CustomStringConvertible {
   package let span: TimeSpan
   /// Whether the peer has accepted a new connection, but not answered on it. More time could help then.
   package let mayBeBusy: Bool
-  package init(span: TimeSpan, mayBeBusy: Bool = false) { (self.span, self.mayBeBusy) = (span, mayBeBusy) }
+  package init(span: TimeSpan, mayBeBusy: Bool = false) {
+    self.span = span
+    self.mayBeBusy = mayBeBusy
+  }
   package var description: String { "silent for \(span)" }
 }
 

@@ -121,7 +121,8 @@ public import Synchronization
     var batch: [C.Event] = []
     var effects: [C.Effect] = []
     var queries: ArraySlice<C.Event> = []
-    var (slice, decisionDue) = (Self.sliceMin, BootClock.boot())
+    var slice = Self.sliceMin
+    var decisionDue = BootClock.boot()
     while !stopping.load(ordering: .relaxed) {
       let deadline = core.nextDeadline
       mailbox.drain(into: &batch, until: queries.isEmpty ? deadline : BootClock.boot())

@@ -5,7 +5,10 @@ package struct CoreProgress: Sendable {
   let turns: Int
   package var cpuTime: Duration
 
-  package init(turns: Int, cpuTime: Duration) { (self.turns, self.cpuTime) = (turns, cpuTime) }
+  package init(turns: Int, cpuTime: Duration) {
+    self.turns = turns
+    self.cpuTime = cpuTime
+  }
 }
 
 /// Tells a busy core from one that hangs.

@@ -33,7 +33,8 @@ package struct Dialer: Sendable {
   private static let roundTripMax = TimeSpan.seconds(1)
 
   package init(_ kind: ProcessName.Kind, credentials: Credentials) {
-    (self.kind, self.credentials) = (kind, credentials)
+    self.kind = kind
+    self.credentials = credentials
   }
 
   /// Connects to one address of the groups. A group loses its head start when all its addresses have failed.
@@ -46,9 +47,11 @@ package struct Dialer: Sendable {
     let result = await withTaskGroup(of: Outcome.self, returning: Result<PeerConnection, any Error>?.self) {
       tasks in
       tasks.addTask { await Self.announce(.expired, after: limit) }
-      var (startedGroups, pending) = (0, Set<Address>())
+      var startedGroups = 0
+      var pending = Set<Address>()
       var result: Result<PeerConnection, any Error>?
-      var (failure, outcome): ((any Error)?, Outcome?) = (nil, .groupDue(0))
+      var failure: (any Error)? = nil
+      var outcome: Outcome? = .groupDue(0)
       race: while let current = outcome, !Task.isCancelled {
         outcome = nil
         switch current {

@@ -19,9 +19,11 @@ final class FrameCollector {
   /// Takes whole frames.
   func receive(_ frames: ByteBuffer) {
     guard !pausedStreams.isEmpty || !batches.isEmpty else { return pass(frames) }
-    var (rest, offset) = (frames, 0)
+    var rest = frames
+    var offset = 0
     while let header = FrameHeader(in: rest, at: offset) {
-      let (stream, size) = (header.stream, FrameAligner.frameBytes(in: rest, at: offset))
+      let stream = header.stream
+      let size = FrameAligner.frameBytes(in: rest, at: offset)
       guard header.needsContinuation || pausedStreams[stream] != nil || batches[stream] != nil else {
         offset += size
         continue
@@ -87,9 +89,13 @@ private struct FrameHeader {
       return nil
     }
     let type = UInt8(truncatingIfNeeded: start)
-    (length, stream) = (Int(start >> 8), id & .max)
-    isInnerData = type == 0 && flags & 1 == 0
-    needsContinuation = type == 1 && flags & 4 == 0
+    length = Int(start >> 8)
+    stream = id & .max
+    // RFC 9113, sections 6.1 and 6.2.
+    let data: (type: UInt8, endFlag: UInt8) = (0, 1)
+    let headers: (type: UInt8, endFlag: UInt8) = (1, 4)
+    isInnerData = type == data.type && flags & data.endFlag == 0
+    needsContinuation = type == headers.type && flags & headers.endFlag == 0
   }
 }
 

@@ -135,7 +135,8 @@ package struct TLSListenerFactory: HTTP2ServerTransport.ListenerFactory {
       promise.completeWith(
         Result {
           var renewed = NIOSSLContextConfigurationOverride()
-          (renewed.certificateChain, renewed.privateKey) = (try chain(), key)
+          renewed.certificateChain = try chain()
+          renewed.privateKey = key
           return renewed
         }
       )

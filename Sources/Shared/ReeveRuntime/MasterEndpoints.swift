@@ -35,7 +35,8 @@ package final class MasterEndpoints: Sendable {
     if let file, access(file, R_OK) == 0, let text = try? String(contentsOfFile: file, encoding: .utf8) {
       stored = (try? [Address](parsing: text.filter { !$0.isNewline }, field: "")) ?? []
     }
-    (self.given, self.file) = (given, file)
+    self.given = given
+    self.file = file
     state = Mutex(State(addresses: Array(OrderedSet(stored + given))))
   }
 
@@ -107,7 +108,8 @@ package final class MasterEndpoints: Sendable {
     ]
     let connection = try await dialer.connect(to: groups, within: limit + known.allowance + known.allowance)
     state.withLock { state in
-      (state.failed, state.allowance) = (nil, connection.allowance)
+      state.failed = nil
+      state.allowance = connection.allowance
       prefer([connection.address], &state)
     }
     if noticesSilence {

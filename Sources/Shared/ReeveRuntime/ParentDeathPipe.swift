@@ -20,7 +20,8 @@ package final class ParentDeathPipe: Sendable {
     guard pipe(&ends) == 0, ends.allSatisfy({ fcntl($0, F_SETFD, FD_CLOEXEC) == 0 }) else {
       throw Refusal(.unavailable, "can't create a pipe: \(String(cString: strerror(errno)))")
     }
-    (childEnd, ownEnd) = (ends[0], ends[1])
+    childEnd = ends[0]
+    ownEnd = ends[1]
   }
 
   deinit {

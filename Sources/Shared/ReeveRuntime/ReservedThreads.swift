@@ -23,7 +23,8 @@ package final class ReservedThreads: TaskExecutor {
   ) throws
     -> Value
   {
-    let (result, completion) = (LatestValue<Result<Value, any Error>>(), MonotonicSemaphore())
+    let result = LatestValue<Result<Value, any Error>>()
+    let completion = MonotonicSemaphore()
     Task(executorPreference: shared) {
       do { result.value = .success(try await body()) } catch { result.value = .failure(error) }
       completion.signal()

@@ -57,7 +57,8 @@ package enum UnixSocket {
     _ path: String,
     _ setUp: (Int32, UnsafePointer<sockaddr>, socklen_t) -> Bool
   ) throws(Failure) -> Int32 {
-    var (shortPath, directory) = (path, Int32(-1))
+    var shortPath = path
+    var directory = Int32(-1)
     defer { if directory >= 0 { close(directory) } }
     if path.utf8.count > longestAddress, let slash = path.lastIndex(of: "/") {
       // The path is too long for a socket address. The open directory gives it a short one.

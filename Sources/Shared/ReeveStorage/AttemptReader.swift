@@ -22,9 +22,11 @@ package struct AttemptReader: Sendable {
     _ partBytes: Int64,
     with s3: S3Client
   ) {
-    (self.attempt, self.directory, self.batch, self.partBytes, self.s3) = (
-      attempt, directory, batch, partBytes, s3
-    )
+    self.attempt = attempt
+    self.directory = directory
+    self.batch = batch
+    self.partBytes = partBytes
+    self.s3 = s3
   }
 
   /// Reads up to `count` bytes of a stream or a file.

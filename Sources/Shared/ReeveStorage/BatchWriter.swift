@@ -30,7 +30,9 @@ package struct BatchWriter: Sendable {
   ///   - node: the node on which they ran.
   ///   - storage: the destination.
   package init(of job: JobID, on node: String, in storage: JobStorage) {
-    (s3, directory, self.node) = (storage.s3, storage.directory(of: job), node)
+    s3 = storage.s3
+    directory = storage.directory(of: job)
+    self.node = node
     batch.partBytes = Int64(Self.partBytes)
   }
 
@@ -44,7 +46,9 @@ package struct BatchWriter: Sendable {
       content.extents[content.extents.count - 1].count += Int64(bytes.count)
     } else {
       var extent = Reeve_V1_StoredExtent()
-      (extent.offset, extent.position, extent.count) = (offset, totalBytes, Int64(bytes.count))
+      extent.offset = offset
+      extent.position = totalBytes
+      extent.count = Int64(bytes.count)
       content.extents.append(extent)
     }
     totalBytes += Int64(bytes.count)
@@ -90,7 +94,10 @@ struct BatchName: CustomStringConvertible {
   var attempts: ClosedRange<UInt64>
   var id: String
 
-  init(attempts: ClosedRange<UInt64>, id: String) { (self.attempts, self.id) = (attempts, id) }
+  init(attempts: ClosedRange<UInt64>, id: String) {
+    self.attempts = attempts
+    self.id = id
+  }
 
   /// `nil`: another program has written the object.
   init?(_ text: Substring) {

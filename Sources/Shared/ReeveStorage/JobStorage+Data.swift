@@ -12,7 +12,10 @@ package struct StoredData: Hashable, Sendable {
   /// The job that has the content. `nil`: that of the name.
   fileprivate var keeper: JobID?
 
-  package init(_ item: DataItem, isExecutable: Bool) { (self.item, self.isExecutable) = (item, isExecutable) }
+  package init(_ item: DataItem, isExecutable: Bool) {
+    self.item = item
+    self.isExecutable = isExecutable
+  }
 
   /// Parses the last part of a key. `nil`: another program has written the object.
   fileprivate init?(_ object: S3Object, of name: DataName) {
@@ -21,8 +24,12 @@ package struct StoredData: Hashable, Sendable {
     guard words.count >= 2, let checksum = DataChecksum(hexadecimal: words[1])
     else { return nil }
     item = DataItem(name: name, size: object.size, checksum: checksum)
-    (isExecutable, stored) = (words.count > 2, object.stored)
-    if parts.count == 3, let size = Int64(parts[1]) { (item.size, keeper) = (size, JobID(String(parts[2]))) }
+    isExecutable = words.count > 2
+    stored = object.stored
+    if parts.count == 3, let size = Int64(parts[1]) {
+      item.size = size
+      keeper = JobID(String(parts[2]))
+    }
   }
 
   /// The key, relative to the job.
@@ -65,7 +72,8 @@ extension JobStorage {
     )
     var sizes: [Int64: Int64] = [:]
     for object in try await objects(under: incoming) { sizes[Int64(object.name) ?? -1] = object.size }
-    var (starts, received) = ([Int64](), Int64(0))
+    var starts = [Int64]()
+    var received = Int64(0)
     while let size = sizes[received], size > 0 {
       starts.append(received)
       received += size
@@ -119,7 +127,8 @@ extension JobStorage {
     guard let data = try await copies(of: name).last(where: { $0.item.checksum == checksum }) else {
       throw CloudError(.notFound, "\(name) with the checksum \(checksum) not found")
     }
-    let (location, size) = (location(of: data), data.item.size)
+    let location = location(of: data)
+    let size = data.item.size
     guard offset < size else { return try await body([], offset, data.isExecutable) }
     for first in stride(from: offset, to: size, by: Int(Self.rangeBytes * Self.rangesMax)) {
       let end = min(size, first + Self.rangeBytes * Self.rangesMax)

@@ -60,7 +60,9 @@ final class ChaosCluster: Sendable {
     let token = try Token.readOrCreate("\(directory)/data/token")
     try FileManager.default.copyItem(atPath: "\(directory)/data/token", toPath: "\(directory)/data-2/token")
     let plan = try Wiring(store, directory: directory)
-    (proxies, lines, ports) = (plan.proxies, plan.lines, plan.own)
+    proxies = plan.proxies
+    lines = plan.lines
+    ports = plan.own
     let program = try builtProgram("reeve")
     let clocks = try WallClocks(in: directory)
     self.clocks = clocks
@@ -278,7 +280,8 @@ private struct Wiring {
         lines[.nodeToRack(node)] = (proxy, "\(Role.node(node))")
       }
     }
-    (self.proxies, self.lines) = (proxies, lines)
+    self.proxies = proxies
+    self.lines = lines
     client = Address(host: "127.0.0.1", port: lines[.clientToMaster]?.proxy.port ?? 0)
   }
 
@@ -288,7 +291,8 @@ private struct Wiring {
   }
 
   private func etcdArguments(_ member: Int) -> [String] {
-    let (client, peer) = ("http://127.0.0.1:\(own[.etcd(member)] ?? 0)", "http://127.0.0.1:\(peers[member])")
+    let client = "http://127.0.0.1:\(own[.etcd(member)] ?? 0)"
+    let peer = "http://127.0.0.1:\(peers[member])"
     let all = peers.enumerated().map { "\(Role.etcd($0))=http://127.0.0.1:\($1)" }.joined(separator: ",")
     return [
       "--name", "\(Role.etcd(member))", "--data-dir", "\(directory)/etcd-\(member)", "--initial-cluster", all,

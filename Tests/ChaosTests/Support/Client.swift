@@ -57,7 +57,10 @@ final class Client: Sendable {
     guard let read = job.read else { return }
     try await Task.sleep(for: .milliseconds(read))
     let name = job.spec.taskNames[0]
-    let wanted = Reeve_Api_V1_StreamLogsRequest.with { ($0.jobID, $0.taskID) = (job.spec.id.text, name) }
+    let wanted = Reeve_Api_V1_StreamLogsRequest.with {
+      $0.jobID = job.spec.id.text
+      $0.taskID = name
+    }
     let (text, end) = try await insist("logs \(job.spec.id)/\(name)") { client in
       let output = Shared<[UInt8]>([])
       let end = try await client.logs(wanted) { piece in output.withLock { $0 += piece.bytes } }
@@ -73,7 +76,8 @@ final class Client: Sendable {
   /// Creates a token, loses the answer, and repeats the call twice. Each effect would be a further token.
   private func repeatCommand(for job: Workload.Job) async throws {
     guard let again = job.again else { return }
-    let (user, operation) = (job.spec.id.text, UInt64.random(in: 0 ... .max))
+    let user = job.spec.id.text
+    let operation = UInt64.random(in: 0 ... .max)
     let request = Reeve_Api_V1_CreateTokenRequest.with { $0.user = user }
     let create: @concurrent @Sendable (ClusterClient) async throws -> String = { client in
       try await client.call { services in

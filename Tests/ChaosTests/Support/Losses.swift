@@ -55,7 +55,8 @@ struct Losses {
 
   private func spans(of node: Int) -> (longOwn: [Span], all: [Span]) {
     let rack = Layout.rack(of: node)
-    var (longOwn, all): ([Span], [Span]) = ([], [])
+    var longOwn: [Span] = []
+    var all: [Span] = []
     for entry in log.entries {
       guard let afterwards = recovery(entry.fault, node, rack) else { continue }
       if entry.to - entry.from >= Int64(Fault.long) * 1_000 {

@@ -99,7 +99,9 @@ final class ProxyConnection: Sendable {
   private let state = Mutex(State())
 
   init(peer: String, down: Int32, up: Int32) {
-    (self.peer, self.down, self.up) = (peer, down, up)
+    self.peer = peer
+    self.down = down
+    self.up = up
   }
 
   var hasEnded: Bool { state.withLock { $0.hasEnded } }

@@ -20,7 +20,11 @@ struct GateCall: Sendable {
     _ method: String,
     _ needs: GateUser.Rank,
     call: @escaping @Sendable (Channel) async throws -> String
-  ) { (self.method, self.needs, self.call) = (method, needs, call) }
+  ) {
+    self.method = method
+    self.needs = needs
+    self.call = call
+  }
 
   func isDenied(on channel: Channel) async throws -> Bool {
     do { return try await call(channel) == "denied" } catch let error as RPCError {

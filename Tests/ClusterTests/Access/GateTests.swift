@@ -24,7 +24,8 @@ extension ClusterTests.ParallelTests {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let web = try await Web(cluster)
         let users = try GateUser.Rank.allCases.map { try GateUser($0, of: cluster) }
-        let (other, owner) = (users[1], users[2])
+        let other = users[1]
+        let owner = users[2]
         for job in Self.jobs {
           #expect(try await owner.ask(web, "jobs", ["-d", Web.submission(job)]).status == 200, "\(job)")
         }
@@ -55,7 +56,8 @@ extension ClusterTests.ParallelTests {
     }
 
     private func checkPrivacy(for user: GateUser, _ web: Web) async throws {
-      let (secret, mayRead) = (Self.secret, user.isAtLeast(.owner))
+      let secret = Self.secret
+      let mayRead = user.isAtLeast(.owner)
       for path in [
         "jobs/busy/tasks/task", "jobs/broken/tasks/task", "jobs/broken/tasks/task/explanation",
         "jobs/done/tasks/task.0/logs",
@@ -108,7 +110,8 @@ extension ClusterTests.ParallelTests {
 
     @Test func `a browser logs in as its user, and its session ends when it logs out`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
-        let (web, viewer) = (try await Web(cluster), try GateUser(.viewer, of: cluster))
+        let web = try await Web(cluster)
+        let viewer = try GateUser(.viewer, of: cluster)
         let link = try await viewer.reeve("ui", "--print").stdout.trimmingCharacters(in: .newlines)
         let byLink = try await web.bare(String(link.dropFirst("http://\(web.address)".count)))
         let byToken = try await web.bare("/login", ["-d", #"{"token":"\#(viewer.login.token)"}"#])
@@ -131,7 +134,8 @@ extension ClusterTests.ParallelTests {
       try await TemporaryCluster.prepare { cluster in
         let open = try await cluster.reeve("master", "--data", cluster.data, "--http", "0.0.0.0:7080")
         #expect(open.status == 2 && open.stderr.contains("ssh -L 7080"), "\(open)")
-        let (certificate, key) = ("\(cluster.directory)/web.pem", "\(cluster.directory)/web.key")
+        let certificate = "\(cluster.directory)/web.pem"
+        let key = "\(cluster.directory)/web.key"
         let made = try await cluster.shell(
           "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost "
             + "-addext subjectAltName=DNS:localhost,IP:127.0.0.1 -out \(certificate) -keyout \(key)"

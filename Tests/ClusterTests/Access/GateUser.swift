@@ -38,7 +38,8 @@ struct GateUser: Sendable {
     login = issuer.login(UserToken(caller: caller, for: .seconds(3_600)), at: addresses)
     file = try cluster.write(login.text, to: "login-\(rank)")
     chmod(file, 0o600)
-    (self.rank, self.cluster) = (rank, cluster)
+    self.rank = rank
+    self.cluster = cluster
   }
 
   func isAtLeast(_ needed: Rank) -> Bool { rank.rawValue >= needed.rawValue }

@@ -31,10 +31,22 @@ extension BadRequest {
       [head, tasks, commit(.max)]
     },
     stage("a dependency past the end", .invalid, "tasks.dependencies", "index 9") {
-      [head, .with { ($0.tasks, $0.tasks.dependencies) = (job.tasks, [9]) }, commit(3)]
+      [
+        head,
+        .with {
+          $0.tasks = job.tasks
+          $0.tasks.dependencies = [9]
+        }, commit(3),
+      ]
     },
     stage("a template that is not in the head", .invalid, "tasks.templates", "index 5") {
-      [head, .with { ($0.tasks, $0.tasks.templates) = (job.tasks, [0, 5, 0]) }]
+      [
+        head,
+        .with {
+          $0.tasks = job.tasks
+          $0.tasks.templates = [0, 5, 0]
+        },
+      ]
     },
     stage("the same tasks twice", .duplicate, "tasks[3].id", #""a" is already used by tasks[0]"#) {
       [head, tasks, tasks, commit(6)]
@@ -109,7 +121,12 @@ extension BadRequest {
     rack("a claim that there is not", .invalid, "claim", "9") { [hello { $0.claim = 9 }] },
     rack("a spare with a name", .invalid, "rack", "\"x\"") { [hello { $0.rack = "x" }] },
     rack("a rack with a name of two lines", .invalid, "rack", "\"a\\nb\"") {
-      [hello { ($0.claim, $0.rack) = (0, "a\nb") }]
+      [
+        hello {
+          $0.claim = 0
+          $0.rack = "a\nb"
+        }
+      ]
     },
     rack("a rack at no address", .invalid, "address", "\\u{1B}", "HOST:PORT") {
       [hello { $0.address = "\u{1b}[31m" }]
@@ -153,7 +170,12 @@ extension BadRequest {
       $0.running.attempts = [1]
     },
     node("what runs and holds nothing", .invalid, "held", "0 entries") {
-      $0.running = .with { ($0.attempts, $0.tasks, $0.nodes, $0.startedMicros) = ([1], [1], [1], [1]) }
+      $0.running = .with {
+        $0.attempts = [1]
+        $0.tasks = [1]
+        $0.nodes = [1]
+        $0.startedMicros = [1]
+      }
     },
     node("a generation that is none", .invalid, "obeyed.term", "4294967295") { $0.obeyed.term = .max },
   ]
@@ -195,8 +217,13 @@ extension BadRequest {
 
   private static func end(_ change: (inout Reeve_V1_EndColumns) -> Void) -> Reeve_V1_EndColumns {
     .with {
-      ($0.attempts, $0.tasks, $0.nodes, $0.reasons, $0.statuses) = ([1], [1], [1], [1], [1])
-      ($0.startedMicros, $0.endedMicros) = ([1], [2])
+      $0.attempts = [1]
+      $0.tasks = [1]
+      $0.nodes = [1]
+      $0.reasons = [1]
+      $0.statuses = [1]
+      $0.startedMicros = [1]
+      $0.endedMicros = [2]
       change(&$0)
     }
   }

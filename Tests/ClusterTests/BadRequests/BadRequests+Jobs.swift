@@ -62,10 +62,16 @@ extension BadRequest {
       $0.templates[0].retry.reasons = Data([9])
     },
     submit("a warning by KILL", .invalid, "tasks[0].warning", "signal 9", "USR1") {
-      $0.templates[0].warning = .with { ($0.signal, $0.beforeMicros) = (9, 1) }
+      $0.templates[0].warning = .with {
+        $0.signal = 9
+        $0.beforeMicros = 1
+      }
     },
     submit("a warning before the start", .invalid, "tasks[0].warning", "limit of 1m") {
-      $0.templates[0].warning = .with { ($0.signal, $0.beforeMicros) = (10, 99_000_000) }
+      $0.templates[0].warning = .with {
+        $0.signal = 10
+        $0.beforeMicros = 99_000_000
+      }
     },
     submit("data without a name", .invalid, "tasks[0].inputs", #"data name "" has 0 bytes"#) {
       $0.templates[0].inputs = [""]
@@ -155,16 +161,25 @@ extension BadRequest {
       $0.outerDependencies = [.of(1, "good", task: "a", kind: 8)]
     },
     submit("an addition to a job that there is not", .notFound, "job", "\"bad\"") {
-      ($0.addition, $0.name, $0.labels) = ("more", "", [])
+      $0.addition = "more"
+      $0.name = ""
+      $0.labels = []
     },
     submit("an addition to a job that is not open", .conflict, "job", #""good" isn't open"#) {
-      ($0.id, $0.addition, $0.name, $0.labels) = ("good", "more", "", [])
+      $0.id = "good"
+      $0.addition = "more"
+      $0.name = ""
+      $0.labels = []
     },
     submit("an addition with a name for the job", .invalid, "name", "fixed when the job was opened") {
-      ($0.addition, $0.name, $0.labels) = ("more", "other", [])
+      $0.addition = "more"
+      $0.name = "other"
+      $0.labels = []
     },
     submit("an addition that is none", .invalid, "addition", "\"a/b\"") {
-      ($0.addition, $0.name, $0.labels) = ("a/b", "", [])
+      $0.addition = "a/b"
+      $0.name = ""
+      $0.labels = []
     },
     submit("a kind of dependency that there is not", .invalid, "tasks[1].after", "unknown dependency kind 3")
     {
@@ -236,21 +251,30 @@ extension BadRequest {
       $0.tasks.arrays.append($0.tasks.arrays[0])
     },
     submit("fewer values than tasks", .invalid, "tasks[2].values", "1 values for 3 tasks") {
-      $0.tasks.arrays[0].values = .with { ($0.data, $0.ends) = (Data("v".utf8), [1]) }
+      $0.tasks.arrays[0].values = .with {
+        $0.data = Data("v".utf8)
+        $0.ends = [1]
+      }
     },
     submit("values that end past their bytes", .invalid, "tasks.arrays[0].values.ends", "the last value is 9")
     {
       $0.tasks.arrays[0].values.ends = [1, 2, 9]
     },
     submit("a value that is not UTF-8", .invalid, "tasks[2].values", "UTF-8") {
-      $0.tasks.arrays[0].values = .with { ($0.data, $0.ends) = (Data([0x61, 0x62, 0xff]), [1, 2, 3]) }
+      $0.tasks.arrays[0].values = .with {
+        $0.data = Data([0x61, 0x62, 0xff])
+        $0.ends = [1, 2, 3]
+      }
     },
   ]
 }
 
 extension Reeve_V1_Variable {
   static func of(_ name: String, _ value: String) -> Reeve_V1_Variable {
-    .with { ($0.name, $0.value) = (name, value) }
+    .with {
+      $0.name = name
+      $0.value = value
+    }
   }
 }
 
@@ -261,7 +285,12 @@ extension Reeve_V1_OuterDependency {
     task: String = "",
     kind: UInt32 = 0
   ) -> Reeve_V1_OuterDependency {
-    .with { ($0.entry, $0.job, $0.task, $0.kind) = (entry, job, task, kind) }
+    .with {
+      $0.entry = entry
+      $0.job = job
+      $0.task = task
+      $0.kind = kind
+    }
   }
 }
 
@@ -273,7 +302,12 @@ extension Reeve_V1_JobSpec {
     _ counts: [UInt32]
   ) {
     tasks.arrays = [
-      .with { ($0.entry, $0.firsts, $0.steps, $0.counts) = (entry, firsts, steps, counts) }
+      .with {
+        $0.entry = entry
+        $0.firsts = firsts
+        $0.steps = steps
+        $0.counts = counts
+      }
     ]
   }
 }

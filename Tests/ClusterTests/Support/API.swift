@@ -37,7 +37,8 @@ struct API: Sendable {
   static func run(_ cluster: TemporaryCluster, _ body: @Sendable (API) async throws -> Void) async throws {
     struct Rack: Decodable { var address: String }
     let racks: [Rack] = try await cluster.reeve("racks", "--json").decoded()
-    let (masterPort, rackPort) = (try port(cluster.address), try port(racks[0].address))
+    let masterPort = try port(cluster.address)
+    let rackPort = try port(racks[0].address)
     let token = cluster.text("data/token").trimmingCharacters(in: .whitespacesAndNewlines)
     let id = cluster.text("data/master/cluster").trimmingCharacters(in: .whitespacesAndNewlines)
     let bytes = try #require(UInt128(id, radix: 16)).bigEndian

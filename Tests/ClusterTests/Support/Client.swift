@@ -26,7 +26,10 @@ extension TemporaryCluster {
       for task in tasks {
         let output = Mutex<[UInt8]>([])
         let job = String(task.id.prefix { $0 != "/" })
-        let wanted = Reeve_Api_V1_StreamLogsRequest.with { ($0.jobID, $0.taskID) = (job, task.name) }
+        let wanted = Reeve_Api_V1_StreamLogsRequest.with {
+          $0.jobID = job
+          $0.taskID = task.name
+        }
         _ = try await client.logs(wanted) { piece in output.withLock { $0 += piece.bytes } }
         let text = String(decoding: output.withLock { $0 }, as: UTF8.self)
         if text != "out \(task.name)\n" { wrong.append("\(task.name): \(text)") }

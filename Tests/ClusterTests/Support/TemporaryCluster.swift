@@ -107,8 +107,12 @@ final class TemporaryCluster: Sendable {
       }
       return String(line.dropFirst("export \(name)=".count))
     }
-    let (address, token) = (try value("REEVE_ADDRESS"), try value("REEVE_TOKEN_FILE"))
-    state.withLock { ($0.address, $0.token) = (address, token) }
+    let address = try value("REEVE_ADDRESS")
+    let token = try value("REEVE_TOKEN_FILE")
+    state.withLock {
+      $0.address = address
+      $0.token = token
+    }
   }
 
   /// Ends `up` like Ctrl-C. Its data remains.

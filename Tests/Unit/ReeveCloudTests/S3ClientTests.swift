@@ -20,13 +20,15 @@ struct S3ClientTests {
   { $0 += $1 }
 
   init() async throws {
-    (server, files) = (try await S3Server.shared, try ScratchDirectory())
+    server = try await S3Server.shared
+    files = try ScratchDirectory()
     s3 = Self.client(server.environment)
   }
 
   private static func client(_ environment: [String: String], stall: Duration = .seconds(60)) -> S3Client {
     var options = S3Options()
-    (options.partSize, options.stall) = (5 << 20, stall)
+    options.partSize = 5 << 20
+    options.stall = stall
     options.retry = RetryPolicy(attempts: 3, base: .milliseconds(1))
     return S3Client(session: AWSSession(environment: environment), options: options)
   }

@@ -39,7 +39,8 @@ final class ScriptedServer: Sendable {
 
   init(_ script: @escaping Script) throws {
     let (listener, port) = try Loopback.listen()
-    (self.listener, url) = (listener, "http://127.0.0.1:\(port)")
+    self.listener = listener
+    url = "http://127.0.0.1:\(port)"
     Thread.detachNewThread { [log] in
       while case let connection = accept(listener, nil, nil), connection >= 0 {
         Thread.detachNewThread { Self.serve(connection, log, script) }
@@ -97,7 +98,8 @@ final class ScriptedServer: Sendable {
     }
     func head(_ response: CloudResponse) -> [UInt8] {
       var headers = ["content-length": "\(response.body.count)"].merging(response.headers) { $1 }
-      (headers["connection"], headers["transfer-encoding"]) = ("close", nil)
+      headers["connection"] = "close"
+      headers["transfer-encoding"] = nil
       return Array(
         "HTTP/1.1 \(response.status) Test\r\n\(headers.map { "\($0): \($1)\r\n" }.joined())\r\n".utf8
       )

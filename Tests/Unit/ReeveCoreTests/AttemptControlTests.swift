@@ -7,8 +7,10 @@ import Testing
   private let signal = AttemptSignal(TaskSignal(number: 10, to: .all), for: 1)
 
   private func runningTask(_ choice: NodeLossChoice = .requeue) -> MasterStory {
-    var (master, spec) = (MasterStory(), JobSpec.of(1))
-    (spec.templates[0].onNodeLoss, spec.mayWaitForNodes) = (choice, true)
+    var master = MasterStory()
+    var spec = JobSpec.of(1)
+    spec.templates[0].onNodeLoss = choice
+    spec.mayWaitForNodes = true
     master.connect()
     _ = master.place("n1")
     master.submit(spec)
@@ -48,7 +50,8 @@ import Testing
   }
 
   @Test func `a node that reconnects gets missed signals once`() {
-    var (rack, commands) = (RackStory.rack([1]), RackCommands())
+    var rack = RackStory.rack([1])
+    var commands = RackCommands()
     let held = [AttemptID(1).held(on: 1, .cores(1))]
     rack.at(1, .nodeConnected(3, .node(1, .cores(2), running: held, serial: 1)), .nodeDisconnected(3, 1))
     commands.signals = [signal, signal]

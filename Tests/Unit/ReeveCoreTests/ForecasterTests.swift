@@ -51,7 +51,8 @@ import Testing
     submit("first", limit: 100)
     submit("gang", limit: 200) { $0.templates[0].nodes = 2 }
     submit("long", limit: 400, count: 3)
-    let (before, forecaster) = (cluster.master.state, Forecaster(cluster.snapshot, basis: .limits))
+    let before = cluster.master.state
+    let forecaster = Forecaster(cluster.snapshot, basis: .limits)
     var short = TaskTemplate.sleeping(nil)
     short.timeLimit = .seconds(60)
     _ = forecaster.suppose(.submitted(RequestNumber(1), JobSpec("short", of: short)))

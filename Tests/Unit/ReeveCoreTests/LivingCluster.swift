@@ -133,7 +133,8 @@ struct LivingCluster {
   func explain(_ task: TaskNumber) -> Explanation? {
     let job = master.state.jobs[master.state.jobs.number(of: task) ?? JobNumber(1)]
     let what = TaskSelector(job: job.spec.qualifiedID, task: job.name(at: job.taskIndex(task)))
-    var (master, effects) = (master, [MasterEffect]())
+    var master = master
+    var effects = [MasterEffect]()
     master.handle(.asked(RequestNumber(0), .explain(what)), at: now, into: &effects)
     return effects.lazy.compactMap {
       if case .answered(_, .explained(let explanation)) = $0 { explanation } else { nil }

@@ -26,10 +26,13 @@ import Testing
 
   @Test mutating func `another user can't repeat a job, add to it, or use its key`() {
     var open = job("", of: "ann")
-    (open.isOpen, open.key) = (true, "key")
+    open.isOpen = true
+    open.key = "key"
     master.submit(open)
     var addition = job("1", of: "ann")
-    (addition.name, addition.addition, addition.taskNames) = ("", "more", PackedStrings(["new"]))
+    addition.name = ""
+    addition.addition = "more"
+    addition.taskNames = PackedStrings(["new"])
     for var spec in [open, addition] {
       master.submit(spec)
       #expect(!isDenied)

@@ -10,7 +10,8 @@ import Testing
   }
 
   @Test func `repeated rejections become one line per period, and successes a line each`() {
-    var (buffer, now) = (AuditBuffer(), BootClock().now())
+    var buffer = AuditBuffer()
+    var now = BootClock().now()
     for port in 0..<100 { buffer.add(record("denied", from: "10.0.0.1:\(port)")) }
     for _ in 0..<2 { buffer.add(record("ok")) }
     #expect(buffer.takeDueRecords(at: now).map(\.result) == ["denied", "ok", "ok"])
@@ -30,7 +31,8 @@ import Testing
 
   @Test func `each actor has its own quota, which returns after a period`() {
     var quota = AuditQuota()
-    let (start, full) = (BootClock().now().boot, AuditQuota.bytesPerPeriod)
+    let start = BootClock().now().boot
+    let full = AuditQuota.bytesPerPeriod
     let lines = [
       ("eve", full, start), ("eve", 1, start), ("bob", 1, start), ("eve", 1, start + AuditQuota.period),
     ]

@@ -12,9 +12,10 @@ import Testing
     attempt: String = "1.1"
   ) -> String {
     var message = Reeve_Api_V1_StreamLogsResponse()
-    (message.data, message.offset, message.stream, message.attemptID) = (
-      Data("ab".utf8), offset, stream, attempt
-    )
+    message.data = Data("ab".utf8)
+    message.offset = offset
+    message.stream = stream
+    message.attemptID = attempt
     return String(decoding: output.text(of: message), as: UTF8.self)
   }
 

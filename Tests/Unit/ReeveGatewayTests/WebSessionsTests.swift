@@ -39,9 +39,8 @@ import Testing
 
   @Test func `the next leader knows the sessions, but not those that have ended`() throws {
     let sessions = open()
-    let (kept, ended) = (
-      sessions.begin(for: ann, at: at(1)).secret, sessions.begin(for: ann, at: at(1)).secret
-    )
+    let kept = sessions.begin(for: ann, at: at(1)).secret
+    let ended = sessions.begin(for: ann, at: at(1)).secret
     sessions.end(ended)
     #expect(open().user(ofSession: kept, at: at(2)) == ann)
     #expect(open().user(ofSession: ended, at: at(2)) == nil)

@@ -20,11 +20,18 @@ import Testing
       """
     let size = Resources(cpuMillis: 500, memory: 2 << 30, disk: 4_096)
     var pool = MachinePool(name: "gpu", provider: "/etc/reeve/bin/machines.sh", resources: size)
-    (pool.machinesMax, pool.hourlyPrice, pool.units) = (3, 0.5, [CustomResourceAmount("gpu", 2)])
+    pool.machinesMax = 3
+    pool.hourlyPrice = 0.5
+    pool.units = [CustomResourceAmount("gpu", 2)]
     pool.attributes = [("fast", "true"), ("zone", "a"), ("zone", "b")].map { .init(name: $0.0, value: $0.1) }
-    (pool.idle, pool.finishWithin, pool.joinWithin) = (.zero, .seconds(2), .seconds(180))
-    (pool.keepOutputs, pool.packageURL, pool.packageSHA256) = (.seconds(4), "https://a", digits)
-    (pool.agentArguments, pool.options) = (["--run-as", "7"], #"{"a":[null,true,0.5,12,"x\n"]}"#)
+    pool.idle = .zero
+    pool.finishWithin = .seconds(2)
+    pool.joinWithin = .seconds(180)
+    pool.keepOutputs = .seconds(4)
+    pool.packageURL = "https://a"
+    pool.packageSHA256 = digits
+    pool.agentArguments = ["--run-as", "7"]
+    pool.options = #"{"a":[null,true,0.5,12,"x\n"]}"#
     #expect(try read(text) == [pool])
   }
 

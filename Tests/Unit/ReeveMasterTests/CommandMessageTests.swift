@@ -13,10 +13,18 @@ import Testing
     )
     var pool = plain
     pool.attributes = ["x", "y"].map { TaskTemplate.Variable(name: "zone", value: $0) }
-    (pool.units, pool.machinesMax, pool.hourlyPrice) = ([CustomResourceAmount("gpu", 2)], 0, 0.25)
-    (pool.idle, pool.finishWithin, pool.joinWithin) = (.zero, .seconds(2), .seconds(3))
-    (pool.lifetime, pool.keepOutputs, pool.agentArguments) = (.seconds(40), .zero, ["--run-as", "nobody"])
-    (pool.options, pool.packageURL, pool.packageSHA256) = ("{}", "https://a/b", "00")
+    pool.units = [CustomResourceAmount("gpu", 2)]
+    pool.machinesMax = 0
+    pool.hourlyPrice = 0.25
+    pool.idle = .zero
+    pool.finishWithin = .seconds(2)
+    pool.joinWithin = .seconds(3)
+    pool.lifetime = .seconds(40)
+    pool.keepOutputs = .zero
+    pool.agentArguments = ["--run-as", "nobody"]
+    pool.options = "{}"
+    pool.packageURL = "https://a/b"
+    pool.packageSHA256 = "00"
     for pool in [plain, pool] { #expect(try MachinePool(Reeve_Api_V1_PoolSpec(pool), field: "") == pool) }
   }
 

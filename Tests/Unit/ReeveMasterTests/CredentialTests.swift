@@ -66,7 +66,8 @@ private func later(hours: Int64) -> WallTime {
   }
 
   @Test func `a joined agent accepts a renewal only for its own name`() throws {
-    let (key, name) = (ProcessKey(), ProcessName(.node, "n1"))
+    let key = ProcessKey()
+    let name = ProcessName(.node, "n1")
     let first = try authority.issue(to: name, publicKey: key.publicBytes, id: 7, at: noon)
     let own = try ProcessCertificate(key: key, certificate: first, authority: authority.fingerprint)
     #expect(!own.isDueForRenewal(at: later(hours: 719)) && own.isDueForRenewal(at: later(hours: 721)))

@@ -19,7 +19,8 @@ struct HostileFrameworkTests {
     for seed in 1...600 as ClosedRange<UInt64> {
       var master = AttackedMaster(seed: seed)
       for _ in 0..<25 { try master.attack() }
-      let (before, after) = (master.story.replayed, master.story.core.state)
+      let before = master.story.replayed
+      let after = master.story.core.state
       #expect(before == after, "seed \(seed)")
       #expect(try master.goodIsServed(), "seed \(seed)")
       tally.merge(master.tally, uniquingKeysWith: +)
@@ -45,7 +46,10 @@ struct HostileFrameworkTests {
     for seed in 1...2_000 as ClosedRange<UInt64> {
       var random = SeededRandom(seed)
       var story = MasterStory()
-      var subscribe = Reeve_Api_V1_Subscribe.with { ($0.frameworkID, $0.role) = ("fw", "guests") }
+      var subscribe = Reeve_Api_V1_Subscribe.with {
+        $0.frameworkID = "fw"
+        $0.role = "guests"
+      }
       subscribe.failoverTimeout.seconds = 1 << random.number(in: 0...30)
       let bytes: [UInt8] = try subscribe.serializedBytes()
       guard let read = try? Reeve_Api_V1_Subscribe(serializedBytes: random.mutation(of: bytes)),
@@ -168,10 +172,19 @@ private struct AttackedMaster {
     case 14: request.kill.taskIds = ["a\(accepts)-0", random.bool() ? "" : "ä→"]
     case 15: request.acknowledge.updateIds = updates
     case 16: request.reconcile.taskIds = random.bool() ? [] : ["a\(accepts)-0", "other"]
-    case 17: request.sendMessage = .with { ($0.taskID, $0.line) = ("a\(accepts)-0", Data("a line".utf8)) }
+    case 17:
+      request.sendMessage = .with {
+        $0.taskID = "a\(accepts)-0"
+        $0.line = Data("a line".utf8)
+      }
     case 18: request.tearDown = Reeve_Api_V1_TearDown()
     case 19: request.locate.inputs = ["scenes:a", "b"]
-    case 20: request.setProgress = .with { ($0.unit, $0.total, $0.completed) = ("calls", .max, 7) }
+    case 20:
+      request.setProgress = .with {
+        $0.unit = "calls"
+        $0.total = .max
+        $0.completed = 7
+      }
     default: request.subscribe.frameworkID = info.id.text
     }
     return request
@@ -192,8 +205,10 @@ private struct AttackedMaster {
     accept.offerIds = offer.map { [$0.id.rawValue] } ?? some()
     for i in 0..<random.number(in: 1...max(1, min(3, offer?.count ?? 1))) {
       var task = Reeve_Api_V1_TaskSpec()
-      (task.taskID, task.command) = ("a\(accepts)-\(i)", ["work", "\(i)"])
-      (task.cpus, task.memoryBytes) = (size.cpus, size.memoryBytes)
+      task.taskID = "a\(accepts)-\(i)"
+      task.command = ["work", "\(i)"]
+      task.cpus = size.cpus
+      task.memoryBytes = size.memoryBytes
       accept.tasks.append(task)
     }
     return accept

@@ -103,7 +103,8 @@ import Testing
     var job = try build(Self.fullMessage)
     let described = try Reeve_Api_V1_GetJobSpecResponse([job], forOwner: true).spec
     // The files may have changed since, so another submission must record them again.
-    (job.isOpen, job.localFiles) = (false, LocalFiles())
+    job.isOpen = false
+    job.localFiles = LocalFiles()
     #expect(try JobSpecBuilder(described).finish() == job)
   }
 
@@ -111,7 +112,8 @@ import Testing
     let job = try build(Self.scriptMessage)
     var notes = JobNotes(comment: "note", submitDirectory: "/work", scriptPath: "/work/a.sh")
     notes.notify = NotifyRule(channel: "mail", recipients: ["a"])
-    (notes.notify.events, notes.notify.isBestEffort) = ([.failed], true)
+    notes.notify.events = [.failed]
+    notes.notify.isBestEffort = true
     #expect(job.notes == notes)
     let kind = try #require(job.externalDependencies.first).kind
     #expect(job.isSingleton && kind.isAlternative && kind.followsSlurm)
@@ -122,8 +124,11 @@ import Testing
   @Test func `a message can set every property of a template`() throws {
     // A task on several nodes can't have all other settings.
     let templates = try build(Self.fullMessage).templates
-    var (all, gang) = (templates[0], templates[1])
-    (all.nodes, all.sameRack, all.ranksPerNode) = (gang.nodes, gang.sameRack, gang.ranksPerNode)
+    var all = templates[0]
+    var gang = templates[1]
+    all.nodes = gang.nodes
+    all.sameRack = gang.sameRack
+    all.ranksPerNode = gang.ranksPerNode
     all.hasTerminal = try build(Self.terminalMessage).templates[0].hasTerminal
     let full = Mirror(reflecting: all).children
     for (own, standard) in zip(full, Mirror(reflecting: TaskTemplate()).children) {

@@ -63,7 +63,8 @@ import Testing
     let detail = TaskEnd.Detail(stdoutTail: Array(repeating: 1, count: Limits.tail))
     let ends = (1...300).map { TaskEnd(attempt: AttemptID($0), task: TaskNumber($0), detail: detail) }
     _ = try data.open().append([.retried(ends)], at: .none)
-    var (tasks, groups) = ([TaskNumber](), 0)
+    var tasks = [TaskNumber]()
+    var groups = 0
     try data.open().replay { _, entries, _, _ in
       for case .retried(let batch) in entries { tasks += batch.map(\.task) }
       groups += 1

@@ -21,7 +21,8 @@ import Testing
   }
 
   @Test func `threads pass units on, and none is lost`() {
-    let (there, back) = (MonotonicSemaphore(), MonotonicSemaphore())
+    let there = MonotonicSemaphore()
+    let back = MonotonicSemaphore()
     let rounds = 10_000
     let thread = Thread {
       for _ in 0..<rounds {

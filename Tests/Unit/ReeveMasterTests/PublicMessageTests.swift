@@ -11,23 +11,38 @@ import Testing
 
   private func fullTask() throws -> TaskView {
     var view = TaskView(number: TaskNumber(9), name: "tile.0", job: JobID("render"), state: .failed)
-    (view.index, view.reason, view.status, view.node, view.rack) = (0, .signal, -9, "n1", "r1")
-    (view.attempt, view.attempts, view.priority) = (AttemptID(term: Term(1), number: 17), 2, -3)
-    (view.resources, view.memoryMax) = (Resources(cpuMillis: 1_500, memory: 10, disk: 11), 12)
+    view.index = 0
+    view.reason = .signal
+    view.status = -9
+    view.node = "n1"
+    view.rack = "r1"
+    view.attempt = AttemptID(term: Term(1), number: 17)
+    view.attempts = 2
+    view.priority = -3
+    view.resources = Resources(cpuMillis: 1_500, memory: 10, disk: 11)
+    view.memoryMax = 12
     view.constraints = [AttributeConstraint("zone", in: ["a"], isNegated: true)]
     view.placement.units = [CustomResourceAmount("gpu", 2)]
-    (view.timeLimit, view.beginTime, view.isHeld) = (.milliseconds(1_500), Self.time(4), true)
-    (view.labels, view.inputs, view.outputs) = (
-      [.init(name: "team", value: "blue")], ["secret-in"], ["secret-out"]
-    )
+    view.timeLimit = .milliseconds(1_500)
+    view.beginTime = Self.time(4)
+    view.isHeld = true
+    view.labels = [.init(name: "team", value: "blue")]
+    view.inputs = ["secret-in"]
+    view.outputs = ["secret-out"]
     view.outputFiles = OutputFiles(stdout: "secret-1", stderr: "secret-2")
-    (view.submitted, view.started, view.ended) = (Self.time(1), Self.time(2), Self.time(3))
+    view.submitted = Self.time(1)
+    view.started = Self.time(2)
+    view.ended = Self.time(3)
     view.usage = TaskEnd.Usage(cpu: .seconds(5), memoryPeak: 6, readBytes: 7, writeBytes: 8)
     let outputs = try TaskOutputs([.init(name: "rows", value: "secret")])
     let end = TaskEnd.Detail(message: "secret", stdoutTail: [1], stderrTail: [2], outputs: outputs)
     var past = AttemptView(attempt: AttemptID(term: Term(1), number: 3), node: "n2", rack: "r2", isOver: true)
-    (past.started, past.ended, past.reason, past.status) = (Self.time(5), Self.time(6), .exitCode, 3)
-    (view.awaitsNode, past.placement) = (true, PlacementReason(.gathered))
+    past.started = Self.time(5)
+    past.ended = Self.time(6)
+    past.reason = .exitCode
+    past.status = 3
+    view.awaitsNode = true
+    past.placement = PlacementReason(.gathered)
     var details = TaskView.Details(
       command: ["secret"],
       environment: [.init(name: "A", value: "secret")],
@@ -35,9 +50,9 @@ import Testing
       end: end,
       attempts: [past]
     )
-    (details.value, details.cancelledBy, details.live) = (
-      "secret", "ada", LiveUse(cpuMillis: [500], memory: [9], processes: 2)
-    )
+    details.value = "secret"
+    details.cancelledBy = "ada"
+    details.live = LiveUse(cpuMillis: [500], memory: [9], processes: 2)
     details.live?.checkpoint = CheckpointStatus(
       saved: Self.time(8),
       bytes: 3,
@@ -85,11 +100,17 @@ import Testing
 
   @Test func `only a command that has exited has an exit code`() throws {
     var view = try fullTask()
-    (view.state, view.reason, view.status) = (.succeeded, .none, 0)
+    view.state = .succeeded
+    view.reason = .none
+    view.status = 0
     #expect(Reeve_Api_V1_Task(view).hasExitCode)
-    (view.state, view.reason) = (.failed, .nodeLost)
+    view.state = .failed
+    view.reason = .nodeLost
     #expect(!Reeve_Api_V1_Task(view).hasExitCode)
-    (view.state, view.reason, view.status, view.isInBackOff) = (.queued, .exitCode, 3, true)
+    view.state = .queued
+    view.reason = .exitCode
+    view.status = 3
+    view.isInBackOff = true
     #expect(!Reeve_Api_V1_Task(view).hasExitCode && Reeve_Api_V1_Task(view).pendingPhase == .backingOff)
   }
 
@@ -104,7 +125,9 @@ import Testing
     let history = ClusterUsageHistory()
     let stored = [Int64(10), 9_000, 9_990, 20_000].map { seconds in
       Reeve_Api_V1_UsageSample.with {
-        ($0.sampleTime.seconds, $0.runningCount, $0.endedCount) = (seconds, 4, 1)
+        $0.sampleTime.seconds = seconds
+        $0.runningCount = 4
+        $0.endedCount = 1
       }
     }
     history.restore(stored, at: Self.time(10_005))
@@ -129,9 +152,13 @@ import Testing
 
   @Test func `a job has all its values`() throws {
     var job = JobProgress(id: JobID("7"), name: "n", user: "ada", labels: [.init(name: "a", value: "b")])
-    (job.submitted, job.ended, job.keptUntil) = (Self.time(1), Self.time(2), Self.time(3))
+    job.submitted = Self.time(1)
+    job.ended = Self.time(2)
+    job.keptUntil = Self.time(3)
     for state in TaskState.allCases { job.counts[state] = 1 << Int(state.rawValue) }
-    (job.isOpen, job.cancelledBy, job.dependencyFailures) = (true, ["bob"], 5)
+    job.isOpen = true
+    job.cancelledBy = ["bob"]
+    job.dependencyFailures = 5
     job.locality = LocalityCounts(nodeLocal: 1, rackLocal: 2, remote: 3, remoteBytes: 4_096)
     job.repeats = RepeatCounts(lost: 6, outdated: 7, requeued: 8)
     let expected = """
@@ -164,7 +191,8 @@ import Testing
 
   @Test(arguments: [0, 1, -1, 1_999_999, -1_999_999] as [Int64])
   func `times and durations keep their microseconds`(microseconds: Int64) throws {
-    let (time, span) = (WallTime(microseconds: microseconds), TimeSpan(microseconds: microseconds))
+    let time = WallTime(microseconds: microseconds)
+    let span = TimeSpan(microseconds: microseconds)
     #expect(try WallTime(Google_Protobuf_Timestamp(time), field: "") == time)
     #expect(try TimeSpan(Google_Protobuf_Duration(span), field: "") == span)
   }

@@ -9,7 +9,8 @@ import Testing
       provider: "slurm",
       resources: Resources(cpuMillis: 8_000, memory: 1_000_000_000)
     )
-    (pool.lifetime, pool.options) = (.seconds(3_601), options)
+    pool.lifetime = .seconds(3_601)
+    pool.options = options
     if gpus > 0 { pool.units = [CustomResourceAmount("gpu", gpus)] }
     return pool
   }
@@ -47,8 +48,10 @@ import Testing
   }
 
   @Test func `a pool needs a time and whole CPUs`() {
-    var (endless, partial) = (pool(""), pool(""))
-    (endless.lifetime, partial.resources.cpuMillis) = (nil, 1_500)
+    var endless = pool("")
+    var partial = pool("")
+    endless.lifetime = nil
+    partial.resources.cpuMillis = 1_500
     #expect(#expect(throws: Refusal.self) { try SlurmPilot(endless, home: "/") }?.field == "time")
     #expect(#expect(throws: Refusal.self) { try SlurmPilot(partial, home: "/") }?.field == "cpus")
   }

@@ -42,7 +42,10 @@ import Testing
 
   @Test func `a redacted answer keeps state and reason, and nothing that quotes the task`() throws {
     var task = TaskView(number: TaskNumber(1), name: "t", job: JobID("other"), state: .failed)
-    (task.reason, task.status, task.inputs, task.outputs) = (.exitCode, 3, ["hush"], ["hush"])
+    task.reason = .exitCode
+    task.status = 3
+    task.inputs = ["hush"]
+    task.outputs = ["hush"]
     task.details = TaskView.Details(
       command: ["hush"],
       environment: [TaskTemplate.Variable(name: "A", value: "hush")],

@@ -17,7 +17,8 @@ import Testing
   }
 
   @Test(.slow) func `holds never accepts a job that overflows a batch, and rejects few that fit`() {
-    var (held, kept) = (0, 0)
+    var held = 0
+    var kept = 0
     let letters = [UInt8](repeating: 120, count: 300_000)
     for seed in 1...300 as ClosedRange<UInt64> {
       var dice = SeededRandom(seed)
@@ -35,7 +36,8 @@ import Testing
       let fits = !batch(spec).isFull
       let isHeld = LaunchBatch.holds(spec)
       #expect(fits || !isHeld, "seed \(seed)")
-      (held, kept) = (held + (isHeld ? 1 : 0), kept + (fits ? 1 : 0))
+      held = held + (isHeld ? 1 : 0)
+      kept = kept + (fits ? 1 : 0)
     }
     #expect(held > 100 && held <= kept && held * 10 > kept * 9, "\(held) of \(kept)")
   }

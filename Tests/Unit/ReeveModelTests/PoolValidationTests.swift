@@ -49,8 +49,11 @@ import Testing
   }
 
   @Test func `only operators see the settings that may contain secrets`() {
-    var (pool, view) = (valid, PoolsView())
-    (pool.options, pool.agentArguments, pool.packageURL) = ("secret", ["secret"], "secret")
+    var pool = valid
+    var view = PoolsView()
+    pool.options = "secret"
+    pool.agentArguments = ["secret"]
+    pool.packageURL = "secret"
     view.pools = [PoolView(pool)]
     let answer = Answer.pools(view)
     #expect(!"\(answer.redacted(for: Caller(user: "ann", access: .user)))".contains("secret"))

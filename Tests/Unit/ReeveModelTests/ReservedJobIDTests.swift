@@ -22,7 +22,8 @@ import Testing
     #expect(refusal?.code == .invalid && refusal?.field == "id")
     #expect(refusal?.text.contains(reason) == true)
     // Tasks can be added to a numbered job.
-    (job.name, job.addition) = ("", "more")
+    job.name = ""
+    job.addition = "more"
     try job.validate()
   }
 

@@ -198,10 +198,12 @@ import Testing
     try await withStore { node, store, sandbox in
       try put("one", "\(sandbox)/a")
       let name = try store.publish(["a"], from: sandbox, set: "job", origin: AttemptID(1))[0].item.name
-      let (writer, reader) = ("\(node.directory)/writer", "\(node.directory)/reader")
+      let writer = "\(node.directory)/writer"
+      let reader = "\(node.directory)/reader"
       for directory in [writer, reader] { mkdir(directory, 0o700) }
       let links = try store.link([name], into: writer)
-      var (before, after) = (stat(), stat())
+      var before = stat()
+      var after = stat()
       stat("\(writer)/a", &before)
       chmod("\(writer)/a", 0o600)
       let file = open("\(writer)/a", O_WRONLY)

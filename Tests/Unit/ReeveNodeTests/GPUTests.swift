@@ -56,7 +56,8 @@ import Testing
   }
 
   @Test func `under a filter, a task's GPUs are numbered from 0`() {
-    let (cuda, rocm) = (GPUs(.cuda), GPUs(.rocm))
+    let cuda = GPUs(.cuda)
+    let rocm = GPUs(.rocm)
     #expect(cuda.variables(showing: ["2", "GPU-4b"], isFiltered: true).last == "CUDA_VISIBLE_DEVICES=0,1")
     #expect(cuda.variables(showing: [], isFiltered: true) == ["CUDA_VISIBLE_DEVICES=-1"])
     #expect(
@@ -65,7 +66,8 @@ import Testing
   }
 
   @Test func `a task sees its GPUs, or none`() {
-    let (cuda, rocm) = (GPUs(.cuda), GPUs(.rocm))
+    let cuda = GPUs(.cuda)
+    let rocm = GPUs(.rocm)
     #expect(
       cuda.variables(showing: ["2", "3"]) == ["CUDA_DEVICE_ORDER=PCI_BUS_ID", "CUDA_VISIBLE_DEVICES=2,3"]
     )

@@ -107,7 +107,8 @@ import Testing
   @Test func `the input stays open if the supervisor is killed while no agent holds it`() async throws {
     try await TestNode.run { node in
       try node.makeSlots()
-      let (before, after) = (Events(), Events())
+      let before = Events()
+      let after = Events()
       let (first, _) = try node.connect(before)
       let inputs = try inputs(node)
       try inputs.createPipe(for: 1, owner: nil)

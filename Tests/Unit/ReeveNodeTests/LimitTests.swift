@@ -20,9 +20,9 @@ import Testing
         limited(2, "head -c 1000000 /dev/zero | tail -n 1 | wc -c; exit 7", node),
         node.shell(3, "head -c 200000000 /dev/zero | tail -n 1 | wc -c"),
       ])
-      let (much, little, unlimited) = (
-        try await events.end(of: 1), try await events.end(of: 2), try await events.end(of: 3)
-      )
+      let much = try await events.end(of: 1)
+      let little = try await events.end(of: 2)
+      let unlimited = try await events.end(of: 3)
       #expect(much.reason == ProcessEnd.outOfMemory && much.exit == .code(137))
       #expect(little.reason == 0 && little.exit == .code(7))
       #expect(unlimited.exit == .code(0) && node.text("slots/3/stdout") == "200000000\n")
@@ -136,7 +136,8 @@ import Testing
       let log = OutputLog(directory: node.directory, archive: try node.archive())
       let location = OutputLog.Location.slot(Slot(number: 1))
       #expect(try log.tail(.stdout, at: location).suffix(8) == Array("2000000\n".utf8))
-      var (at, pieces) = (0 as UInt64, [OutputLog.Piece]())
+      var at = 0 as UInt64
+      var pieces = [OutputLog.Piece]()
       while case let piece = try log.read(.stdout, at: location, from: at, atMost: 100_000),
         !piece.bytes.isEmpty
       {

@@ -65,7 +65,8 @@ import Testing
 
   @Test func `the limit is written in both versions of control groups`() async throws {
     try await TestNode.run { node in
-      let (old, new) = ("\(node.directory)/old", "\(node.directory)/new")
+      let old = "\(node.directory)/old"
+      let new = "\(node.directory)/new"
       try node.write([
         "groups": "\(old)\n\(node.directory)/cpu\n\(new)\n", "new/memory.max": "", "new/memory.swap.max": "",
         "old/memory.limit_in_bytes": "", "old/memory.memsw.limit_in_bytes": "", "cpu/cpu.shares": "",

@@ -17,7 +17,9 @@ import Testing
     let (supervisor, _) = try node.connect(events)
     for (i, script) in scripts.enumerated() {
       var request = node.shell(UInt64(i + 1), script, slot: 1)
-      (request.outputFiles, request.directory, request.rights.account) = (files, directory, account)
+      request.outputFiles = files
+      request.directory = directory
+      request.rights.account = account
       supervisor.spawn([request])
       try await waitUntil("it has ended") { events.ends.count + events.failures.count == i + 1 }
     }

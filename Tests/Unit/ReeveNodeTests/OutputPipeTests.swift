@@ -51,7 +51,8 @@ import Testing
       let before = Events()
       let (first, _) = try node.connect(before)
       first.spawn([node.shell(1, "until [ -e ../../../go ]; do sleep 0.01; done; echo last")])
-      let (pid, guardPID) = (try await before.pid(of: 1), try #require(node.guardPID))
+      let pid = try await before.pid(of: 1)
+      let guardPID = try #require(node.guardPID)
       kill(guardPID, SIGSTOP)
       kill(try #require(node.supervisorPID), SIGKILL)
       try node.write(["go": ""])
@@ -98,7 +99,8 @@ import Testing
       let (supervisor, _) = try node.connect(events)
       defer { supervisor.close() }
       var request = node.shell(1, "\(script)\necho last")
-      (request.outputFiles.stdout, request.outputFiles.stderr) = (file, file)
+      request.outputFiles.stdout = file
+      request.outputFiles.stderr = file
       supervisor.spawn([request])
       #expect(try await events.end(of: 1).reason == 0)
       #expect(node.text(file == nil ? "slots/1/stdout" : "slots/1/work/out") == "last\n")

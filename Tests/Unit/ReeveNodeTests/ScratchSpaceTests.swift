@@ -75,7 +75,8 @@ import Testing
         _ = try await events.end(of: attempt)
         return node.text("slots/\(attempt)/stdout")
       }
-      let (later, name) = ("\(node.directory)/slots/later", "/dev/shm/\(UUID())")
+      let later = "\(node.directory)/slots/later"
+      let name = "/dev/shm/\(UUID())"
       #expect(try await run(1, "pwd -P; mkdir \(later)") == "\(node.directory)/slots/1/work\n")
       guard mount("reeve", later, "tmpfs", 0, "size=1m") == 0 else {
         try Test.cancel("this user can't mount a tmpfs")
@@ -91,7 +92,8 @@ import Testing
     try await TestNode.run { node in
       try node.write(["slots/3/tmp/file": "found"])
       let parent = "\(node.directory)/links"
-      let (paths, slot) = (ShortSlotsPath(in: node.directory, parent: parent), Slot(number: 3))
+      let paths = ShortSlotsPath(in: node.directory, parent: parent)
+      let slot = Slot(number: 3)
       let short = paths.temporary(of: slot)
       #expect(short.hasPrefix(parent) && access("\(short)/file", F_OK) == 0)
       try FileManager.default.removeItem(atPath: parent)

@@ -100,7 +100,8 @@ struct `A node with several users` {
   @Test func `a foreign file in a sandbox is neither served nor published`() async throws {
     try await TestNode.run { node in
       try node.write(["work/own": "own", "secret": "secret"])
-      let (work, secret) = ("\(node.directory)/work", "\(node.directory)/secret")
+      let work = "\(node.directory)/work"
+      let secret = "\(node.directory)/secret"
       try first.takeOwnership(work)
       chmod(secret, 0o600)
       #expect(link(secret, "\(work)/foreign") == 0)
@@ -125,7 +126,8 @@ struct `A node with several users` {
       let (supervisor, _) = try node.connect(events)
       for (attempt, arguments) in [(1, ["id", "-un"]), (2, ["no-such-program"])] as [(UInt64, [String])] {
         var request = node.shell(attempt, "")
-        (request.arguments, request.environment) = (arguments, ["PATH=\(node.directory)/bin:/usr/bin:/bin"])
+        request.arguments = arguments
+        request.environment = ["PATH=\(node.directory)/bin:/usr/bin:/bin"]
         request.rights = ProcessRights(account: first)
         supervisor.spawn([request])
       }

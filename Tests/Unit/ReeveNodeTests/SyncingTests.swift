@@ -25,10 +25,14 @@ import Testing
     let group = GroupSync { _ in
       let written = counts.withLock { $0.written }
       usleep(20_000)
-      counts.withLock { ($0.durable, $0.syncs) = (written, $0.syncs + 1) }
+      counts.withLock {
+        $0.durable = written
+        $0.syncs = $0.syncs + 1
+      }
       return 0
     }
-    let (callers, done) = (16, DispatchSemaphore(value: 0))
+    let callers = 16
+    let done = DispatchSemaphore(value: 0)
     for _ in 0..<callers {
       Thread.detachNewThread {
         let own = counts.withLock { counts in

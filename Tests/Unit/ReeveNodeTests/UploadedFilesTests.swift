@@ -70,7 +70,8 @@ import Testing
       archive.add(UploadedFile(path: "run", size: 0, modified: 1, isExecutable: true), [])
       archive.add(UploadedFile(path: "short", size: 0, modified: 1, target: long), [])
       archive.finish()
-      let (file, target) = ("\(node.directory)/a.tar", "\(node.directory)/work")
+      let file = "\(node.directory)/a.tar"
+      let target = "\(node.directory)/work"
       try Data(archive.bytes).write(to: URL(filePath: file))
       try FileManager.default.createDirectory(atPath: target, withIntermediateDirectories: true)
       try CheckpointArchive().unpack(upload: file, into: target)

@@ -14,7 +14,8 @@ import Testing
     message: String = ""
   ) -> Reeve_Api_V1_Task {
     var task = TaskView(number: TaskNumber(1), name: name, job: JobID("j"), state: .failed)
-    (task.reason, task.status) = (reason, 5)
+    task.reason = reason
+    task.status = 5
     task.attempts = reason == .dependencyFailed ? 0 : 1
     let end = TaskEnd.Detail(message: message, stdoutTail: Array(stdout.utf8), stderrTail: Array(stderr.utf8))
     task.details = TaskView.Details(command: ["x"], environment: [], after: [], end: end)

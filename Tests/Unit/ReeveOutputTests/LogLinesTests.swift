@@ -13,7 +13,9 @@ import Testing
     isShared: Bool = false
   ) throws -> LogLines {
     var format = LogLines.Format()
-    (format.prefix, format.tail, format.isShared) = (prefix, tail, isShared)
+    format.prefix = prefix
+    format.tail = tail
+    format.isShared = isShared
     format.pattern = try grep.map { try LinePattern($0, field: "--grep") }
     return LogLines(format)
   }

@@ -43,7 +43,9 @@ import Testing
   @Test(arguments: FailureReason.allCases)
   func `only a completed task has the exit code 0`(reason: FailureReason) {
     var task = task
-    (task.state, task.reason, task.status) = (reason.outcome, reason, 0)
+    task.state = reason.outcome
+    task.reason = reason
+    task.status = 0
     #expect(TaskRow(.init(task)).exit == (reason == .none ? "0" : "-"))
     #expect(
       JSON.line(.object(TaskRow(.init(task)).fields)).contains(#""exitCode":null"#) == (reason != .none)

@@ -13,7 +13,9 @@ import Testing
     _ message: String
   ) -> TaskView {
     var task = TaskView(number: TaskNumber(1), name: "t", job: JobID("3"), state: .failed)
-    (task.reason, task.status, task.attempts) = (reason, status, 1)
+    task.reason = reason
+    task.status = status
+    task.attempts = 1
     let end = TaskEnd.Detail(message: message)
     task.details = TaskView.Details(command: [program], environment: [], after: [], end: end)
     task.started = WallTime(microseconds: 1)
@@ -45,7 +47,8 @@ import Testing
   @Test func `only a task that hasn't started is queued`() {
     var task = TaskView(number: TaskNumber(1), name: "t", job: JobID("3"), state: .queued)
     #expect(RunNotice.queue(.init(task)) == "job 3 is queued\nhint: see why with `reeve explain 3`")
-    (task.state, task.attempts) = (.running, 1)
+    task.state = .running
+    task.attempts = 1
     #expect(RunNotice.queue(.init(task)) == nil)
   }
 }

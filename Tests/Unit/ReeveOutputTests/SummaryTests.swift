@@ -10,7 +10,8 @@ import Testing
 
   private var job: JobProgress {
     var counts = TaskCounts()
-    (counts[.succeeded], counts[.failed]) = (58, 2)
+    counts[.succeeded] = 58
+    counts[.failed] = 2
     return JobProgress(
       id: JobID("pack"),
       name: "gzip",
@@ -40,7 +41,8 @@ import Testing
 
   @Test func `a wide task shows the member at fault among its first nodes`() {
     var task = TaskView(number: TaskNumber(1), name: "mpi", job: JobID("pack"), state: .failed)
-    (task.nodes, task.node) = (20, "n0")
+    task.nodes = 20
+    task.node = "n0"
     task.details = TaskView.Details(command: ["mpi"], environment: [], after: [], end: nil)
     task.details?.members = (0..<20).map { rank in
       var result = MemberResult(node: NodeNumber(1))
@@ -56,9 +58,15 @@ import Testing
 
   @Test func `a failed task shows its state first, each attempt, and its last lines without escapes`() {
     var task = TaskView(number: TaskNumber(1), name: "gzip.8", job: JobID("pack"), state: .failed)
-    (task.reason, task.status, task.attempts, task.node, task.rack) = (.exitCode, 2, 2, "n1", "east")
+    task.reason = .exitCode
+    task.status = 2
+    task.attempts = 2
+    task.node = "n1"
+    task.rack = "east"
     task.resources = Resources(cpuMillis: 1_000, memory: 64 << 20, disk: 0)
-    (task.submitted, task.started, task.ended) = (Self.time(1), Self.time(2), Self.time(3))
+    task.submitted = Self.time(1)
+    task.started = Self.time(2)
+    task.ended = Self.time(3)
     var end = TaskEnd.Detail(message: "")
     end.stderrTail = Array("first\n\u{1b}[31mred\u{1b}[0m\n".utf8)
     let attempts = [

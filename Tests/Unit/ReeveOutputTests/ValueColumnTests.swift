@@ -9,7 +9,8 @@ import Testing
   private let task = TaskView(number: TaskNumber(1), name: "t", job: JobID("j"), state: .queued)
 
   private func table(values: [String]) -> [Substring] {
-    var (listing, bytes) = (Listing<TaskRow>(.table, colours: false, now: .none), [UInt8]())
+    var listing = Listing<TaskRow>(.table, colours: false, now: .none)
+    var bytes = [UInt8]()
     let rows = values.map { value in
       var task = task
       task.shortValue = TaskView.shortened(value)

@@ -4,7 +4,8 @@ import Testing
 /// Checks the laws of every lease. `take` lets the master at an address try to lead. `nil`: another master
 /// leads.
 func checkLease(_ take: (_ address: String) throws -> (any Lease)?) throws {
-  let (one, other) = ("127.0.0.1:1", "127.0.0.1:2")
+  let one = "127.0.0.1:1"
+  let other = "127.0.0.1:2"
   var first = try take(one)
   #expect(first?.isHeld == true)
   #expect(try take(other) == nil)

@@ -102,7 +102,8 @@ import Testing
 
   @Test(.slow, arguments: 1...5 as ClosedRange<UInt64>)
   func `gangs on whole nodes start like jobs on one large node`(seed: UInt64) throws {
-    var (trace, random) = (JobTrace(), SeededRandom(seed))
+    var trace = JobTrace()
+    var random = SeededRandom(seed)
     for i in 0..<60 {
       let run = TimeSpan.seconds(Int64(1 + random.next() % 5_000))
       let cores = 1 + Int(random.next() % (i.isMultiple(of: 3) ? 12 : 3))

@@ -22,7 +22,8 @@ import Testing
     }
     cluster.run(for: .milliseconds(100))
     var task = TaskTemplate.sleeping(.seconds(100))
-    (task.preferences, task.nodes) = ([try AttributeConstraint(parsing: rule, field: "")], nodes)
+    task.preferences = [try AttributeConstraint(parsing: rule, field: "")]
+    task.nodes = nodes
     cluster.submit(JobSpec("near", count: count, of: task))
     cluster.run(for: .seconds(10))
     return cluster.attempts.dropFirst(busy.count).reduce(into: [:]) { $0[$1.node] = Int($1.start.seconds) }
@@ -57,7 +58,9 @@ import Testing
 
   @Test(.slow) func `tasks with three nodes each start on them, and keep the CPUs busy`() throws {
     var workload = BlockWorkload(blocks: 2_000)
-    (workload.nodes, workload.replicas, workload.usesPreferences) = (25, 3, true)
+    workload.nodes = 25
+    workload.replicas = 3
+    workload.usesPreferences = true
     let result = try workload.run(racks: 4, policy: .ofNewCluster)
     #expect(result["node_local"] >= 0.95 && result["busy_while_waiting"] >= 0.9)
   }

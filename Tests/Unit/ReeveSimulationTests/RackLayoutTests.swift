@@ -216,7 +216,8 @@ extension VirtualCluster {
     limit: TimeSpan? = nil
   ) {
     var template = TaskTemplate.sleeping(seconds.map { .seconds($0) }, cpus: cpus, gpuMillis: gpus * 1_000)
-    (template.priority, template.timeLimit) = (priority, limit)
+    template.priority = priority
+    template.timeLimit = limit
     submit(JobSpec(job, user: user, count: count, of: template))
     run(for: .seconds(1))
   }

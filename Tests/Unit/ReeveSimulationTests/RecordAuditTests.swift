@@ -63,7 +63,8 @@ import Testing
 
   private static let shown: (id: JobID, counts: TaskCounts) = {
     var job = (id: JobID("job"), counts: TaskCounts())
-    (job.counts[.succeeded], job.counts[.failed]) = (2, 1)
+    job.counts[.succeeded] = 2
+    job.counts[.failed] = 1
     return job
   }()
 

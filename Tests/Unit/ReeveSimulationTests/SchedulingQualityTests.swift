@@ -13,7 +13,8 @@ import Testing
   @Test(.slow, arguments: [(1, 0.92), (3, 0.98)])
   func `tasks run next to their blocks and keep the CPUs busy`(replicas: Int, target: Double) throws {
     var workload = BlockWorkload(blocks: 2_000)
-    (workload.nodes, workload.replicas) = (25, replicas)
+    workload.nodes = 25
+    workload.replicas = replicas
     let results = try results(of: workload)
     for (name, least) in [("node_local", target), ("busy_while_waiting", 0.9)] {
       let values = results.map { $0[name] }

@@ -20,11 +20,14 @@ extension VirtualCluster {
     isExclusive: Bool = false
   ) {
     var template = TaskTemplate.sleeping(.seconds(seconds), cpus: cpus, gpuMillis: gpuMillis)
-    (template.nodes, template.priority, template.inputs) = (nodes, priority, inputs)
+    template.nodes = nodes
+    template.priority = priority
+    template.inputs = inputs
     template.placement.isExclusive = isExclusive
     template.timeLimit = hasLimit ? .seconds(2 * seconds) : nil
     var job = JobSpec(user, user: user, count: count, of: template)
-    (job.role, job.mayWaitForNodes) = (role, true)
+    job.role = role
+    job.mayWaitForNodes = true
     if asFramework {
       subscribe(FrameworkInfo(id: job.id, role: role, user: user), count: count, of: template)
     } else {

@@ -33,7 +33,9 @@ extension TaskTemplate {
 
   /// Sets the requested memory and the maximum that the task can grow to, in bytes.
   package mutating func mayGrow(from request: Int64, to most: Int64) {
-    (resources.memory, memoryLimit, memoryMax) = (request, request, most)
+    resources.memory = request
+    memoryLimit = request
+    memoryMax = most
   }
 
   package func numbered(_ number: TemplateNumber, job: JobID = "job") -> NumberedTemplate {

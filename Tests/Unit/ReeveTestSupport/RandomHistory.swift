@@ -221,7 +221,8 @@ extension ClusterState {
   /// Returns all parts of a snapshot, split into small parts.
   package func parts(tasks: Int = 7, bytes: Int = 300) -> [SnapshotPart] {
     var size = PartSize()
-    (size.tasks, size.bytes) = (tasks, bytes)
+    size.tasks = tasks
+    size.bytes = bytes
     var parts: [SnapshotPart] = []
     forEachPart(at: WallTime(microseconds: 12), size: size) { parts.append($0) }
     return parts

@@ -26,11 +26,15 @@ package struct S3Server: Sendable {
 
   /// The script ends when its input is closed, so the pipe is kept.
   private static let start = Task { () -> (server: S3Server, input: Pipe) in
-    let (process, input, output) = (Process(), Pipe(), Pipe())
+    let process = Process()
+    let input = Pipe()
+    let output = Pipe()
     // Otherwise other children would keep the pipe open.
     _ = fcntl(input.fileHandleForWriting.fileDescriptor, F_SETFD, FD_CLOEXEC)
     process.executableURL = Repository.file("Tests/Integration/storage/weed.py")
-    (process.arguments, process.standardInput, process.standardOutput) = ([bucket], input, output)
+    process.arguments = [bucket]
+    process.standardInput = input
+    process.standardOutput = output
     try process.run()
     // Waits on another thread, because tests share a few threads that must not block.
     let line = await withCheckedContinuation { continuation in

@@ -110,7 +110,8 @@ struct ExtremeValueTests {
       report.ends = tasks.map { task in
         var end = story.end(task, task % 3 == 0 ? .preempted : task % 3 == 1 ? .outOfMemory : .none)
         // Simulates a node whose clock was corrected meanwhile.
-        (end.started, end.ended) = (WallTime(microseconds: 1), WallTime(microseconds: Limits.bytes))
+        end.started = WallTime(microseconds: 1)
+        end.ended = WallTime(microseconds: Limits.bytes)
         end.usage = .init(cpu: TimeSpan(microseconds: Limits.bytes), memoryPeak: Limits.bytes)
         return end
       }

@@ -38,17 +38,22 @@ import Testing
   }
 
   @Test(.slow) func `large reports arrive whole through small messages`() throws {
-    var (node, rack) = (NodeReport(ends: ends), RackReport())
+    var node = NodeReport(ends: ends)
+    var rack = RackReport()
     node.data.stored = names.map { DataItem(name: $0, size: 1, checksum: .zero) }
     node.data.dropped = [names[0]]
-    (rack.countedIn, rack.ends, rack.data.soughtNames) = (7, ends, names)
+    rack.countedIn = 7
+    rack.ends = ends
+    rack.data.soughtNames = names
     try checkTransfer(of: node, encode: { Reeve_V1_NodeReport($0) }, decode: NodeReport.init(wire:))
     try checkTransfer(of: rack, encode: { Reeve_V1_RackReport($0) }, decode: RackReport.init(wire:))
   }
 
   @Test(.slow) func `large commands arrive whole through small messages`() throws {
-    var (node, rack) = (NodeCommands(), RackCommands())
-    (node.data.superseded, rack.data.withdrawn) = (names, names)
+    var node = NodeCommands()
+    var rack = RackCommands()
+    node.data.superseded = names
+    rack.data.withdrawn = names
     try checkTransfer(of: node, encode: { Reeve_V1_NodeOrders($0) }, decode: NodeCommands.init(wire:))
     try checkTransfer(of: rack, encode: { Reeve_V1_RackOrders($0) }, decode: RackCommands.init(wire:))
   }

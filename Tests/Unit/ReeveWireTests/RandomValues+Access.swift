@@ -3,7 +3,9 @@ import ReeveModel
 extension RandomValues {
   mutating func credential() -> CredentialRecord {
     var history = TokenHistory()
-    (history.retired, history.current, history.firstTrustedTask) = ([word()], word(), TaskNumber(bits(40)))
+    history.retired = [word()]
+    history.current = word()
+    history.firstTrustedTask = TaskNumber(bits(40))
     let purposes: [CredentialRecord.Subject] = [
       .user(Caller(user: word(), access: one(of: AccessLevel.allCases))), .invitation(usesLeft: u32()),
       .node(name: word(), keyDigest: word()), .tokenHistory(history),

@@ -27,7 +27,10 @@ extension RandomValues {
 
   mutating func memberResult() -> MemberResult {
     var result = MemberResult(node: node())
-    (result.started, result.ended, result.reason, result.status) = (wall(), wall(), reason(), i32())
+    result.started = wall()
+    result.ended = wall()
+    result.reason = reason()
+    result.status = i32()
     result.usage = TaskEnd.Usage(
       cpu: .microseconds(amount()),
       memoryPeak: amount(),
@@ -68,7 +71,8 @@ extension RandomValues {
     )
     metadata.hasMemoryLimit = bool()
     metadata.user = word()
-    (metadata.memberRank, metadata.hasStepServer) = (some { $0.count(($0.isFull ? 1 : 0)...9) }, bool())
+    metadata.memberRank = some { $0.count(($0.isFull ? 1 : 0)...9) }
+    metadata.hasStepServer = bool()
     metadata.image = pastAttempt().image
     metadata.userID = u32()
     metadata.locality = some { $0.locality() }

@@ -14,9 +14,9 @@ extension RandomValues {
 
   mutating func lineage() -> Lineage {
     var lineage = Lineage()
-    (lineage.identity, lineage.since, lineage.resumedDigest) = (
-      TaskNumber(UInt64(count(1...99))), attempt(), bits(64)
-    )
+    lineage.identity = TaskNumber(UInt64(count(1...99)))
+    lineage.since = attempt()
+    lineage.resumedDigest = bits(64)
     lineage.sources = list {
       let tasks = TaskNumber(UInt64($0.count(1...9)))..<TaskNumber(UInt64($0.count(10...99)))
       return Lineage.Source(tasks: tasks, since: $0.attempt(), until: $0.attempt())
@@ -26,16 +26,19 @@ extension RandomValues {
 
   mutating func writtenFile() -> WrittenFile {
     var file = WrittenFile(dataItem(), isDeclared: bool())
-    (file.distantReaders, file.isOutdated) = (list { $0.task() }, bool())
+    file.distantReaders = list { $0.task() }
+    file.isOutdated = bool()
     return file
   }
 
   mutating func repeatRecord() -> RepeatRecord {
     var record = RepeatRecord()
-    (record.lostPath, record.losses, record.changes, record.outdatedTasks) = (
-      word(), UInt8(bits(8)), UInt8(bits(8)), bits(30)
-    )
-    (record.lastChange, record.firstValidCheckpoint) = (attempt(), attempt())
+    record.lostPath = word()
+    record.losses = UInt8(bits(8))
+    record.changes = UInt8(bits(8))
+    record.outdatedTasks = bits(30)
+    record.lastChange = attempt()
+    record.firstValidCheckpoint = attempt()
     record.earlierRuns = u32()
     return record
   }
@@ -122,8 +125,11 @@ extension RandomValues {
         path: random.name(),
         kind: random.one(of: [.file, .directory, .summary])
       )
-      (entry.size, entry.digest, entry.identity) = (random.amount(), random.bits(64), random.bits(64))
-      (entry.isMountPoint, entry.isLost) = (random.bool(), random.bool())
+      entry.size = random.amount()
+      entry.digest = random.bits(64)
+      entry.identity = random.bits(64)
+      entry.isMountPoint = random.bool()
+      entry.isLost = random.bool()
       return entry
     }
     return DataSetRecord(DataSetInventory(entries), of: word(), on: node())

@@ -13,7 +13,8 @@ extension RandomValues {
   }
 
   mutating func epochs() -> ClosedRange<WriteEpoch> {
-    let (a, b) = (u32(), u32())
+    let a = u32()
+    let b = u32()
     return WriteEpoch(min(a, b))...WriteEpoch(max(a, b))
   }
 
@@ -81,7 +82,8 @@ extension RandomValues {
     orders.promisedMemory = some { $0.list { $0.promise() } }
     orders.windows = some { $0.list { $0.window().period } }
     orders.recordedPowerCut = WriteEpoch(u32())
-    (orders.messages, orders.signals) = (messages(), signals())
+    orders.messages = messages()
+    orders.signals = signals()
     orders.data = nodeDataOrders()
     return orders
   }

@@ -12,12 +12,16 @@ extension RandomValues {
     pool.attributes = list { $0.variable() }
     pool.units = nodeUnits()
     pool.machinesMax = Int(u32())
-    (pool.idle, pool.finishWithin, pool.joinWithin) = (span(), span(), span())
+    pool.idle = span()
+    pool.finishWithin = span()
+    pool.joinWithin = span()
     pool.lifetime = some { TimeSpan(microseconds: max(1, $0.amount())) }
     pool.keepOutputs = some { $0.span() }
     pool.hourlyPrice = some { $0.price() }
     pool.agentArguments = list { $0.word() }
-    (pool.options, pool.packageURL, pool.packageSHA256) = (word(), word(), word())
+    pool.options = word()
+    pool.packageURL = word()
+    pool.packageSHA256 = word()
     return pool
   }
 
@@ -31,14 +35,17 @@ extension RandomValues {
 
   private mutating func poolRecord() -> PoolRecord {
     var record = PoolRecord(machinePool())
-    (record.isRemoved, record.machineTime, record.cost) = (bool(), span(), price())
+    record.isRemoved = bool()
+    record.machineTime = span()
+    record.cost = price()
     record.interruptions = Int(u32())
     return record
   }
 
   private mutating func machineOrder() -> MachineOrder {
     var order = MachineOrder(key: word(), pool: word(), count: Int(u32()), orderedAt: wall())
-    (order.expected, order.isAccepted) = (Int(u32()), bool())
+    order.expected = Int(u32())
+    order.isAccepted = bool()
     return order
   }
 
@@ -72,7 +79,8 @@ extension RandomValues {
   mutating func poolSnapshot() -> PoolSnapshot {
     var snapshot = PoolSnapshot()
     snapshot.pools = list { $0.poolRecord() }
-    (snapshot.limit, snapshot.machineTime) = (poolLimit(), span())
+    snapshot.limit = poolLimit()
+    snapshot.machineTime = span()
     snapshot.orders = list { $0.machineOrder() }
     snapshot.machines = list { $0.poolMachine() }
     snapshot.files = list { random in

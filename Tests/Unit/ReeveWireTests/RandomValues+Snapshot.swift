@@ -8,15 +8,25 @@ extension RandomValues {
   ]
 
   mutating func messageChange() -> MessageChange {
-    let (event, sources) = (one(of: MessageEvent.allCases), list { $0.u32() })
+    let event = one(of: MessageEvent.allCases)
+    let sources = list { $0.u32() }
     var channel = MessageChannel(name: word())
-    (channel.ciphertext, channel.domains, channel.sender) = (bytes(), [word()], word())
-    (channel.subscriptions, channel.recipients) = ([event], [word()])
-    (channel.rateLimit, channel.pageURL) = (count(1...99), word())
+    channel.ciphertext = bytes()
+    channel.domains = [word()]
+    channel.sender = word()
+    channel.subscriptions = [event]
+    channel.recipients = [word()]
+    channel.rateLimit = count(1...99)
+    channel.pageURL = word()
     var message = OutboundMessage(event, subject: word(), text: word())
-    (message.id, message.channel, message.recipients) = (wall().microseconds, word(), [word()])
-    (message.user, message.job, message.problem) = (word(), bits(40), word())
-    (message.state, message.tries) = (.failed, count(1...8))
+    message.id = wall().microseconds
+    message.channel = word()
+    message.recipients = [word()]
+    message.user = word()
+    message.job = bits(40)
+    message.problem = word()
+    message.state = .failed
+    message.tries = count(1...8)
     let changes: [MessageChange] = [
       .channelSet(channel), .channelRemoved(word()), .recorded([message]), .startsAwaited(sources),
       .announced(event, sources: sources, [message]), .occurred(event, sources: sources),
@@ -71,9 +81,9 @@ extension RandomValues {
     var job = ArchivedJob(parts: [snapshotJob(), snapshotJob()])
     job.isAddition = bool()
     let head = snapshotHead()
-    (job.framework, job.resizedTemplates, job.repeats) = (
-      head.frameworks.first, head.resizedTemplates, head.repeats
-    )
+    job.framework = head.frameworks.first
+    job.resizedTemplates = head.resizedTemplates
+    job.repeats = head.repeats
     job.dataSetPins = list { $0.dataSetPins() }
     job.relatives = list { JobNumber($0.u32()) }
     job.cancellations = list { $0.commandRecord() }
@@ -261,10 +271,14 @@ extension RandomValues {
       wall: wall()
     )
     head.credentials = list { $0.credential() }
-    (head.nextJob, head.nextTask) = (JobNumber(u32()), TaskNumber(bits(50)))
-    (head.nextTemplate, head.nextFramework) = (TemplateNumber(u32()), FrameworkNumber(u32()))
+    head.nextJob = JobNumber(u32())
+    head.nextTask = TaskNumber(bits(50))
+    head.nextTemplate = TemplateNumber(u32())
+    head.nextFramework = FrameworkNumber(u32())
     head.removed.forgottenSets[job()] = head.nextJob
-    (head.removed.jobs, head.removed.dependencyFailures, head.removed.tasks[.failed]) = (1, 2, 3)
+    head.removed.jobs = 1
+    head.removed.dependencyFailures = 2
+    head.removed.tasks[.failed] = 3
     head.repeats = repeats()
     head.ledger.add(usageSum(), on: 3, user: "ann", role: "batch", labels: [])
     head.ledger.add(usageSum(), on: 3, user: "ann", role: "batch", labels: [.init(name: "team", value: "a")])
@@ -313,8 +327,11 @@ extension RandomValues {
 
   private mutating func usageSum() -> UsageSum {
     var sum = UsageSum()
-    (sum.seconds, sum.usedCPU, sum.usedMemory) = (Double(u32()), 0.5, 2)
-    (sum.usedGPU, sum.idleGPU) = (3, 4)
+    sum.seconds = Double(u32())
+    sum.usedCPU = 0.5
+    sum.usedMemory = 2
+    sum.usedGPU = 3
+    sum.idleGPU = 4
     sum.requested = .init(cpu: 3, memory: 4, gpu: 5)
     sum.wasted = .init(cpu: 6, memory: 7, gpu: 8)
     return sum

@@ -52,14 +52,20 @@ extension RandomValues {
 
   mutating func userRecord() -> UserRecord {
     var record = UserRecord(name: word())
-    (record.isDisabled, record.isOrdinary, record.revoked) = (bool(), bool(), wall())
+    record.isDisabled = bool()
+    record.isOrdinary = bool()
+    record.revoked = wall()
     record.expires = wall()
     record.isLocal = bool()
     guard bool() else { return record }
-    (record.limits.resources, record.limits.roles, record.limits.priority) = (role().limit, [word()], i32())
-    (record.limits.pendingTasks, record.limits.storedBytes) = (amount(), amount())
+    record.limits.resources = role().limit
+    record.limits.roles = [word()]
+    record.limits.priority = i32()
+    record.limits.pendingTasks = amount()
+    record.limits.storedBytes = amount()
     record.limits.archivedBytes = amount()
-    (record.limits.defaultMicros, record.limits.longestMicros) = (amount(), amount())
+    record.limits.defaultMicros = amount()
+    record.limits.longestMicros = amount()
     record.limits.defaultMemory = amount()
     record.limits.requestsPerSecond = amount()
     return record
@@ -142,7 +148,8 @@ extension RandomValues {
     detail.image = some { ImageUse(driver: "driver-\($0.bits(8))", digest: "sha256:\($0.bits(32))") }
     detail.inputDigest = bits(64)
     detail.awaitsEpilog = bool()
-    (detail.members, detail.isDisconnected) = (list(0...2) { $0.memberResult() }, bool())
+    detail.members = list(0...2) { $0.memberResult() }
+    detail.isDisconnected = bool()
     detail.exceedsLosses = bool()
     detail.isRefusal = bool()
     detail.gpuUse = some { GPUUse(loadMillis: 250, peakMebibytes: $0.u32()) }
@@ -151,10 +158,14 @@ extension RandomValues {
 
   mutating func jobFiles() -> JobFiles {
     var files = JobFiles()
-    (files.id, files.isDeleted, files.source, files.sourceEnded) = (job(), bool(), JobNumber(u32()), wall())
+    files.id = job()
+    files.isDeleted = bool()
+    files.source = JobNumber(u32())
+    files.sourceEnded = wall()
     files.reused.set([1..<3], to: count(1...99))
     files.counterparts.set([2..<4], to: count(1...99))
-    (files.values, files.keptIDs) = ([1: outputs()], list { $0.job() })
+    files.values = [1: outputs()]
+    files.keptIDs = list { $0.job() }
     return files
   }
 
@@ -165,7 +176,8 @@ extension RandomValues {
       disk: .to(Int64(u32())),
       time: some { .by(Int64($0.i32())) }
     )
-    (change.gpuMillis, change.nodes) = (Int64(u32()), Int(u32() % 9) + 1)
+    change.gpuMillis = Int64(u32())
+    change.nodes = Int(u32() % 9) + 1
     change.droppedConstraint = "zone"
     change.beginTime = WallTime(microseconds: Int64(u32()) + 1)
     change.constraints = [AttributeConstraint("node", in: [word()], isNegated: true)]

@@ -81,7 +81,8 @@ struct RefusalTests {
     var long = ends
     long[0].detail = TaskEnd.Detail(message: String(repeating: "ä", count: 9_000) + " Try again.")
     var wire = Reeve_V1_EndColumns(long)
-    (wire.memoryPeak, wire.writeBytes) = ([0, -1, 0], [0, .max, 0])
+    wire.memoryPeak = [0, -1, 0]
+    wire.writeBytes = [0, .max, 0]
     let decoded = try [TaskEnd](wire: wire)
     #expect(decoded[1].usage.memoryPeak == 0 && decoded[1].usage.writeBytes == Limits.bytes)
     let message = decoded[0].detail?.message ?? ""

@@ -14,7 +14,9 @@ package struct AttemptSandbox: Sendable {
   var attempt: String
 
   package init(job: String, task: String, attempt: String) {
-    (self.job, self.task, self.attempt) = (job, task, attempt)
+    self.job = job
+    self.task = task
+    self.attempt = attempt
   }
 }
 
@@ -32,7 +34,10 @@ extension ReeveClient {
     -> Reeve_Api_V1_ListFilesResponse
   {
     let request = Reeve_Api_V1_ListFilesRequest.with {
-      ($0.jobID, $0.taskID, $0.attemptID, $0.path) = (sandbox.job, sandbox.task, sandbox.attempt, path)
+      $0.jobID = sandbox.job
+      $0.taskID = sandbox.task
+      $0.attemptID = sandbox.attempt
+      $0.path = path
     }
     return try await callOnConnection { connection in
       try await connection.callFileService { service in
@@ -60,7 +65,9 @@ extension ReeveClient {
       try await persist(outagePolicy, heard: { target.partCount }) { [self] outage in
         try await callNowOnConnection(outage) { connection in
           var request = Reeve_Api_V1_ReadFilesRequest()
-          (request.jobID, request.taskID, request.attemptID) = (sandbox.job, sandbox.task, sandbox.attempt)
+          request.jobID = sandbox.job
+          request.taskID = sandbox.task
+          request.attemptID = sandbox.attempt
           request.paths = target.missingFiles.prefix(TaskFile.readsMax).map(\.path)
           return try await connection.callFileService { service -> Void in
             // The connection may have been lost after the last part.

@@ -16,9 +16,12 @@ extension ReeveClient {
     outagePolicy: OutagePolicy
   ) async throws -> InputBuffer.Receipt {
     let request = Reeve_Api_V1_WriteStdinRequest.with {
-      ($0.jobID, $0.taskID) = (job.text, task)
+      $0.jobID = job.text
+      $0.taskID = task
       if piece.attempt != .none { $0.attemptID = piece.attempt.description }
-      ($0.offset, $0.data, $0.last) = (Int64(clamping: piece.offset), Data(piece.bytes), piece.isLast)
+      $0.offset = Int64(clamping: piece.offset)
+      $0.data = Data(piece.bytes)
+      $0.last = piece.isLast
     }
     let reply = try await persist(outagePolicy, heard: { 0 }) { [self] outage in
       try await callNowOnConnection(outage) { connection in

@@ -34,8 +34,10 @@ extension ReeveClient {
     var idleAnswers = 0
     while true {
       let request = Reeve_Api_V1_WriteUploadRequest.with {
-        ($0.sha256, $0.sizeBytes) = (archive.checksum.description, Int64(archive.bytes.count))
-        ($0.offset, $0.data) = (Int64(part.lowerBound), Data(archive.bytes[part]))
+        $0.sha256 = archive.checksum.description
+        $0.sizeBytes = Int64(archive.bytes.count)
+        $0.offset = Int64(part.lowerBound)
+        $0.data = Data(archive.bytes[part])
       }
       let start = BootClock.boot()
       let reply = try await callOnConnection { connection in

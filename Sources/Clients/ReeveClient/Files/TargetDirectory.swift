@@ -56,7 +56,10 @@ package final class TargetDirectory: Sendable {
     conflictHint: String
   ) throws(Refusal) {
     let origin = "\(sandbox.job)/\(sandbox.task) (attempt \(sandbox.attempt))"
-    (self.path, self.origin, self.overwrites, self.conflictHint) = (path, origin, overwrites, conflictHint)
+    self.path = path
+    self.origin = origin
+    self.overwrites = overwrites
+    self.conflictHint = conflictHint
     plan = FetchPlan(files, overwrites: overwrites) { file in
       var localFile = Self.find(file, in: path)
       localFile?.isFromSandbox = Self.origin(of: Self.path(of: file.path, in: path)) == origin
@@ -285,7 +288,10 @@ package struct UnwritableFile: Error {
   let path: String
   let reason: String
 
-  init(path: String, reason: String) { (self.path, self.reason) = (path, reason) }
+  init(path: String, reason: String) {
+    self.path = path
+    self.reason = reason
+  }
   init(path: String, errno: Int32) { self.init(path: path, reason: String(cString: strerror(errno))) }
 
   package var message: String { "can't write \(path.quoted): \(reason)" }

@@ -55,7 +55,8 @@ package struct UploadDirectory {
     while !parent.isEmpty, access("\(parent)/.git", F_OK) != 0 {
       parent = parent[..<(parent.lastIndex(of: "/") ?? parent.startIndex)]
     }
-    (self.path, repository) = (path, String(parent))
+    self.path = path
+    repository = String(parent)
   }
 
   /// Returns a part of a hint if it is for the command line.
@@ -204,7 +205,8 @@ package struct UploadDirectory {
   }
 
   private func choose() throws -> Choice {
-    var (choice, rules) = (Choice(), Rules())
+    var choice = Choice()
+    var rules = Rules()
     // The user has named the directory, so it is sent even if its repository ignores it.
     let isInside = !repository.isEmpty && repository != path
     if repository == path || isInside && Self.git("check-ignore -q \(path.shellWord)", in: repository) == nil
@@ -223,7 +225,8 @@ package struct UploadDirectory {
   /// Adds the rules of a directory to those of its parent. Repositories in it have their own.
   private func rules(in prefix: String, below parent: Rules, usesGitignore: Bool) throws -> Rules {
     var rules = parent
-    let (directory, depth) = ("\(path)/\(prefix)", prefix.rawPathParts.count - 1)
+    let directory = "\(path)/\(prefix)"
+    let depth = prefix.rawPathParts.count - 1
     func has(_ name: String) -> Bool { access(directory + name, F_OK) == 0 }
     if has(".reeveignore") { rules.own.add(try read(directory + ".reeveignore"), depth: depth) }
     if rules.ignoredByGit == nil {

@@ -22,12 +22,19 @@ extension ClusterClient {
     to target: Reeve_Api_V1_SignalTarget = .command
   ) async throws -> Int {
     let request = Reeve_Api_V1_SignalTasksRequest.with {
-      ($0.selectors, $0.signal, $0.target) = (Self.selectors(job, task), signal, target)
+      $0.selectors = Self.selectors(job, task)
+      $0.signal = signal
+      $0.target = target
     }
     return Int(try await call { try await $0.tasks.signalTasks(request, options: $0.options) }.changedCount)
   }
 
   private static func selectors(_ job: String, _ task: String) -> [Reeve_Api_V1_TaskSelector] {
-    [.with { ($0.jobID, $0.taskID) = (job, task) }]
+    [
+      .with {
+        $0.jobID = job
+        $0.taskID = task
+      }
+    ]
   }
 }

@@ -18,7 +18,9 @@ extension ClusterClient {
     -> Reeve_Api_V1_Forecast
   {
     var request = Reeve_Api_V1_ForecastJobsRequest()
-    (request.jobIds, request.taskIds, request.includeAdvice) = ([job], [task], advice)
+    request.jobIds = [job]
+    request.taskIds = [task]
+    request.includeAdvice = advice
     let response = try await call { [request] in try await $0.jobs.forecastJobs(request, options: $0.options)
     }
     return response.forecasts.first ?? Reeve_Api_V1_Forecast()
@@ -29,7 +31,8 @@ extension ClusterClient {
   @concurrent public func forecast(submitting spec: Reeve_Api_V1_JobSpec) async throws
     -> Reeve_Api_V1_Forecast
   {
-    var (spec, defaults) = (spec, spec.defaults)
+    var spec = spec
+    var defaults = spec.defaults
     prepare(&spec.tasks, &defaults)
     spec.defaults = defaults
     let request = Reeve_Api_V1_CreateJobRequest.with { $0.spec = spec }
@@ -47,8 +50,10 @@ extension ClusterClient {
     var forecasts: [Reeve_Api_V1_Forecast] = []
     while forecasts.count < targets.count, let services = connection.openServices, .now < deadline {
       let page = targets[forecasts.count...].prefix(Self.forecastsPerCall)
-      var (request, options) = (Reeve_Api_V1_ForecastJobsRequest(), services.options)
-      (request.jobIds, request.taskIds) = (page.map(\.job), page.map(\.task))
+      var request = Reeve_Api_V1_ForecastJobsRequest()
+      var options = services.options
+      request.jobIds = page.map(\.job)
+      request.taskIds = page.map(\.task)
       options.timeout = max(.milliseconds(1), ContinuousClock.now.duration(to: deadline))
       do { forecasts += try await services.jobs.forecastJobs(request, options: options).forecasts } catch {
         guard let refusal = Refusal(error), refusal.code == .rateLimited,

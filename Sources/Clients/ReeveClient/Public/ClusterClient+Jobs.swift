@@ -28,7 +28,8 @@ extension ClusterClient {
   ) async throws
     -> Reeve_Api_V1_Job
   {
-    var (prepared, defaults) = (spec, spec.defaults)
+    var prepared = spec
+    var defaults = spec.defaults
     if let directory {
       guard defaults.directory.isEmpty else {
         let hint = "leave out the directory: tasks start in the copy"
@@ -41,14 +42,18 @@ extension ClusterClient {
     let spec = prepared
     guard spec.tasks.count > Self.chunkTasks else {
       return try await call {
-        let request = Reeve_Api_V1_CreateJobRequest.with { ($0.spec, $0.jobID) = (spec, id) }
+        let request = Reeve_Api_V1_CreateJobRequest.with {
+          $0.spec = spec
+          $0.jobID = id
+        }
         return try await $0.jobs.createJob(request, options: $0.options)
       }
     }
     return try await call { services in
       try await services.jobs.createJobFromStream(options: services.options) { writer in
         var first = Reeve_Api_V1_CreateJobFromStreamRequest()
-        (first.spec, first.jobID) = (spec, id)
+        first.spec = spec
+        first.jobID = id
         first.spec.tasks = []
         try await writer.write(first)
         for start in stride(from: 0, to: spec.tasks.count, by: Self.chunkTasks) {
@@ -67,12 +72,15 @@ extension ClusterClient {
   @concurrent public func run(_ spec: Reeve_Api_V1_JobSpec, id: String = "") async throws -> Reeve_Api_V1_Job
   {
     guard spec.tasks.count <= Self.chunkTasks else { return try await wait(for: submit(spec, id: id).jobID) }
-    var (spec, defaults) = (spec, spec.defaults)
+    var spec = spec
+    var defaults = spec.defaults
     prepare(&spec.tasks, &defaults)
     spec.defaults = defaults
     // The stream carries many jobs, so its header can't identify this one.
     let request = Reeve_Api_V1_CreateJobRequest.with {
-      ($0.spec, $0.jobID, $0.requestID) = (spec, id, UUID().uuidString)
+      $0.spec = spec
+      $0.jobID = id
+      $0.requestID = UUID().uuidString
     }
     return try await stream { [self] services, onResponse in
       let idleStream = idleStreams.withLock { streams in
@@ -104,9 +112,12 @@ extension ClusterClient {
   {
     let uploads: [String] = if let directory { try await upload(directory, jobFile: jobFile) } else { [] }
     let request = Reeve_Api_V1_CreateJobRequest.with {
-      ($0.submitter.uploads, $0.fileOptions) = (uploads, options)
-      ($0.jobFile, $0.jobID) = (jobFile, id)
-      ($0.submitter.directory, $0.submitter.env) = (FileManager.default.currentDirectoryPath, inherited)
+      $0.submitter.uploads = uploads
+      $0.fileOptions = options
+      $0.jobFile = jobFile
+      $0.jobID = id
+      $0.submitter.directory = FileManager.default.currentDirectoryPath
+      $0.submitter.env = inherited
     }
     return try await call { try await $0.jobs.createJob(request, options: $0.options) }
   }
@@ -117,10 +128,13 @@ extension ClusterClient {
   ///   with the wrong field.
   @discardableResult
   @concurrent public func add(_ tasks: [Reeve_Api_V1_TaskSpec], to job: String) async throws -> [String] {
-    var (tasks, defaults) = (tasks, Reeve_Api_V1_TaskSpec())
+    var tasks = tasks
+    var defaults = Reeve_Api_V1_TaskSpec()
     prepare(&tasks, &defaults)
     let request = Reeve_Api_V1_AddTasksRequest.with {
-      ($0.jobID, $0.tasks, $0.defaults) = (job, tasks, defaults)
+      $0.jobID = job
+      $0.tasks = tasks
+      $0.defaults = defaults
     }
     return try await call { try await $0.jobs.addTasks(request, options: $0.options).taskIds }
   }
@@ -200,8 +214,10 @@ extension ClusterClient {
     -> Reeve_Api_V1_Job
   {
     let request = Reeve_Api_V1_RetryJobRequest.with {
-      ($0.jobID, $0.includeCancelled) = (job, includeCancelled)
-      ($0.includeCompleted, $0.change) = (includeCompleted, change)
+      $0.jobID = job
+      $0.includeCancelled = includeCancelled
+      $0.includeCompleted = includeCompleted
+      $0.change = change
     }
     return try await call { try await $0.jobs.retryJob(request, options: $0.options) }
   }
@@ -222,7 +238,10 @@ extension ClusterClient {
   /// - Throws: `not-found` for an unknown job, or `denied` if you may not change it.
   @discardableResult
   @concurrent public func setPriority(_ priority: Int32, of job: String) async throws -> Reeve_Api_V1_Job {
-    let request = Reeve_Api_V1_UpdateJobRequest.with { ($0.jobID, $0.priority) = (job, priority) }
+    let request = Reeve_Api_V1_UpdateJobRequest.with {
+      $0.jobID = job
+      $0.priority = priority
+    }
     return try await call { try await $0.jobs.updateJob(request, options: $0.options) }
   }
 
@@ -239,7 +258,13 @@ extension ClusterClient {
     -> Reeve_Api_V1_Job
   {
     try await call {
-      try await $0.jobs.deleteJob(.with { ($0.jobID, $0.forget) = (job, forget) }, options: $0.options)
+      try await $0.jobs.deleteJob(
+        .with {
+          $0.jobID = job
+          $0.forget = forget
+        },
+        options: $0.options
+      )
     }
   }
 
@@ -247,7 +272,8 @@ extension ClusterClient {
   @concurrent package func allPages<Item: Sendable>(
     _ page: @escaping @Sendable (String, Services) async throws -> ([Item], String)
   ) async throws -> [Item] {
-    var (allItems, token) = ([Item](), "")
+    var allItems = [Item]()
+    var token = ""
     repeat {
       let (items, next) = try await call { [token] in try await page(token, $0) }
       allItems += items

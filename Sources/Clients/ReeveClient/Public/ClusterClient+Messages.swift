@@ -14,7 +14,10 @@ extension ClusterClient {
   @concurrent public func testChannel(_ name: String, to recipients: [String] = []) async throws
     -> Reeve_Api_V1_ChannelMessage
   {
-    let request = Reeve_Api_V1_TestChannelRequest.with { ($0.name, $0.recipients) = (name, recipients) }
+    let request = Reeve_Api_V1_TestChannelRequest.with {
+      $0.name = name
+      $0.recipients = recipients
+    }
     let id = try await call { try await $0.jobs.testChannel(request, options: $0.options) }.messageID
     while true {
       let page = try await call {

@@ -6,7 +6,12 @@ extension Reeve_Api_V1_ArraySpec {
   /// Creates an array with one task for each combination. A task finds its value of `lr` in `%{value.lr}`.
   public init(grid axes: KeyValuePairs<String, [String]>) {
     self.init()
-    grid = axes.map { axis in .with { ($0.name, $0.values) = (axis.key, axis.value) } }
+    grid = axes.map { axis in
+      .with {
+        $0.name = axis.key
+        $0.values = axis.value
+      }
+    }
   }
 }
 
@@ -14,7 +19,12 @@ extension ClusterClient {
   /// Returns all tasks of a job with their `details.parameters` and `details.results`.
   /// - Throws: `not-found` for an unknown job, or `denied` for the job of another user.
   @concurrent public func results(of job: String) async throws -> [Reeve_Api_V1_Task] {
-    let all = try await tasks(.with { ($0.jobID, $0.includeDetails) = (job, true) })
+    let all = try await tasks(
+      .with {
+        $0.jobID = job
+        $0.includeDetails = true
+      }
+    )
     if let refusal = all.first?.resultsRefusal { throw ClusterError(refusal) }
     return all
   }

@@ -9,7 +9,10 @@ extension ClusterClient {
   /// Returns a task with its details. `details.results` has the values of `reeve task output`.
   /// - Throws: `not-found` for an unknown job or task, or `invalid` if the ID names several tasks.
   @concurrent public func task(_ id: String, in job: String) async throws -> Reeve_Api_V1_Task {
-    let request = Reeve_Api_V1_GetTaskRequest.with { ($0.jobID, $0.taskID) = (job, id) }
+    let request = Reeve_Api_V1_GetTaskRequest.with {
+      $0.jobID = job
+      $0.taskID = id
+    }
     return try await call { try await $0.tasks.getTask(request, options: $0.options) }
   }
 
@@ -19,7 +22,12 @@ extension ClusterClient {
     of job: String,
     states: [Reeve_Api_V1_TaskState] = []
   ) async throws -> [Reeve_Api_V1_Task] {
-    try await tasks(.with { ($0.jobID, $0.states) = (job, states) })
+    try await tasks(
+      .with {
+        $0.jobID = job
+        $0.states = states
+      }
+    )
   }
 
   /// Returns all pages of the tasks that match a filter.
@@ -77,7 +85,10 @@ extension ClusterClient {
   /// Says why a task waits.
   /// - Throws: `not-found` for an unknown job or task, or `invalid` if the ID names several tasks.
   @concurrent public func explain(_ task: String, in job: String) async throws -> Reeve_Api_V1_Explanation {
-    let request = Reeve_Api_V1_ExplainTaskRequest.with { ($0.jobID, $0.taskID) = (job, task) }
+    let request = Reeve_Api_V1_ExplainTaskRequest.with {
+      $0.jobID = job
+      $0.taskID = task
+    }
     return try await call { try await $0.tasks.explainTask(request, options: $0.options) }
   }
 
@@ -86,7 +97,10 @@ extension ClusterClient {
   @concurrent public func nodes() async throws -> [Reeve_Api_V1_Node] {
     try await allPages { token, services in
       let page = try await services.nodes.listNodes(
-        .with { ($0.pageToken, $0.pageSize) = (token, .max) },
+        .with {
+          $0.pageToken = token
+          $0.pageSize = .max
+        },
         options: services.options
       )
       return (page.nodes, page.nextPageToken)
@@ -111,7 +125,10 @@ extension ClusterClient {
     onOutput: @escaping @Sendable (Reeve_Api_V1_StreamLogsResponse) async throws -> Void
   ) async throws -> Reeve_Api_V1_StreamLogsResponse {
     let request = Reeve_Api_V1_StreamLogsRequest.with {
-      ($0.jobID, $0.taskID, $0.stream, $0.follow) = (job, task, stream, follow)
+      $0.jobID = job
+      $0.taskID = task
+      $0.stream = stream
+      $0.follow = follow
     }
     let positions = LogPositions()
     return try await self.stream { services, onResponse in
@@ -151,11 +168,13 @@ private final class LogPositions: Sendable {
   func unread(of piece: Reeve_Api_V1_StreamLogsResponse) -> Reeve_Api_V1_StreamLogsResponse? {
     ends.withLock { ends in
       let key = "\(piece.attemptID) \(piece.stream)"
-      let (start, end) = (max(piece.offset, ends[key] ?? 0), piece.offset + Int64(piece.data.count))
+      let start = max(piece.offset, ends[key] ?? 0)
+      let end = piece.offset + Int64(piece.data.count)
       guard start < end else { return nil }
       ends[key] = end
       var unreadPiece = piece
-      (unreadPiece.offset, unreadPiece.data) = (start, Data(piece.data.suffix(Int(end - start))))
+      unreadPiece.offset = start
+      unreadPiece.data = Data(piece.data.suffix(Int(end - start)))
       return unreadPiece
     }
   }

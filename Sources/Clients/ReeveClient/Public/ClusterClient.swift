@@ -81,8 +81,10 @@ public final class ClusterClient: Sendable {
 
   /// Creates a client for Reeve's own programs, whose calls throw the results of `convert`.
   package init(_ connection: ReeveClient, convert: @escaping @Sendable (Refusal) -> any Error) {
-    (self.connection, self.convert) = (connection, convert)
-    (outagePolicy, inherited) = (OutagePolicy(), [:])
+    self.connection = connection
+    self.convert = convert
+    outagePolicy = OutagePolicy()
+    inherited = [:]
   }
 
   deinit { connection.close() }
@@ -153,10 +155,16 @@ public struct ClusterError: Error, Hashable, Sendable, CustomStringConvertible {
   }
 
   package init(reply error: Reeve_Api_V1_ApiError) {
-    (code, field, message, hint) = (error.code, error.field, error.message, error.hint)
+    code = error.code
+    field = error.field
+    message = error.message
+    hint = error.hint
   }
 
   package init(_ refusal: Refusal) {
-    (code, field, message, hint) = (refusal.code.rawValue, refusal.field, refusal.message, refusal.hint)
+    code = refusal.code.rawValue
+    field = refusal.field
+    message = refusal.message
+    hint = refusal.hint
   }
 }

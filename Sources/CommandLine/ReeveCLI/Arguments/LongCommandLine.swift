@@ -64,7 +64,8 @@ enum LongCommandLine {
         continue
       }
       if !list.isEmpty { packed.append(PackedWords.pack(list)) }
-      (list, valueCount) = ([], 0)
+      list = []
+      valueCount = 0
       isBehindTerminator = word == "--"
       packed.append(word)
     }

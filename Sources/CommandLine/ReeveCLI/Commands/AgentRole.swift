@@ -189,7 +189,8 @@ struct AgentRole: Command {
     let (masters, token) = try locator.find()
     let resources = VirtualOptions.resources(cpuMillis: cpus, memory: memory, disk: disk)
     let names = VirtualOptions.names(attributes.count, of: name)
-    let (units, authority) = (try units.units(), Authority(token))
+    let units = try units.units()
+    let authority = Authority(token)
     let options = VirtualAgentsOptions(
       names.indices.map { i in
         AgentMembership(

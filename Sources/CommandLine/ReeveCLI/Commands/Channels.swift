@@ -99,11 +99,15 @@ struct SetChannel: Command {
     if url?.last?.isNewline == true { url?.removeLast() }
     guard url != "" else { throw UsageError("--webhook is empty", hint: "give the URL of the webhook") }
     let request = Reeve_Api_V1_SetChannelRequest.with {
-      ($0.name, $0.mailDomains, $0.webhookURL) = (name, mail.splitAtCommas, url ?? "")
-      ($0.sender, $0.pageURL) = (values([from], "sender").joined(), values([pageUrl], "page_url").joined())
+      $0.name = name
+      $0.mailDomains = mail.splitAtCommas
+      $0.webhookURL = url ?? ""
+      $0.sender = values([from], "sender").joined()
+      $0.pageURL = values([pageUrl], "page_url").joined()
       $0.recipients = values(to, "recipients").splitAtCommas
       $0.subscriptions = events.map { Reeve_Api_V1_MessageEvent($0) }
-      ($0.rateLimit, $0.resetFields) = (rateLimit ?? 0, resets)
+      $0.rateLimit = rateLimit ?? 0
+      $0.resetFields = resets
     }
     let fields = [
       "mail_domains": "--mail", "webhook_url": "--webhook", "recipients": "--to", "sender": "--from",

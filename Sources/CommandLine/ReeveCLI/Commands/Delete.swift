@@ -47,7 +47,10 @@ struct Delete: Command {
       let ids = try await jobs.resolve(client).map(\.job)
       return try await client.change {
         try await $0.jobs.batchDeleteJobs(
-          .with { ($0.jobIds, $0.forget) = (ids, forget) },
+          .with {
+            $0.jobIds = ids
+            $0.forget = forget
+          },
           options: $0.options
         )
       }

@@ -56,7 +56,10 @@ struct Exec: Command {
     try await connection.with { client in
       let task = try await client.task(try await selector.resolve(client), details: false)
       let start = Reeve_Api_V1_ExecStart.with {
-        ($0.jobID, $0.taskID, $0.nodeRank, $0.command) = (task.jobID, task.taskID, nodeRank, command)
+        $0.jobID = task.jobID
+        $0.taskID = task.taskID
+        $0.nodeRank = nodeRank
+        $0.command = command
       }
       let remote = RemoteCommand(client, hasTerminal: pty, readsInput: !ignoresInput)
       do { return try await remote.perform(start) } catch var refusal as Refusal {

@@ -47,13 +47,15 @@ struct InstallLogin: Command {
     _ = try await ClusterClient.with(cluster, outagePolicy: try connection.outagePolicy) {
       try await $0.racks()
     }
-    let (store, name) = (LoginStore(), name ?? LoginStore.usualName(of: login))
+    let store = LoginStore()
+    let name = name ?? LoginStore.usualName(of: login)
     let hasLocal = DataDirectory.isHeld(ClusterAddress.dataDirectory())
     let previous = store.defaultName ?? (hasLocal ? ClusterAddress.localName : name)
     try store.store(login, as: name)
     try store.setDefault(name)
     let caller = UserToken(unverified: login.token)?.caller
-    let (user, access) = (caller?.user ?? "", caller?.access.rawValue ?? "")
+    let user = caller?.user ?? ""
+    let access = caller?.access.rawValue ?? ""
     output.report(
       [
         Field("user", .text(user)), Field("access", .text(access)),
@@ -82,7 +84,8 @@ struct InstallLogin: Command {
       }
       throw error
     }
-    var (text, buffer) = ([UInt8](), [UInt8](repeating: 0, count: 4_096))
+    var text = [UInt8]()
+    var buffer = [UInt8](repeating: 0, count: 4_096)
     while text.count < Self.bytesMax {
       let count = Foundation.read(descriptor, &buffer, buffer.count)
       guard count >= 0 else { throw UsageError.unreadable(file.quoted) }

@@ -44,7 +44,8 @@ struct ListDataSets: Command {
     }
     let set = String(input.prefix { $0 != ":" })
     let request = Reeve_Api_V1_LocateDataRequest.with {
-      ($0.dataSet, $0.path) = (set, String(input.dropFirst(set.count + 1)))
+      $0.dataSet = set
+      $0.path = String(input.dropFirst(set.count + 1))
     }
     let response = try await connection.with { client in
       try await client.call { try await $0.nodes.locateData(request, options: $0.options) }
@@ -62,7 +63,10 @@ struct ListDataSets: Command {
         hint: "run `reeve data NAME --accept \(node.shellWord)`"
       )
     }
-    let request = Reeve_Api_V1_AcceptDataRequest.with { ($0.dataSet, $0.node) = (input, node) }
+    let request = Reeve_Api_V1_AcceptDataRequest.with {
+      $0.dataSet = input
+      $0.node = node
+    }
     _ = try await connection.change { try await $0.nodes.acceptData(request, options: $0.options) }
   }
 }

@@ -68,7 +68,8 @@ struct ListResults: Command {
   private func read(_ client: ClusterClient) async throws -> ResultTable {
     var request = Reeve_Api_V1_ListTasksRequest(try await selector.resolve(client), pageSize: .max)
     request.includeDetails = true
-    var (table, missingCount) = (ResultTable(), sort.isEmpty ? limit ?? .max : .max)
+    var table = ResultTable()
+    var missingCount = sort.isEmpty ? limit ?? .max : .max
     try await client.readPages(request) { tasks in
       let now = BootClock().now().wall
       for task in tasks {

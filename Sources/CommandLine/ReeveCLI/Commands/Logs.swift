@@ -65,7 +65,8 @@ struct Logs: Command {
 
   @concurrent func perform() async throws -> Int32 {
     var format = LogLines.Format()
-    (format.tail, format.rank) = (tail, rank)
+    format.tail = tail
+    format.rank = rank
     format.pattern = try grep.map { text throws(Refusal) in try LinePattern(text, field: "--grep") }
     selector.noticeSkippedArchive()
     return try await connection.with { [format] client in
@@ -76,7 +77,9 @@ struct Logs: Command {
         outagePolicy: follow ? .announced { StandardError.write($0 + "\n") } : try connection.outagePolicy
       )
       reader.streams = stdout == stderr ? .both : stdout ? .stdout : .stderr
-      (reader.follows, reader.isOnlyFailed, reader.attempt) = (follow, failed, attempt)
+      reader.follows = follow
+      reader.isOnlyFailed = failed
+      reader.attempt = attempt
       reader.withNames = !noPrefix
       return try await reader.read()
     }

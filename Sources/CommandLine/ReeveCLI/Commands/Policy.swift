@@ -164,7 +164,8 @@ struct Policy: Command {
     }
     guard let criteria, criteria != "none" else { return request }
     let bytes = try readFile(criteria)
-    let (values, keys) = (try readCriteria(bytes), try criteriaKeys(in: bytes))
+    let values = try readCriteria(bytes)
+    let keys = try criteriaKeys(in: bytes)
     try values.validate()
     if keys.contains(.terms) { request.policy.terms = values.terms.map { Reeve_Api_V1_PriorityTerm($0) } }
     if keys.contains(.shares), values.shares.isEmpty { request.resetFields.append("user_shares") }

@@ -104,16 +104,16 @@ struct Ps: Command {
     if queue {
       let output = ListOutput<TaskRow>(list.format)
       let request = Reeve_Api_V1_GetQueueRequest.with {
-        ($0.limit, $0.includeSettings) = (
-          Int32(user == nil ? min(limit, Self.queueMax) : Self.queueMax), showsSettings
-        )
+        $0.limit = Int32(user == nil ? min(limit, Self.queueMax) : Self.queueMax)
+        $0.includeSettings = showsSettings
       }
       let tasks = try await client.call { try await $0.cluster.getQueue(request, options: $0.options).tasks }
       let jobs = try await JobCache().jobs(of: tasks, client)
       let shown = tasks.filter { user == nil || jobs[$0.jobID]?.user == user }.prefix(limit)
       var page = rows(of: Array(shown), in: jobs, for: user ?? client.connection.user)
       let targets = list.format == .name ? [] : shown.map { (job: $0.jobID, task: $0.taskID) }
-      let (forecasts, now) = (await client.availableForecasts(of: targets), BootClock().now().wall)
+      let forecasts = await client.availableForecasts(of: targets)
+      let now = BootClock().now().wall
       for i in page.indices { page[i].setForecast(i < forecasts.count ? forecasts[i] : nil, at: now) }
       output.page(page)
       output.end()
@@ -132,7 +132,8 @@ struct Ps: Command {
 
   private func listJobs(of user: String?, _ client: ClusterClient) async throws {
     let filter = Reeve_Api_V1_ListJobsRequest.with {
-      ($0.user, $0.recent) = (user ?? "", !all)
+      $0.user = user ?? ""
+      $0.recent = !all
       $0.states = Reeve_Api_V1_JobState.allCases.filter { $0.shown == state?.rawValue }
       search.apply(to: &$0)
     }
@@ -163,7 +164,8 @@ struct Ps: Command {
     var resolved = try await selectors.resolve(client, state: state, user: user)
     if resolved.isEmpty { resolved = [TaskSelector(job: "", state: state?.rawValue, user: user)] }
     let needsJobs = showsSettings || resolved.count > 1 || resolved[0].job.isEmpty
-    let (cache, output) = (JobCache(), ListOutput<TaskRow>(list.format))
+    let cache = JobCache()
+    let output = ListOutput<TaskRow>(list.format)
     let pending = Mutex<String?>(nil)
     // Short lists share a page, so that they have the same columns.
     let unprinted = Mutex<[Reeve_Api_V1_Task]>([])
@@ -180,7 +182,8 @@ struct Ps: Command {
     if let node { try TaskName.validate(node, of: "node", field: "node") }
     for selector in resolved {
       var request = Reeve_Api_V1_ListTasksRequest(selector, pageSize: Self.tasksPerPage)
-      (request.node, request.includeSettings) = (node ?? "", showsSettings)
+      request.node = node ?? ""
+      request.includeSettings = showsSettings
       search.apply(to: &request)
       // With a node, the API rejects the states of ended tasks. Here, they give an empty list.
       if node != nil { request.states = [] }

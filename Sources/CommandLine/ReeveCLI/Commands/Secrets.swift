@@ -74,7 +74,8 @@ struct SetSecret: Command {
     let value = try readValue()
     try EncryptedSecret.validate(value: value, field: "")
     let request = Reeve_Api_V1_SetSecretRequest.with {
-      ($0.name, $0.value) = (name, String(decoding: value, as: UTF8.self))
+      $0.name = name
+      $0.value = String(decoding: value, as: UTF8.self)
     }
     let secret = try await connection.change { try await $0.jobs.setSecret(request, options: $0.options) }
     output.report(SecretRow(secret).fields, line: "secret \(name) set")

@@ -205,7 +205,8 @@ struct Submit: Command {
     job.role = try task.jobRole() ?? ""
     job.notes.comment = task.comment ?? ""
     try task.messages.apply(to: &job)
-    (job.isHeld, job.mayWaitForNodes) = (task.hold, task.allowPending)
+    job.isHeld = task.hold
+    job.mayWaitForNodes = task.allowPending
     try arrayOptions.apply(to: &job)
     return try completedJob(job, nil)
   }
@@ -225,9 +226,8 @@ struct Submit: Command {
   private func job(fromFile file: String, _ bytes: [UInt8], _ addition: OpenOptions.Addition?) throws
     -> JobSpec
   {
-    let (submitter, fileOptions) = (
-      try task.submitterContext(), try task.fileOptions(parameters: options.parameters)
-    )
+    let submitter = try task.submitterContext()
+    let fileOptions = try task.fileOptions(parameters: options.parameters)
     var job: JobSpec
     do {
       job = try readJobFile(

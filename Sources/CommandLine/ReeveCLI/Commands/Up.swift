@@ -156,7 +156,8 @@ struct Up: Command {
     parentDeathPipe.follow()
     Readiness.begin(awaiting: "the nodes")
     try store.pass(for: data)
-    let (options, path) = (StartOptions(), data ?? ClusterAddress.dataDirectory())
+    let options = StartOptions()
+    let path = data ?? ClusterAddress.dataDirectory()
     guard let last = try StartOptions(lastIn: path) else { return try await start(with: options) }
     guard options.words.isEmpty else {
       options.reportOmissions(since: last)

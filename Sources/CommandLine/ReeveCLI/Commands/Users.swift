@@ -141,7 +141,9 @@ struct SetUser: Command {
       throw UsageError("--disable and --enable exclude each other", hint: "use one of them")
     }
     let request = try Reeve_Api_V1_UpdateUserRequest.with {
-      ($0.user, $0.limits, $0.resetLimits) = (try choice.name(), try limits(), reset)
+      $0.user = try choice.name()
+      $0.limits = try limits()
+      $0.resetLimits = reset
       if disable || enable { $0.disabled = disable }
     }
     let user = try await connection.change { try await $0.cluster.updateUser(request, options: $0.options) }

@@ -37,7 +37,8 @@ final class DriverProcess {
   private let report: String?
 
   init(_ words: [String], variables: [String: String], input: String, limit: TimeSpan) throws {
-    (self.limit, report) = (limit, variables["REEVE_DRIVER_ERROR"])
+    self.limit = limit
+    report = variables["REEVE_DRIVER_ERROR"]
     process = try RunningProgram(
       HelperProgram(
         words,

@@ -33,7 +33,9 @@ final class DriverUnderTest {
   var work: String { "\(root)/work" }
 
   init(command: [String], image: String, limit: TimeSpan) throws {
-    (self.command, self.image, self.limit) = (command, image, limit)
+    self.command = command
+    self.image = image
+    self.limit = limit
     let name = "reeve-driver-test-\(UInt32.random(in: 0 ... .max))"
     root = FileManager.default.temporaryDirectory.resolvingSymlinksInPath().appending(path: name).path
     for path in [root, "\(root)/cache", work] {

@@ -26,7 +26,8 @@ extension AttemptChoice {
   /// - Throws: `notFound` if it isn't known.
   func view(in task: Reeve_Api_V1_Task) throws(Refusal) -> Reeve_Api_V1_Attempt {
     if let attempt = find(in: task) { return attempt }
-    let (attempts, count) = (task.details.attempts, Int(task.attemptCount))
+    let attempts = task.details.attempts
+    let count = Int(task.attemptCount)
     let attemptsText = "\(task.fullName) has had \(Amounts.count(count, "attempt"))"
     let historyNote = attempts.count < count ? ", and the last \(attempts.count) are known" : ""
     throw Refusal(

@@ -66,7 +66,9 @@ final class SandboxFetch: Sendable {
     outagePolicy: OutagePolicy
   ) {
     self.client = client
-    (self.path, self.attempt, self.overwrites) = (path, attempt, overwrites)
+    self.path = path
+    self.attempt = attempt
+    self.overwrites = overwrites
     self.outagePolicy = outagePolicy
   }
 

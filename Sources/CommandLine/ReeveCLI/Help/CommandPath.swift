@@ -18,7 +18,8 @@ struct CommandPath {
   }
 
   private init(_ command: any ParsableCommand.Type, names: [String]) {
-    (self.command, self.names) = (command, names)
+    self.command = command
+    self.names = names
   }
 
   var name: String { names.joined(separator: " ") }

@@ -38,7 +38,9 @@ struct AgentCredentials: Sendable {
         masters: try locator.master.map { try [Address](parsing: $0, field: "--master") }
       )
     {
-      (masters, certificate, self.joined) = (joined.masters, joined.certificate, joined)
+      masters = joined.masters
+      certificate = joined.certificate
+      self.joined = joined
       return
     }
     let isTokenNamed = locator.tokenFile != nil || ClusterAddress.variable("REEVE_TOKEN_FILE") != nil
@@ -50,7 +52,8 @@ struct AgentCredentials: Sendable {
       )
     }
     let (masters, token) = try locator.find(storedIn: directory)
-    (self.masters, joined) = (masters, nil)
+    self.masters = masters
+    joined = nil
     certificate = ProcessCertificate(ProcessName(.node, node), issuedBy: Authority(token))
   }
 

@@ -32,7 +32,8 @@ struct LocalFileSearch {
 
   static func files(of job: JobSpec, effort: Effort) -> LocalFiles {
     guard !job.isOpen, job.addition.isEmpty else { return LocalFiles() }
-    let (result, isDone) = (LatestValue<LocalFiles>(), MonotonicSemaphore())
+    let result = LatestValue<LocalFiles>()
+    let isDone = MonotonicSemaphore()
     Thread.detachNewThread {
       var search = LocalFileSearch(effortLeft: effort)
       var files = LocalFiles()
@@ -49,7 +50,8 @@ struct LocalFileSearch {
   ///
   /// A file system that doesn't answer then blocks at its root. A lookup below it can keep this process from exiting.
   private mutating func hasParents(_ path: String) -> Bool {
-    var (parent, status) = ("", stat())
+    var parent = ""
+    var status = stat()
     for name in path.split(separator: "/").dropLast() {
       parent += "/\(name)"
       guard knownParents.contains(parent) || stat(parent, &status) == 0 else { return false }
@@ -99,7 +101,8 @@ struct LocalFileSearch {
   /// Returns whether the file exists. Without a directory, relative paths are in the sandbox.
   private mutating func add(_ name: String, at path: String, in directory: String?) -> Bool {
     guard let path = path.hasPrefix("/") ? path : directory.map({ "\($0)/\(path)" }) else { return false }
-    var (link, file) = (stat(), stat())
+    var link = stat()
+    var file = stat()
     let isFile =
       hasParents(path) && stat(path, &file) == 0 && file.st_mode & S_IFMT == S_IFREG
       && lstat(path, &link) == 0

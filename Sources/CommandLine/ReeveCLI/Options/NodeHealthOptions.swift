@@ -129,7 +129,8 @@ struct NodeHealthOptions: ParsableArguments {
       timeout: timeout ?? .seconds(10),
       minFreeDisk: minFreeDisk
     )
-    (options.hooks[.prolog], options.hooks[.epilog]) = (prolog, epilog)
+    options.hooks[.prolog] = prolog
+    options.hooks[.epilog] = epilog
     if let hookTimeout { options.hookTimeout = hookTimeout }
     return options
   }

@@ -75,7 +75,9 @@ struct RequestOptions: ParsableArguments {
 
   var change: ResourceChange {
     var change = ResourceChange(cpuMillis: size.cpus, memory: size.memory, disk: size.disk, time: time)
-    (change.gpuMillis, change.nodes, change.droppedConstraint) = (gpus, nodes, dropConstraint)
+    change.gpuMillis = gpus
+    change.nodes = nodes
+    change.droppedConstraint = dropConstraint
     return change
   }
 }

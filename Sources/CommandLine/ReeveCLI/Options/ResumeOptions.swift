@@ -28,7 +28,11 @@ struct ResumeOptions: ParsableArguments {
   /// `nil`: no job is resumed.
   func message(isDryRun: Bool, _ client: ClusterClient) async throws -> Reeve_Api_V1_ResumeOptions? {
     guard let id = try await resume?.jobID(client) else { return nil }
-    return .with { ($0.jobID, $0.rerun, $0.dryRun) = (id.text, rerun, isDryRun) }
+    return .with {
+      $0.jobID = id.text
+      $0.rerun = rerun
+      $0.dryRun = isDryRun
+    }
   }
 }
 

@@ -54,9 +54,16 @@ struct SearchOptions: ParsableArguments {
   }
 
   func apply(to request: inout Reeve_Api_V1_ListJobsRequest) {
-    if let since { (request.since, request.recent) = (Google_Protobuf_Timestamp(since), false) }
-    if let until { (request.until, request.recent) = (Google_Protobuf_Timestamp(until), false) }
-    (request.reasons, request.text) = (reason ?? [], name ?? "")
+    if let since {
+      request.since = Google_Protobuf_Timestamp(since)
+      request.recent = false
+    }
+    if let until {
+      request.until = Google_Protobuf_Timestamp(until)
+      request.recent = false
+    }
+    request.reasons = reason ?? []
+    request.text = name ?? ""
   }
 
   func apply(to request: inout Reeve_Api_V1_ListTasksRequest) {

@@ -8,7 +8,10 @@ extension TaskOptions {
     if image == "" { throw UsageError("--image is empty", hint: "name an image, such as python:3.13") }
     if driver == "" { throw UsageError("--driver is empty", hint: "name a driver, such as docker") }
     var settings = ContainerSettings()
-    (settings.image, settings.driver, settings.network, settings.pull) = (image, driver, network, pull)
+    settings.image = image
+    settings.driver = driver
+    settings.network = network
+    settings.pull = pull
     for text in mounts {
       // The last mount of a target counts, so that the command line takes precedence over a script.
       let mount = try ContainerMount(parsing: text, in: context.directory, field: "--mount")

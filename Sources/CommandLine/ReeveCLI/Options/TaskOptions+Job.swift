@@ -55,9 +55,11 @@ extension TaskOptions {
         )
       }
     }
-    (options.environment, options.secrets) = (try variables(), secrets)
+    options.environment = try variables()
+    options.secrets = secrets
     options.role = try jobRole()
-    (options.priority, options.beginTime) = (priority, begin)
+    options.priority = priority
+    options.beginTime = begin
     options.dependencies = try after.map { try Self.outerDependency($0) }
     return options
   }

@@ -22,7 +22,8 @@ extension SubmitOptions {
     let script = try readScript(path, arguments: arguments)
     let directives = script.directives
     let name = path == "-" ? "script" : TaskOptions.lastPart(of: path)
-    var (task, arrayOptions) = (task, arrayOptions)
+    var task = task
+    var arrayOptions = arrayOptions
     for line in directives.reeveLines.reversed() {
       let directive = try Self.parse(line)
       task.fill(from: directive.task)
@@ -101,8 +102,10 @@ extension TaskOptions {
     if role != nil { try request.reset(.account) }
     for option in [SlurmOption.mem, .memPerCPU, .memPerGPU] where memory != nil { try request.reset(option) }
     try request.allocation.complete()
-    (request.time, request.disk) = (time ?? request.time, disk ?? request.disk)
-    (request.priority, request.onNodeLoss) = (priority ?? request.priority, onNodeLoss ?? request.onNodeLoss)
+    request.time = time ?? request.time
+    request.disk = disk ?? request.disk
+    request.priority = priority ?? request.priority
+    request.onNodeLoss = onNodeLoss ?? request.onNodeLoss
     request.allocation.cpuMillisOverride = cpus
     request.allocation.gpuOverride = try requestedGPUCount()
     request.allocation.nodeOverride = try nodeCount().map { Int64($0) }
@@ -121,8 +124,11 @@ extension ArrayOptions {
   /// Takes options that weren't given here from `other`.
   fileprivate mutating func fill(from other: ArrayOptions) {
     if givenOptions.isEmpty {
-      (array, grid, eachLine) = (other.array, other.grid, other.eachLine)
-      (fromJson, fromCsv) = (other.fromJson, other.fromCsv)
+      array = other.array
+      grid = other.grid
+      eachLine = other.eachLine
+      fromJson = other.fromJson
+      fromCsv = other.fromCsv
     }
     maxFailures = maxFailures ?? other.maxFailures
   }

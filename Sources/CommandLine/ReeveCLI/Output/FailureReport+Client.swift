@@ -31,7 +31,10 @@ extension FailureReport {
     _ client: ClusterClient
   ) async throws -> [String] {
     guard limit > 0 else { return [] }
-    let request = Reeve_Api_V1_ListTasksRequest.with { ($0.jobID, $0.states) = (job.jobID, [.failed]) }
+    let request = Reeve_Api_V1_ListTasksRequest.with {
+      $0.jobID = job.jobID
+      $0.states = [.failed]
+    }
     var names: [String] = []
     try await client.readPages(request) { tasks in
       names += tasks.filter { job.taskCounts.ownFailures == 0 || !$0.isSkipped }.map(\.taskID)

@@ -169,7 +169,8 @@ struct LogReader: Sendable {
     -> Reeve_Api_V1_ListTasksResponse
   {
     var request = Reeve_Api_V1_ListTasksRequest(selector, pageSize: Self.tasksPerPage)
-    (request.pageToken, request.includeSettings) = (token, true)
+    request.pageToken = token
+    request.includeSettings = true
     return try await client.page(request, outagePolicy: outagePolicy)
   }
 
@@ -182,7 +183,9 @@ struct LogReader: Sendable {
     // Otherwise the next task would wait forever after an error.
     defer { log.isOver.fulfill(()) }
     var logRequest = Reeve_Api_V1_StreamLogsRequest()
-    (logRequest.jobID, logRequest.taskID, logRequest.follow) = (task.jobID, task.taskID, follows)
+    logRequest.jobID = task.jobID
+    logRequest.taskID = task.taskID
+    logRequest.follow = follows
     if streams != .both { logRequest.stream = streams == .stderr ? .stderr : .stdout }
     // All lines are needed to find the last ones that match.
     if let tail = format.tail {

@@ -91,7 +91,8 @@ final class ProgressDisplay: Sendable {
   func end() {
     guard !isQuiet else { return }
     state.withLock { state in
-      (state.hasEnded, state.progress.forecast) = (true, "")
+      state.hasEnded = true
+      state.progress.forecast = ""
       clear(&state)
       StandardError.write(state.progress.plainLine(at: BootClock.boot()) + "\n")
     }

@@ -81,7 +81,8 @@ final class TaskLog: Sendable {
     state.withLock { state in
       state.hasTurn = true
       for part in state.bufferedParts { write(part, &state) }
-      (state.bufferedParts, state.heldBytes) = ([], 0)
+      state.bufferedParts = []
+      state.heldBytes = 0
     }
   }
 

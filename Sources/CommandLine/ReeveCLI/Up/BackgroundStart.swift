@@ -36,7 +36,8 @@ enum BackgroundStart {
   /// Passes signals on, so that Ctrl-C ends a start that takes too long.
   private static func wait(for pid: pid_t, ready: Int32, signals: Int32) -> Int32 {
     var events = [ready, signals].map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
-    var (byte, isInterrupted) = (UInt8(0), false)
+    var byte = UInt8(0)
+    var isInterrupted = false
     while events[0].revents == 0 {
       guard poll(&events, 2, -1) > 0, read(signals, &byte, 1) == 1 else { continue }
       isInterrupted = true

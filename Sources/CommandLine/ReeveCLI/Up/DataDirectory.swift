@@ -53,7 +53,8 @@ struct DataDirectory {
   ///
   /// The recorded ID alone proves nothing, because it may be from an earlier boot or from another machine.
   static func holder(of path: String) -> pid_t? {
-    var (locked, opened) = (stat(), stat())
+    var locked = stat()
+    var opened = stat()
     guard let text = try? String(contentsOfFile: lock(in: path), encoding: .utf8),
       let pid = pid_t(text.filter(\.isNumber)), pid != getpid(), stat(lock(in: path), &locked) == 0
     else { return nil }

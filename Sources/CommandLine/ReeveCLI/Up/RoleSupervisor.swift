@@ -124,7 +124,8 @@ final class RoleSupervisor: Sendable {
   private func interrupted() {
     state.withLock { state in
       guard state.isEnding else { return beginEnd(&state) }
-      (state.deadline, state.killsAtDeadline) = (BootClock.boot(), true)
+      state.deadline = BootClock.boot()
+      state.killsAtDeadline = true
     }
   }
 
@@ -144,7 +145,8 @@ final class RoleSupervisor: Sendable {
     guard state.killsAtDeadline || runningRoles.isEmpty else {
       let names = runningRoles.joined(separator: ", ")
       StandardError.notice("waiting for the end of \(names)", hint: "to kill them, press Ctrl-C again")
-      (state.deadline, state.killsAtDeadline) = (deadline + Self.stopTimeout, true)
+      state.deadline = deadline + Self.stopTimeout
+      state.killsAtDeadline = true
       return
     }
     state.deadline = nil

@@ -30,7 +30,8 @@ enum Scancel: SlurmCommand {
     let jobs = try await selection.jobs(in: client).filter {
       selection.names.isEmpty || selection.names == [$0.name]
     }
-    let (isVerbose, hasFilter) = (arguments.has(.verbose), filters.contains(where: arguments.has))
+    let isVerbose = arguments.has(.verbose)
+    let hasFilter = filters.contains(where: arguments.has)
     let verb = request.map { "Signal \($0.signal) to" } ?? "Terminating"
     var status: Int32 = 0
     for group in JobGroup.all(of: jobs, namedBy: selection.ids, isFiltered: hasFilter) {
@@ -64,8 +65,10 @@ enum Scancel: SlurmCommand {
     }
     var selection = SlurmSelection()
     selection.ids = try SlurmJobID.all(in: arguments.operands) { SlurmError("Invalid job id \($0)") }
-    (selection.users, selection.names) = (arguments.list(.user), arguments[.name].map { [$0] } ?? [])
-    (selection.accounts, selection.partitions) = (arguments.list(.account), arguments.list(.partition))
+    selection.users = arguments.list(.user)
+    selection.names = arguments[.name].map { [$0] } ?? []
+    selection.accounts = arguments.list(.account)
+    selection.partitions = arguments.list(.partition)
     selection.qos = arguments.list(.qos)
     selection.needsReservation = arguments.has(.reservation)
     try SlurmCluster.check(names: arguments.list(.clusters))

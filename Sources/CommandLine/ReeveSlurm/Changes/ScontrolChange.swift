@@ -119,7 +119,8 @@ enum ScontrolChange: Hashable, Sendable {
   private func send(_ selectors: [Reeve_Api_V1_TaskSelector], to services: ClusterClient.Services)
     async throws -> Int32
   {
-    let (tasks, options) = (services.tasks, services.options)
+    let tasks = services.tasks
+    let options = services.options
     switch self {
     case .hold:
       return try await tasks.holdTasks(.with { $0.selectors = selectors }, options: options).changedCount
@@ -127,12 +128,14 @@ enum ScontrolChange: Hashable, Sendable {
       return try await tasks.releaseTasks(.with { $0.selectors = selectors }, options: options).changedCount
     case .requeue:
       let request = Reeve_Api_V1_RequeueTasksRequest.with {
-        ($0.selectors, $0.includeEnded) = (selectors, true)
+        $0.selectors = selectors
+        $0.includeEnded = true
       }
       return try await tasks.requeueTasks(request, options: options).changedCount
     case .priority(let priority):
       let request = Reeve_Api_V1_UpdateTasksRequest.with {
-        ($0.selectors, $0.priority) = (selectors, priority)
+        $0.selectors = selectors
+        $0.priority = priority
       }
       return try await tasks.updateTasks(request, options: options).changedCount
     case .settings(let settings):
@@ -141,7 +144,10 @@ enum ScontrolChange: Hashable, Sendable {
       request.settings = settings
       return try await tasks.updateTasks(request, options: options).changedCount
     case .resize(let change):
-      let request = Reeve_Api_V1_ResizeTasksRequest.with { ($0.selector, $0.change) = (selectors[0], change) }
+      let request = Reeve_Api_V1_ResizeTasksRequest.with {
+        $0.selector = selectors[0]
+        $0.change = change
+      }
       return try await tasks.resizeTasks(request, options: options).changedCount
     }
   }

@@ -43,7 +43,10 @@ struct InteractiveJob: ForegroundJob {
     spec = try await request.job(command: command.map(Placeholders.escaping), called: name, on: cluster)
     // Another attempt would repeat output that the caller has read already.
     spec.tasks[0].onNodeLoss = .fail
-    (self.kind, self.isQuiet, self.cluster, watchdog) = (kind, isQuiet, cluster, try JobWatchdog())
+    self.kind = kind
+    self.isQuiet = isQuiet
+    self.cluster = cluster
+    watchdog = try JobWatchdog()
   }
 
   /// - Returns: the exit status.
@@ -116,7 +119,8 @@ struct InteractiveJob: ForegroundJob {
       notice("interrupt (one more to abort)")
     }
     let request = Reeve_Api_V1_SignalTasksRequest.with {
-      ($0.selectors, $0.signal) = ([.with { $0.jobID = id.text }], "\(signal)")
+      $0.selectors = [.with { $0.jobID = id.text }]
+      $0.signal = "\(signal)"
       $0.target = kind == .step ? .steps : .command
     }
     do { _ = try await cluster.call { try await $0.tasks.signalTasks(request, options: $0.options) } } catch {

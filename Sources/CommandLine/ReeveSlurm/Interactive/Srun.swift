@@ -91,7 +91,10 @@ enum Srun: SlurmCommand {
       throw SlurmError("\(problem): it is an array; name one element, such as \(job.id)")
     }
     guard job.state == .running else { throw SlurmError("\(problem): Job is not running") }
-    return .with { ($0.jobID, $0.taskID) = (job.record.jobID, job.selector.taskID) }
+    return .with {
+      $0.jobID = job.record.jobID
+      $0.taskID = job.selector.taskID
+    }
   }
 
   private static func becomeStep(_ words: [String]) throws -> Never {

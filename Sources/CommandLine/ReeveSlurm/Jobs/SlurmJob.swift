@@ -18,7 +18,10 @@ struct SlurmJob: Sendable {
   var hosts: [String: String] = [:]
 
   init(_ task: Reeve_Api_V1_TaskRecord, of record: Reeve_Api_V1_JobRecord, isRange: Bool) {
-    (self.record, self.task, self.isRange, state) = (record, task, isRange, SlurmState(task))
+    self.record = record
+    self.task = task
+    self.isRange = isRange
+    state = SlurmState(task)
   }
 
   var name: String { record.name.nonEmpty ?? record.jobID }
@@ -63,7 +66,8 @@ struct SlurmJob: Sendable {
   /// Selects exactly the tasks of this line.
   var selector: Reeve_Api_V1_TaskSelector {
     var selector = Reeve_Api_V1_TaskSelector()
-    (selector.jobID, selector.taskID) = (record.jobID, record.taskID)
+    selector.jobID = record.jobID
+    selector.taskID = record.taskID
     guard task.arrayStep > 0 else { return selector }
     let ranges = ([task] + laterTasks).map { part -> String in
       let last = part.arrayIndex + (part.count - 1) * part.arrayStep

@@ -41,7 +41,10 @@ struct SlurmSelection: Sendable {
   var forecastWait: Duration?
 
   /// Includes the jobs that ended within `endedAgeMax`.
-  mutating func includeRecent() { (includesEnded, since) = (true, Int64(time(nil) - Self.endedAgeMax)) }
+  mutating func includeRecent() {
+    includesEnded = true
+    since = Int64(time(nil) - Self.endedAgeMax)
+  }
 
   /// The lines by job and index. An unknown ID has none.
   func jobs(in client: ClusterClient) async throws -> [SlurmJob] {
@@ -113,24 +116,30 @@ struct SlurmSelection: Sendable {
     request.users = users.map {
       uid_t($0).flatMap(getpwuid).map { String(cString: $0.pointee.pw_name) } ?? $0
     }
-    (request.names, request.includeDetails) = (names, needsDetails)
+    request.names = names
+    request.includeDetails = needsDetails
     if includesEnded { request.since.seconds = since }
     if let until { request.until.seconds = until + 1 }
     return request
   }
 
   private func lines(of records: [Reeve_Api_V1_JobRecord]) -> [SlurmJob] {
-    let (wantedNodes, indexed) = (Set(nodes), Set(ids.filter { $0.indices != nil }.map(\.number)))
+    let wantedNodes = Set(nodes)
+    let indexed = Set(ids.filter { $0.indices != nil }.map(\.number))
     let numbers = Set(ids.map(\.number))
     var lines: [SlurmJob] = []
     // The current job, its first position without a line, and its lines in brackets, which come last.
-    var (number, position, ranges) = (Int64(0), Int32(0), [SlurmJob]())
+    var number = Int64(0)
+    var position = Int32(0)
+    var ranges = [SlurmJob]()
     for place in Place.all(in: records) {
       let record = records[place.record]
       let task = record.tasks[place.task]
       if record.number != number {
         lines += ranges
-        (number, position, ranges) = (record.number, 0, [])
+        number = record.number
+        position = 0
+        ranges = []
       }
       // A task arrives twice if the IDs overlap.
       guard task.position + task.count > position else { continue }

@@ -26,7 +26,10 @@ struct JobField: Sendable {
   ) {
     queueNames = squeue.split(separator: " ").map(String.init)
     accountingNames = sacct.split(separator: " ").map(String.init)
-    (self.width, needsDetails, needsForecast, self.value) = (width, details, forecast, value)
+    self.width = width
+    needsDetails = details
+    needsForecast = forecast
+    self.value = value
   }
 
   /// Finds a field by a letter or a name of `squeue`.
@@ -149,7 +152,8 @@ struct JobField: Sendable {
       return style.time(job.task.startMicros > 0 ? job.task.startMicros : job.task.endMicros)
     },
     Self("END_TIME e EndTime", "End", 19, forecast: true) { job, style in
-      let (task, limit) = (job.task, job.record.timeLimitMicros)
+      let task = job.task
+      let limit = job.record.timeLimitMicros
       if job.forecast.startMicros > 0, limit > 0 {
         return style.time(max(job.forecast.startMicros, style.now) + limit)
       }

@@ -59,7 +59,8 @@ struct NodeField: Sendable {
   let value: Value
 
   private init(_ names: String, _ value: Value) {
-    (self.names, self.value) = (names.split(separator: " ").map(String.init), value)
+    self.names = names.split(separator: " ").map(String.init)
+    self.value = value
   }
 
   init(named name: String) throws {

@@ -35,7 +35,8 @@ enum Sacct: SlurmCommand {
     }
     if let word = arguments.operands.first { throw SlurmError("Unknown arguments: \(word)") }
     let table = try table(for: arguments)
-    var (selection, style) = (try selection(for: arguments), try SlurmStyle(.sacct))
+    var selection = try selection(for: arguments)
+    var style = try SlurmStyle(.sacct)
     style.keepsUnits = arguments.has(.noConvert)
     if let text = arguments[.units] {
       style.unit = SlurmStyle.units.first { $0 == text.uppercased().first }
@@ -66,8 +67,10 @@ enum Sacct: SlurmCommand {
     ) {
       SlurmError(verbatim: "sacct: fatal: Bad job/step specified: \($0)")
     }.filter { $0.step == nil || $0.step == "batch" }
-    (selection.users, selection.names) = (arguments.list(.users), arguments.list(.name))
-    (selection.partitions, selection.accounts) = (arguments.list(.partition), arguments.list(.accounts))
+    selection.users = arguments.list(.users)
+    selection.names = arguments.list(.name)
+    selection.partitions = arguments.list(.partition)
+    selection.accounts = arguments.list(.accounts)
     selection.ignoresCase = true
     selection.qos = arguments.list(.qos)
     try SlurmCluster.check(names: arguments.list(.clusters))
@@ -92,7 +95,9 @@ enum Sacct: SlurmCommand {
     let date = text.dropLast(time.count)
     guard text.allSatisfy({ "0123456789-/.:T ".contains($0) }), !date.contains(":") else { return nil }
     func numbers(_ part: Substring) -> [Int32] { part.split { !$0.isNumber }.map { Int32($0) ?? .max } }
-    var (day, now, fields) = (numbers(date), Glibc.time(nil), tm())
+    var day = numbers(date)
+    var now = Glibc.time(nil)
+    var fields = tm()
     localtime_r(&now, &fields)
     let year = fields.tm_year + 1_900
     switch (day.count, date.count) {
@@ -106,8 +111,13 @@ enum Sacct: SlurmCommand {
     let parts = day + numbers(time) + [0, 0, 0]
     let bounds: [ClosedRange<Int32>] = [1_900...9_998, 1...12, 1...31, 0...23, 0...59, 0...59]
     guard parts.count <= 9, zip(bounds, parts).allSatisfy({ $0.contains($1) }) else { return nil }
-    (fields.tm_year, fields.tm_mon, fields.tm_mday) = (parts[0] - 1_900, parts[1] - 1, parts[2])
-    (fields.tm_hour, fields.tm_min, fields.tm_sec, fields.tm_isdst) = (parts[3], parts[4], parts[5], -1)
+    fields.tm_year = parts[0] - 1_900
+    fields.tm_mon = parts[1] - 1
+    fields.tm_mday = parts[2]
+    fields.tm_hour = parts[3]
+    fields.tm_min = parts[4]
+    fields.tm_sec = parts[5]
+    fields.tm_isdst = -1
     return Int64(max(0, mktime(&fields)))
   }
 

@@ -20,7 +20,8 @@ enum Sacctmgr: SlurmCommand {
   ]
 
   static func run(_ arguments: GetoptArguments<Option>, on cluster: SlurmCluster) async throws -> Int32 {
-    let (verb, word) = (arguments.operands.first ?? "", arguments.operands.dropFirst().first ?? "")
+    let verb = arguments.operands.first ?? ""
+    let word = arguments.operands.dropFirst().first ?? ""
     _ = try Scontrol.keyword(verb, among: ["list", "show"], or: "invalid keyword: \(verb)")
     let entity = try Scontrol.keyword(
       word,

@@ -23,7 +23,8 @@ enum Scontrol: SlurmCommand {
 
   static func run(_ arguments: GetoptArguments<Option>, on cluster: SlurmCluster) async throws -> Int32 {
     try SlurmCluster.check(names: arguments.list(.clusters))
-    let (word, words) = (arguments.operands.first ?? "", Array(arguments.operands.dropFirst()))
+    let word = arguments.operands.first ?? ""
+    let words = Array(arguments.operands.dropFirst())
     guard !["suspend", "resume"].contains(word.lowercased()) else {
       throw SlurmError(
         "Reeve doesn't suspend jobs. Use `scontrol requeue`, or `scancel --full` with --signal=STOP or CONT"
@@ -52,7 +53,8 @@ enum Scontrol: SlurmCommand {
     let words =
       (operands.first ?? "").split(separator: "=", maxSplits: 1).map(String.init) + operands.dropFirst()
     guard words.count <= 2 else { throw SlurmError(verbatim: "too many arguments for keyword:show") }
-    let (word, name) = (words.first ?? "", words.dropFirst().first)
+    let word = words.first ?? ""
+    let name = words.dropFirst().first
     func write(_ lines: [String]) {
       let lines = lines.map(\.printable)
       StandardOutput.line(isOneLine ? lines.joined(separator: " ") : lines.joined(separator: "\n   ") + "\n")
@@ -120,7 +122,8 @@ enum Scontrol: SlurmCommand {
     )
     selection.ids = try SlurmJobID.all(in: list.map { [$0] } ?? []) { _ in Squeue.unknownJob }
     selection.includeRecent()
-    let (jobs, style) = (try await selection.jobs(in: client), try SlurmStyle(.scontrol))
+    let jobs = try await selection.jobs(in: client)
+    let style = try SlurmStyle(.scontrol)
     if jobs.isEmpty, list != nil { throw Squeue.unknownJob }
     if jobs.isEmpty { StandardOutput.line("No jobs in the system") }
     let lines = try jobLines.map { try template($0, JobField.init(named:)) }
@@ -195,7 +198,8 @@ enum Scontrol: SlurmCommand {
     if nodes.isEmpty { StandardOutput.line("No reservations in the system") }
     let style = try SlurmStyle(.scontrol)
     for (window, names) in nodes.sorted(by: { $0.key.startTime.seconds < $1.key.startTime.seconds }) {
-      let (start, end) = (window.startTime.seconds * 1_000_000, window.endTime.seconds * 1_000_000)
+      let start = window.startTime.seconds * 1_000_000
+      let end = window.endTime.seconds * 1_000_000
       write([
         "ReservationName=maint_\(window.startTime.seconds) StartTime=\(style.time(start)) "
           + "EndTime=\(style.time(end)) Duration=\(style.duration(end - start))",

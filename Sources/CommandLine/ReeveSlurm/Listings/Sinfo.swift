@@ -25,10 +25,14 @@ enum Sinfo: SlurmCommand {
     let partitions = try await PartitionNodes.all(in: cluster.client()).filter {
       !arguments.has(.partition) || arguments.list(.partition).contains($0.partition)
     }
-    let (table, isWanted) = (try table(for: arguments, partitions), try filter(for: arguments))
-    let (isByNode, isExact) = (arguments.has(.byNode), arguments.has(.exact))
+    let table = try table(for: arguments, partitions)
+    let isWanted = try filter(for: arguments)
+    let isByNode = arguments.has(.byNode)
+    let isExact = arguments.has(.exact)
     let showsPartitions = table.columns.contains { $0.title == "PARTITION" }
-    var (lines, indices, seen) = ([PartitionNodes](), [[String]: Int](), Set<String>())
+    var lines = [PartitionNodes]()
+    var indices = [[String]: Int]()
+    var seen = Set<String>()
     for group in partitions {
       if group.nodes.isEmpty, showsPartitions, !isByNode { lines.append(group) }
       for node in group.nodes where isWanted(node) && (showsPartitions || seen.insert(node.name).inserted) {

@@ -18,7 +18,8 @@ struct SlurmStyle: Sendable {
   init(_ command: Command) throws {
     var clock = timeval()
     gettimeofday(&clock, nil)
-    (self.command, now) = (command, Int64(clock.tv_sec * 1_000_000 + clock.tv_usec))
+    self.command = command
+    now = Int64(clock.tv_sec * 1_000_000 + clock.tv_usec)
     if let format = try ProcessEnvironment.value(of: "SLURM_TIME_FORMAT"), format.contains("%") {
       timeFormat = format
     }
@@ -64,7 +65,8 @@ struct SlurmStyle: Sendable {
   }
 
   private static func text(of time: Int64, format: String) -> String {
-    var (seconds, fields) = (time_t(time / 1_000_000), tm())
+    var seconds = time_t(time / 1_000_000)
+    var fields = tm()
     if format == "%s" { return String(seconds) }
     localtime_r(&seconds, &fields)
     var bytes = [UInt8](repeating: 0, count: 256)

@@ -36,7 +36,8 @@ struct SlurmTable<Field> {
     while rest.popFirst() != nil {
       let size = try Self.takeSize(from: &rest)
       var next = try column(rest.popFirst().map(String.init) ?? "%")
-      ((next.width, next.isRightAligned), next.suffix) = (size, literal())
+      (next.width, next.isRightAligned) = size
+      next.suffix = literal()
       columns.append(next)
     }
   }
@@ -45,7 +46,8 @@ struct SlurmTable<Field> {
   init(names format: String, column: (String) throws -> Column) throws {
     for item in format.split(separator: ",") {
       let name = item.prefix { $0 != ":" }
-      var (next, rest) = (try column(String(name)), name == item ? "20" : item.dropFirst(name.count + 1))
+      var next = try column(String(name))
+      var rest = name == item ? "20" : item.dropFirst(name.count + 1)
       (next.width, next.isRightAligned) = try Self.takeSize(from: &rest)
       next.suffix = String(rest)
       columns.append(next)
@@ -68,8 +70,10 @@ struct SlurmTable<Field> {
       guard let width = parts.count > 1 ? Int(parts[1]) : next.width, width.magnitude <= Self.widthMax else {
         throw SlurmError("Invalid field requested: \"\(item)\"")
       }
-      (next.width, next.isRightAligned) = (separators == nil ? abs(width) : 0, width > 0)
-      (next.cutMark, next.suffix) = ("+", separators?.between ?? " ")
+      next.width = separators == nil ? abs(width) : 0
+      next.isRightAligned = width > 0
+      next.cutMark = "+"
+      next.suffix = separators?.between ?? " "
       columns.append(next)
     }
     if columns.isEmpty { throw SlurmError("the format has no fields") }

@@ -72,8 +72,10 @@ enum Squeue: SlurmCommand {
     selection.ids = try SlurmJobID.all(in: lists.filter { !$0.isEmpty }) {
       SlurmError("Invalid job id: \($0)")
     }
-    (selection.users, selection.names) = (arguments.list(.users), arguments.list(.name))
-    (selection.partitions, selection.accounts) = (arguments.list(.partition), arguments.list(.account))
+    selection.users = arguments.list(.users)
+    selection.names = arguments.list(.name)
+    selection.partitions = arguments.list(.partition)
+    selection.accounts = arguments.list(.account)
     selection.qos = arguments.list(.qos)
     selection.needsReservation = !arguments.list(.reservation).isEmpty
     try SlurmCluster.check(names: arguments.list(.clusters))

@@ -52,7 +52,8 @@ package struct ClusterInventory: Sendable {
     if groups.values.contains(where: { $0.count >= task.nodes }) { return true }
     return pools.contains { pool in
       var machine = Reeve_Api_V1_Node()
-      (machine.total, machine.customResources) = (pool.resources, pool.customResources)
+      machine.total = pool.resources
+      machine.customResources = pool.customResources
       machine.attributes = pool.attributes.merging(["pool": pool.name]) { $1 }
       return pool.maxMachines >= task.nodes && machine.suits(task)
     }

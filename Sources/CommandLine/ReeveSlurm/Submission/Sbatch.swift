@@ -94,7 +94,8 @@ enum Sbatch: SlurmCommand {
     do {
       forecast = try await cluster.call { try await $0.jobs.forecastNewJob(request, options: $0.options) }
     } catch let refusal as Refusal { throw SlurmError(submission: refusal) }
-    let (task, style) = (job.templates[0], try SlurmStyle(.scontrol))
+    let task = job.templates[0]
+    let style = try SlurmStyle(.scontrol)
     let partition = task[slurm: .partition]
     let start = style.time(forecast.start.likelyTime.wall.microseconds)
     let cpus = (task.resources.cpuMillis + 999) / 1_000 * Int64(task.nodes)

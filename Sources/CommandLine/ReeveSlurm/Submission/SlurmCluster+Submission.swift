@@ -48,13 +48,17 @@ extension Reeve_Api_V1_JobSpec {
   /// Converts the settings that Slurm's options can make.
   init(_ job: JobSpec, command: [String]) {
     self.init()
-    (name, role, hold, singleton) = (job.name, job.role, job.isHeld, job.isSingleton)
+    name = job.name
+    role = job.role
+    hold = job.isHeld
+    singleton = job.isSingleton
     comment = job.notes.comment
     submitDirectory = job.notes.submitDirectory
     scriptPath = job.notes.scriptPath
     if !job.notes.notify.isEmpty { notify = Reeve_Api_V1_NotifySpec(job.notes.notify) }
     var task = Reeve_Api_V1_TaskSpec(job.templates[0])
-    (task.taskID, task.command) = ("task", command)
+    task.taskID = "task"
+    task.command = command
     if let array = job.arrays.first {
       task.array.indices = array.runs.map { "\($0.first)-\($0.last):\($0.step)" }.joined(separator: ",")
       task.array.maxParallel = Int32(clamping: array.parallel)
@@ -67,24 +71,36 @@ extension Reeve_Api_V1_JobSpec {
 extension Reeve_Api_V1_TaskSpec {
   fileprivate init(_ task: TaskTemplate) {
     self.init()
-    (cpus, diskBytes) = (Double(task.resources.cpuMillis) / 1_000, task.resources.disk)
+    cpus = Double(task.resources.cpuMillis) / 1_000
+    diskBytes = task.resources.disk
     if let bytes = task.memoryLimit { memoryBytes = bytes }
     for unit in task.placement.units { customResources[unit.name] = unit.count }
-    (nodes, sameRack, exclusive) = (Int32(task.nodes), task.sameRack, task.placement.isExclusive)
+    nodes = Int32(task.nodes)
+    sameRack = task.sameRack
+    exclusive = task.placement.isExclusive
     constraints = task.constraints.map { rule in
-      .with { ($0.attribute, $0.values, $0.negated) = (rule.attribute, rule.values, rule.isNegated) }
+      .with {
+        $0.attribute = rule.attribute
+        $0.values = rule.values
+        $0.negated = rule.isNegated
+      }
     }
-    (priority, gracePeriod) = (task.priority, Self.duration(task.grace))
+    priority = task.priority
+    gracePeriod = Self.duration(task.grace)
     onNodeLoss = task.onNodeLoss == .fail ? .fail : .requeue
     if let span = task.timeLimit { timeLimit = Self.duration(span) }
     if let time = task.beginTime { beginTime.seconds = time.microseconds / 1_000_000 }
     if let signal = task.warning {
-      warning = .with { ($0.signal, $0.leadTime) = (signal.signalName, Self.duration(signal.before)) }
+      warning = .with {
+        $0.signal = signal.signalName
+        $0.leadTime = Self.duration(signal.before)
+      }
     }
     for variable in task.environment { env[variable.name] = variable.value }
     for variable in task.inheritedEnvironment { inheritedEnv[variable.name] = variable.value }
     if let bits = task.umask { umask = Int32(bits) }
-    (directory, appendOutput) = (task.directory ?? "", task.outputFiles.appends)
+    directory = task.directory ?? ""
+    appendOutput = task.outputFiles.appends
     if let path = task.outputFiles.stdout { stdoutPath = path }
     if let path = task.outputFiles.stderr { stderrPath = path }
   }

@@ -56,15 +56,18 @@ extension SlurmRequest {
 
   /// Creates a job with one entry, which still lacks its command. `name` is the default of `--job-name`.
   func job(called name: String, on cluster: SlurmCluster) async throws -> JobSpec {
-    var (request, task) = (self, TaskTemplate())
-    (task.directory, task.grace) = (self[.chdir]?.value, Self.grace)
+    var request = self
+    var task = TaskTemplate()
+    task.directory = self[.chdir]?.value
+    task.grace = Self.grace
     let context = try SubmitterContext.ofProcess(
       variableChoice,
       besides: exports.names,
       directory: task.directory
     )
     task.directory = context.directory(of: task).map(Placeholders.escaping)
-    (task.inheritedEnvironment, task.umask) = (context.environment, context.umask)
+    task.inheritedEnvironment = context.environment
+    task.umask = context.umask
     var job = JobSpec(id: JobID(""), name: self[.jobName]?.value ?? name)
     job.templates = [task]
     do {

@@ -94,7 +94,10 @@ extension SlurmRequest {
     task.nodes = Int(allocation.nodes)
     if self[.switches]?.value == "1" { task.sameRack = true }
     if let cpuMillis = allocation.cpuMillis { task.resources.cpuMillis = cpuMillis }
-    if let memoryBytes { (task.resources.memory, task.memoryLimit) = (memoryBytes, memoryBytes) }
+    if let memoryBytes {
+      task.resources.memory = memoryBytes
+      task.memoryLimit = memoryBytes
+    }
     if let disk { task.resources.disk = disk }
     if allocation.needsWholeNode { task.placement.isExclusive = true }
     var units = allocation.units.filter { template.placement.units[$0.key] == nil }
@@ -102,7 +105,9 @@ extension SlurmRequest {
     task.placement.units =
       (task.placement.units + units.map { CustomResourceAmount($0.key, $0.value) }).inOrder
     task.constraints = (task.constraints + allocation.constraints).normalised
-    (task.timeLimit, task.beginTime, task.warning) = (time, task.beginTime ?? begin, task.warning ?? warning)
+    task.timeLimit = time
+    task.beginTime = task.beginTime ?? begin
+    task.warning = task.warning ?? warning
     if let priority { task.priority = priority }
     if let onNodeLoss { task.onNodeLoss = onNodeLoss }
     return task
@@ -137,7 +142,8 @@ extension SlurmRequest {
 
   /// Chooses the fewest nodes that can hold the processes.
   private mutating func spread(_ task: TaskTemplate, over inventory: ClusterInventory) {
-    let (counts, processes) = (allocation.largerNodeCounts, allocation.processes)
+    let counts = allocation.largerNodeCounts
+    let processes = allocation.processes
     guard !counts.isEmpty else { return }
     let fewest = ([allocation.nodes] + counts).first { count in
       var request = self

@@ -63,7 +63,9 @@ struct Trouble {
   private static let delayRangeMillis = 0...20
 
   init(of cluster: FragileCluster, client: ClusterClient, _ accounts: ProcessCosts) {
-    (self.cluster, self.client, self.accounts) = (cluster, client, accounts)
+    self.cluster = cluster
+    self.client = client
+    self.accounts = accounts
   }
 
   /// Causes faults while `body` runs.

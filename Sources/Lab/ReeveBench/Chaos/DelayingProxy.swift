@@ -58,7 +58,10 @@ private final class Pump: ChannelInboundHandler {
   private var delayedChunks = CircularBuffer<(due: NIODeadline, bytes: ByteBuffer)>()
   private var hasEnded = false
 
-  init(to target: any Channel, _ line: Line) { (self.target, self.line) = (target, line) }
+  init(to target: any Channel, _ line: Line) {
+    self.target = target
+    self.line = line
+  }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     let bytes = unwrapInboundIn(data)

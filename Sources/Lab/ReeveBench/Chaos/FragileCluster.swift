@@ -133,9 +133,13 @@ struct FragileCluster: Sendable {
 
   /// Waits as long as further nodes come up. On a small machine, a thousand nodes can take over a minute.
   private func waitForNodes(_ count: Int, _ client: ClusterClient) async throws {
-    var (peak, peakAt) = (0, ContinuousClock.now)
+    var peak = 0
+    var peakAt = ContinuousClock.now
     while case let upCount = Int((try? await client.overview().upNodeCount) ?? 0), upCount < count {
-      if upCount > peak { (peak, peakAt) = (upCount, .now) }
+      if upCount > peak {
+        peak = upCount
+        peakAt = .now
+      }
       guard ContinuousClock.now < peakAt + Self.timeout else {
         throw Refusal(.unavailable, "\(peak) of \(count) nodes came up, and no more within \(Self.timeout)")
       }
@@ -202,8 +206,11 @@ private struct Wiring {
 
   init(_ setting: BenchSetting, data: String, schedulers: Int) {
     let free = Loopback.freePorts(2 + setting.masters + schedulers)
-    (self.setting, self.data, ports) = (setting, data, Array(free[2...]))
-    (relays, etcdAddresses) = (ports, ("127.0.0.1:\(free[0])", "127.0.0.1:\(free[1])"))
+    self.setting = setting
+    self.data = data
+    ports = Array(free[2...])
+    relays = ports
+    etcdAddresses = ("127.0.0.1:\(free[0])", "127.0.0.1:\(free[1])")
   }
 
   private func role(_ name: String) -> [String] { [setting.executable, name, "--exit-with-parent"] }
@@ -229,7 +236,8 @@ private struct Wiring {
 
   func rack(_ index: Int, of count: Int) -> [String] {
     let names = stride(from: index, to: setting.racks, by: count).flatMap { ["--name", "rack-\($0)"] }
-    let (rackPort, relay) = (ports[setting.masters + index], relays[setting.masters + index])
+    let rackPort = ports[setting.masters + index]
+    let relay = relays[setting.masters + index]
     return role("rack") + names + way + [
       "--address", "\(address(rackPort))", "--advertise", "\(address(relay))",
     ]

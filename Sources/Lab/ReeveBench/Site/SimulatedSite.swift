@@ -17,7 +17,8 @@ struct SimulatedSiteScenario: Scenario {
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
     var times: [Double] = []
     for factor in grows ? [1, 10] : [1] {
-      let (nodes, tasks) = (setting.virtualNodes * factor, setting.tasks / 10 * factor)
+      let nodes = setting.virtualNodes * factor
+      let tasks = setting.tasks / 10 * factor
       let site = try SiteWorkload(
         nodes: nodes,
         tasks: tasks,
@@ -25,7 +26,8 @@ struct SimulatedSiteScenario: Scenario {
         pods: setting.pods
       )
       let (time, record) = try simulate(site)
-      let (prefix, micros) = ("\(name).\(nodes)_nodes", time.seconds * 1e6 / Double(tasks))
+      let prefix = "\(name).\(nodes)_nodes"
+      let micros = time.seconds * 1e6 / Double(tasks)
       for figure in try record.figures(prefix, period: nil) { report(figure) }
       report(Figure("\(prefix).master_per_task", micros, "us"))
       times.append(micros)
@@ -34,8 +36,10 @@ struct SimulatedSiteScenario: Scenario {
   }
 
   private func simulate(_ site: SiteWorkload) throws -> (masterTime: Duration, SiteRecord) {
-    let (cluster, names) = (try makeCluster(for: site), site.nodes.indices.map { "node-\($0)" })
-    var (audit, record) = (RecordAudit(), SiteRecord(site.nodes, names: names))
+    let cluster = try makeCluster(for: site)
+    let names = site.nodes.indices.map { "node-\($0)" }
+    var audit = RecordAudit()
+    var record = SiteRecord(site.nodes, names: names)
     // The nodes have registered in their order, before the journal could be observed.
     for (number, name) in zip(UInt32(1)..., names) {
       record.add(.nodePlaced(RegisteredNode(number: NodeNumber(number), name: name), RackNumber(0)))
@@ -70,7 +74,8 @@ struct SimulatedSiteScenario: Scenario {
   }
 
   private func makeCluster(for site: SiteWorkload) throws -> VirtualCluster {
-    var (nodes, policy) = (site.nodes, PolicySetting.ofNewCluster)
+    var nodes = site.nodes
+    var policy = PolicySetting.ofNewCluster
     for block in 0..<site.blocks {
       let name = try DataName(set: "blocks", path: "\(block)")
       nodes[block % site.nodes.count].files.append(DataItem(name: name, size: 64 << 20, checksum: .zero))
@@ -92,7 +97,8 @@ struct SimulatedSiteScenario: Scenario {
     for (name, role, cpus) in site.users {
       var user = UserChange(name: name)
       user.limits.resources = try RoleChange.Quota(parsing: "cpus=\(cpus)", field: "limit").change
-      (user.limits.roles, user.limits.priority) = ([role], SiteWorkload.urgentPriority)
+      user.limits.roles = [role]
+      user.limits.priority = SiteWorkload.urgentPriority
       cluster.execute(.user(user))
     }
     cluster.run(for: .zero)

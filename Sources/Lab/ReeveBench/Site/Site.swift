@@ -20,7 +20,8 @@ struct SiteScenario: Scenario {
   private static let busyPeriod = TimeSpan.seconds(30)..<TimeSpan.seconds(120)
 
   @concurrent func run(_ setting: BenchSetting, report: @escaping @Sendable (Figure) -> Void) async throws {
-    let (nodes, tasks) = (setting.virtualNodes, setting.tasks)
+    let nodes = setting.virtualNodes
+    let tasks = setting.tasks
     let site = try SiteWorkload(nodes: nodes, tasks: tasks, inventory: setting.inventory, pods: setting.pods)
     let agents = RecordedAgents(for: site.nodes)
     let period = isBusy ? Self.busyPeriod.upperBound : .milliseconds(Int64(tasks / 100))

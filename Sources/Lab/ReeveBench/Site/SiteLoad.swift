@@ -17,7 +17,8 @@ struct SiteLoad: Sendable {
   /// Sets the policy and the limits, and connects all users.
   init(_ site: SiteWorkload, jobs: [(arrival: TimeSpan, job: JobSpec)], on cluster: BenchCluster) async throws
   {
-    (self.site, self.cluster) = (site, cluster)
+    self.site = site
+    self.cluster = cluster
     _ = try cluster.command(["policy", "set", "--preempt"])
     _ = try cluster.command(["users", "set", "--default", "--max-priority", "\(SiteWorkload.urgentPriority)"])
     for (name, weight, cpus) in site.roles {
@@ -26,7 +27,8 @@ struct SiteLoad: Sendable {
     let jobsByUser = Dictionary(grouping: jobs) { $0.job.user }
     for (name, role, cpus) in site.users {
       let request = Reeve_Api_V1_UpdateUserRequest.with {
-        ($0.user, $0.limits.roles) = (name, [role])
+        $0.user = name
+        $0.limits.roles = [role]
         $0.limits.resources.cpus = Double(cpus)
       }
       _ = try await cluster.client.change { try await $0.cluster.updateUser(request, options: $0.options) }
@@ -98,7 +100,8 @@ struct SiteLoad: Sendable {
   /// Runs a framework until its tasks have ended, or until the time is over.
   private func runFramework(_ id: String, role: String, tasks: Int, for time: Duration?) async throws {
     var options = FrameworkOptions(id: id)
-    (options.role, options.environment) = (role, cluster.variables)
+    options.role = role
+    options.environment = cluster.variables
     try await Framework.with(options) { framework in
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { try await launch(tasks, in: framework) }

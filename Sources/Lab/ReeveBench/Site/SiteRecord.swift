@@ -43,7 +43,8 @@ struct SiteRecord: Sendable {
     case .nodePlaced(let node, _): names[node.number] = node.name
     case .jobSubmitted(let job):
       guard let task = job.spec.templates.first else { return }
-      let (time, amounts) = (job.submitted.microseconds, ResourceSet(task.resources, task.placement.units))
+      let time = job.submitted.microseconds
+      let amounts = ResourceSet(task.resources, task.placement.units)
       jobs.append(.init(firstTask: job.firstTask, submitted: time, amounts: amounts, isGang: task.nodes > 1))
     case .ended(let ends):
       for end in ends { results[end.reason, default: 0] += 1 }
@@ -80,12 +81,16 @@ struct SiteRecord: Sendable {
     let origin = jobs.first?.submitted ?? 0
     let begin = origin + (period?.lowerBound.microseconds ?? 0)
     let end = origin + (period?.upperBound.microseconds ?? 0)
-    var (cpuTime, gpuTime, delays) = (0.0, 0.0, [Double]())
+    var cpuTime = 0.0
+    var gpuTime = 0.0
+    var delays = [Double]()
     for (node, changes) in changes {
       let name = names[node] ?? "\(node)"
-      var (free, freed) = (capacities[name] ?? .zero, FreedCPUs())
+      var free = capacities[name] ?? .zero
+      var freed = FreedCPUs()
       for (time, step, index, isRetried) in changes.sorted(by: { ($0.time, $0.step) < ($1.time, $1.step) }) {
-        let (job, cpuMillis) = (jobs[index], jobs[index].amounts.standard.cpuMillis)
+        let job = jobs[index]
+        let cpuMillis = jobs[index].amounts.standard.cpuMillis
         if !isRetried { free.add(job.amounts, times: -step) }
         guard free.standard.isNonNegative, free[Self.gpu] >= 0 else {
           throw Refusal(.conflict, "node \(name) is overcommitted after \(time - origin) microseconds")
@@ -106,7 +111,8 @@ struct SiteRecord: Sendable {
       Figure("\(scenario).lost", Double(lost), "attempts"),
     ]
     guard period != nil else { return figures }
-    let (total, percent) = (capacities.values.reduce(ResourceSet.zero, +), 100 / Double(end - begin))
+    let total = capacities.values.reduce(ResourceSet.zero, +)
+    let percent = 100 / Double(end - begin)
     figures.append(Figure("\(scenario).cpus_busy", percent * cpuTime / Double(total.standard.cpuMillis), "%"))
     figures.append(Figure("\(scenario).gpus_busy", percent * gpuTime / Double(total[Self.gpu]), "%"))
     return figures + Figure.percentiles("\(scenario).start_delay", ofMillis: delays)

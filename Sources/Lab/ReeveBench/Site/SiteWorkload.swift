@@ -34,7 +34,8 @@ struct SiteWorkload: Sendable {
     let cpus = sample.total.standard.cpuMillis / 1_000
     // No limit may exclude a task that fits on a node, or a gang.
     let cpusMin = max(256, sample.map { $0.resources.cpuMillis / 1_000 + 1 }.max() ?? 0)
-    let (userCount, kinds) = (max(20, count / 5), Set(sample))
+    let userCount = max(20, count / 5)
+    let kinds = Set(sample)
     nodes = sample.dealt(toRacks: min(max(2, count / 25), 1_000))
     roles = (0..<10).map { ("role-\($0)", 1 + $0 % 3, max(cpusMin, cpus / 5)) }
     let equalShare = cpus / Int64(userCount)
@@ -107,7 +108,9 @@ struct SiteWorkload: Sendable {
     if chance.index(below: 2) == 0 { template.timeLimit = .seconds(120) }
     // Virtual nodes register no shares, and the only node with a GPU model may be down.
     job.mayWaitForNodes = kind == .reader || !template.constraints.isEmpty
-    (job.id, job.name, job.templates) = (JobID(""), "\(kind)", [template])
+    job.id = JobID("")
+    job.name = "\(kind)"
+    job.templates = [template]
     (job.user, job.role, _) = users[chance.index(below: users.count)]
     return job
   }

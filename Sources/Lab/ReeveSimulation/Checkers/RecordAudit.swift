@@ -23,7 +23,10 @@ package struct RecordAudit: Sendable {
     /// Whether the task has ended in any series. Dependents that were ready stay so in a new series.
     var hasEnded = false
 
-    mutating func end(as state: TaskState) { (self.state, hasEnded) = (state, true) }
+    mutating func end(as state: TaskState) {
+      self.state = state
+      hasEnded = true
+    }
   }
 
   private var parts: [AuditedPart] = []
@@ -46,7 +49,8 @@ package struct RecordAudit: Sendable {
   package mutating func checkEntry(_ entry: JournalEntry) {
     switch entry {
     case .termBegan(let next):
-      (maySkipNumbers, term) = (maySkipNumbers || next.rawValue > term.rawValue + 1, next)
+      maySkipNumbers = maySkipNumbers || next.rawValue > term.rawValue + 1
+      term = next
     case .jobSubmitted(let job): add(job)
     case .assigned(_, let first, let numbers):
       if first <= highest { reportViolation("attempt \(first) is given after \(highest)") }
@@ -130,7 +134,8 @@ package struct RecordAudit: Sendable {
     if let openDependency = firstOpenDependency(of: i) {
       reportViolation("\(name(of: i)) gets attempt \(attempt) before \(name(of: openDependency)) has ended")
     }
-    (tasks[i].attempt, tasks[i].state) = (attempt, .assigned)
+    tasks[i].attempt = attempt
+    tasks[i].state = .assigned
   }
 
   private func firstOpenDependency(of taskIndex: Int) -> Int? {
@@ -172,7 +177,8 @@ package struct RecordAudit: Sendable {
         "attempt \(attempt) of \(name(of: i)) is resumed; the task was \(tasks[i].state) with \(tasks[i].attempt)"
       )
     }
-    (tasks[i].attempt, tasks[i].state) = (attempt, .running)
+    tasks[i].attempt = attempt
+    tasks[i].state = .running
   }
 
   private mutating func endUnstarted(_ run: TaskRange, as state: TaskState) {

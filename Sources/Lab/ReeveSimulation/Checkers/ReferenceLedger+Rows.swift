@@ -107,7 +107,10 @@ extension ReferenceLedger {
       return shape
     }
 
-    mutating func requeue() { (state, wasRequeued) = (.queued, true) }
+    mutating func requeue() {
+      state = .queued
+      wasRequeued = true
+    }
 
     mutating func lose(_ attempt: AttemptID) {
       if state == .running { losses += 1 }

@@ -144,7 +144,8 @@ struct ReferenceLedger: Sendable {
     case .seriesBegan(let runs): beginSeries(tasks(in: runs))
     case .limitChanged(let change): apply(change)
     case .policySet(let policy):
-      (self.policy, hasPlainCriteria) = (policy, policy.criteria.terms == PriorityCriteria.plain.terms)
+      self.policy = policy
+      hasPlainCriteria = policy.criteria.terms == PriorityCriteria.plain.terms
     case .jobClosed(let number, let reason, let wall):
       lastWall = max(lastWall, wall)
       guard let id = parts[number]?.spec.id else { return }
@@ -214,7 +215,9 @@ struct ReferenceLedger: Sendable {
     if end.reason == .exitUnknown, tasks[i].template.onNodeLoss != .fail { tasks[i].losses += 1 }
     tasks[i].retries += 1
     if end.reason == .preempted { tasks[i].preemptions += 1 }
-    (tasks[i].state, tasks[i].missing, tasks[i].mayWait) = (.queued, .none, true)
+    tasks[i].state = .queued
+    tasks[i].missing = .none
+    tasks[i].mayWait = true
     guard end.reason == .inputChanged, !isReady(tasks[i]) else { return }
     tasks[i].state = .blocked
     updateUrgencies()
@@ -228,9 +231,12 @@ struct ReferenceLedger: Sendable {
 
   private mutating func add(_ job: SubmittedJob) {
     lastWall = max(lastWall, job.submitted)
-    let (spec, first, layout) = (job.spec, tasks.count + 1, TaskLayout(of: job.spec))
+    let spec = job.spec
+    let first = tasks.count + 1
+    let layout = TaskLayout(of: job.spec)
     let templates = job.templates
-    let (shapes, chains) = (templates.map { index(of: $0.shape) }, Self.chains(of: spec))
+    let shapes = templates.map { index(of: $0.shape) }
+    let chains = Self.chains(of: spec)
     let part = LedgerPart(spec: spec, layout: layout, firstTask: first)
     parts[job.number] = part
     jobs[spec.id, default: LedgerJob(parts: [], isOpen: spec.isOpen)].parts.append(part)

@@ -15,7 +15,8 @@ struct RemadeOutputs: Checker {
     case .durable(.repeatsCounted(let rows)):
       // The entry for a changed result only carries the counts of losses over into the readers' new series.
       return rows.compactMap { row in
-        let (number, series) = (row.task.index, ledger.tasks[row.task.index - 1].series)
+        let number = row.task.index
+        let series = ledger.tasks[row.task.index - 1].series
         guard row.value.losses > max(repeats(of: number, upTo: series - 1), repeats(of: number, upTo: series))
         else {
           repeatsByProducer[number] = (Int(row.value.losses), series)

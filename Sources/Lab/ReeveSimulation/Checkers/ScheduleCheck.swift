@@ -15,7 +15,8 @@ struct ScheduleCheck: Checker {
     var unrecordedJobs = 0
   }
 
-  private var (recorded, durable) = (History(), History())
+  private var recorded = History()
+  private var durable = History()
   /// The latest minute that the current turn has recorded.
   private var latest: Int64 = 0
 
@@ -53,14 +54,16 @@ struct ScheduleCheck: Checker {
       if !history.jobs.insert(run).inserted { return ["\(run) runs twice"] }
     case .scheduleChanged(.set(let schedule)) where history.next[interval(schedule.key)] == nil:
       let step = interval(schedule.key)
-      history.next[step] = (minute(schedule.settledUntil) / step + 1) * step
+      history.next[step] = (minute(schedule.handledUntil) / step + 1) * step
       history.active.insert(step)
     case .scheduleChanged(.paused(let key, false)): history.active.insert(interval(key))
     case .scheduleChanged(.paused(let key, true)), .scheduleChanged(.pausedByOperator(let key)),
       .scheduleChanged(.removed(let key)):
       history.active.remove(interval(key))
     case .scheduleChanged(.ran(let key, let run, _)):
-      let (step, first, last) = (interval(key), minute(run.times.lowerBound), minute(run.times.upperBound))
+      let step = interval(key)
+      let first = minute(run.times.lowerBound)
+      let last = minute(run.times.upperBound)
       let expected = history.next.updateValue(last + step, forKey: step) ?? 0
       if run.outcome == .submitted { history.unrecordedJobs -= Int((last - first) / step) + 1 }
       if first != expected || last % step != 0 || history.unrecordedJobs != 0 {

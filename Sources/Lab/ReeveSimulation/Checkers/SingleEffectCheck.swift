@@ -4,7 +4,8 @@
 struct SingleEffectCheck: Checker {
   static let invariant = "each acknowledged command took effect once"
 
-  private var (recordedCount, durableCount) = (0, 0)
+  private var recordedCount = 0
+  private var durableCount = 0
   /// The try that has changed the journal, with the position of its first entry.
   private var tries: [UInt64: (position: Int, result: Int)] = [:]
 

@@ -18,7 +18,8 @@ struct UsageSums: Checker {
     switch event {
     case .recorded: unsyncedEntries += 1
     case .durable(let entry):
-      (unsyncedEntries, hasChanged) = (unsyncedEntries - 1, true)
+      unsyncedEntries = unsyncedEntries - 1
+      hasChanged = true
       apply(entry, ledger)
     case .replayed(let state):
       unsyncedEntries = 0

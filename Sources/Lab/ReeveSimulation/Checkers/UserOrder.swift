@@ -44,7 +44,9 @@ struct UserOrder: Checker {
     }
     switch event {
     case .assignedWithoutReservations(let first): unreservedAttempts.insert(first)
-    case .crashed: (unreservedAttempts, history) = ([], [])
+    case .crashed:
+      unreservedAttempts = []
+      history = []
     case .durable(.assigned(_, let first, let tasks)):
       let index = tasks[0].index - 1
       defer { servedAccount = ledger.tasks[index].account }
@@ -60,7 +62,9 @@ struct UserOrder: Checker {
 
   private func uses(in ledger: ReferenceLedger) -> [String: Use] {
     // The tasks of a part are adjacent and have one account. A look-up for each would dominate the simulation.
-    var (uses, account, use) = ([String: Use](), "", Use())
+    var uses = [String: Use]()
+    var account = ""
+    var use = Use()
     var previous: Int?
     for i in ledger.tasks.indices where ledger.tasks[i].state.hasAttempt || ledger.tasks[i].state == .queued {
       if previous.map({ ledger.tasks[$0].part }) != ledger.tasks[i].part {

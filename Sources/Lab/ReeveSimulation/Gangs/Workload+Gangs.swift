@@ -40,10 +40,13 @@ extension Workload {
   mutating func addNarrowPool() {
     let resources = Resources(cpuMillis: 50, memory: 1 << 30)
     var pool = MachinePool(name: Self.narrowPool, provider: "/cloud", resources: resources)
-    (pool.machinesMax, pool.idle, pool.keepOutputs) = (1, .zero, .zero)
+    pool.machinesMax = 1
+    pool.idle = .zero
+    pool.keepOutputs = .zero
     pool.attributes = [TaskTemplate.Variable(name: Self.narrowPool, value: "yes")]
     var template = TaskTemplate(command: ["work"], resources: resources)
-    (template.nodes, template.constraints) = (3, [AttributeConstraint(Self.narrowPool, in: ["yes"])])
+    template.nodes = 3
+    template.constraints = [AttributeConstraint(Self.narrowPool, in: ["yes"])]
     var job = JobSpec(id: JobID("too-wide"), user: Self.gangUser)
     job.append(template, behaviours(1))
     let start = Instant(microseconds: 0)
@@ -65,15 +68,15 @@ extension Workload {
 
   /// Tasks that run up to their limits, a gang that needs their nodes, and later tasks that would delay it.
   mutating func plannedJobs() -> (filler: JobSpec, blocked: [JobSpec]) {
-    var (filler, later) = (
-      JobSpec(id: JobID("filler"), user: "filler"), JobSpec(id: JobID("later"), user: "later")
-    )
+    var filler = JobSpec(id: JobID("filler"), user: "filler")
+    var later = JobSpec(id: JobID("later"), user: "later")
     for node in nodes {
       var template = part(random.within(1...2), of: node, priority: 5)
       template.constraints = [AttributeConstraint("node", in: [node.name])]
       template.timeLimit = random.span(.seconds(2), .seconds(8))
       filler.append(template, [.endless])
-      (template.priority, template.constraints) = (4, [])
+      template.priority = 4
+      template.constraints = []
       template.timeLimit = random.pick([nil, .seconds(1), .seconds(3), .seconds(20)])
       later.append(template, [Behaviour(milliseconds: 14_000, status: 0)])
     }

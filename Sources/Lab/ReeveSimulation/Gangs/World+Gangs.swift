@@ -88,10 +88,15 @@ extension TaskEnd {
   mutating func apply(_ reaction: PeerReaction) {
     detail = Detail()
     switch reaction {
-    case .follows: (reason, status) = (.none, 0)
-    case .fails: (reason, status) = (.exitCode, SimulatedGang.brokenStatus)
+    case .follows:
+      reason = .none
+      status = 0
+    case .fails:
+      reason = .exitCode
+      status = SimulatedGang.brokenStatus
     case .disconnects:
-      (reason, status) = (.nodeLost, 0)
+      reason = .nodeLost
+      status = 0
       detail?.isDisconnected = true
     }
   }

@@ -24,7 +24,8 @@ struct IdleNodeCheck: Sendable {
     _ tally: inout CoverageTally,
     explain: (Int) -> Explanation?
   ) -> String? {
-    let (earlierFits, waiting) = (fits, cluster.waitingTasks)
+    let earlierFits = fits
+    let waiting = cluster.waitingTasks
     let shapes = waiting.map { cluster.ledger.tasks[$0].shape }
     fits = [:]
     for (task, shape) in zip(waiting, shapes) {
@@ -51,13 +52,15 @@ struct IdleNodeCheck: Sendable {
           node.fits($0, beside: [])
             && ($0.isGang ? cluster.mayBlockGangs : !node.fits($0, beside: node.processes))
         }
-      var (reason, subject) = (explanation.code, cluster.ledger.tasks[task])
+      var reason = explanation.code
+      var subject = cluster.ledger.tasks[task]
       if reason == .behindOthers,
         let reader = cluster.readers(above: subject.priority, fitting: node).first(where: {
           explain($0)?.code == .localityWait
         })
       {
-        (reason, subject) = (.localityWait, cluster.ledger.tasks[reader])
+        reason = .localityWait
+        subject = cluster.ledger.tasks[reader]
       }
       if let mark = confirm(
         reason,

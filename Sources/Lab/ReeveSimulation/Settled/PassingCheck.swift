@@ -69,7 +69,8 @@ struct PassingCheck: Sendable {
       } : []
     task.isBesideEndless = task.isBesideEndless || !endless.isEmpty
     if task.wasPassed, endless.allSatisfy({ $0.startedAt + Self.waitLimit < cluster.now }) {
-      (task.turnovers, task.wasPassed) = (task.turnovers + 1, false)
+      task.turnovers = task.turnovers + 1
+      task.wasPassed = false
     }
     task.remaining = Set(processes.filter { !$0.isEndless }.map(\.spawn.attempt))
     watched = task

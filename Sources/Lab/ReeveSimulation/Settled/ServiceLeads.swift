@@ -25,9 +25,11 @@ struct ServiceLeads: Sendable {
     let seconds = (now - (countedUntil ?? now)).seconds
     countedUntil = now
     guard seconds > 0 else { return }
-    var (assigned, started) = (sums.mapValues { _ in ResourceSet.zero }, [Account: ResourceSet]())
+    var assigned = sums.mapValues { _ in ResourceSet.zero }
+    var started = [Account: ResourceSet]()
     for i in ledger.tasks.indices where ledger.tasks[i].state.hasAttempt {
-      let (user, amounts) = (ledger.account(at: i), ledger.tasks[i].assignedAmounts)
+      let user = ledger.account(at: i)
+      let amounts = ledger.tasks[i].assignedAmounts
       assigned[user, default: .zero] += amounts
       if ledger.tasks[i].state == .running { started[user, default: .zero] += amounts }
     }

@@ -85,7 +85,8 @@ struct SettledNode {
     else {
       return false
     }
-    let (request, others) = (shape.placement, otherProcesses.map { $0.spawn.template.placement })
+    let request = shape.placement
+    let others = otherProcesses.map { $0.spawn.template.placement }
     return !others.contains { $0.isExclusive || request.isExclusive }
       && (request.antiAffinity.isEmpty || !others.contains { $0.antiAffinity == request.antiAffinity })
       && request.units.allSatisfy { unit in

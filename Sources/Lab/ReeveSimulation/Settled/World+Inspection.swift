@@ -18,7 +18,8 @@ extension World {
   mutating func inspect() {
     queue.schedule(.inspection, at: now + Self.inspectionInterval)
     guard let cluster = settledCluster else {
-      (scheduling.idleNodes, scheduling.gangs) = (IdleNodeCheck(), GangProgressCheck())
+      scheduling.idleNodes = IdleNodeCheck()
+      scheduling.gangs = GangProgressCheck()
       return noteCommand()
     }
     let time = clock(of: .master)

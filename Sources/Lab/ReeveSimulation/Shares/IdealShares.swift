@@ -22,7 +22,9 @@ package enum IdealShares {
 
   /// Progressive filling: each user grows at a constant rate until a resource that it needs runs out.
   private static func fill(_ capacity: Fractions, at rates: [Fractions]) -> [Fractions] {
-    var (free, rates, held) = (capacity, rates, rates.map { _ in Fractions.zero })
+    var free = capacity
+    var rates = rates
+    var held = rates.map { _ in Fractions.zero }
     while true {
       let sum = rates.reduce(Fractions.zero, +)
       let times = free / sum

@@ -12,7 +12,8 @@ package struct ShareCell: Sendable {
     var timeLimits: [TimeSpan] = []
 
     init(_ name: String, cpus: Int64 = 1, memoryGiB: Int64 = 1, gpus: Int64 = 0, nodes: Int = 1) {
-      (self.name, self.nodes) = (name, nodes)
+      self.name = name
+      self.nodes = nodes
       perNode = ResourceSet(
         Resources(cpuMillis: cpus * 1_000, memory: memoryGiB << 30),
         .gpus(millis: gpus * 1_000)
@@ -88,7 +89,8 @@ package struct ShareCell: Sendable {
     seconds: Int64 = 100,
     turnovers: Int64? = nil
   ) {
-    (self.requests, self.traits) = (requests, traits)
+    self.requests = requests
+    self.traits = traits
     users = (0..<userCount).map { i in
       let hasJob = !traits.contains(.frameworks) && (i.isMultiple(of: 2) || !traits.contains(.mixed))
       return User(

@@ -49,13 +49,15 @@ package struct ShareMatrix: Sendable {
   private static func columns(of result: ShareResult) -> [String] {
     func percent(_ share: Double) -> String { Amounts.decimal(100 * share, whole: true) }
     func tenths(_ value: Double) -> String { Amounts.decimal(value, whole: false) }
-    let (cell, groups) = (result.cell, result.cell.groups)
+    let cell = result.cell
+    let groups = result.cell.groups
     let shares = groups.map { group in
       if cell.traits.contains(.log) {
         return "\(percent(result.shares.sum(at: group)))/\(percent(result.idealShares.sum(at: group)))"
       }
       let shares = group.map { result.shares[$0] }
-      let (least, most) = (percent(shares.min() ?? 0), percent(shares.max() ?? 0))
+      let least = percent(shares.min() ?? 0)
+      let most = percent(shares.max() ?? 0)
       return "\(least)\(least == most ? "" : "-" + most)/\(percent(result.idealShares[group[0]]))"
     }
     let waits = groups.map { Amounts.decimal($0.map { result.longestWaits[$0] }.max() ?? 0, whole: true) }

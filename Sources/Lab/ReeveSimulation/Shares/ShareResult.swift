@@ -20,7 +20,8 @@ package struct ShareResult: Sendable {
   package let lostWork: Double
 
   package init(of cell: ShareCell, on cluster: VirtualCluster) {
-    let (period, total) = (cell.period, cell.nodes.total)
+    let period = cell.period
+    let total = cell.nodes.total
     let needs = cell.users.map { Self.fractions($0.request.perNode * $0.request.nodes, of: total) }
     let ideal = IdealShares.divide(
       needs: needs,
@@ -32,9 +33,11 @@ package struct ShareResult: Sendable {
       attemptsByJob[$0.jobID, default: []] + attemptsByJob[$0.frameworkID, default: []]
     }
     let held = zip(needs, attempts).map { $0 * $1.mean(during: period) { _ in 1 } }
-    let (use, idealUse) = (held.reduce(.zero, +), ideal.reduce(.zero, +))
+    let use = held.reduce(.zero, +)
+    let idealUse = ideal.reduce(.zero, +)
     self.cell = cell
-    (shares, idealShares) = (held.map { $0.max() }, ideal.map { $0.max() })
+    shares = held.map { $0.max() }
+    idealShares = ideal.map { $0.max() }
     largestGap = Self.largestGap(of: zip(shares, idealShares).map { $0 - $1 }, in: cell)
     longestWaits = attempts.map { Self.longestWait(between: $0, during: period) }
     cpuUse = (use.x, idealUse.x)

@@ -16,7 +16,10 @@ package struct NodeBlueprint: Hashable, Sendable {
     attributes: [TaskTemplate.Variable] = [],
     rack: Int = 0
   ) {
-    (self.resources, self.units, self.attributes, self.rack) = (resources, units, attributes, rack)
+    self.resources = resources
+    self.units = units
+    self.attributes = attributes
+    self.rack = rack
   }
 
   /// Creates a node with 4 GiB of memory per CPU.

@@ -147,7 +147,8 @@ package final class VirtualCluster {
 
   private func runInstant(_ next: TimeSpan) {
     loop.advance(to: Self.origin + next)
-    var (starts, idlePasses) = (attempts.count, 0)
+    var starts = attempts.count
+    var idlePasses = 0
     repeat {
       idlePasses = starts == attempts.count ? idlePasses + 1 : 0
       starts = attempts.count

@@ -16,7 +16,8 @@ package struct ForecastAccuracy: Sendable {
     cluster.run(until: .microseconds(cell.period.lowerBound.microseconds - 1_000_000))
     cluster.withdrawDemands()
     cluster.run(until: cell.period.lowerBound)
-    var (snapshot, earlier) = (cluster.snapshot, cluster.attempts.count)
+    var snapshot = cluster.snapshot
+    var earlier = cluster.attempts.count
     cluster.run(until: cell.period.upperBound)
     for attempt in cluster.attempts where attempt.spawn.runsCommand {
       snapshot.knownRunTimes[attempt.spawn.task] = attempt.runTime

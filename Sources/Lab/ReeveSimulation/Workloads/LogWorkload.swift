@@ -26,7 +26,10 @@ package struct LogWorkload: MeasuredWorkload {
         hint: "use a number of nodes that divides the CPUs"
       )
     }
-    (trace, self.cores, self.nodes, self.memory) = (log, cores, nodes, memory)
+    trace = log
+    self.cores = cores
+    self.nodes = nodes
+    self.memory = memory
     trace.jobs = log.jobs.filter { $0.cores <= perCore(of: $0).count(in: node.resources) * nodes }
     trace.dropped[.tooLarge] = log.jobs.count - trace.jobs.count
     guard !trace.jobs.isEmpty else {

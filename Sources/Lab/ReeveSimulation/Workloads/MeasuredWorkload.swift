@@ -24,8 +24,12 @@ package struct WorkloadResult: Sendable {
     countsGPUs: Bool = false,
     figures: [(name: String, value: Double)]
   ) {
-    (self.figures, self.waits, self.countsGPUs) = (figures, waits, countsGPUs)
-    (duration, attempts, total) = (cluster.now, cluster.attempts, cluster.nodes.total)
+    self.figures = figures
+    self.waits = waits
+    self.countsGPUs = countsGPUs
+    duration = cluster.now
+    attempts = cluster.attempts
+    total = cluster.nodes.total
   }
 
   /// The figure with this name. Not a number: there is no such figure.

@@ -22,7 +22,10 @@ package struct PodWorkload: MeasuredWorkload {
   private static let arrivalsMax = 200_000
   private static let gpu = CustomResourceAmount.gpuName
 
-  package init(_ pods: [TaskTemplate], on nodes: [NodeBlueprint]) { (self.pods, self.nodes) = (pods, nodes) }
+  package init(_ pods: [TaskTemplate], on nodes: [NodeBlueprint]) {
+    self.pods = pods
+    self.nodes = nodes
+  }
 
   package func run(racks: Int, policy: PolicySetting) throws(Refusal) -> WorkloadResult {
     let arrivals = try arrivals()
@@ -32,7 +35,8 @@ package struct PodWorkload: MeasuredWorkload {
       cluster.run(for: Self.arrivalInterval)
     }
     cluster.run(for: Self.settleTime)
-    let (running, total) = (cluster.running, nodes.total)
+    let running = cluster.running
+    let total = nodes.total
     let usedResources = running.reduce(ResourceSet.zero) { $0 + $1.amounts }
     return WorkloadResult(
       cluster,
@@ -56,7 +60,8 @@ package struct PodWorkload: MeasuredWorkload {
     guard missingAmount > 0 else {
       throw Refusal(.invalid, field: "inventory", "the nodes have 0 GPUs", hint: "add nodes with GPUs")
     }
-    var (arrivals, leftoverTemplates): ([TaskTemplate], [TaskTemplate]) = ([], [])
+    var arrivals: [TaskTemplate] = []
+    var leftoverTemplates: [TaskTemplate] = []
     while missingAmount > 0 {
       if leftoverTemplates.isEmpty { leftoverTemplates = pods.shuffled(using: &chance) }
       guard arrivals.count < Self.arrivalsMax, var pod = leftoverTemplates.popLast() else {

@@ -12,7 +12,8 @@ extension VirtualCluster {
   }
 
   package func startTiming(by clock: @escaping () -> Duration) {
-    (loop.clock, loop.masterTime) = (clock, .zero)
+    loop.clock = clock
+    loop.masterTime = .zero
   }
 
   /// Calls `body` after each timed turn of the master, with its time, its effects and the rounds so far.

@@ -55,7 +55,8 @@ extension JobTrace {
   /// half of the machine never run at the same time.
   package func lowerBound(cores: Int) -> Double {
     var earliestPossibleEnd = jobs.map { $0.submit.seconds + $0.run.seconds }.max() ?? 0
-    var (work, wide) = (0.0, 0.0)
+    var work = 0.0
+    var wide = 0.0
     let jobsNewestFirst = jobs.sorted { $0.submit > $1.submit }
     for (i, job) in jobsNewestFirst.enumerated() {
       work += job.run.seconds * Double(job.cores)

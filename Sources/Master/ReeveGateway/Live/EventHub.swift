@@ -41,7 +41,10 @@ package final class EventHub: Sendable {
       at time: WallTime,
       convert: Convert
     ) {
-      (self.content, self.topic, self.serial, self.time) = (content, topic, serial, time)
+      self.content = content
+      self.topic = topic
+      self.serial = serial
+      self.time = time
       response = PublicResponse(convert(content, topic, time))
     }
   }

@@ -21,7 +21,8 @@ extension APISchema {
 
   /// Counts the opening braces outside of strings.
   private static func objectCount(in json: [UInt8]) -> Int {
-    var (isInString, isEscaped) = (false, false)
+    var isInString = false
+    var isEscaped = false
     return json.count { byte in
       if byte == UInt8(ascii: "\""), !isEscaped { isInString.toggle() }
       isEscaped = byte == UInt8(ascii: "\\") && !isEscaped
@@ -40,7 +41,8 @@ extension APISchema {
     guard json.kind(node) == .object else { throw invalid(json, node, at: path, hint: "use an object") }
     var seenFields: [FieldSchema] = []
     for (key, value) in json.children(of: node) {
-      let (name, prefix) = (json.string(key), path.isEmpty ? "" : "\(path).")
+      let name = json.string(key)
+      let prefix = path.isEmpty ? "" : "\(path)."
       guard let field = type.field(named: name) else {
         throw Refusal(
           .unknownKey,

@@ -16,10 +16,18 @@ struct HTTPRoute: Sendable {
   /// `nil`: the rule is empty.
   init?(_ rule: Reeve_Api_V1_HttpRule) {
     switch rule.pattern {
-    case .get(let template): (method, path) = (.get, template)
-    case .post(let template): (method, path) = (.post, template)
-    case .patch(let template): (method, path) = (.patch, template)
-    case .delete(let template): (method, path) = (.delete, template)
+    case .get(let template):
+      method = .get
+      path = template
+    case .post(let template):
+      method = .post
+      path = template
+    case .patch(let template):
+      method = .patch
+      path = template
+    case .delete(let template):
+      method = .delete
+      path = template
     case nil: return nil
     }
     body = rule.body

@@ -28,7 +28,9 @@ struct OpenAPIDescription {
   var value: Value {
     get throws {
       var paths: [String: [Field]] = [:]
-      var (tags, roots, events) = ([Value](), [Reeve_Api_V1_ApiError.protoMessageName], Set<String>())
+      var tags = [Value]()
+      var roots = [Reeve_Api_V1_ApiError.protoMessageName]
+      var events = Set<String>()
       for service in schema.services {
         let count = roots.count
         for method in service.methods {
@@ -134,7 +136,8 @@ struct OpenAPIDescription {
 
   /// Describes the given messages and enums, and all that they contain.
   private func models(reachedFrom roots: [String]) -> [Field] {
-    var (pending, models) = (roots, [String: Value]())
+    var pending = roots
+    var models = [String: Value]()
     while let name = pending.popLast() {
       guard models[name] == nil, Self.standardTypes[name] == nil else { continue }
       if let type = schema.enums[name] {

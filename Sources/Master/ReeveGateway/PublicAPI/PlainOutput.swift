@@ -13,7 +13,10 @@ package struct PlainOutput: Sendable {
   package mutating func text(of message: Reeve_Api_V1_StreamLogsResponse) -> [UInt8] {
     guard message.warning.isEmpty else { return Self.remark(message.warning) }
     guard !message.data.isEmpty else { return [] }
-    if message.attemptID != attempt { (attempt, offsetsByStream) = (message.attemptID, [:]) }
+    if message.attemptID != attempt {
+      attempt = message.attemptID
+      offsetsByStream = [:]
+    }
     let gap = message.offset - offsetsByStream[message.stream, default: 0]
     offsetsByStream[message.stream] = message.offset + Int64(message.data.count)
     return (gap > 0 ? Self.remark("\(Amounts.size(gap)) of output omitted") : []) + Array(message.data)

@@ -11,8 +11,10 @@ package final class PublicResponse: Sendable {
   /// Keys of maps are sorted, so that an unchanged resource keeps its ETag.
   func encoded(as format: BodyFormat) throws -> [UInt8] {
     if let bytes = encodings.withLock({ $0[format] }) { return bytes }
-    var (json, binary) = (JSONEncodingOptions(), BinaryEncodingOptions())
-    (json.useDeterministicOrdering, binary.useDeterministicOrdering) = (true, true)
+    var json = JSONEncodingOptions()
+    var binary = BinaryEncodingOptions()
+    json.useDeterministicOrdering = true
+    binary.useDeterministicOrdering = true
     let bytes: [UInt8] =
       try format == .json ? message.jsonUTF8Bytes(options: json) : message.serializedBytes(options: binary)
     encodings.withLock { $0[format] = bytes }

@@ -22,7 +22,9 @@ package struct PublicHandler: Sendable {
   let run: Run
 
   package init(action: AccessAction, requestType: any Message.Type, run: @escaping Run) {
-    (self.action, self.requestType, self.run) = (action, requestType, run)
+    self.action = action
+    self.requestType = requestType
+    self.run = run
   }
 }
 
@@ -86,7 +88,8 @@ struct PublicRoutes: RouterMiddleware {
       )
     }
     return try await admission.respond {
-      let (result, format) = (LatestValue<[UInt8]>(), BodyFormat(answering: request))
+      let result = LatestValue<[UInt8]>()
+      let format = BodyFormat(answering: request)
       try await run {
         result.value = try $0.first?.encoded(as: format)
         return {}
@@ -119,7 +122,8 @@ struct PublicRoutes: RouterMiddleware {
     -> [UInt8]
   {
     let binding = RequestBinding(schema: .shared, route: match.route, type: match.handler.requestType)
-    let (path, query) = (match.values, try Self.query(of: request))
+    let path = match.values
+    let query = try Self.query(of: request)
     let isChunked = request.headers[.transferEncoding] != nil
     let length = isChunked ? Int.max : request.headers[.contentLength].flatMap { Int($0) } ?? 0
     let format = BodyFormat(of: request) ?? .json

@@ -107,7 +107,8 @@ struct RequestBinding: Sendable {
   private func bind(_ query: [(name: String, value: String)]) throws(Refusal) -> [UInt8] {
     guard !query.isEmpty else { return [] }
     let validFields = queryFields
-    var (request, seenPaths) = ([UInt8](), Set<[String]>())
+    var request = [UInt8]()
+    var seenPaths = Set<[String]>()
     for (name, value) in query {
       // The entry of a map is written as `labels[team]=blue`.
       let base = name.prefix { $0 != "[" }

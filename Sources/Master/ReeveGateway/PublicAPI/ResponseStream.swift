@@ -55,7 +55,8 @@ final class ResponseStream: Sendable {
   private let output = Mutex(PlainOutput())
 
   init(_ request: Request, _ admission: Admission, of method: MethodSchema) {
-    (self.request, self.admission) = (request, admission)
+    self.request = request
+    self.admission = admission
     let accepted = request.headers[.accept] ?? ""
     // A link can't set `Accept`. Some clients of JSON name plain text as their second choice.
     let prefersText =
@@ -136,7 +137,9 @@ final class ResponseStream: Sendable {
   }
 
   @concurrent private func write(to writer: inout any ResponseBodyWriter) async throws {
-    var (next, iterator, count) = (firstPart.withLock { $0.take() }, parts.makeAsyncIterator(), 0)
+    var next = firstPart.withLock { $0.take() }
+    var iterator = parts.makeAsyncIterator()
+    var count = 0
     var buffer = ByteBuffer(string: framing == .list ? "[\n" : "")
     while var part = next {
       do { try admission.checkLogin() } catch { part = .end(APIFailure(error)) }
@@ -156,13 +159,16 @@ final class ResponseStream: Sendable {
       if case .end = part { return }
       withExtendedLifetime(part) {}
       // A quiet stream keeps nothing of its last message.
-      (buffer, part, next) = (ByteBuffer(), .heartbeat, nil)
+      buffer = ByteBuffer()
+      part = .heartbeat
+      next = nil
       next = await iterator.next()
     }
   }
 
   private func addItems(of part: Part, to buffer: inout ByteBuffer) {
-    let (resultField, errorField) = (1, 2)
+    let resultField = 1
+    let errorField = 2
     func add(_ message: [UInt8], as field: Int) {
       let header = WireField.header(field, length: message.count)
       buffer.writeBytes(WireField.encode(varint: header.count + message.count) + header)

@@ -1,5 +1,7 @@
 /// A field in protobuf's binary encoding.
 struct WireField {
+  /// The low bits of a tag have the wire type.
+  static let typeMask: UInt64 = 0b111
   static let varint: UInt64 = 0
   static let fixed64: UInt64 = 1
   static let delimited: UInt64 = 2
@@ -27,7 +29,7 @@ struct WireFields: Sequence, IteratorProtocol {
   mutating func next() -> WireField? {
     guard let tag = varint() else { return nil }
     let length: Int
-    switch tag & 7 {
+    switch tag & WireField.typeMask {
     case WireField.varint: length = unread.prefix { $0 >= 0x80 }.count + 1
     case WireField.fixed64: length = 8
     case WireField.fixed32: length = 4
@@ -36,11 +38,16 @@ struct WireFields: Sequence, IteratorProtocol {
     default: length = 0
     }
     defer { unread = unread.dropFirst(length) }
-    return WireField(number: Int(clamping: tag >> 3), wireType: tag & 7, payload: unread.prefix(length))
+    return WireField(
+      number: Int(clamping: tag >> 3),
+      wireType: tag & WireField.typeMask,
+      payload: unread.prefix(length)
+    )
   }
 
   mutating func varint() -> UInt64? {
-    var (value, shift) = (UInt64(0), 0)
+    var value = UInt64(0)
+    var shift = 0
     while let byte = unread.popFirst() {
       value |= UInt64(byte & 0x7f) << shift
       if byte < 0x80 { return value }

@@ -190,7 +190,8 @@ final class ArchiveFile: Sendable {
 
   private func rebuild(_ fill: (SQLiteDatabase, SQLiteDatabase) throws -> Void) throws {
     try writer.withLock { writer in
-      let (next, kept) = (folder + ".next", "\(folder).damaged-\(WallTime.machine.microseconds)")
+      let next = folder + ".next"
+      let kept = "\(folder).damaged-\(WallTime.machine.microseconds)"
       try? FileManager.default.removeItem(atPath: next)
       defer { try? FileManager.default.removeItem(atPath: next) }
       let rebuilt = ArchiveFile(folder: next)

@@ -17,7 +17,8 @@ struct HistoryCopy: Sendable {
   private static let pieceBytes = 1 << 20
 
   init(into files: MasterFiles) throws {
-    (history, archive) = (files.history, files.archive)
+    history = files.history
+    archive = files.archive
     // This creates the folder if it is missing.
     try archive.flush()
     incoming = try TemporaryArchive(in: archive.file.folder)
@@ -180,7 +181,8 @@ struct HistoryService: Reeve_V1_History.SimpleServiceProtocol {
     defer { if let folder { try? FileManager.default.removeItem(atPath: folder) } }
     try HistoryCopy.send(runtime.history, file, through: folder ?? file.folder) { kind, payload in
       var piece = Reeve_V1_HistoryPiece()
-      (piece.kind, piece.payload) = (UInt32(kind.rawValue), Data(payload))
+      piece.kind = UInt32(kind.rawValue)
+      piece.payload = Data(payload)
       try ReservedThreads.wait { [piece] in try await response.write(piece) }
     }
   }

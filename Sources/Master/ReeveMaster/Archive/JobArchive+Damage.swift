@@ -89,7 +89,9 @@ extension JobArchive {
       ranges.formUnion(described.tasks)
     }
     _ = try old.scan("first_task, job, frame, frame_with_files", of: "results") { row in
-      let (keys, short, whole) = ((0...2).map { Value(row.integer($0)) }, row.blob(3), row.blob(4))
+      let keys = (0...2).map { Value(row.integer($0)) }
+      let short = row.blob(3)
+      let whole = row.blob(4)
       let isIntact = (whole.isEmpty ? [short] : [short, whole]).allSatisfy {
         (try? payload(of: $0, job: row.integer(2), codec: codec)) != nil
       }
@@ -123,17 +125,20 @@ extension SQLiteDatabase {
   fileprivate func scan(_ columns: String, of table: String, _ body: (Row) throws -> Void) throws -> Bool {
     /// Returns the last ID, and whether the rows have ended without damage.
     func read(_ condition: String, _ values: [Value]) throws -> (last: Int64, hasEnded: Bool) {
-      var (last, isInBody) = (Int64(0), false)
+      var last = Int64(0)
+      var isInBody = false
       do {
         _ = try rows("SELECT rowid, \(columns) FROM \(table) NOT INDEXED WHERE \(condition)", values) { row in
           isInBody = true
           try body(row)
-          (last, isInBody) = (row.integer(0), false)
+          last = row.integer(0)
+          isInBody = false
         }
       } catch  where !isInBody { return (last, false) }
       return (last, true)
     }
-    var (reached, gap) = (Int64(0), Int64(0))
+    var reached = Int64(0)
+    var gap = Int64(0)
     while max(reached, gap) < .max / 4 {
       let start = Value(reached + gap)
       _ = try read("rowid > ? AND rowid <= ? ORDER BY rowid DESC", [Value(reached), start])

@@ -12,7 +12,8 @@ extension JobArchive {
 
   /// The jobs that match any key, by ascending number, and whether no others can exist.
   func jobs(matching keys: [ArchiveKey]) throws(Refusal) -> (jobs: [ArchivedJob], isComplete: Bool) {
-    let (forgotten, isDamaged) = (forgotten, file.isDamaged)
+    let forgotten = forgotten
+    let isDamaged = file.isDamaged
     return try read { database in
       try database.run("BEGIN")
       defer { try? database.run("COMMIT") }
@@ -21,7 +22,8 @@ extension JobArchive {
       let numbers = Set(try keys.flatMap { try Self.numbers(matching: $0, after: outdated, in: database) })
       // The core asks by number for the relatives of a job, which can't be read apart.
       let isBounded = keys.contains { if case .number = $0 { false } else { true } }
-      var (jobs, bytes) = ([ArchivedJob](), 0)
+      var jobs = [ArchivedJob]()
+      var bytes = 0
       for number in numbers.sorted() where number > outdated && !forgotten.contains(number) {
         guard bytes < Self.lookUpBytesMax || !isBounded else {
           let problem = "the request names more than \(Self.lookUpBytesMax >> 20)MiB of archived jobs"

@@ -30,9 +30,8 @@ extension JobArchive {
     let forgotten = forgotten.map { " \($0) " }.joined()
     return try read { database in
       // Numbers follow the order of submission, so a period is a range of numbers.
-      let (since, until) = (
-        Value(filter.period.lowerBound.microseconds), Value(filter.period.upperBound.microseconds)
-      )
+      let since = Value(filter.period.lowerBound.microseconds)
+      let until = Value(filter.period.upperBound.microseconds)
       let oldest = try database.integer(
         "SELECT number FROM jobs WHERE head = 0 AND submitted >= ? ORDER BY submitted, number LIMIT 1",
         [since]

@@ -17,7 +17,8 @@ extension JobArchive {
     guard row.progress.counts.total <= summaryTasksMax, !row.job.isAddition,
       row.job.parts[0].archivedAdditions.isEmpty
     else { return [] }
-    var (query, message) = (SpanQuery(), Reeve_Api_V1_StreamRecordsResponse())
+    var query = SpanQuery()
+    var message = Reeve_Api_V1_StreamRecordsResponse()
     query.since = WallTime.none
     let page = ArchivedSpans(row.job).page(for: query)
     message.records = try .init(page.spans, history: history)

@@ -87,7 +87,8 @@ final class JobArchive: Sendable {
     let blocks: [(Range<UInt64>, [TaskEnd])] = try read { database in
       try database.rows("SELECT first_task, next_task, job, \(frame) \(Self.nextBlock)", [Value(task)]) {
         row in
-        let (first, next) = (UInt64(clamping: row.integer(0)), UInt64(clamping: row.integer(1)))
+        let first = UInt64(clamping: row.integer(0))
+        let next = UInt64(clamping: row.integer(1))
         guard first <= task else { return (task..<first, []) }
         return (
           first..<max(first, next), try decodeResults(Self.payload(of: row.blob(3), job: row.integer(2)))
@@ -171,9 +172,8 @@ final class JobArchive: Sendable {
   {
     var job = row.progress
     if !row.job.parts[0].job.spec.files.isDeleted { job.keptUntil = job.ended }
-    let (number, progress): (Value, [UInt8]) = (
-      Value(row.job.number.rawValue), try Reeve_Api_V1_Job(job).serializedBytes()
-    )
+    let number: Value = Value(row.job.number.rawValue)
+    let progress: [UInt8] = try Reeve_Api_V1_Job(job).serializedBytes()
     // A search for the unsuccessful tasks of a job must find skipped ones, too.
     let state = row.job.isAddition && job.counts[.skipped] > 0 ? "cancelled" : job.shown
     let last = row.job.parts[row.job.parts.count - 1]

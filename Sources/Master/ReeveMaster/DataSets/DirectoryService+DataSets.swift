@@ -110,7 +110,8 @@ extension Reeve_V1_ResolveSharedReply {
 
   fileprivate init(_ state: State, _ problem: String = "") {
     self.init()
-    (self.state, self.problem) = (state, problem)
+    self.state = state
+    self.problem = problem
   }
 
   fileprivate init(_ fault: DataSetSurvey.Fault, reading input: DataName) {

@@ -62,7 +62,8 @@ extension MasterRuntime {
       let batch = Array(sharers[start...].prefix(DataSetCalls.callsMax))
       let results = await callDataSets(on: batch) { client, node, options in
         var request = Reeve_V1_ListSharedRequest()
-        (request.input, request.hashing) = (input.description, hashing)
+        request.input = input.description
+        request.hashing = hashing
         request.user = user
         request.directories = node.inventory?.directories(for: input).map(\.path) ?? []
         return try await client.list(request, options: options)

@@ -27,7 +27,8 @@ extension UserCall {
         set,
         zip(nodes, results).compactMap { node, result in result.reply.map { (node, $0) } }
       )
-      (dataSet.name, dataSet.nodeCount) = (set, Int32(nodes.count))
+      dataSet.name = set
+      dataSet.nodeCount = Int32(nodes.count)
       dataSet.state =
         zip(nodes, results).map { Reeve_Api_V1_DataCopy($0, $1, of: set).state }.max {
           $0.rawValue < $1.rawValue
@@ -92,7 +93,8 @@ extension UserCall {
     _ = try await perform(.acceptDataSet(request.dataSet, node: request.node))
     let nodes = await runtime.sharingNodes()[request.dataSet]?.filter { $0.name == request.node } ?? []
     var rescan = Reeve_V1_ReadDataSetIndexRequest()
-    (rescan.set, rescan.rescan) = (request.dataSet, true)
+    rescan.set = request.dataSet
+    rescan.rescan = true
     // If this fails, the node repeats its report by itself, only later.
     _ = await runtime.callDataSets(on: nodes) { [rescan] in try await $0.readIndex(rescan, options: $2) }
     return Reeve_Api_V1_AcceptDataResponse()
@@ -103,9 +105,9 @@ extension UserCall {
   {
     await runtime.callDataSets(on: nodes) { client, node, options in
       var request = Reeve_V1_ReadDataSetIndexRequest()
-      (request.set, request.firstPage, request.pageCount) = (
-        set, UInt32(pages.lowerBound), UInt32(pages.count)
-      )
+      request.set = set
+      request.firstPage = UInt32(pages.lowerBound)
+      request.pageCount = UInt32(pages.count)
       if pages.isEmpty { request.directories = node.inventory?.directories.map(\.path) ?? [] }
       return try await client.readIndex(request, options: options)
     }
@@ -119,14 +121,14 @@ extension UserCall {
       first,
       _ in first
     }
-    let (digests, allFiles) = (
-      distinct.keys.sorted(), indexes.reduce(Int64(0)) { $0.saturatingAdd($1.index.files) }
-    )
+    let digests = distinct.keys.sorted()
+    let allFiles = indexes.reduce(Int64(0)) { $0.saturatingAdd($1.index.files) }
     let pass = try await runtime.dataSetCalls.comparing.passUnlessCancelled()
     defer { pass.release() }
     var totals = Reeve_Api_V1_DataSet()
     if distinct.count == 1, let only = distinct.first?.value.index {
-      (totals.fileCount, totals.sizeBytes) = (only.files, only.bytes)
+      totals.fileCount = only.files
+      totals.sizeBytes = only.bytes
     } else if let known = runtime.dataSetCalls.comparisons[set], known.digests == digests {
       totals = known.totals
     } else {
@@ -158,14 +160,16 @@ extension UserCall {
 extension Reeve_Api_V1_DataSet {
   /// Counts the same pages of several nodes.
   fileprivate mutating func add(_ pages: [DataSetPage]) {
-    var (files, conflicts): ([UInt64: DataSetPage.Entry], Set<UInt64>) = ([:], [])
+    var files: [UInt64: DataSetPage.Entry] = [:]
+    var conflicts: Set<UInt64> = []
     for entry in pages.lazy.flatMap({ $0.entries }) {
       var known = files[entry.key] ?? entry
       if known.content == 0 { known.content = entry.content }
       if known.bytes != entry.bytes || entry.content != 0 && entry.content != known.content {
         conflicts.insert(entry.key)
       }
-      (known.bytes, known.kind) = (max(known.bytes, entry.bytes), entry.kind == .file ? .file : known.kind)
+      known.bytes = max(known.bytes, entry.bytes)
+      known.kind = entry.kind == .file ? .file : known.kind
       files[entry.key] = known
     }
     fileCount += Int64(files.count)
@@ -177,7 +181,9 @@ extension Reeve_Api_V1_DataSet {
 extension Reeve_Api_V1_DataCopy {
   fileprivate init(_ sharer: SharingNode, _ state: Reeve_Api_V1_DataState) {
     self.init()
-    (node, rack, self.state) = (sharer.name, sharer.rack, state)
+    node = sharer.name
+    rack = sharer.rack
+    self.state = state
   }
 
   fileprivate init(
@@ -187,7 +193,9 @@ extension Reeve_Api_V1_DataCopy {
   ) {
     let index = result.reply ?? .init()
     self.init(sharer, index.hashed ? .ready : index.scanned ? .hashing : .scanning)
-    (fileCount, sizeBytes, problem) = (index.files, index.bytes, result.reply?.problem ?? result.problem)
+    fileCount = index.files
+    sizeBytes = index.bytes
+    problem = result.reply?.problem ?? result.problem
     guard problem.isEmpty else {
       state = .unavailable
       return
@@ -205,7 +213,8 @@ extension Reeve_Api_V1_DataCopy {
       problem = "\(file.path) \(file.problem.isEmpty ? "differs" : file.problem)"
     }
     guard file.problem.isEmpty else { return }
-    (fileCount, sizeBytes) = (fileCount + 1, sizeBytes.saturatingAdd(file.size))
+    fileCount = fileCount + 1
+    sizeBytes = sizeBytes.saturatingAdd(file.size)
     if differs { conflictCount += 1 }
     if file.checksum == nil { state = .hashing }
   }

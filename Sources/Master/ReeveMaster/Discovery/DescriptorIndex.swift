@@ -27,7 +27,8 @@ struct DescriptorIndex: Sendable {
   /// The serialized descriptor of a file, followed by those of its direct and indirect imports.
   func fileWithImports(_ name: String) -> [Data]? {
     guard files[name] != nil else { return nil }
-    var (names, next) = ([name], 0)
+    var names = [name]
+    var next = 0
     while next < names.count {
       names += (files[names[next]]?.imports ?? []).filter { !names.contains($0) }
       next += 1

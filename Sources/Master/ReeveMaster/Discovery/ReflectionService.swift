@@ -33,7 +33,8 @@ struct ReflectionService: RegistrableRPCService {
         return StreamingServerResponse { writer in
           for try await request in requests.messages {
             var response = Response()
-            (response.validHost, response.originalRequest) = (request.host, request)
+            response.validHost = request.host
+            response.originalRequest = request
             response.answer = Self.answer(request, from: index)
             try await writer.write(response)
           }
@@ -56,17 +57,28 @@ struct ReflectionService: RegistrableRPCService {
     case .fileByFilename(let name): return files(name, for: "file \(name.quoted)")
     case .fileContainingSymbol(let name): return files(index.symbols[name], for: "symbol \(name.quoted)")
     case .fileContainingExtension(let extensionRequest):
-      let (type, number) = (extensionRequest.containingType, extensionRequest.extensionNumber)
+      let type = extensionRequest.containingType
+      let number = extensionRequest.extensionNumber
       return files(index.extensions[type]?[number], for: "extension \(number) of \(type.quoted)")
     case .allExtensionNumbersOfType(let type):
       guard index.symbols[type] != nil else { return failure(.notFound, "type \(type.quoted) not found") }
       let numbers = index.extensions[type, default: [:]].keys.sorted()
-      return .extensionNumbers(.with { ($0.type, $0.numbers) = (type, numbers) })
+      return .extensionNumbers(
+        .with {
+          $0.type = type
+          $0.numbers = numbers
+        }
+      )
     case nil: return failure(.invalidArgument, "the request has no question that this version knows")
     }
   }
 
   private static func failure(_ code: RPCError.Code, _ message: String) -> Response.OneOf_Answer {
-    .failure(.with { ($0.code, $0.message) = (Int32(code.rawValue), message) })
+    .failure(
+      .with {
+        $0.code = Int32(code.rawValue)
+        $0.message = message
+      }
+    )
   }
 }

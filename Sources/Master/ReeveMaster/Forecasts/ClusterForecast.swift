@@ -31,7 +31,8 @@ struct ClusterForecast: Sendable {
       return (forecaster.result(), forecaster.followsLimits)
     }
     let first = try run(.likely)
-    (state, likely) = (snapshot.state, first.forecast)
+    state = snapshot.state
+    likely = first.forecast
     late = first.followsLimits ? first.forecast : budget.isExhausted ? nil : try run(.limits).forecast
   }
 
@@ -55,7 +56,8 @@ struct ClusterForecast: Sendable {
   /// The unfinished steps of the job with these tasks, named as in its timeline.
   func steps(ofJobWith tasks: [TaskRange]) -> [Reeve_Api_V1_Forecast] {
     guard let first = tasks.first, let part = state.jobs.number(of: first.first) else { return [] }
-    var (steps, tasksByStep) = (RowNames(), [Int: [TaskRange]]())
+    var steps = RowNames()
+    var tasksByStep = [Int: [TaskRange]]()
     for job in state.jobs.parts(of: state.jobs[part].head).map({ state.jobs[$0] }) {
       for entry in 0..<job.spec.entryCount {
         let indices = job.layout.indices(ofEntry: entry)
@@ -69,7 +71,8 @@ struct ClusterForecast: Sendable {
     }
     return steps.names.enumerated().compactMap { index, name in
       var step = message(for: tasksByStep[index])
-      (step.taskID, step.nodes) = (name, [])
+      step.taskID = name
+      step.nodes = []
       return step.hasEnd ? step : nil
     }
   }
@@ -88,7 +91,8 @@ struct ClusterForecast: Sendable {
       message.likelyTime = Google_Protobuf_Timestamp(time)
       if case .at(let time) = late { message.lateTime = Google_Protobuf_Timestamp(time) }
     case .notBefore(let time):
-      (message.obstacle, message.notBeforeTime) = (.horizon, Google_Protobuf_Timestamp(time))
+      message.obstacle = .horizon
+      message.notBeforeTime = Google_Protobuf_Timestamp(time)
     case .unknown(let task):
       message.obstacle = .unknownRunTime
       if state.jobs.number(of: task) != nil { message.blockingTask = state.fullName(of: task) }

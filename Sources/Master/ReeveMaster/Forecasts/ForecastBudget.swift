@@ -25,7 +25,8 @@ final class ForecastBudget {
 
   init(time: Duration) {
     let bytes = Self.residentBytes
-    (deadline, residentBytesMax) = (ContinuousClock.now + time, bytes + max(Self.addedBytesMin, bytes / 3))
+    deadline = ContinuousClock.now + time
+    residentBytesMax = bytes + max(Self.addedBytesMin, bytes / 3)
   }
 
   var isExhausted: Bool { !allowsWork(until: deadline) }
@@ -57,7 +58,8 @@ final class ForecastBudget {
   private func allowsWork(until end: ContinuousClock.Instant) -> Bool {
     let now = ContinuousClock.now
     if now >= nextCheck {
-      (hasMemory, nextCheck) = (Self.residentBytes <= residentBytesMax, now + .milliseconds(10))
+      hasMemory = Self.residentBytes <= residentBytesMax
+      nextCheck = now + .milliseconds(10)
       if BootClock.threadTime() > Self.foregroundTime {
         setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 10)
       }

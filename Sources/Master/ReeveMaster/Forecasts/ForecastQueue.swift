@@ -60,7 +60,8 @@ final class ForecastQueue: Sendable {
     if let forecast = reusable(by: user, after: earliest) { return forecast }
     return try await withTurn(of: user) {
       if let forecast = reusable(by: user, after: earliest) { return forecast }
-      let (begin, credit) = (ContinuousClock.now, state.withLock { $0.credit(of: user) })
+      let begin = ContinuousClock.now
+      let credit = state.withLock { $0.credit(of: user) }
       let (forecast, isPartial, cost) = try await perform(for: user, from: source) { snapshot, budget in
         (
           try ClusterForecast(snapshot, within: budget) { _ in nil }, budget.hasInterrupted,
@@ -105,7 +106,8 @@ final class ForecastQueue: Sendable {
       var forecast = shared
       forecast.age = begin.duration(to: .now)
       if let earliest { return begin < earliest ? nil : forecast }
-      let (account, credit) = (state.accounts[user], state.credit(of: user))
+      let account = state.accounts[user]
+      let credit = state.credit(of: user)
       if credit < Self.runTimes.lowerBound || account?.delay ?? .zero > .zero { return forecast }
       if let command = account?.lastCommand, begin < command { return nil }
       // At this pace, a user who keeps asking still saves credit.
@@ -142,17 +144,18 @@ final class ForecastQueue: Sendable {
       throw refusal
     }
     try await Task.sleep(for: state.withLock { $0.time.delay })
-    let (snapshot, reply) = (await source(), Promise<Result<Value, any Error>>())
-    let (begin, time) = (
-      ContinuousClock.now, min(state.withLock { $0.credit(of: user) }, Self.runTimes.upperBound)
-    )
+    let snapshot = await source()
+    let reply = Promise<Result<Value, any Error>>()
+    let begin = ContinuousClock.now
+    let time = min(state.withLock { $0.credit(of: user) }, Self.runTimes.upperBound)
     startThread("forecast") { [self] in
       let budget = ForecastBudget(time: time)
       let result = Result { try body(snapshot, budget) }
       state.withLock { $0.accounts[user]?.contendedTime.charge(budget.contendedTime) }
       reply.fulfill(result)
     }
-    let (result, cost) = (await reply.value, begin.duration(to: .now))
+    let result = await reply.value
+    let cost = begin.duration(to: .now)
     state.withLock { state in
       state.time.charge(cost)
       state.accounts[user]?.time.charge(cost)

@@ -50,7 +50,10 @@ extension UserCall {
       }
     }
     var messages = selectors.map { found[$0] ?? forecast.message(for: nil) }
-    for i in messages.indices { (messages[i].jobID, messages[i].taskID) = (request.jobIds[i], names[i]) }
+    for i in messages.indices {
+      messages[i].jobID = request.jobIds[i]
+      messages[i].taskID = names[i]
+    }
     if let advised, messages[0].hasStart {
       (messages[0].advice, messages[0].untriedChangeCount) = try await advice(
         for: advised,
@@ -67,7 +70,8 @@ extension UserCall {
   ) async throws -> Reeve_Api_V1_Forecast {
     let source: ForecastQueue.Source = { await runtime.forecastSnapshot() }
     return try await runtime.forecasts.run(for: caller.user, from: source) { snapshot, budget in
-      var (spec, tasks) = (try permit.admit(read()), [TaskRange]())
+      var spec = try permit.admit(read())
+      var tasks = [TaskRange]()
       if spec.hasFiles { spec.files = JobFiles() }
       do {
         _ = try MasterRuntime.checkedBytes(of: spec)
@@ -136,7 +140,8 @@ extension UserCall {
       let target = TaskSelector(job: id, task: search.scope).description.shellWord
       let messages = found.map { advice in
         Reeve_Api_V1_Advice.with {
-          ($0.change, $0.taskID) = (Reeve_Api_V1_ResourceChange(advice.change), search.scope ?? "")
+          $0.change = Reeve_Api_V1_ResourceChange(advice.change)
+          $0.taskID = search.scope ?? ""
           $0.command = "reeve resize \(target) \(advice.option)"
           $0.start.likelyTime = Google_Protobuf_Timestamp(advice.start)
         }

@@ -33,7 +33,8 @@ final class ClusterUpgrade: Sendable {
 
   /// - Returns: The path of the backup. Empty: an earlier call has confirmed the version, perhaps on another master.
   func confirm(_ named: ReleaseVersion, for call: UserCall) async throws -> String {
-    let (target, current) = (named.series, ReleaseVersion.current)
+    let target = named.series
+    let current = ReleaseVersion.current
     guard target == current.series, named <= current else {
       let name = named == target ? named.seriesName : named.description
       throw Refusal(
@@ -47,7 +48,8 @@ final class ClusterUpgrade: Sendable {
     }
     let pass = await confirmations.pass()
     defer { pass.release() }
-    let (earlier, path) = (version, layout.backup(before: target))
+    let earlier = version
+    let path = layout.backup(before: target)
     try await checkProcesses(run: target, for: call)
     if earlier < target {
       do { try await saveBackup(to: path, call.masters.etcd, call.runtime.log) } catch {

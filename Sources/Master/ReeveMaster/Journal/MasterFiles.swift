@@ -123,7 +123,9 @@ package struct MasterFiles {
     for (i, entry) in entries.enumerated() {
       for part in entry.dividedIfLarge() ?? [entry] { parts.append((part, !ofCommands.contains(i))) }
     }
-    var (start, bytes, written) = (0, 0, 0)
+    var start = 0
+    var bytes = 0
+    var written = 0
     func write(through end: Int) throws {
       let groupEntries = parts[start..<end].map { $0.entry }
       let group = try encodeGroup(groupEntries, at: wall)
@@ -131,7 +133,9 @@ package struct MasterFiles {
       _ = try journal.append(group)
       history.remember(groupEntries)
       let overhead = replica == nil ? 0 : EtcdJournal.overheadBytes
-      (start, bytes, written) = (end, 0, written + group.count + overhead)
+      start = end
+      bytes = 0
+      written = written + group.count + overhead
     }
     for (i, part) in parts.enumerated() {
       let size = part.entry.wireBytes

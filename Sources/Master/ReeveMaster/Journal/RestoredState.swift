@@ -43,7 +43,8 @@ package struct RestoredState: Sendable {
     var restoration = Restoration()
     for part in parts { try restoration.restore(decodeSnapshotPart(part)) }
     (state, wall) = try restoration.finish()
-    (self.position, bytes) = (position, parts.reduce(0) { $0 + $1.count })
+    self.position = position
+    bytes = parts.reduce(0) { $0 + $1.count }
   }
 
   /// - Parameters:
@@ -57,7 +58,8 @@ package struct RestoredState: Sendable {
     for manifest in list.complete {
       do {
         (state, wall) = try Self.read(manifest, of: snapshots, isUrgent: isUrgent)
-        (position, bytes) = (manifest.position, manifest.unpackedBytes)
+        position = manifest.position
+        bytes = manifest.unpackedBytes
         return
       } catch let error as JournalError where error.code != .damaged {
         unreadable = max(unreadable, manifest.position)
@@ -75,7 +77,8 @@ package struct RestoredState: Sendable {
   /// - Throws: `JournalError`, or the reason why its parts can't be decoded.
   init(_ manifest: SnapshotManifest, of snapshots: any Snapshots) throws {
     (state, wall) = try Self.read(manifest, of: snapshots, isUrgent: true)
-    (position, bytes) = (manifest.position, manifest.unpackedBytes)
+    position = manifest.position
+    bytes = manifest.unpackedBytes
   }
 
   private static func read(
@@ -162,7 +165,8 @@ package struct RestoredState: Sendable {
       try prepare(entry, state)
       state.apply(entry)
     }
-    (self.position, self.wall) = (position, max(self.wall, wall))
+    self.position = position
+    self.wall = max(self.wall, wall)
     journalBytes += bytes
     recentTaskEnds.append(
       entries.compactMap { entry -> [TaskEnd]? in if case .ended(let ends) = entry { ends } else { nil } }

@@ -122,7 +122,8 @@ package struct StoreLayout: Sendable {
   package func check(usesEtcd: Bool) throws(Refusal) {
     try checkMarks()
     guard usesEtcd ? cluster(usesEtcd: false) != nil : hasOnlyCopies else { return }
-    let (save, restore) = ("reeve store save FILE --data \(data)", "reeve store restore FILE --data \(data)")
+    let save = "reeve store save FILE --data \(data)"
+    let restore = "reeve store restore FILE --data \(data)"
     throw Refusal(
       .conflict,
       field: "store",

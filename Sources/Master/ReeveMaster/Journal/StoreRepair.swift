@@ -50,7 +50,8 @@ package struct StoreRepair: Sendable {
   }
 
   init(of layout: StoreLayout, under lease: FileLease) throws {
-    (self.layout, self.lease) = (layout, lease)
+    self.layout = layout
+    self.lease = lease
     // The term file comes first, because it has a checksum.
     let namedCluster = layout.cluster(usesEtcd: false)
     guard let cluster = TermFile.cluster(in: lease.directory).map({ ClusterID(value: $0) }) ?? namedCluster
@@ -62,9 +63,8 @@ package struct StoreRepair: Sendable {
       _ in
     }
     snapshotPosition = remaining.position
-    let (journal, record) = (
-      JournalFiles(directory: lease.directory), try? TermFile(under: lease, of: cluster).record
-    )
+    let journal = JournalFiles(directory: lease.directory)
+    let record = try? TermFile(under: lease, of: cluster).record
     try read(journal, reaching: record?.position ?? 0)
     try remaining.state.checkVersion()
     guard remaining.unreadable <= position else {
@@ -118,7 +118,8 @@ package struct StoreRepair: Sendable {
   /// Replaces the journal by a snapshot of the remaining state. An interrupted repair can be repeated.
   /// - Returns: The path of a copy of the old files.
   package func run() throws -> String {
-    let (directory, copy) = (lease.directory, try copyFiles())
+    let directory = lease.directory
+    let copy = try copyFiles()
     try lease.confirm()
     // The lost replacement had ended the logins of earlier jobs.
     if loss.hasTokenReplacement { try layout.requireNewToken() }
@@ -187,9 +188,8 @@ package struct StoreRepair: Sendable {
   /// Removes lost results, and repeats the writes to history and archive that a replay would repeat.
   private func rewindHistory() throws {
     try HistoryScan(directory: lease.directory).removeResults(from: remaining.state.firstFreeAttempt)
-    let (history, archive) = (
-      try FileHistory(directory: lease.directory), try JobArchive(in: lease.directory)
-    )
+    let history = try FileHistory(directory: lease.directory)
+    let archive = try JobArchive(in: lease.directory)
     history.remember(remaining.state.registry)
     try JournalFiles(directory: lease.directory).salvage(of: cluster.value) { next, payload in
       guard next <= position, let entries = try? decodeGroup(payload).entries else { return }

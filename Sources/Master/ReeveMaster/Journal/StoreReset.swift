@@ -30,7 +30,8 @@ package struct StoreReset: Sendable {
   ///   - store: The etcd store of the cluster. `nil`: the masters share the directory.
   /// - Throws: `Refusal` if a master is running or there is no cluster, or `JournalError`.
   package init(of data: String, _ store: EtcdStore?) async throws {
-    (self.data, self.store) = (data, store)
+    self.data = data
+    self.store = store
     let directories = StoreLayout(data).directories(usesEtcd: store != nil)
     leases = try directories.map { try FileLease.acquireUnused($0) }
     // The term file replaces the lock as the sign that a master has led.
@@ -80,7 +81,8 @@ package struct StoreReset: Sendable {
     for name in tokens + [
       "agent", "checkpoints", StoreLayout.importName, store == nil ? "master" : "masters",
     ] {
-      let (path, target) = ("\(data)/\(name)", "\(backupPath)/\(name)")
+      let path = "\(data)/\(name)"
+      let target = "\(backupPath)/\(name)"
       guard FileManager.default.fileExists(atPath: path) else { continue }
       // The target may exist from an earlier try, or from an earlier cluster that only had nodes.
       try? FileManager.default.removeItem(atPath: target)

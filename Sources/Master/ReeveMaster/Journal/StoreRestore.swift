@@ -41,7 +41,9 @@ package struct StoreRestore: Sendable {
     let summary = try BackupFile.read(.snapshotPart, in: path) {
       parts.append($0)
     }
-    (self.path, self.layout, self.store) = (path, layout, store)
+    self.path = path
+    self.layout = layout
+    self.store = store
     backup = try JSONDecoder().decode(Backup.self, from: Data(summary))
     restored = try RestoredState(from: parts, at: backup.position)
     highestTerm = restored.state.term.rawValue
@@ -166,7 +168,8 @@ extension StoreRestore {
   static func follow(in store: EtcdStore, under lease: FileLease, of cluster: ClusterID, _ data: String)
     async throws -> Bool
   {
-    let (term, directory) = (try await store.restoredTerm(), lease.directory)
+    let term = try await store.restoredTerm()
+    let directory = lease.directory
     let hasOldFiles = isOutdated(directory, of: cluster, restoredAt: term)
     if hasOldFiles {
       let replaced = StoreLayout(data).replaced(cluster, by: "restored")

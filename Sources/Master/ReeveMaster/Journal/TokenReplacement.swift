@@ -39,7 +39,10 @@ package struct TokenReplacement: Sendable {
         hint: "use the --data and --store of a master"
       )
     }
-    (self.layout, self.store, self.cluster, self.trustsJobs) = (layout, store, cluster, trustsJobs)
+    self.layout = layout
+    self.store = store
+    self.cluster = cluster
+    self.trustsJobs = trustsJobs
     leases = try layout.directories(usesEtcd: store != nil).map { try FileLease.acquireUnused($0) }
     old = try access(layout.token, F_OK) == 0 ? Token.readTrusted(layout.token) : nil
   }

@@ -56,8 +56,10 @@ final class EtcdStandby: Sendable {
     let cluster = try await cluster(of: files.directory)
     log.info("running as standby", metadata: ["address": "\(ownAddress)", "cluster": "\(cluster)"])
     let journal = journal(of: cluster)
-    var (copy, lastLease): (JournalCopy?, EtcdLease?) = (nil, nil)
-    var (keptAlive, leaderSeen) = (ContinuousClock.now, ContinuousClock.now)
+    var copy: JournalCopy? = nil
+    var lastLease: EtcdLease? = nil
+    var keptAlive = ContinuousClock.now
+    var leaderSeen = ContinuousClock.now
     while isEnding.value != true {
       do {
         if lastLease?.isHeld != true { lastLease = try await registerStandby(proxies, files) }
@@ -66,14 +68,10 @@ final class EtcdStandby: Sendable {
           try await lease.keepAlive()
           keptAlive = .now
         }
-        let masters = try await store.masters()
-        leader.value = masters.leader.flatMap { $0.address == ownAddress ? nil : $0 }
-        if let first = leader.value { writeClientAddresses(proxies.address, first) }
+        let masters = try await readMasters(into: leader, behind: proxies)
         if masters.leader != nil { leaderSeen = .now }
         if copy == nil {
-          try await JournalCopy.checkVersion(of: journal, in: store)
-          let isRestored = try await StoreRestore.follow(in: store, under: files, of: cluster, options.data)
-          if hasNoClusterID || isRestored { try await JournalCopy.replace(files, with: journal, of: cluster) }
+          try await prepare(files, for: journal, of: cluster, isEmpty: hasNoClusterID)
           hasNoClusterID = false
           copy = try await JournalCopy(files, options, token, log, of: journal)
         }
@@ -82,7 +80,8 @@ final class EtcdStandby: Sendable {
         if try await copy?.catchUp(with: journal) ?? true { continue }
         // The lease may have expired while a snapshot was read.
         guard lease.isHeld else { continue }
-        let (faults, position) = (copy?.checkHealth() ?? .journal, copy?.restored.position ?? 0)
+        let faults = copy?.checkHealth() ?? .journal
+        let position = copy?.restored.position ?? 0
         try await lease.publish(faults, position: position)
         if await copy?.completeHistory(from: leader.value, of: store, token: token) == true { continue }
         guard lease.isHeld else { continue }
@@ -99,7 +98,8 @@ final class EtcdStandby: Sendable {
         try await Task.sleep(for: Self.pause)
       } catch let error as JournalError where [.segmentMissing, .damaged].contains(error.code) {
         log.notice("restoring snapshot from etcd", metadata: ["reason": "\(error.message)"])
-        (copy, hasNoClusterID) = (nil, true)
+        copy = nil
+        hasNoClusterID = true
         try await pause(after: error, lastLease, files)
       } catch let error as JournalError where [.unreachable, .diskFull, .unusable].contains(error.code) {
         logError(error)
@@ -113,6 +113,25 @@ final class EtcdStandby: Sendable {
     return nil
   }
 
+  /// Tells the proxies and the clients which master leads.
+  private func readMasters(into leader: LatestValue<MasterRecord>, behind proxies: LeaderProxies) async throws
+    -> EtcdMasters
+  {
+    let masters = try await store.masters()
+    leader.value = masters.leader.flatMap { $0.address == "\(proxies.address)" ? nil : $0 }
+    if let first = leader.value { writeClientAddresses(proxies.address, first) }
+    return masters
+  }
+
+  /// Replaces the local copy with the snapshot in etcd if it is empty, or if a backup was restored.
+  private func prepare(_ files: FileLease, for journal: EtcdLog, of cluster: ClusterID, isEmpty: Bool)
+    async throws
+  {
+    try await JournalCopy.checkVersion(of: journal, in: store)
+    let isRestored = try await StoreRestore.follow(in: store, under: files, of: cluster, options.data)
+    if isEmpty || isRestored { try await JournalCopy.replace(files, with: journal, of: cluster) }
+  }
+
   private func journal(of cluster: ClusterID) -> EtcdLog {
     EtcdLog(store, cluster: cluster.value) { [log] in
       log.error("etcd request failed", metadata: ["reason": "\($0)"])
@@ -124,9 +143,8 @@ final class EtcdStandby: Sendable {
     _ masters: EtcdMasters,
     _ leaderSeen: ContinuousClock.Instant
   ) -> Bool {
-    let (standbys, isLate) = (
-      masters.standbys.map { Election.Candidate($0) }, .now - leaderSeen > successorHeadStart
-    )
+    let standbys = masters.standbys.map { Election.Candidate($0) }
+    let isLate = .now - leaderSeen > successorHeadStart
     return masters.leader == nil
       && Election.campaigns(master, among: standbys, successor: masters.successor, isLate: isLate)
   }

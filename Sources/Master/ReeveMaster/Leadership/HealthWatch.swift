@@ -44,7 +44,8 @@ struct HealthWatch: Sendable {
 
   /// Returns when the leader has chosen a successor, or when the task is cancelled.
   @concurrent func run() async {
-    var (election, earlier) = (Election(), MasterFaults())
+    var election = Election()
+    var earlier = MasterFaults()
     repeat {
       let faults = await onThread { scrub.faults() }
       faults.logChange(from: exchange(&earlier, with: faults), to: runtime.log)

@@ -73,7 +73,8 @@ struct JournalCopy {
       try orReopen { try archive.markSkipped(through: position) }
     }
     for name in ["snapshots", "journal"] {
-      let (path, removedPath) = ("\(lease.directory)/\(name)", "\(lease.directory)/\(name).gone")
+      let path = "\(lease.directory)/\(name)"
+      let removedPath = "\(lease.directory)/\(name).gone"
       // Files are renamed before they are deleted. Otherwise an incomplete deletion would look like damage.
       try? FileManager.default.removeItem(atPath: removedPath)
       try? FileManager.default.moveItem(atPath: path, toPath: removedPath)
@@ -121,7 +122,8 @@ struct JournalCopy {
     } catch {
       log.warning("archive not copied, retrying", metadata: ["leader": "\(leader)", "reason": "\(error)"])
     }
-    (healthDue, historyDue) = (.now, .now + .seconds(5))
+    healthDue = .now
+    historyDue = .now + .seconds(5)
     return true
   }
 

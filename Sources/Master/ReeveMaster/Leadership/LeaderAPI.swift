@@ -60,7 +60,9 @@ struct LeaderAPI: ClusterAPI {
     -> Set<JobID>
   {
     // The core will refuse to forget jobs that others need, and a refused command must change nothing.
-    var (selected, reusers, files) = (Set<JobID>(), Set<JobID>(), Set<JobID>())
+    var selected = Set<JobID>()
+    var reusers = Set<JobID>()
+    var files = Set<JobID>()
     for selector in selectors {
       for part in await copies(.job(JobID(selector.job), limit: 1)) {
         files.formUnion(part.deletable)

@@ -19,7 +19,8 @@ struct LeaderEntrances: Sendable {
 
   init(_ leader: LeaderAPI, _ options: MasterOptions) {
     let runtime = leader.runtime
-    (self.leader, web) = (leader, options.web)
+    self.leader = leader
+    web = options.web
     feed = EventHub(leader) { Reeve_Api_V1_WatchTopicsResponse($0, about: $1, at: $2) }
     tokens = TokenVerifier(runtime.token, active: runtime.activeCredentials)
     sessions = WebSessions(path: options.data + "/web-sessions", token: runtime.token, verifier: tokens)

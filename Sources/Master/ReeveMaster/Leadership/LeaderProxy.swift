@@ -34,7 +34,8 @@ final class LeaderProxy: Sendable {
   ///     fast.
   /// - Throws: An error of NIO if the address can't be used.
   init(at address: Address, findLeader: @escaping @Sendable () -> Upstream?) async throws {
-    let (connections, leader) = (Connections(), LatestValue<LeaderProxy.Upstream>())
+    let connections = Connections()
+    let leader = LatestValue<LeaderProxy.Upstream>()
     listener = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       // Reading starts once the connection to the leader is open.
@@ -57,7 +58,8 @@ final class LeaderProxy: Sendable {
         leader.value = currentLeader
       }
     }
-    (self.address, self.connections) = (ownAddress, connections)
+    self.address = ownAddress
+    self.connections = connections
   }
 
   /// Ends all connections, and frees the port.

@@ -125,7 +125,8 @@ package struct MasterGroup: Sendable {
 
   /// Waits until a standby has read the entries so far. One that hangs would leave the cluster without a leader.
   private func awaitCatchUp(of address: String) async throws(Refusal) {
-    let (target, deadline) = (position(), ContinuousClock.now + Self.catchUpTime)
+    let target = position()
+    let deadline = ContinuousClock.now + Self.catchUpTime
     while ContinuousClock.now < deadline, !Task.isCancelled {
       let storedMasters = await onThread { lease.masters() }
       if storedMasters.contains(where: { $0.address == address && $0.count >= target }) { return }

@@ -61,7 +61,8 @@ struct Standby: Sendable {
     let ownAddress = "\(proxies.address)"
     let record = try StandbyRecord(in: directory, at: ownAddress, http: "\(proxies.http)")
     var follower: Follower?
-    var (leaderLiveness, successorLiveness) = (Self.newWatch, Self.newWatch)
+    var leaderLiveness = Self.newWatch
+    var successorLiveness = Self.newWatch
     var last = ContinuousClock.now
     // This process may be the restarted leader. The new leader needs the CPU more, so this one waits before
     // it reads.
@@ -97,7 +98,8 @@ struct Standby: Sendable {
           record.publishPosition(follower?.restored.position ?? 0)
         } catch let error as JournalError where [.segmentMissing, .damaged].contains(error.code) {
           // A newer snapshot contains trimmed entries, and the leader writes one after damage.
-          (follower, resumesAt) = (nil, now + Self.restorePause)
+          follower = nil
+          resumesAt = now + Self.restorePause
         }
       }
       Thread.sleep(forTimeInterval: Self.pollInterval / .seconds(1))

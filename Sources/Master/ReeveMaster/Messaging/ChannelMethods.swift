@@ -58,8 +58,10 @@ extension MessageChannel {
 
   fileprivate init(_ request: Reeve_Api_V1_SetChannelRequest, encryptedBy token: Token) throws {
     self.init(name: request.name)
-    (domains, sender) = (request.mailDomains.map { $0.lowercased() }, request.sender)
-    (recipients, pageURL) = (request.recipients, request.pageURL)
+    domains = request.mailDomains.map { $0.lowercased() }
+    sender = request.sender
+    recipients = request.recipients
+    pageURL = request.pageURL
     let events = request.subscriptions.map { $0.shown }
     subscriptions = try MessageEvent.parse(
       events,
@@ -98,23 +100,29 @@ extension NotifyRule {
 extension Reeve_Api_V1_Channel {
   fileprivate init(_ channel: MessageChannel) {
     self.init()
-    (name, mailDomains, sender, recipients) = (
-      channel.name, channel.domains, channel.sender, channel.recipients
-    )
+    name = channel.name
+    mailDomains = channel.domains
+    sender = channel.sender
+    recipients = channel.recipients
     subscriptions = channel.subscriptions.map { Reeve_Api_V1_MessageEvent($0) }
-    (rateLimit, pageURL) = (Int32(clamping: channel.rateLimit), channel.pageURL)
+    rateLimit = Int32(clamping: channel.rateLimit)
+    pageURL = channel.pageURL
   }
 }
 
 extension Reeve_Api_V1_ChannelMessage {
   fileprivate init(_ message: OutboundMessage) {
     self.init()
-    (messageID, createTime) = (message.id, Google_Protobuf_Timestamp(WallTime(microseconds: message.id)))
-    (event, channel, recipients) = (
-      Reeve_Api_V1_MessageEvent(message.event), message.channel, message.recipients
-    )
-    (user, jobNumber, subject) = (message.user, Int64(clamping: message.job), message.subject)
+    messageID = message.id
+    createTime = Google_Protobuf_Timestamp(WallTime(microseconds: message.id))
+    event = Reeve_Api_V1_MessageEvent(message.event)
+    channel = message.channel
+    recipients = message.recipients
+    user = message.user
+    jobNumber = Int64(clamping: message.job)
+    subject = message.subject
     state = Reeve_Api_V1_MessageState.allCases.first { $0.shown == message.state.rawValue } ?? .unspecified
-    (tryCount, problem) = (Int32(clamping: message.tries), message.problem)
+    tryCount = Int32(clamping: message.tries)
+    problem = message.problem
   }
 }

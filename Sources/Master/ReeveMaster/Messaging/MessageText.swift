@@ -58,7 +58,9 @@ struct MessageText {
   }
 
   private var date: String {
-    var (time, parts, text) = (time_t(message.id / 1_000_000), tm(), [CChar](repeating: 0, count: 64))
+    var time = time_t(message.id / 1_000_000)
+    var parts = tm()
+    var text = [CChar](repeating: 0, count: 64)
     gmtime_r(&time, &parts)
     let count = strftime(&text, 64, "%a, %d %b %Y %T +0000", &parts)
     return String(decoding: text.prefix(count).map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)

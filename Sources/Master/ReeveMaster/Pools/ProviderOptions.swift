@@ -18,7 +18,8 @@ struct ProviderOptions {
       let hint = "use a JSON object with these keys: \(keys.joined(separator: ", "))"
       throw Refusal(.invalid, field: path + "options", "invalid options \(json.quoted)", hint: hint)
     }
-    (self.document, self.path) = (document, path)
+    self.document = document
+    self.path = path
     for name in document.children(of: 0).map({ document.string($0.key) }) where !keys.contains(name) {
       throw Refusal(
         .unknownKey,

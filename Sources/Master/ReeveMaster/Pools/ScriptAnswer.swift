@@ -48,7 +48,9 @@ struct ScriptAnswer {
     guard let document, let list = document.member("machines", of: 0), document.kind(list) == .array else {
       throw invalid("no list \"machines\"")
     }
-    var (machines, ids, nodes) = ([ListedMachine](), Set<String>(), Set<String>())
+    var machines = [ListedMachine]()
+    var ids = Set<String>()
+    var nodes = Set<String>()
     for (_, entry) in document.children(of: list) {
       let machine = try machine(entry)
       guard ids.insert(machine.id).inserted else { throw invalid("the id \(machine.id.quoted) twice") }
@@ -83,7 +85,8 @@ struct ScriptAnswer {
       }
       return name
     }
-    let (id, state) = (try name("id"), try name("state"))
+    let id = try name("id")
+    let state = try name("state")
     guard ["starting", "running", "stopping"].contains(state) else {
       throw invalid("the state \(state.quoted) instead of starting, running or stopping")
     }

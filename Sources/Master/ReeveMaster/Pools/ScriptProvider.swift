@@ -18,7 +18,9 @@ package struct ScriptProvider: MachineProvider {
   ///   - tag: Distinguishes the machines of this cluster from all others.
   ///   - timeout: The script is killed after this time.
   package init(_ pool: MachinePool, tag: String, timeout: Duration = .seconds(60)) {
-    (self.pool, self.tag, self.timeout) = (pool, tag, timeout)
+    self.pool = pool
+    self.tag = tag
+    self.timeout = timeout
   }
 
   package func list() async throws(ProviderFailure) -> [ListedMachine] {

@@ -29,7 +29,8 @@ struct FileSurvey: Sendable {
   /// - Throws: a refusal if a node or the storage doesn't answer. Otherwise a short outage would repeat tasks.
   init(of job: JobSpec, inputs: [DataName], in runtime: MasterRuntime) async throws(Refusal) {
     self.runtime = runtime
-    let (fileID, files) = (job.fileID, inputs.filter { !$0.isObject && !$0.mayBeShared })
+    let fileID = job.fileID
+    let files = inputs.filter { !$0.isObject && !$0.mayBeShared }
     var versions: [DataItem] = []
     do {
       let nodes = await runtime.livingNodes().keys.sorted()
@@ -88,7 +89,8 @@ struct FileSurvey: Sendable {
           for start in stride(from: 0, to: items.count, by: Self.filesMax) {
             var request = Reeve_V1_LinkDataRequest()
             request.items = Reeve_V1_DataColumns(Array(items[start...].prefix(Self.filesMax)))
-            (request.job, request.stored) = (job.text, isStored)
+            request.job = job.text
+            request.stored = isStored
             do {
               _ = try await runtime.nodes.call(node) { [request] in
                 try await $0.linkData(request, options: Self.options)

@@ -27,8 +27,8 @@ extension UserCall {
     }
     let old = try await resumableJob(options.jobID, for: spec)
     if spec.id.text.isEmpty, !old.spec.id.isNumber { spec.id = old.spec.id }
-    let namesake = await cluster.copies(.job(spec.qualifiedID)).first
-    if namesake != nil, spec.id != old.spec.id { _ = try await endedJob(spec.id.text, of: spec.user) }
+    let jobWithSameID = await cluster.copies(.job(spec.qualifiedID)).first
+    if jobWithSameID != nil, spec.id != old.spec.id { _ = try await endedJob(spec.id.text, of: spec.user) }
     let (plan, survey) = try await plan(spec, resuming: old, rerun: options.rerun)
     spec.files = plan.files
     var report = ResumeReport(spec)
@@ -44,8 +44,8 @@ extension UserCall {
     do throws(Refusal) {
       spec.files.keptIDs = try await survey.link(plan.attempts, into: fileID)
       let submission = try await runtime.submit(spec, by: permit).value.get()
-      if let namesake {
-        report.renamedJobID = await cluster.copies(.number(namesake.number)).first?.spec.id.text ?? ""
+      if let jobWithSameID {
+        report.renamedJobID = await cluster.copies(.number(jobWithSameID.number)).first?.spec.id.text ?? ""
       }
       return (submission, report)
     } catch {

@@ -75,7 +75,7 @@ extension UserCall {
     pass?.release()
     var view = try result.get()
     if request.hasPreviewTime {
-      view.schedule.settledUntil = try WallTime(request.previewTime, field: "preview_time")
+      view.schedule.handledUntil = try WallTime(request.previewTime, field: "preview_time")
       return Reeve_Api_V1_Schedule(view, for: caller, isBrief: false)
     }
     runtime.post(.callerSeen(caller))
@@ -183,16 +183,22 @@ extension JobSource {
 extension Reeve_Api_V1_Schedule {
   fileprivate init(_ view: ScheduleView, for caller: Caller, isBrief: Bool) {
     self.init()
-    let (schedule, rules) = (view.schedule, view.rules)
-    (user, cron, timeZone, paused) = (schedule.job.user, schedule.cron.text, schedule.zone, schedule.isPaused)
+    let schedule = view.schedule
+    let rules = view.rules
+    user = schedule.job.user
+    cron = schedule.cron.text
+    timeZone = schedule.zone
+    paused = schedule.isPaused
     name = user == caller.user ? schedule.name : "\(user)@\(schedule.name)"
     overlap = Reeve_Api_V1_ScheduleOverlap(rawValue: schedule.overlap.rawValue) ?? .skip
     if let span = schedule.catchUp { catchUp = Google_Protobuf_Duration(span) }
-    let times = sequence(first: schedule.settledUntil) { rules.next(schedule.cron, after: $0) }.dropFirst()
+    let times = sequence(first: schedule.handledUntil) { rules.next(schedule.cron, after: $0) }.dropFirst()
     if !paused { nextTimes = times.prefix(isBrief ? 1 : 5).map { rules.text(of: $0) } }
     for run in schedule.runs.suffix(isBrief ? 1 : Int.max).reversed() {
       var row = Reeve_Api_V1_ScheduleRun()
-      (row.planned, row.reason, row.manual) = (rules.text(of: run.times.lowerBound), run.reason, run.isManual)
+      row.planned = rules.text(of: run.times.lowerBound)
+      row.reason = run.reason
+      row.manual = run.isManual
       if run.times.lowerBound < run.times.upperBound {
         row.lastPlanned = rules.text(of: run.times.upperBound)
       }

@@ -35,7 +35,9 @@ extension ZoneRules {
       return itemSizes.indices.reduce(start + 44) { $0 + itemSizes[$1] * number(at: start + 20 + 4 * $1) }
     }
     let block = end(ofBlock: 0, timeSize: 4)
-    let (count, times, footer) = (number(at: block + 32), block + 44, end(ofBlock: block, timeSize: 8))
+    let count = number(at: block + 32)
+    let times = block + 44
+    let footer = end(ofBlock: block, timeSize: 8)
     guard bytes.starts(with: "TZif".utf8), footer < bytes.count else { return nil }
     func offset(ofType type: Int) -> Int64 {
       Int64(Int32(truncatingIfNeeded: number(at: times + 9 * count + 6 * type)))
@@ -97,7 +99,9 @@ extension ZoneRules {
 
   private static func start(ofMonth month: Int32, in year: Int32) -> Int64 {
     var fields = tm()
-    (fields.tm_year, fields.tm_mon, fields.tm_mday) = (year - 1_900, month - 1, 1)
+    fields.tm_year = year - 1_900
+    fields.tm_mon = month - 1
+    fields.tm_mday = 1
     return Int64(timegm(&fields))
   }
 }

@@ -13,7 +13,9 @@ struct LeaderGate: Sendable {
   private let gate: Gate
 
   init(_ leader: LeaderAPI, feed: EventHub, gate: Gate) {
-    (self.leader, self.feed, self.gate) = (leader, feed, gate)
+    self.leader = leader
+    self.feed = feed
+    self.gate = gate
   }
 
   /// Admits a call if the caller's level allows the action.

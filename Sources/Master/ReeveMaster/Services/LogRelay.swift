@@ -46,7 +46,10 @@ struct LogRelay: Sendable {
     mutating func add(_ part: StreamResult) {
       offsets[part.stream] = part.offset
       isWhole = isWhole && part.isWhole
-      if problem.isEmpty { (problem, code) = (part.problem, part.code) }
+      if problem.isEmpty {
+        problem = part.problem
+        code = part.code
+      }
     }
   }
 
@@ -108,7 +111,8 @@ struct LogRelay: Sendable {
       node: task.node
     )
     if let earlierAttempt = try pastAttempt(of: task) {
-      (source.attempt, source.node) = (earlierAttempt.attempt, earlierAttempt.node)
+      source.attempt = earlierAttempt.attempt
+      source.node = earlierAttempt.node
       source.hasStarted = earlierAttempt.started != .none
       source.couldNotStart = earlierAttempt.reason.precedesStart
       source.isOver = source.isOver || logRequest.attempt != .none
@@ -190,7 +194,8 @@ struct LogRelay: Sendable {
 
   /// Reads both streams from their last offsets: in parallel to follow them, otherwise one after the other.
   @concurrent private func relay(_ source: SourceAttempt, _ relayed: inout Relayed) async throws {
-    let (offsets, tail) = (relayed.offsets, relayed.tail)
+    let offsets = relayed.offsets
+    let tail = relayed.tail
     // An earlier outage must not use up the tries for the end of the output.
     if source.isOver || !follows { relayed.tries += 1 }
     relayed.isWhole = true
@@ -229,7 +234,8 @@ struct LogRelay: Sendable {
       )
       read.follow = follows
       if !read.file.isEmpty { read.user = source.task.user }
-      (read.last, read.lastLines) = (tail.bytes, tail.lines)
+      read.last = tail.bytes
+      read.lastLines = tail.lines
       try await runtime.readLog(read, on: source.node) { chunk in
         try await onUpdate(.output(isStderr: stream == 1, LogPiece(chunk, of: source.attempt)))
         reached.value = chunk.offset + UInt64(chunk.data.count)
@@ -250,7 +256,8 @@ struct LogRelay: Sendable {
 
   /// Says that the file of an earlier attempt has the output of the latest one. Empty: it hasn't.
   private func overwriteNotice(of stream: Int, in source: SourceAttempt) -> String {
-    let (task, isStderr) = (source.task, stream == 1)
+    let task = source.task
+    let isStderr = stream == 1
     guard source.attempt != task.attempt, task.started != .none, !task.outputFiles.appends,
       let file = task.outputFile(isStderr: isStderr, of: source.attempt, on: source.node),
       file.hasPrefix("/"),
@@ -268,7 +275,8 @@ struct LogRelay: Sendable {
     let areReliable = source.task.outputFiles == .none && tails != [[], []]
     var isComplete = true
     for (stream, isWanted) in isWanted(of: source).enumerated() where isWanted {
-      let (tail, isWhole) = (tails[stream], areReliable && tails[stream].count < Limits.storedTail)
+      let tail = tails[stream]
+      let isWhole = areReliable && tails[stream].count < Limits.storedTail
       isComplete = isComplete && isWhole
       guard relayed.offsets[stream] == 0 || isWhole, relayed.offsets[stream] < tail.count else { continue }
       let offset = relayed.offsets[stream]
@@ -295,9 +303,11 @@ extension Reeve_V1_ReadLogRequest {
     keptAs = task.keptAs ?? "\(task.job.plain)/\(task.name)"
     file = task.outputFile(isStderr: isStderr, of: attempt, on: node) ?? ""
     if attempt == task.attempt {
-      (endedMicros, failed) = (task.ended.microseconds, task.state != .succeeded)
+      endedMicros = task.ended.microseconds
+      failed = task.state != .succeeded
     } else if let earlierAttempt = task.details?.attempts.first(where: { $0.attempt == attempt }) {
-      (endedMicros, failed) = (earlierAttempt.ended.microseconds, earlierAttempt.reason != .none)
+      endedMicros = earlierAttempt.ended.microseconds
+      failed = earlierAttempt.reason != .none
     }
   }
 }

@@ -161,7 +161,10 @@ final class NodeTunnels: Sendable {
       for name in names {
         guard var request = state.requests.removeValue(forKey: name) else { continue }
         let isUp = nodes[name]?.state == .up
-        if isUp != request.isNodeUp { (request.isNodeUp, request.since) = (isUp, now) }
+        if isUp != request.isNodeUp {
+          request.isNodeUp = isUp
+          request.since = now
+        }
         let isOver =
           nodes[name] == nil || now - request.since > (isUp ? Self.openTimeout : Self.restartTimeout)
         let firstFailed = request.waiters.partition { isOver || !isUp && !$0.awaitsRestart }

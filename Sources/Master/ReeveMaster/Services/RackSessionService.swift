@@ -28,7 +28,8 @@ struct RackSessionService: Reeve_V1_RackSession.SimpleServiceProtocol {
       _ = runtime.racks.remove(session)
       runtime.post(.rackDisconnected(session, silentFor: silence))
     }
-    let (stream, parts) = (context.directStream(), MessageParts<RackReport>())
+    let stream = context.directStream()
+    let parts = MessageParts<RackReport>()
     do {
       try await converse(
         outbox: outbox,
@@ -173,7 +174,8 @@ struct DirectoryService: Reeve_V1_Directory.SimpleServiceProtocol {
     var answer = Reeve_V1_FindHoldersReply()
     answer.holders = checkpointHolders.holders.map { holder in
       var wire = Reeve_V1_CheckpointHolder()
-      (wire.node, wire.address) = (holder.node, holder.address)
+      wire.node = holder.node
+      wire.address = holder.address
       return wire
     }
     if let keptFor = checkpointHolders.keptFor { answer.keepSeconds = UInt32(clamping: Int(keptFor.seconds)) }

@@ -29,7 +29,9 @@ extension SchedulerService {
           return try await BatchJobMethods.watchJobs(watch, call, ResponseWriter(send: sendUpdates))
         }
         let logs = Reeve_Api_V1_StreamLogsRequest.with {
-          ($0.jobID, $0.taskID, $0.follow) = (reply.id, task, true)
+          $0.jobID = reply.id
+          $0.taskID = task
+          $0.follow = true
         }
         try await call.streamLogs(logs, to: ResponseWriter(send: sendUpdates))
       }

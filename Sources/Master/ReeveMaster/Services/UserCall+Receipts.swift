@@ -19,7 +19,8 @@ extension UserCall {
   /// Derives a key from a request ID. It includes the user, so that IDs of different users never collide.
   /// - Returns: `nil` if neither the field nor the header has an ID.
   func key(ofRequest field: String) throws(Refusal) -> String? {
-    let (id, bytesMax) = (field.isEmpty ? requestID : field, 128)
+    let id = field.isEmpty ? requestID : field
+    let bytesMax = 128
     guard id.utf8.count <= bytesMax else {
       throw Refusal(
         .invalid,

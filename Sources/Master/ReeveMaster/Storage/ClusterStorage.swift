@@ -23,7 +23,8 @@ final class ClusterStorage: Sendable {
     location = try S3Location(url)
     // Users wait for the answers, so the master gives up earlier than an agent.
     var options = S3Options()
-    (options.retry, options.stall) = (RetryPolicy(attempts: 2), .seconds(10))
+    options.retry = RetryPolicy(attempts: 2)
+    options.stall = .seconds(10)
     files = JobStorage(location, of: "\(cluster)", with: S3Client(session: session, options: options))
     finder = BatchFinder(files)
   }
@@ -84,5 +85,8 @@ package struct MachineStorage: Sendable {
   /// Defaults for environment variables. Credentials aren't among them, because user data isn't secret.
   var variables: [String: String]
 
-  package init(url: String, variables: [String: String]) { (self.url, self.variables) = (url, variables) }
+  package init(url: String, variables: [String: String]) {
+    self.url = url
+    self.variables = variables
+  }
 }

@@ -39,7 +39,8 @@ extension DirectoryService {
         // At least one chunk is sent, because it also says whether the file is a program.
         for start in stride(from: 0, to: max(1, bytes.count), by: Self.chunkBytes) {
           var chunk = Reeve_V1_DataChunk()
-          (chunk.offset, chunk.executable) = (UInt64(offset) + UInt64(start), isExecutable)
+          chunk.offset = UInt64(offset) + UInt64(start)
+          chunk.executable = isExecutable
           chunk.data = Data(bytes[start...].prefix(Self.chunkBytes))
           try await response.write(chunk)
         }

@@ -51,7 +51,8 @@ extension MasterRuntime {
         return try await reply.send()
       }
     } catch let error as CloudError {
-      (code, reason) = (.failedPrecondition, "the object storage can't be read: \(error)")
+      code = .failedPrecondition
+      reason = "the object storage can't be read: \(error)"
     }
     if hasAnswered.value == nil, let moved = await findMovedOutputs(for: request) {
       return try await read(moved.request, on: moved.node, handle)
@@ -71,16 +72,20 @@ extension MasterRuntime {
       let (count, end) = try await nodes.withChannel(to: node, awaitsRestart: true) { [request] channel in
         try await Reeve_V1_NodeFiles.Client(wrapping: channel).readLog(request, options: callOptions) {
           answer in
-          var (count, end) = (0, request.offset)
+          var count = 0
+          var end = request.offset
           for try await chunk in answer.messages {
             try await handle(chunk)
-            (count, end) = (count + chunk.data.count, chunk.offset + UInt64(chunk.data.count))
+            count = count + chunk.data.count
+            end = chunk.offset + UInt64(chunk.data.count)
           }
           return (count, end)
         }
       }
       guard request.limit > 0, count >= request.limit else { return }
-      (request.offset, request.last, request.lastLines) = (end, 0, 0)
+      request.offset = end
+      request.last = 0
+      request.lastLines = 0
     }
   }
 }

@@ -22,9 +22,13 @@ extension MasterRuntime {
   /// Starts the call, and posts exactly one answer later.
   func saveFiles(_ saveRequest: FileSaveRequest) {
     var request = Reeve_V1_SaveFilesRequest()
-    (request.address, request.keeper) = (saveRequest.address, saveRequest.keeper ?? "")
+    request.address = saveRequest.address
+    request.keeper = saveRequest.keeper ?? ""
     var options = callOptions
-    if let storage { (request.storage, options.timeout) = (storage.location.description, Self.saveTimeout) }
+    if let storage {
+      request.storage = storage.location.description
+      options.timeout = Self.saveTimeout
+    }
     Task.detached { [self, request, options] in
       var problem: String?
       do {
@@ -45,7 +49,8 @@ extension MasterRuntime {
 
   /// Warns if the last leader with this data directory had another storage, and notes the present one.
   func compareStorage(in data: String) {
-    let (path, url) = ("\(data)/storage", storage?.location.description ?? "")
+    let path = "\(data)/storage"
+    let url = storage?.location.description ?? ""
     let last = (try? String(contentsOfFile: path, encoding: .utf8)) ?? ""
     guard last != url else { return }
     if !last.isEmpty {

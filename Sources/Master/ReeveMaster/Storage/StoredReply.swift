@@ -20,7 +20,9 @@ struct StoredReply {
     to request: Reeve_V1_ReadLogRequest,
     _ write: @escaping MasterRuntime.ChunkHandler
   ) {
-    (self.reader, self.request, self.write) = (reader, request, write)
+    self.reader = reader
+    self.request = request
+    self.write = write
   }
 
   /// - Throws: `CloudError`, `RPCError` with `notFound`, or the error of the handler.
@@ -67,7 +69,9 @@ struct StoredReply {
       if piece.bytes.isEmpty, !content.problem.isEmpty { throw missing(content.problem) }
       guard !piece.bytes.isEmpty else { return }
       var chunk = Reeve_V1_LogChunk()
-      (chunk.offset, chunk.data, chunk.size) = (UInt64(piece.offset), Data(piece.bytes), UInt64(content.size))
+      chunk.offset = UInt64(piece.offset)
+      chunk.data = Data(piece.bytes)
+      chunk.size = UInt64(content.size)
       try await write(chunk)
       offset = piece.offset + Int64(piece.bytes.count)
     }
@@ -101,7 +105,8 @@ struct StoredReply {
       )
       .bytes
       offset += Int64(bytes.count)
-      (reply.data, reply.ends) = (Data(bytes), bytes.isEmpty || offset >= content.size)
+      reply.data = Data(bytes)
+      reply.ends = bytes.isEmpty || offset >= content.size
       try await send(reply)
     } while !reply.ends
   }

@@ -83,8 +83,10 @@ package final class BackupFile: @unchecked Sendable {
   {
     let file = try Descriptor(opening: path, flags: O_RDONLY)
     try version(of: path).checkWritable("the backup \(path)")
-    var (offset, count) = (firstLineBytes, UInt64(1))
-    let (size, codec) = (try file.size(), FrameCodec(cluster: 0))
+    var offset = firstLineBytes
+    var count = UInt64(1)
+    let size = try file.size()
+    let codec = FrameCodec(cluster: 0)
     while true {
       let length = try file.read(4, at: offset).reduce(0) { $0 << 8 | Int($1) }
       let frame = try file.read(min(length, size), at: offset + 4)
@@ -99,7 +101,8 @@ package final class BackupFile: @unchecked Sendable {
       }
       if tag == Kind.summary.rawValue { return payload }
       if tag == kind.rawValue { try body(payload) }
-      (offset, count) = (offset + 4 + length, count + 1)
+      offset = offset + 4 + length
+      count = count + 1
     }
   }
 }

@@ -202,11 +202,15 @@ package final class FileHistory: Sendable {
     _ state: State,
     _ body: (Range<UInt64>, [TaskEnd]) throws -> Void
   ) throws {
-    var (first, ends, bytes) = (tasks.lowerBound, [TaskEnd](), 0)
+    var first = tasks.lowerBound
+    var ends = [TaskEnd]()
+    var bytes = 0
     try read(tasks.map { TaskNumber($0) }, state, needsDetail: { _ in true }) { _, record in
       if bytes >= wireBatchBytes {
         try body(first..<record.end.task.rawValue, ends)
-        (first, ends, bytes) = (record.end.task.rawValue, [], 0)
+        first = record.end.task.rawValue
+        ends = []
+        bytes = 0
       }
       ends.append(record.end)
       bytes += record.end.wireBytes
@@ -284,11 +288,13 @@ extension FileHistory.State {
     view.attempts = Int(end.earlier) + 1
     view.started = end.started
     view.ended = end.ended
-    (view.usage, view.gpuUse) = (end.usage, end.detail?.gpuUse)
+    view.usage = end.usage
+    view.gpuUse = end.detail?.gpuUse
     if view.details != nil {
       view.details?.attempts = attempts(end, rack)
       view.details?.members = (end.detail?.members ?? []).enumerated().map { rank, member in
-        let (node, rack) = (name(member.node), name(self.rack(of: member.node)))
+        let node = name(member.node)
+        let rack = name(self.rack(of: member.node))
         return MemberView(
           member,
           attempt: end.attempt.advanced(by: rank),
@@ -305,7 +311,8 @@ extension FileHistory.State {
       detail?.inputDigest = 0
       view.details?.end = detail == TaskEnd.Detail() ? nil : detail
     }
-    (view.node, view.rack) = (name(end.node), name(rack))
+    view.node = name(end.node)
+    view.rack = name(rack)
   }
 
   /// All attempts of a task. The last one contains the result.

@@ -51,7 +51,10 @@ package final class FileLease: Lease {
     self.file = file
     self.directory = directory
     var ownRecord = MasterRecord()
-    if claim != nil { (ownRecord.machine, ownRecord.host) = (ThisMachine.id, ThisMachine.name) }
+    if claim != nil {
+      ownRecord.machine = ThisMachine.id
+      ownRecord.host = ThisMachine.name
+    }
     record = Mutex(ownRecord)
     updateLeaderRecord { _ in }
     // A master on another machine may have written its record at the same moment. The later record wins.
@@ -113,13 +116,22 @@ package final class FileLease: Lease {
   /// Whether the directory is still this master's. After its removal, another cluster may have the same path.
   package var isInPlace: Bool { file.isInPlace && isHeld }
   package func listens(at address: String, http: String) {
-    updateLeaderRecord { ($0.address, $0.http) = (address, http) }
+    updateLeaderRecord {
+      $0.address = address
+      $0.http = http
+    }
   }
   package func handOver(to successor: String) { updateLeaderRecord { $0.successor = successor } }
   /// The lock itself stays until the process ends, because its threads may still write. Masters on other
   /// machines needn't wait.
   package func release() {
-    if claim?.isHeld ?? false { updateLeaderRecord { ($0.address, $0.machine, $0.host) = ("", "", "") } }
+    if claim?.isHeld ?? false {
+      updateLeaderRecord {
+        $0.address = ""
+        $0.machine = ""
+        $0.host = ""
+      }
+    }
   }
 
   package func masters() -> [MasterRecord] {
@@ -171,7 +183,8 @@ package struct LivenessCheck: Sendable {
   /// - Returns: Whether the leader hangs.
   package mutating func check(_ record: MasterRecord?, after elapsed: Duration) -> Bool {
     guard let record, record == last else {
-      (last, unchangedFor) = (record, .zero)
+      last = record
+      unchangedFor = .zero
       return false
     }
     unchangedFor += min(elapsed, checkGapMax)

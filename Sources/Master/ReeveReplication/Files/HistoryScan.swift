@@ -57,9 +57,8 @@ package struct HistoryScan {
       guard let segment = try segments.forReading(number) else { continue }
       let bytes = try segment.ends.contents()
       for i in 0..<bytes.count / HistoryRecord.bytes {
-        let (task, offset) = (
-          TaskNumber(number * HistorySegment.tasks + UInt64(i) + 1), i * HistoryRecord.bytes
-        )
+        let task = TaskNumber(number * HistorySegment.tasks + UInt64(i) + 1)
+        let offset = i * HistoryRecord.bytes
         guard bytes[offset..<offset + HistoryRecord.bytes] != Self.emptyRecord else { continue }
         try body(task, HistoryRecord(bytes, at: offset, of: task), segment)
       }

@@ -22,7 +22,8 @@ final class HistorySegment: Sendable {
     guard let first = records.first else { return }
     // The offset 0 means that a result has no details.
     let detailsEnd = records.contains { $0.end.detail != nil } ? max(8, try details.size()) : 0
-    var (recordBytes, detailBytes) = ([UInt8](), [UInt8]())
+    var recordBytes = [UInt8]()
+    var detailBytes = [UInt8]()
     recordBytes.reserveCapacity(records.count * HistoryRecord.bytes)
     for var record in records {
       if let detail = record.end.withoutFiles.detail {

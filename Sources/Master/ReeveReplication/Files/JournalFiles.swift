@@ -26,7 +26,8 @@ package struct JournalFiles: Sendable {
     for (i, first) in segmentStarts.enumerated().dropFirst(first) where first <= end {
       let image = try JournalRecovery.image(of: path(of: first))
       let last = i + 1 < segmentStarts.count ? min(end, segmentStarts[i + 1] - 1) : end
-      var (offset, position) = (SegmentHeader.blockBytes, first)
+      var offset = SegmentHeader.blockBytes
+      var position = first
       while position <= last {
         guard
           let (frameOffset, frame) = image.frame(
@@ -35,14 +36,16 @@ package struct JournalFiles: Sendable {
             steppingOverThrough: start + 1
           )
         else { throw JournalError.unreadable(path(of: first), offset: offset, position: position) }
-        (offset, position) = (frameOffset, frame.position)
+        offset = frameOffset
+        position = frame.position
         if position > start {
           guard let payload = image.payload(of: frame, compressor: compressor) else {
             throw JournalError.unreadable(path(of: first), offset: offset, position: position)
           }
           try body(position, payload)
         }
-        (offset, position) = (frame.end, position + 1)
+        offset = frame.end
+        position = position + 1
       }
     }
   }
@@ -70,11 +73,13 @@ package struct JournalFiles: Sendable {
     guard let first = (try? firstPositions())?.last(where: { $0 <= position }),
       let image = try? JournalRecovery.image(of: path(of: first))
     else { return .unknownEntry(directory, offset: 0, position: position, because: reason) }
-    var (offset, next) = (SegmentHeader.blockBytes, first)
+    var offset = SegmentHeader.blockBytes
+    var next = first
     while next < position,
       let (frameOffset, frame) = image.frame(at: offset, position: next, steppingOverThrough: position)
     {
-      (offset, next) = (max(frameOffset, frame.end), frame.position + 1)
+      offset = max(frameOffset, frame.end)
+      next = frame.position + 1
     }
     return .unknownEntry(path(of: first), offset: offset, position: position, because: reason)
   }

@@ -197,7 +197,8 @@ struct JournalRecovery {
     {
       if offset > walk.end {
         walk.holes.append((walk.end..<offset, walk.position..<frame.position))
-        (walk.end, walk.position) = (offset, frame.position)
+        walk.end = offset
+        walk.position = frame.position
       }
       guard frame.flags.isSubset(of: .supported) else { throw JournalError.unknownFrame(path) }
       if frame.flags.contains(.continued) {
@@ -213,7 +214,8 @@ struct JournalRecovery {
   /// Overwrites an incomplete append with zeroes, and restores the length of the file.
   func eraseTornEnd() throws {
     guard let last, let length = tornLength else { return }
-    let (offset, capacity) = (last.end, last.header.capacity)
+    let offset = last.end
+    let capacity = last.header.capacity
     let file = try Descriptor(opening: last.path, flags: O_RDWR)
     try file.zero(min(offset, capacity)..<capacity)
     if length > capacity { try file.truncate(to: capacity) }

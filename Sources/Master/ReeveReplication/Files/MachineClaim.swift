@@ -55,7 +55,9 @@ package final class MachineClaim: Sendable {
     package var interval: Duration
 
     package init(silence: Duration, validity: Duration, interval: Duration) {
-      (self.silence, self.validity, self.interval) = (silence, validity, interval)
+      self.silence = silence
+      self.validity = validity
+      self.interval = interval
     }
 
     package static let usual = Timing(silence: .seconds(20), validity: .seconds(15), interval: .seconds(1))
@@ -70,7 +72,10 @@ package final class MachineClaim: Sendable {
   private let timing: Timing
   private let state = Mutex(State())
 
-  init(on fileSystem: String, _ timing: Timing) { (self.fileSystem, self.timing) = (fileSystem, timing) }
+  init(on fileSystem: String, _ timing: Timing) {
+    self.fileSystem = fileSystem
+    self.timing = timing
+  }
 
   /// Waits until no master on another machine can use the directory.
   /// - Throws: `.locked` if one leads there.

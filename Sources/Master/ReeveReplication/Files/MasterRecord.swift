@@ -46,8 +46,12 @@ package struct MasterRecord: Equatable, Sendable {
     self.count = count
     // The end of a long line may be cut off.
     func text(_ index: Int) -> String { index < fields.count && fields[index] != "-" ? fields[index] : "" }
-    (address, successor, http, version) = (text(3), text(4), text(5), text(6))
-    (machine, host) = (text(7), text(8))
+    address = text(3)
+    successor = text(4)
+    http = text(5)
+    version = text(6)
+    machine = text(7)
+    host = text(8)
     faults = MasterFaults(rawValue: UInt8(text(9)) ?? 0)
   }
 

@@ -16,7 +16,8 @@ package enum NetworkFileSystem {
   ///   - mounts: The content of `/proc/self/mountinfo`, such as `36 35 0:52 / /mnt rw - nfs4 host:/home rw`.
   /// - Returns: `nil` for a local file system.
   package static func name(of path: String, mounts: String) -> String? {
-    var (longest, type) = (0, "")
+    var longest = 0
+    var type = ""
     for line in mounts.split(separator: "\n") {
       let fields = line.split(separator: " ")
       guard fields.count > 4, let dash = fields.firstIndex(of: "-"), dash + 1 < fields.count else { continue }
@@ -24,7 +25,8 @@ package enum NetworkFileSystem {
       // A later mount hides an earlier one.
       guard point == "/" || path == point || path.hasPrefix(point + "/"), point.utf8.count >= longest
       else { continue }
-      (longest, type) = (point.utf8.count, String(fields[dash + 1]))
+      longest = point.utf8.count
+      type = String(fields[dash + 1])
     }
     if types.contains(type) { return type }
     guard type.hasPrefix("fuse.") else { return nil }

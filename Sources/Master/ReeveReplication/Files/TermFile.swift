@@ -19,7 +19,9 @@ package final class TermFile: Sendable {
     package var position: UInt64
 
     package init(highest: UInt32, term: UInt32, position: UInt64) {
-      (self.highest, self.term, self.position) = (highest, term, position)
+      self.highest = highest
+      self.term = term
+      self.position = position
     }
   }
 

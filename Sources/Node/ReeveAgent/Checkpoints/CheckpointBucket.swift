@@ -28,7 +28,8 @@ struct CheckpointBucket: CheckpointStore {
     of task: String,
     _ fill: (String) throws(DataError) -> Void
   ) throws(DataError) {
-    let (object, path) = (try prefix(of: task).appending(checkpoint.fileName), try scratchFile())
+    let object = try prefix(of: task).appending(checkpoint.fileName)
+    let path = try scratchFile()
     defer { unlink(path) }
     try fill(path)
     try Self.wait { try await s3.upload(file: path, to: object) }
@@ -45,7 +46,8 @@ struct CheckpointBucket: CheckpointStore {
     of task: String,
     _ body: (String) throws(DataError) -> Void
   ) throws(DataError) {
-    let (object, path) = (try prefix(of: task).appending(checkpoint.fileName), try scratchFile())
+    let object = try prefix(of: task).appending(checkpoint.fileName)
+    let path = try scratchFile()
     defer { unlink(path) }
     if let savedAt = try Self.wait(for: { try await s3.download(object, toFile: path) }).modified {
       // Users see the age of the state from which a task continues.

@@ -69,7 +69,8 @@ final class CheckpointCopies: Sendable {
 
   func holders(of task: TaskNumber) async throws -> Reeve_V1_FindHoldersReply {
     var request = Reeve_V1_FindHoldersRequest()
-    (request.node, request.task) = (membership.node, task.rawValue)
+    request.node = membership.node
+    request.task = task.rawValue
     request.cluster = .init(fence.cluster?.bytes ?? [])
     let nodeRequest = request
     let reply = try await membership.directory.call {
@@ -110,7 +111,8 @@ final class CheckpointCopies: Sendable {
     do {
       var options = callOptions
       options.timeout = FetchTimeouts.time(for: try store.reader(of: checkpoint, task: "\(task)").size)
-      let (nodeRequest, limits) = (request, options)
+      let nodeRequest = request
+      let limits = options
       for holder in try await receivers(for: task).filter({ !$0.address.isEmpty }).prefix(Self.receiversMax) {
         do {
           _ = try await call(holder.address) { try await $0.copy(nodeRequest, options: limits) }
@@ -124,7 +126,8 @@ final class CheckpointCopies: Sendable {
   /// Asks other nodes to delete the checkpoints of an attempt and of all earlier ones.
   func drop(_ task: TaskNumber, upTo attempt: AttemptID) async throws {
     var request = Reeve_V1_DropCheckpointsRequest()
-    (request.task, request.upTo) = (task.rawValue, attempt.rawValue)
+    request.task = task.rawValue
+    request.upTo = attempt.rawValue
     let nodeRequest = request
     defer { lastHolders.remove(task) }
     let holders = try await holders(of: task).holders
@@ -169,7 +172,8 @@ final class CheckpointCopies: Sendable {
     var problem =
       locatedCopies.silent.isEmpty ? nil : "\(locatedCopies.silent.joined(separator: ", ")) didn't answer"
     for checkpoint in Set(localCheckpoints).union(locatedCopies.addresses.keys).sorted(by: >) {
-      var (failure, mayStillArrive) = ("", false)
+      var failure = ""
+      var mayStillArrive = false
       if localCheckpoints.contains(checkpoint) {
         do throws(DataError) {
           try store.read(checkpoint, of: "\(task)") { path throws(DataError) in
@@ -332,7 +336,9 @@ final class CheckpointCopies: Sendable {
 extension Reeve_V1_Checkpoint {
   init(_ checkpoint: Checkpoint, of task: TaskNumber) {
     self.init()
-    (self.task, attempt, serial) = (task.rawValue, checkpoint.attempt.rawValue, checkpoint.serial)
+    self.task = task.rawValue
+    attempt = checkpoint.attempt.rawValue
+    serial = checkpoint.serial
   }
 }
 

@@ -44,7 +44,8 @@ final class PathThreads: Sendable {
   static let shared = PathThreads()
   /// Enough for a busy file server.
   static let usualDeadline = Duration.seconds(10)
-  private static let (perDirectoryMax, perUserMax) = (2, 64)
+  private static let perDirectoryMax = 2
+  private static let perUserMax = 64
 
   private let state = Mutex(State())
   private let numbers = SequenceGenerator()
@@ -63,7 +64,8 @@ final class PathThreads: Sendable {
     within deadline: Duration = usualDeadline,
     _ body: @escaping @Sendable () throws -> Value
   ) async throws -> Value {
-    let (result, number) = (Promise<Result<Value, any Error>>(), numbers.next())
+    let result = Promise<Result<Value, any Error>>()
+    let number = numbers.next()
     let directory = UserDirectory(user: user, path: path[..<(path.lastIndex(of: "/") ?? path.endIndex)])
     let first = state.withLock { state in
       state.waiting.append(

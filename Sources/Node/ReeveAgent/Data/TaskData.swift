@@ -49,7 +49,8 @@ final class TaskData: Sendable {
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) throws {
-    (self.store, self.shared) = (store, shared)
+    self.store = store
+    self.shared = shared
     manifests = Manifests(try AttemptFiles(directory: "\(directory)/store/tasks", keeping: attempts))
     outputs = PendingOutputs(
       try AttemptFiles(directory: "\(directory)/store/outputs", keeping: attempts),

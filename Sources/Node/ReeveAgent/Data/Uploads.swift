@@ -27,7 +27,8 @@ extension NodeFilesService {
       if acceptedBytes == archive.size { sandboxes.saver?.add([archive.item.name]) }
       if let newData { post(.stored([newData])) }
       var reply = Reeve_V1_WriteInputReply()
-      (reply.taken, reply.stored) = (UInt64(acceptedBytes), acceptedBytes == archive.size)
+      reply.taken = UInt64(acceptedBytes)
+      reply.stored = acceptedBytes == archive.size
       return reply
     } catch let error as DataError {
       let code: Refusal.Code = error.kind == .damaged ? .invalid : .unavailable

@@ -103,11 +103,13 @@ final class DataSetScanner: Sendable {
     let new = DataSetIndex(pages)
     // Without an index, tasks can still read the files.
     if new != earlier, new.pages.allSatisfy({ $0.entries.count <= DataSetPage.entriesMax }) {
-      var (digest, lacksChecksums): (UInt64, Bool) = (0, false)
+      var digest: UInt64 = 0
+      var lacksChecksums: Bool = false
       for page in new.pages {
         for entry in page.entries where entry.kind != .directory {
           var mixer = SeededRandom(entry.key ^ UInt64(entry.bytes) ^ UInt64(entry.content) << 32)
-          (digest, lacksChecksums) = (digest &+ mixer.next(), lacksChecksums || entry.content == 0)
+          digest = digest &+ mixer.next()
+          lacksChecksums = lacksChecksums || entry.content == 0
         }
       }
       index.value = (new, digest, lacksChecksums)

@@ -40,7 +40,10 @@ final class NodeDataSet: Sendable {
   /// All waiting tasks ask again within this time.
   private static let failureStay = Duration.seconds(3)
 
-  init(_ directory: SharedDirectory) { (self.directory, scanner) = (directory, DataSetScanner(directory)) }
+  init(_ directory: SharedDirectory) {
+    self.directory = directory
+    scanner = DataSetScanner(directory)
+  }
 
   /// Runs `body` on one of the threads for `user`. While an earlier call hangs, it fails at once.
   func access<Value: Sendable>(
@@ -49,7 +52,8 @@ final class NodeDataSet: Sendable {
   ) async throws
     -> Value
   {
-    let (timeout, number) = (PathThreads.Timeout(path: directory.path), numbers.next())
+    let timeout = PathThreads.Timeout(path: directory.path)
+    let number = numbers.next()
     let oldest = state.withLock { $0.calls.values.min() }
     if let oldest, oldest + PathThreads.usualDeadline < .now { throw timeout }
     do {
@@ -156,7 +160,8 @@ final class NodeDataSet: Sendable {
         state.calls[number] = nil
         state.hashing[input] = nil
         if state.lastHashed.count + state.failures.count > Limits.dataNames {
-          (state.lastHashed, state.failures) = ([:], [:])
+          state.lastHashed = [:]
+          state.failures = [:]
         }
       }
     }

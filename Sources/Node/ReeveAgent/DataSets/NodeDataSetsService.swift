@@ -27,7 +27,8 @@ struct NodeDataSetsService: Reeve_V1_NodeDataSets.SimpleServiceProtocol {
       )
       await share.scanner.awaitRecord(of: files ?? [])
       reply.probes = probes.map { Reeve_V1_DirectoryProbe($0) }
-      (reply.files, reply.tooMany) = ((files ?? []).map { Reeve_V1_SharedFile($0) }, files == nil)
+      reply.files = (files ?? []).map { Reeve_V1_SharedFile($0) }
+      reply.tooMany = files == nil
     } catch { throw RPCError(code: .failedPrecondition, message: "\(error)") }
     return reply
   }
@@ -37,7 +38,12 @@ struct NodeDataSetsService: Reeve_V1_NodeDataSets.SimpleServiceProtocol {
   {
     var reply = Reeve_V1_ReadDataSetIndexReply()
     // The master asks a node that had the data set, too.
-    guard let share = shares[request.set] else { return .with { ($0.scanned, $0.hashed) = (true, true) } }
+    guard let share = shares[request.set] else {
+      return .with {
+        $0.scanned = true
+        $0.hashed = true
+      }
+    }
     if request.rescan { await share.scanner.awaitScan() }
     if request.pageCount == 0 {
       do {
@@ -47,8 +53,11 @@ struct NodeDataSetsService: Reeve_V1_NodeDataSets.SimpleServiceProtocol {
       } catch { reply.problem = "\(error)" }
     }
     guard let (index, digest, lacksChecksums) = share.scanner.index.value else { return reply }
-    (reply.scanned, reply.hashed, reply.digest) = (true, !lacksChecksums, digest)
-    (reply.files, reply.bytes) = (index.files, index.bytes)
+    reply.scanned = true
+    reply.hashed = !lacksChecksums
+    reply.digest = digest
+    reply.files = index.files
+    reply.bytes = index.bytes
     reply.pages = index.pages.dropFirst(Int(request.firstPage)).prefix(Int(request.pageCount)).map { page in
       var files = page
       files.entries.removeAll { $0.kind == .directory }

@@ -52,7 +52,8 @@ final class SharedData: Sendable {
         )
       }
     }
-    (self.shares, membership) = (shares, options.membership)
+    self.shares = shares
+    membership = options.membership
   }
 
   /// Scans the data sets until the agent exits.
@@ -60,7 +61,8 @@ final class SharedData: Sendable {
     for (set, share) in shares {
       share.scanner.start(isIdle: isIdle, post: post) { [membership] inventory in
         var request = Reeve_V1_RecordDataSetRequest()
-        (request.node, request.set) = (membership.node, set)
+        request.node = membership.node
+        request.set = set
         request.inventory = Reeve_V1_DataSetInventory(inventory)
         let reply = try? ReservedThreads.wait { [request] in
           try await membership.directory.call { try await $0.recordDataSet(request, options: callOptions) }
@@ -119,7 +121,8 @@ final class SharedData: Sendable {
 
   private func resolve(_ inputs: [DataName], for spawn: AgentEffect.Spawn) async throws -> [(DataName, Reply)]
   {
-    var (known, unknown): ([(DataName, Reply)], [DataName]) = ([], [])
+    var known: [(DataName, Reply)] = []
+    var unknown: [DataName] = []
     for input in inputs {
       let reply = replies.withLock { $0.byInput[JobInput(job: spawn.fileID, input: input)] }
       if let reply, spawn.dataSetSearch.repeats == 0 {
@@ -131,11 +134,14 @@ final class SharedData: Sendable {
     guard !unknown.isEmpty else { return known }
     let new = try await membership.directory.call { [self, unknown] directory in
       try await unknown.concurrentMap(atMost: Self.callsMax) { [self] input -> (DataName, Reply) in
-        var (request, options) = (Reeve_V1_ResolveSharedRequest(), callOptions)
-        (request.node, request.task, request.attempt) = (
-          membership.node, spawn.task.rawValue, spawn.attempt.rawValue
-        )
-        (request.input, request.job, options.timeout) = (input.description, spawn.fileID.text, .seconds(120))
+        var request = Reeve_V1_ResolveSharedRequest()
+        var options = callOptions
+        request.node = membership.node
+        request.task = spawn.task.rawValue
+        request.attempt = spawn.attempt.rawValue
+        request.input = input.description
+        request.job = spawn.fileID.text
+        options.timeout = .seconds(120)
         request.user = spawn.shared.user
         return (input, try await directory.resolveShared(request, options: options))
       }
@@ -158,7 +164,8 @@ final class SharedData: Sendable {
       reply.files.map { share.file(at: $0.path) }
     }
     for (i, wire) in reply.files.enumerated() {
-      let (file, name) = (SharedFile(wire: wire), try DataName(set: input.set, path: wire.path))
+      let file = SharedFile(wire: wire)
+      let name = try DataName(set: input.set, path: wire.path)
       var checksum = file.checksum
       if let copy = copies?[i], copy.version == file.version || copy.stamp == file.version {
         checksum = copy.checksum

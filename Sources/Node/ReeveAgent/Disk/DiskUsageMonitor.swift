@@ -49,11 +49,17 @@ struct DiskUsageMonitor: Sendable {
   }
 
   @concurrent private func watch(until cancellation: MonotonicSemaphore) async {
-    let (clock, shortPath) = (ContinuousClock(), processes.environment.shortPath)
+    let clock = ContinuousClock()
+    let shortPath = processes.environment.shortPath
     // The slots of another node may be on a file system that doesn't answer.
     Thread.detachNewThread { shortPath.removeStaleLinks() }
-    var (attemptsDue, renewalDue, roomDue, compactionDue) = (clock.now, clock.now, clock.now, clock.now)
-    var (lastPressure, peak, pause) = (DiskSample.Pressure.normal, FreeSpacePeak(), Self.interval)
+    var attemptsDue = clock.now
+    var renewalDue = clock.now
+    var roomDue = clock.now
+    var compactionDue = clock.now
+    var lastPressure = DiskSample.Pressure.normal
+    var peak = FreeSpacePeak()
+    var pause = Self.interval
     repeat {
       if renewalDue <= clock.now, !processes.live.running.isEmpty {
         shortPath.renew()
@@ -80,7 +86,8 @@ struct DiskUsageMonitor: Sendable {
         attemptsDue = clock.now + (clock.now - start) * Self.pauseFactor
       }
       guard var sample = disk.sample() else { continue }
-      (sample.usageByAttempt, sample.victims) = (usages, victims)
+      sample.usageByAttempt = usages
+      sample.victims = victims
       post(.diskMeasured(sample))
       disk.recentlyFree.value = peak.add(sample.free, at: BootClock.boot())
       lastPressure = min(pressure, sample.pressure)
@@ -110,7 +117,8 @@ struct DiskUsageMonitor: Sendable {
     archive.closeGroups(after: NodeDisk.shortestStay)
     let answer = await askMaster()
     disk.sandboxes.deleteGarbage()
-    let (groups, before) = (archive.groups, disk.sample())
+    let groups = archive.groups
+    let before = disk.sample()
     let holdings = disk.holdings(unneededSets: answer.unneededSets)
     // The files of a group that was renamed meanwhile weren't counted.
     guard Set(groups).isSubset(of: archive.groups), let before, var sample = disk.sample() else { return [] }

@@ -30,8 +30,11 @@ extension NodeDisk {
   ///
   /// Slots come first, because their files move to the archive. No unfinished task reads `unneededSets`.
   func holdings(unneededSets: Set<JobID> = []) -> [Holding] {
-    let (owners, stored) = (sandboxes.owners, data.store.inodes)
-    var (holdings, linkedInputs, counted) = ([Holding](), Set<UInt64>(), Set<UInt64>())
+    let owners = sandboxes.owners
+    let stored = data.store.inodes
+    var holdings = [Holding]()
+    var linkedInputs = Set<UInt64>()
+    var counted = Set<UInt64>()
     for (attempt, tag) in attempts.merging(victims.all.mapValues(\.tag), uniquingKeysWith: { $1 }) {
       var use = diskUsage(of: attempt, tag, process: runningAttempts[attempt]?.pid, stored: stored)
       guard sandboxes.isRunning(attempt) else { continue }
@@ -48,7 +51,8 @@ extension NodeDisk {
         )
       )
     }
-    let (kept, device) = (keptFiles, SandboxUse.device(of: path))
+    let kept = keptFiles
+    let device = SandboxUse.device(of: path)
     let published = Set(kept.flatMap { $0.data.map(\.inode) })
     for files in kept {
       let user = files.owner.map { owners[$0] } ?? ""
@@ -90,7 +94,8 @@ extension NodeDisk {
   /// Deletes kept files.
   /// - Returns: the events that tell the core.
   func remove(_ files: KeptFiles) -> [AgentEvent] {
-    let (archive, names) = (sandboxes.archive, files.data.map(\.name))
+    let archive = sandboxes.archive
+    let names = files.data.map(\.name)
     data.store.drop(names)
     switch files.content {
     case .oldAttempts(let job, let group): archive.evict(job, from: group)
@@ -108,7 +113,8 @@ extension NodeDisk {
 
   /// Records the user of an attempt as the owner of all files that it brings to the node.
   func recordOwner(of spawn: AgentEffect.Spawn, runAs account: Account?) {
-    let (owners, user) = (sandboxes.owners, spawn.shared.user)
+    let owners = sandboxes.owners
+    let user = spawn.shared.user
     owners.record(user, for: .job(spawn.fileID))
     for name in spawn.inputs where name.set != spawn.fileID.text {
       if let item = data.store.item(name), owners[.data(item)].isEmpty {

@@ -44,8 +44,13 @@ struct NodeDisk: Sendable {
       data.store,
       sharedCheckpoints: options.checkpoints
     )
-    (path, health, runningAttempts) = (options.data, options.health, runningTasks.running)
-    (self.sandboxes, self.data, self.drivers, self.log) = (sandboxes, data, drivers, log)
+    path = options.data
+    health = options.health
+    runningAttempts = runningTasks.running
+    self.sandboxes = sandboxes
+    self.data = data
+    self.drivers = drivers
+    self.log = log
   }
 
   /// The free space now, without the uses of attempts. `nil`: unknown. The health checks report that.
@@ -149,7 +154,8 @@ struct NodeDisk: Sendable {
     var mustGo = false
     if needsReview(process, tag), let sample = sample() {
       var usage = diskUsage(of: end.attempt, tag, process: nil)
-      let (request, wasStopped) = (tag.resources.disk, process.reason == FailureReason.outOfDisk.rawValue)
+      let request = tag.resources.disk
+      let wasStopped = process.reason == FailureReason.outOfDisk.rawValue
       if wasStopped, let last = victims[end.attempt]?.use ?? latestUseByAttempt[end.attempt],
         last.bytes > usage.bytes
       {

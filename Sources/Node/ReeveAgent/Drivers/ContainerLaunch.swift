@@ -59,7 +59,10 @@ struct ContainerLaunch {
       of: "\(spawn.attempt)",
       for: program.usesEngine ? nil : account
     )
-    if mayStartInImage(request) { (settings["FIND_DIRECTORY"], request.directory) = ("yes", "") }
+    if mayStartInImage(request) {
+      settings["FIND_DIRECTORY"] = "yes"
+      request.directory = ""
+    }
     let driverEnvironment = try drivers.caller.environment(of: program, for: account, pull: container.pull)
     request.environment =
       driverEnvironment.map { "\($0.key)=\($0.value)" }
@@ -69,7 +72,10 @@ struct ContainerLaunch {
     request.directory = container.pathOnNode(of: request.directory)
     request.rights.isForFiles = program.usesEngine
     // The container has its own /tmp, and the engine's socket may be in that of the node.
-    if program.usesEngine { (request.rights.hasOwnTmp, request.rights.hasOwnSharedMemory) = (false, false) }
+    if program.usesEngine {
+      request.rights.hasOwnTmp = false
+      request.rights.hasOwnSharedMemory = false
+    }
     if container.mounts.contains(where: { $0.source.hasPrefix("/dev/shm") }) {
       request.rights.hasOwnSharedMemory = false
     }
@@ -110,7 +116,9 @@ struct ContainerLaunch {
     let replaced = [
       "REEVE_SOCKET": TaskSocket.path(in: sockets), "REEVE_LOGIN_SOCKET": TaskLogins.path(in: sockets),
     ]
-    var (settings, names, defaults) = ([String: String](), [String](), [String]())
+    var settings = [String: String]()
+    var names = [String]()
+    var defaults = [String]()
     let missingVariables = ["HOME=", "TMPDIR="].filter { start in
       !environment.contains { $0.hasPrefix(start) }
     }

@@ -51,7 +51,8 @@ final class DriverAttempts: Sendable {
         isAcknowledged: !knownAttempts.contains(attempt.rawValue)
       )
     }
-    (self.caller, self.log) = (caller, log)
+    self.caller = caller
+    self.log = log
     rows = Mutex(recoveredAttempts)
   }
 
@@ -139,7 +140,10 @@ final class DriverAttempts: Sendable {
         metadata: ["driver": "\(row.driver)", "attempt": "\(attempt)", "reason": "\(problem)"]
       )
     }
-    updateAttempt(attempt) { ($0.needsCleaning, $0.isClean) = (problem != nil, problem == nil) }
+    updateAttempt(attempt) {
+      $0.needsCleaning = problem != nil
+      $0.isClean = problem == nil
+    }
     return problem
   }
 

@@ -31,7 +31,10 @@ struct DriverCaller: Sendable {
     node: String,
     incarnation: UInt64
   ) {
-    (self.programs, self.files, self.accounts, self.timeout) = (programs, files, accounts, timeout)
+    self.programs = programs
+    self.files = files
+    self.accounts = accounts
+    self.timeout = timeout
     self.builtIn = builtIn
     containerNameSuffix = String(UInt32(truncatingIfNeeded: incarnation), radix: 16)
     // Labels of Kubernetes have at most 63 characters.
@@ -113,7 +116,10 @@ struct DriverCaller: Sendable {
         || (Self.toolPrefixes + [ownPrefix]).contains(where: name.hasPrefix)
     }
     keptVariables["PATH"] = keptVariables["PATH"] ?? Self.defaultPath
-    if let runner { (keptVariables["HOME"], keptVariables["USER"]) = (runner.home, runner.name) }
+    if let runner {
+      keptVariables["HOME"] = runner.home
+      keptVariables["USER"] = runner.name
+    }
     let groups = account?.groups ?? Self.ownGroups
     let settings = [
       "NODE": node, "CACHE": try files.cache(of: program.name, for: runner), "PULL": pull.word,

@@ -42,7 +42,11 @@ final class DriverMonitor: Sendable {
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) {
-    (self.caller, self.attempts, self.interval, self.log, self.post) = (caller, attempts, interval, log, post)
+    self.caller = caller
+    self.attempts = attempts
+    self.interval = interval
+    self.log = log
+    self.post = post
     alarms = Dictionary(uniqueKeysWithValues: caller.programs.map { ($0.name, MonotonicSemaphore()) })
   }
 

@@ -23,7 +23,11 @@ final class ImageFetcher: Sendable {
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) {
-    (self.caller, self.monitor, self.timeout, self.log, self.post) = (caller, monitor, timeout, log, post)
+    self.caller = caller
+    self.monitor = monitor
+    self.timeout = timeout
+    self.log = log
+    self.post = post
   }
 
   /// The images that an earlier agent has noted.

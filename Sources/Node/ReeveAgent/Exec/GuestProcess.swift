@@ -41,9 +41,8 @@ struct GuestProcess: Sendable {
     let deadline = ContinuousClock.now + timeout
     while ContinuousClock.now < deadline {
       supervisor.enter(attempt.rawValue, arguments, socket: name)
-      let (stream, errors) = (
-        connection(to: listener, until: deadline), connection(to: listener, until: deadline)
-      )
+      let stream = connection(to: listener, until: deadline)
+      let errors = connection(to: listener, until: deadline)
       var answer = tooEarly
       if errors >= 0, isReadable(stream, until: deadline) { _ = read(stream, &answer, 4) }
       let guest = GuestProcess(pid: answer, stream: stream, errors: errors)
@@ -58,7 +57,8 @@ struct GuestProcess: Sendable {
   /// Waits for the end of the program, and returns its last line of errors. Empty: there is none.
   func problem() -> String {
     let deadline = ContinuousClock.now + .seconds(5)
-    var (bytes, chunk) = ([UInt8](), [UInt8](repeating: 0, count: Self.problemBytesMax))
+    var bytes = [UInt8]()
+    var chunk = [UInt8](repeating: 0, count: Self.problemBytesMax)
     while bytes.count < Self.problemBytesMax, Self.isReadable(errors, until: deadline) {
       let count = read(errors, &chunk, chunk.count)
       guard count > 0 else { break }

@@ -20,7 +20,9 @@ struct IdentityFile: Sendable {
 
   init(key: ProcessKey, _ invitation: Invitation) {
     self.key = key
-    (authority, addresses, self.invitation) = (invitation.authority, invitation.addresses, invitation.id)
+    authority = invitation.authority
+    addresses = invitation.addresses
+    self.invitation = invitation.id
   }
 
   /// Reads the file of a node's directory. `nil`: there is none.
@@ -46,8 +48,11 @@ struct IdentityFile: Sendable {
         hint: "delete it, remove the node with `reeve nodes remove`, and join again"
       )
     }
-    (self.key, self.certificate, self.authority) = (key, certificate, authority)
-    (self.addresses, self.invitation) = (addresses, invitation)
+    self.key = key
+    self.certificate = certificate
+    self.authority = authority
+    self.addresses = addresses
+    self.invitation = invitation
     nextKey =
       value("next-key").isEmpty
       ? nil : [UInt8](base64URL: value("next-key")).flatMap { ProcessKey(privateBytes: $0) }

@@ -93,8 +93,10 @@ package struct JoinedIdentity: Sendable {
     at masters: MasterEndpoints
   ) async throws -> [UInt8] {
     var request = Reeve_V1_JoinRequest()
-    (request.invitation, request.secret) = (invitation.id, invitation.secret)
-    (request.node, request.publicKey) = (node, Data(key.publicBytes))
+    request.invitation = invitation.id
+    request.secret = invitation.secret
+    request.node = node
+    request.publicKey = Data(key.publicBytes)
     request.cluster = Data(cluster?.bytes ?? [])
     let log = Logger(label: "reeve.agent.\(node)")
     var backoff = Backoff()

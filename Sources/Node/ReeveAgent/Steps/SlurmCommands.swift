@@ -69,7 +69,8 @@ struct SlurmCommands: Sendable {
     // The template has the serials, if they apply.
     let names = [SlurmVariable.user, .account, .restartCount].map(\.rawValue)
     let fromMaster = spawn.outputs.filter { names.contains($0.name) }.map { "\($0.name)=\($0.value)" }
-    let (user, group) = (account?.user ?? getuid(), account?.groups.first ?? getgid())
+    let user = account?.user ?? getuid()
+    let group = account?.groups.first ?? getgid()
     let gpus =
       spawn.units.gpuIDs.isEmpty ? [] : ["SLURM_JOB_GPUS=\(spawn.units.gpuIDs.joined(separator: ","))"]
     let start = WallTime.machine.wholeSeconds

@@ -116,9 +116,14 @@ final class StepServers: Sendable {
       message: text.prefix(1).uppercased() + text.dropFirst() + (text.hasSuffix(".") ? "" : ".")
     )
     switch FailureReason(code: String(code)) {
-    case .nodeLost? where isMember: (end.reason, end.status, detail.isDisconnected) = (.nodeLost, 0, true)
+    case .nodeLost? where isMember:
+      end.reason = .nodeLost
+      end.status = 0
+      detail.isDisconnected = true
     case .couldNotStart?: end.reason = .couldNotStart
-    case .dataMissing?: (end.reason, end.status) = (.dataMissing, 0)
+    case .dataMissing?:
+      end.reason = .dataMissing
+      end.status = 0
     default: break
     }
     end.detail = detail

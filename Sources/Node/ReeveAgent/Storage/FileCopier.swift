@@ -72,9 +72,8 @@ struct FileCopier: Sendable {
     into content: inout Reeve_V1_StoredContent,
     _ writer: inout BatchWriter
   ) async throws {
-    let (output, sourceLocation) = (
-      sandboxes.output, OutputLog.Location.kept(task: attempt.task, attempt: attempt.id)
-    )
+    let output = sandboxes.output
+    let sourceLocation = OutputLog.Location.kept(task: attempt.task, attempt: attempt.id)
     let streamSize: UInt64? = try retryingOnce {
       let size = output.size(of: stream, at: sourceLocation)
       return size > 0 ? size : nil

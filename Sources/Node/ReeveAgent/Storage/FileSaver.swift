@@ -43,7 +43,10 @@ final class FileSaver: Sendable {
     guard let storage = options.storage else { return nil }
     location = try S3Location(storage)
     unsavedFiles = try UnsavedFiles(directory: options.data)
-    (s3, node, self.fence, self.log) = (options.s3, options.membership.node, fence, log)
+    s3 = options.s3
+    node = options.membership.node
+    self.fence = fence
+    self.log = log
   }
 
   /// `nil`: the node hasn't met a master yet, and has no files.

@@ -52,7 +52,8 @@ extension NodeFilesService {
       for start in stride(from: 0, to: items.count, by: Self.itemsMax) {
         let batch = Array(items[start...].prefix(Self.itemsMax))
         var request = Reeve_V1_KeepDataRequest()
-        (request.items, request.address) = (Reeve_V1_DataColumns(batch), address)
+        request.items = Reeve_V1_DataColumns(batch)
+        request.address = address
         request.owners = batch.map { sandboxes.owners[.data($0)] }
         var options = callOptions
         options.timeout = FetchTimeouts.time(for: batch.reduce(0) { $0 + $1.size }) + .seconds(batch.count)
@@ -65,7 +66,8 @@ extension NodeFilesService {
     request: Reeve_V1_KeepDataRequest,
     context: ServerContext
   ) async throws -> Reeve_V1_KeepDataReply {
-    let (items, source) = (try [DataItem](wire: request.items), try NodeAddress(parsing: request.address))
+    let items = try [DataItem](wire: request.items)
+    let source = try NodeAddress(parsing: request.address)
     for (item, user) in zip(items, request.owners) { sandboxes.owners.record(user, for: .data(item)) }
     do {
       // Writing whole files must not block the few threads that serve streams.

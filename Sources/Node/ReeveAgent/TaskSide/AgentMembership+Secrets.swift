@@ -16,8 +16,13 @@ extension AgentMembership {
   func secrets(of spawn: AgentEffect.Spawn) async throws -> Reeve_V1_ReadSecretsReply {
     guard spawn.needsSecrets else { return Reeve_V1_ReadSecretsReply() }
     var request = Reeve_V1_ReadSecretsRequest()
-    (request.node, request.task, request.attempt) = (node, spawn.task.rawValue, spawn.attempt.rawValue)
-    if let member = spawn.member { (request.wantsGangKey, request.rank) = (true, UInt32(member.rank)) }
+    request.node = node
+    request.task = spawn.task.rawValue
+    request.attempt = spawn.attempt.rawValue
+    if let member = spawn.member {
+      request.wantsGangKey = true
+      request.rank = UInt32(member.rank)
+    }
     var options = callOptions
     options.timeout = .seconds(10)
     while true {

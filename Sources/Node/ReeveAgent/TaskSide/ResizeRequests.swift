@@ -100,7 +100,9 @@ struct ResizeRequests: Sendable {
     async throws(Refusal)
   {
     var request = Reeve_V1_AdmitResizeRequest()
-    (request.task, request.attempt, request.node) = (task.rawValue, attempt.rawValue, membership.node)
+    request.task = task.rawValue
+    request.attempt = attempt.rawValue
+    request.node = membership.node
     request.resources = Reeve_V1_Resources(resources)
     var options = callOptions
     options.timeout = .microseconds(Self.admissionTimeout.microseconds)

@@ -55,7 +55,8 @@ struct RunningTasks: Sendable {
     self.supervision = supervision
     limiter = MemoryLimiter(options, byKernel: supervision.limitsMemory, supervisor, self.running, log: log)
     self.inputs = inputs
-    let (tags, driverFiles) = (self.running, try DriverDirectory(in: options.data))
+    let tags = self.running
+    let driverFiles = try DriverDirectory(in: options.data)
     usageSampler = UsageSampler(
       supervisor,
       directory: options.data,

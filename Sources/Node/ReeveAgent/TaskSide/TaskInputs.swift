@@ -38,7 +38,8 @@ struct TaskInputs: Sendable {
 
   /// Writes a piece, and waits for a while if the task doesn't read.
   func write(_ piece: InputPiece) async -> InputBuffer.Receipt {
-    let (attempt, end) = (piece.attempt.rawValue, piece.offset + UInt64(piece.bytes.count))
+    let attempt = piece.attempt.rawValue
+    let end = piece.offset + UInt64(piece.bytes.count)
     let deadline = ContinuousClock.now + Self.writeTimeout
     var pause = Self.pauses.lowerBound
     while true {

@@ -21,7 +21,8 @@ final class TaskLogins: Sendable {
   private static let resultLifetime = Duration.seconds(1)
 
   init(membership: AgentMembership, callers: TaskCallers) {
-    (self.membership, self.callers) = (membership, callers)
+    self.membership = membership
+    self.callers = callers
   }
 
   static func path(in directory: String) -> String { "\(directory)/\(LoginSocket.name)" }

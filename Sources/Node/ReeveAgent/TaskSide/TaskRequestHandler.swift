@@ -109,7 +109,9 @@ final class TaskRequestHandler: Sendable {
   {
     let membership = data.fetcher.membership
     var request = Reeve_V1_RecordFilesRequest()
-    (request.task, request.attempt, request.node) = (task.rawValue, attempt.rawValue, membership.node)
+    request.task = task.rawValue
+    request.attempt = attempt.rawValue
+    request.node = membership.node
     request.files = files.map { Reeve_V1_WrittenFile($0) }
     var options = callOptions
     options.timeout = .seconds(10)

@@ -10,7 +10,9 @@ package struct ArchivedAttempt: Hashable, Sendable {
   package var hasFailed: Bool
 
   package init(_ id: AttemptID, of task: String, hasFailed: Bool) {
-    (self.id, self.task, self.hasFailed) = (id, task, hasFailed)
+    self.id = id
+    self.task = task
+    self.hasFailed = hasFailed
   }
 }
 
@@ -195,7 +197,10 @@ private final class SlotStream {
       throw FileError(action: "read \(path)", errno: EIO)
     }
     isShared = count > 0 && (fileStatus.st_nlink != 1 || Files.isOpenElsewhere(file))
-    (self.stream, self.path, self.file, size) = (stream, path, file, Int(fileStatus.st_size))
+    self.stream = stream
+    self.path = path
+    self.file = file
+    size = Int(fileStatus.st_size)
   }
 
   deinit { close(file) }

@@ -73,7 +73,10 @@ enum OutputPack {
     private var start: UInt64 = 0
     private var bytes: [UInt8] = []
 
-    init(file: Int32, size: Int = 64 << 10) { (self.file, self.size) = (file, size) }
+    init(file: Int32, size: Int = 64 << 10) {
+      self.file = file
+      self.size = size
+    }
 
     /// - Returns: `nil` at the end of the file, or if it isn't a header. A crash may leave zeros there.
     mutating func header(at offset: UInt64) -> Header? {

@@ -24,13 +24,17 @@ package struct CheckpointArchive: Sendable {
   private static let searchPath = "/usr/local/bin:/usr/bin:/bin"
 
   /// Works with the rights of this process.
-  package init() { (account, wrapper) = (nil, "") }
+  package init() {
+    account = nil
+    wrapper = ""
+  }
 
   /// - Parameters:
   ///   - account: the user that tasks run as. `nil`: the user of this process.
   ///   - wrapper: the path of `reeve-driver`, which takes the user's rights and leaves no processes.
   package init(of account: Account?, below wrapper: String) {
-    (self.account, self.wrapper) = (account, wrapper)
+    self.account = account
+    self.wrapper = wrapper
   }
 
   /// Packs files, directories and links, but no pipes, sockets and devices.

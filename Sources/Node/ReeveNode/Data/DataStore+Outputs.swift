@@ -23,7 +23,8 @@ extension DataStore {
     limit: ReadingLimit = ReadingLimit()
   ) throws(DataError) -> [HeldData] {
     let files = SandboxFiles(root: sandbox)
-    var (paths, seenPaths): ([String], Set<String>) = ([], [])
+    var paths: [String] = []
+    var seenPaths: Set<String> = []
     for pattern in patterns {
       var matchingPaths = try files.paths(matching: pattern)
       // Otherwise old results in the user's directory would count as outputs of each task.

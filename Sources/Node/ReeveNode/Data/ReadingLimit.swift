@@ -15,7 +15,8 @@ package struct ReadingLimit {
   ///   - allowance: the time in addition to that for the bytes on disk.
   ///   - isCancelled: whether to stop now. It is called for each part of a file.
   package init(allowance: Duration = .seconds(60), isCancelled: @escaping () -> Bool = { false }) {
-    (deadline, self.isCancelled) = (.now + allowance, isCancelled)
+    deadline = .now + allowance
+    self.isCancelled = isCancelled
   }
 
   /// Adds a whole file to a checksum.

@@ -94,7 +94,8 @@ struct SandboxFiles {
   func openOwn(_ path: String) throws(DataError) -> Int32 {
     let file = try open(path)
     guard geteuid() == 0 else { return file }
-    var (sandbox, fileStatus) = (stat(), stat())
+    var sandbox = stat()
+    var fileStatus = stat()
     if lstat(root, &sandbox) == 0, fstat(file, &fileStatus) == 0 {
       let isStored = fileStatus.st_uid == 0 && fileStatus.st_mode & 0o666 == 0o444
       if sandbox.st_uid == 0 || fileStatus.st_uid == sandbox.st_uid || isStored { return file }

@@ -108,7 +108,8 @@ package final class SandboxReader: Sendable {
     var file = TaskFile(path: path, kind: .other, modified: WallTime(fileStatus.st_mtim))
     switch fileStatus.st_mode & S_IFMT {
     case S_IFREG:
-      (file.kind, file.size) = (.file, Int64(fileStatus.st_size))
+      file.kind = .file
+      file.size = Int64(fileStatus.st_size)
       file.isExecutable = fileStatus.st_mode & S_IXUSR != 0
     case S_IFDIR: file.kind = .directory
     case S_IFLNK:

@@ -106,7 +106,8 @@ struct ConfinedTree: Sendable {
   func probe(_ path: String, expecting earlier: stat? = nil) -> DirectoryProbe {
     let directory = open(path, O_RDONLY | O_DIRECTORY)
     guard directory >= 0 else { return errno == ENOENT || errno == ENOTDIR ? .absent : .unreadable }
-    var (status, system) = (stat(), statvfs())
+    var status = stat()
+    var system = statvfs()
     let isKnown = fstat(directory, &status) == 0 && fstatvfs(directory, &system) == 0
     // The number of the device can change with each boot.
     let identity = UInt64(status.st_ino).mixed(with: 0).mixed(with: system.f_fsid)

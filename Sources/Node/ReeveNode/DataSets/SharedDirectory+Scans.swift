@@ -78,7 +78,8 @@ extension SharedDirectory {
       } else if case .directory = entry, !(isLink && isLinked) {
         directory.add(walk(child, ancestors: ancestors + [own], isLinked: isLink || isLinked, body))
       } else if child == path {
-        (directory.identity, directory.digest) = (DirectoryProbe.unreadable.identity, 0)
+        directory.identity = DirectoryProbe.unreadable.identity
+        directory.digest = 0
       }
     }
     body(directory, .directory, own)

@@ -14,7 +14,8 @@ package final class SharedDirectory: Sendable {
 
   /// `directory` is that of the node, which keeps the checksums.
   package init(set: String, path: String, keptIn directory: String) {
-    (self.set, tree) = (set, ConfinedTree(root: path))
+    self.set = set
+    tree = ConfinedTree(root: path)
     checksums = Mutex(ChecksumTable(path: "\(directory)/store/checksums-\(set)"))
   }
 
@@ -38,7 +39,8 @@ package final class SharedDirectory: Sendable {
 
   private func file(_ path: String, _ status: stat) -> SharedFile {
     var file = SharedFile(path: path)
-    (file.size, file.stamp) = (Int64(status.st_size), status.dataSetStamp)
+    file.size = Int64(status.st_size)
+    file.stamp = status.dataSetStamp
     file.checksum = checksums.withLock { $0[status.dataSetStamp] }
     return file
   }
@@ -46,7 +48,8 @@ package final class SharedDirectory: Sendable {
   /// Lists a file, the files below a directory, or those that a pattern selects.
   /// - Returns: `nil` if they are too many, or can't be listed before `deadline`.
   package func list(_ input: String, before deadline: ContinuousClock.Instant) -> [SharedFile]? {
-    var (files, bytes): ([SharedFile], Int) = ([], 0)
+    var files: [SharedFile] = []
+    var bytes: Int = 0
     func hasRoom() -> Bool {
       files.count <= Limits.dataNames && bytes <= Limits.referredBytes && .now < deadline
     }
@@ -114,7 +117,8 @@ package final class SharedDirectory: Sendable {
   {
     let (descriptor, status) = try openFile(path)
     defer { close(descriptor) }
-    var (file, sum) = (file(path, status), RunningChecksum())
+    var file = file(path, status)
+    var sum = RunningChecksum()
     guard file.checksum == nil else { return file }
     let size = try sum.add(all: descriptor, called: path, isStopped: isStopped)
     var later = stat()

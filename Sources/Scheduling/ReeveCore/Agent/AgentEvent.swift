@@ -214,9 +214,13 @@ package final class SharedTemplate: Hashable, Sendable {
   func forMember(_ member: GangMember) -> SharedTemplate {
     guard member.rank > 0 else { return self }
     var reduced = template
-    (reduced.outputs, reduced.outputFiles, reduced.checkpoint) = ([], .none, nil)
-    (reduced.standardInput, reduced.hasTerminal) = (.empty, false)
-    (reduced.timeLimit, reduced.warning) = (nil, nil)
+    reduced.outputs = []
+    reduced.outputFiles = .none
+    reduced.checkpoint = nil
+    reduced.standardInput = .empty
+    reduced.hasTerminal = false
+    reduced.timeLimit = nil
+    reduced.warning = nil
     return SharedTemplate(
       reduced,
       of: job,

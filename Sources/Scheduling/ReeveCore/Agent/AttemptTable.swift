@@ -49,7 +49,8 @@ package struct AttemptTable: Sendable {
     /// - Returns: its task, and whether it has a time limit. `nil`: it had started before.
     fileprivate mutating func start(_ wall: WallTime) -> (task: TaskNumber, isLimited: Bool)? {
       guard !isStarted else { return nil }
-      (isStarted, started) = (true, wall)
+      isStarted = true
+      started = wall
       return (task, timeLimit != nil)
     }
 
@@ -77,7 +78,8 @@ package struct AttemptTable: Sendable {
   package init(total: Resources, units: [CustomResourceAmount] = []) {
     self.total = total
     self.units = CustomResourcePool(units)
-    (free, usableDisk) = (total, total.disk)
+    free = total
+    usableDisk = total.disk
   }
 
   package subscript(attempt: AttemptID) -> Attempt? { rows[attempt] }
@@ -99,7 +101,8 @@ package struct AttemptTable: Sendable {
     -> [CustomResourceAmount]
   {
     var row = row
-    (row.isExclusive, row.antiAffinity) = (asking.isExclusive, asking.antiAffinity)
+    row.isExclusive = asking.isExclusive
+    row.antiAffinity = asking.antiAffinity
     hold(attempt, row)
     return units.grant(asking.units, to: attempt)
   }
@@ -150,7 +153,8 @@ package struct AttemptTable: Sendable {
     )
     row.isStarted = true
     row.kill = recovered.kill
-    (row.isExclusive, row.antiAffinity) = (recovered.isExclusive, recovered.antiAffinity)
+    row.isExclusive = recovered.isExclusive
+    row.antiAffinity = recovered.antiAffinity
     hold(recovered.start.attempt, row)
     if let rank = recovered.memberRank { markMember(recovered.start.attempt, rank: rank) }
     units.recover(recovered.units, of: recovered.start.attempt)

@@ -129,7 +129,10 @@ private struct UnitStock: Sendable {
       }
       if usedMillis[index] == 0 { unusedCount -= 1 }
       usedMillis[index] += unit.millisPerUnit * sign
-      if usedMillis[index] == 0 { (unusedCount, firstUnused) = (unusedCount + 1, min(firstUnused, index)) }
+      if usedMillis[index] == 0 {
+        unusedCount = unusedCount + 1
+        firstUnused = min(firstUnused, index)
+      }
       if index < ids.count, (1..<1_000).contains(usedMillis[index]) {
         partlyUsedIndices.insert(index)
       } else {

@@ -32,7 +32,8 @@ struct SlowWaits: Sendable {
   /// - Returns: whether it has changed since the last call.
   mutating func takeChange(at now: Instant) -> Bool {
     for (attempt, dueAt) in becomesSlowAt where dueAt <= now {
-      (becomesSlowAt[attempt], hasChanged) = (nil, true)
+      becomesSlowAt[attempt] = nil
+      hasChanged = true
       slow.insert(attempt)
     }
     defer { hasChanged = false }

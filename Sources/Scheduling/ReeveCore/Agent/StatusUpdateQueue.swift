@@ -66,7 +66,8 @@ package struct StatusUpdateQueue: Sendable {
 
   /// Adds a copy of a result that waits for its epilog, so that it survives the loss of the node.
   mutating func announce(_ end: TaskEnd, at now: Instant) {
-    var (copy, detail) = (end, end.detail ?? TaskEnd.Detail())
+    var copy = end
+    var detail = end.detail ?? TaskEnd.Detail()
     detail.awaitsEpilog = true
     copy.detail = detail
     report.ends.append(copy)

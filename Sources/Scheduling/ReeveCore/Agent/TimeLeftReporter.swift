@@ -10,7 +10,8 @@ struct TimeLeftReporter: Sendable {
   private(set) var nextDeadline: Instant?
 
   init(workEnd: Instant, at now: Instant) {
-    (self.workEnd, nextDeadline) = (workEnd, now)
+    self.workEnd = workEnd
+    nextDeadline = now
     _ = update(at: now)
   }
 

@@ -41,14 +41,16 @@ package struct AdviceSearch {
       (try? state.select(TaskSelector(job: selector.job, task: name, state: example.shown)).get()) ?? []
     }
     guard let first = tasks(selector.task, .queued).first?.first else { return nil }
-    let (job, template) = (state.jobs[state.jobs.job(of: first)], state.template(of: first))
+    let job = state.jobs[state.jobs.job(of: first)]
+    let template = state.template(of: first)
     let groups: [String?] = [nil, job.spec.taskNames[job.layout.entry(at: job.taskIndex(first))]]
     let widest = groups.firstIndex { name in
       tasks(name, .running).isEmpty && tasks(name, .queued).first?.first == first
         && state.pieces(of: tasks(name, .queued)).allSatisfy { $0.template == template }
     }
     scope = if let widest { groups[widest] } else { job.name(at: job.taskIndex(first)) }
-    (task, candidates) = (first, Self.candidates(for: state.templates[template.index]))
+    task = first
+    candidates = Self.candidates(for: state.templates[template.index])
   }
 
   /// - Parameters:
@@ -80,11 +82,14 @@ package struct AdviceSearch {
     }
     func smallest(of changes: [Advice], startingAt best: WallTime) -> (index: Int, advice: Advice) {
       let horizon = TimeSpan.microseconds(min(waitMax, wait(until: best) * 11 / 10 + 1_000_000))
-      var (helpful, useless, time) = (0, changes.count, best)
+      var helpful = 0
+      var useless = changes.count
+      var time = best
       while useless - helpful > 1 {
         let middle = (helpful + useless) / 2
         if case .at(let found) = forecast(changes[middle].change, horizon) {
-          (helpful, time) = (middle, found)
+          helpful = middle
+          time = found
         } else {
           useless = middle
         }
@@ -117,7 +122,8 @@ package struct AdviceSearch {
     func counts(from least: Int64 = 1, below count: Int64) -> StrideTo<Int64> {
       stride(from: max(1, least), to: min(count, countMax), by: 1)
     }
-    let (shortest, longest) = (template.warning?.before ?? .zero, template.timeLimit ?? Limits.timeLimit)
+    let shortest = template.warning?.before ?? .zero
+    let longest = template.timeLimit ?? Limits.timeLimit
     let times = timeLimits.map(TimeSpan.seconds).filter { shortest < $0 && $0 < longest }
     let cpus = counts(
       from: template.slurmCount("SLURM_TASKS_PER_NODE"),

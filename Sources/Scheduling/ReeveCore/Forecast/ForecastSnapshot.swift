@@ -9,7 +9,10 @@ package struct ForecastSnapshot: Sendable {
   package var knownRunTimes: [TaskNumber: TimeSpan] = [:]
   let master: MasterCore
 
-  package init(_ master: MasterCore, at now: Now) { (self.master, self.now) = (master, now) }
+  package init(_ master: MasterCore, at now: Now) {
+    self.master = master
+    self.now = now
+  }
 
   package var state: ClusterState { _read { yield master.cluster.state } }
 
@@ -23,7 +26,9 @@ package struct ForecastSnapshot: Sendable {
   /// The master without its clients, schedules and pools, and with new sessions for virtual racks.
   func isolatedMaster(into effects: inout [MasterEffect]) -> MasterCore {
     var copy = master
-    (copy.membership, copy.timers, copy.subscriptions) = (Membership(), ScheduleTimers(), Subscriptions())
+    copy.membership = Membership()
+    copy.timers = ScheduleTimers()
+    copy.subscriptions = Subscriptions()
     // Frameworks keep their tasks, and get no others.
     for number in state.frameworks.live {
       if let session = copy.frameworks[number].session {
@@ -31,7 +36,8 @@ package struct ForecastSnapshot: Sendable {
       }
       copy.frameworks[number].disconnectedSince = nil
     }
-    let (allocator, racks) = (copy.allocator, master.cluster.racks)
+    let allocator = copy.allocator
+    let racks = master.cluster.racks
     for session in racks.rows.compactMap({ $0.session }) + racks.standbys.map({ $0.session }) {
       copy.handle(.rackDisconnected(session), at: now, into: &effects)
     }
@@ -69,9 +75,8 @@ package struct ForecastSnapshot: Sendable {
       }
     }
     return attempts.sorted { $0.attempt.attempt < $1.attempt.attempt }.map { task, active in
-      let (template, rank) = (
-        state.templates[active.template.index], state.gangs[task]?.rank(of: active.attempt)
-      )
+      let template = state.templates[active.template.index]
+      let rank = state.gangs[task]?.rank(of: active.attempt)
       let started = active.started == .none ? now.wall : min(active.started, now.wall)
       // The master knows the IDs of units only for the first member of a gang.
       let known = pool[active.attempt]

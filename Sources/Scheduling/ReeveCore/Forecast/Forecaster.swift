@@ -32,9 +32,13 @@ package final class Forecaster {
   private static let settleTime = TimeSpan.seconds(3_600)
 
   package init(_ snapshot: ForecastSnapshot, basis: Basis, horizon: TimeSpan = .seconds(30 * 86_400)) {
-    var (effects, now) = ([MasterEffect](), snapshot.now)
+    var effects = [MasterEffect]()
+    var now = snapshot.now
     now.isWallSteady = true
-    (self.snapshot, self.basis, self.horizon, lastChange) = (snapshot, basis, now.boot + horizon, now.boot)
+    self.snapshot = snapshot
+    self.basis = basis
+    self.horizon = now.boot + horizon
+    lastChange = now.boot
     loop = VirtualLoop(
       snapshot.isolatedMaster(into: &effects),
       racks: snapshot.state.registry.racks.count,
@@ -77,7 +81,7 @@ package final class Forecaster {
       loop.advance(to: min(next, horizon))
       if next > horizon { stop = .horizon }
     } else {
-      stop = .settled
+      stop = .idle
     }
     return stop == .budget
   }
@@ -118,7 +122,8 @@ package final class Forecaster {
   private func add(_ node: NodeStatus, running recovered: [RecoveredAttempt]) {
     var attempts = recovered
     for (i, attempt) in recovered.enumerated() {
-      let (start, now) = (attempt.start, snapshot.now)
+      let start = attempt.start
+      let now = snapshot.now
       let age = max(.zero, now.boot - start.estimatedInstant(at: now))
       // An overdue attempt succeeds, too.
       if attempt.timeLimit != nil {

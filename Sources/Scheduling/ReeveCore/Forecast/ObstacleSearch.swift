@@ -2,7 +2,7 @@ import ReeveModel
 
 /// Finds out why tasks still wait at the end of a forecast.
 struct ObstacleSearch {
-  enum Stop { case budget, horizon, settled }
+  enum Stop { case budget, horizon, idle }
 
   /// Whether the master could use all of its nodes.
   var isComplete = true
@@ -23,7 +23,10 @@ struct ObstacleSearch {
     stop: Stop,
     at now: Now
   ) {
-    (self.cluster, self.started, self.stop, self.now) = (cluster, started, stop, now)
+    self.cluster = cluster
+    self.started = started
+    self.stop = stop
+    self.now = now
     let sized = endless.map {
       (task: $0.task, attempt: $0.attempt, size: cluster.state.holdings[$0.attempt.template.index].resources)
     }
@@ -44,9 +47,8 @@ struct ObstacleSearch {
       job.forEachRun(in: 0..<job.count) { state, _, indices in
         var rest = indices
         while !state.isTerminal, state != .running, let first = rest.first {
-          var (end, estimate) = (
-            rest.upperBound, Forecast.Estimate.notBefore(stop == .budget ? now.wall : made)
-          )
+          var end = rest.upperBound
+          var estimate = Forecast.Estimate.notBefore(stop == .budget ? now.wall : made)
           if !budget.isExhausted {
             end = min(end, job.layout.indices(ofEntry: job.layout.entry(at: first)).upperBound)
             end = state == .assigned ? first + 1 : job.end(ofTasksLike: first, before: end)
@@ -66,7 +68,8 @@ struct ObstacleSearch {
 
   /// Follows the dependencies of a task to one that waits for something else. `nil`: it waits for absent nodes.
   private mutating func estimate(of task: TaskNumber) -> Forecast.Estimate? {
-    var (path, last) = ([task], task)
+    var path = [task]
+    var last = task
     while budget.spend(items: 16), estimates[last] == nil, let ancestor = unfinishedDependency(of: last) {
       path.append(ancestor)
       last = ancestor
@@ -79,7 +82,8 @@ struct ObstacleSearch {
   private mutating func unfinishedDependency(of task: TaskNumber) -> TaskNumber? {
     let job = cluster.state.jobs[cluster.state.jobs.job(of: task)]
     let index = job.taskIndex(task)
-    let (entry, run) = (job.layout.entry(at: index), job.states.run(in: index..<index + 1))
+    let entry = job.layout.entry(at: index)
+    let run = job.states.run(in: index..<index + 1)
     guard run.state == .blocked, !run.isHeld else { return nil }
     var targets = job.eachDependencies(ofEntry: entry).map { cluster.state.jobs.target(of: index, along: $0) }
     if let other = cluster.state.singletons.obstacle(to: job.number, in: cluster.state.jobs) {
@@ -91,7 +95,8 @@ struct ObstacleSearch {
       )
     }
     for i in job.spec.outerRange(entry) {
-      let (kind, target) = (job.spec.externalDependencies[i].kind, job.externalTargets[i])
+      let kind = job.spec.externalDependencies[i].kind
+      let target = job.externalTargets[i]
       if !kind.isEach, !cluster.state.isMet(kind.condition, by: target) { targets.append(target) }
     }
     budget.spend(items: targets.count)
@@ -128,12 +133,13 @@ struct ObstacleSearch {
     if suitable.count < shape.nodes, cluster.state.registry.windows.isEmpty { return .never }
     guard stop != .budget else { return .notBefore(now.wall) }
     return blocker(of: shape, in: job, on: suitable).map { .unknown($0) }
-      ?? (stop == .settled ? .never : .notBefore(now.wall))
+      ?? (stop == .idle ? .never : .notBefore(now.wall))
   }
 
   private mutating func blocker(of shape: Shape, in job: JobNumber, on suitable: [Int]) -> TaskNumber? {
     budget.spend(steps: 4 * endless.count)
-    let (needs, jobs) = (TaskNeeds(shape.resources, shape.placement), cluster.state.jobs)
+    let needs = TaskNeeds(shape.resources, shape.placement)
+    let jobs = cluster.state.jobs
     let full = Set(suitable.filter { cluster.nodes.rooms[$0].count(of: needs) == 0 })
     guard suitable.count - full.count < shape.nodes else {
       // There is room, so a limit or a reservation keeps the task back.
@@ -141,7 +147,8 @@ struct ObstacleSearch {
         endless.first { $0.job == job } ?? endless.first { jobs.user(of: $0.job) == jobs.user(of: job) }
       return (related ?? endless.first)?.task
     }
-    let (inTheWay, needsGPUs) = (endless.lazy.filter { full.contains($0.node ?? -1) }, shape.amounts.hasGPUs)
+    let inTheWay = endless.lazy.filter { full.contains($0.node ?? -1) }
+    let needsGPUs = shape.amounts.hasGPUs
     return (inTheWay.first { $0.hasGPUs || !needsGPUs } ?? inTheWay.first)?.task
   }
 }

@@ -12,7 +12,9 @@ package struct Election: Sendable {
     let position: UInt64
 
     package init(address: String, faults: MasterFaults, position: UInt64) {
-      (self.address, self.faults, self.position) = (address, faults, position)
+      self.address = address
+      self.faults = faults
+      self.position = position
     }
   }
 

@@ -13,7 +13,10 @@ struct Leadership: Sendable {
   /// The time that the machine's clock showed then.
   private(set) var machineWall = WallTime.none
 
-  mutating func begin(at wall: WallTime) { (isLeading, since) = (true, wall) }
+  mutating func begin(at wall: WallTime) {
+    isLeading = true
+    since = wall
+  }
 
   /// Ends a turn.
   /// - Parameters:

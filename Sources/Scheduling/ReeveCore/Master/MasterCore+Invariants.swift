@@ -99,7 +99,8 @@ extension MasterCore {
       sums[table.user(of: job.number), default: 0] += job.counts[.queued] + job.counts[.blocked]
     }
     return table.users.all.compactMap { number in
-      let (user, sum) = (table.users[number], sums[number] ?? 0)
+      let user = table.users[number]
+      let sum = sums[number] ?? 0
       return user.pendingCount == sum ? nil : "\(user) has \(sum) pending tasks"
     }
   }

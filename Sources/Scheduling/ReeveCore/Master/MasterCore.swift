@@ -168,7 +168,7 @@ package struct MasterCore: Core {
     case .frameworkSaid(let session, let number, let request):
       handle(request, number, on: session, at: now, into: &effects)
     case .frameworkDisconnected(let session): disconnectFramework(session, at: now.boot, into: &effects)
-    case .diskChanged(let isLow): (leadership.isDiskLow, cluster.archive.needsReview) = (isLow, true)
+    case .diskChanged(let isLow): noteDisk(isLow: isLow)
     case .archived(let isStored): finishMove(isStored: isStored, at: now, into: &effects)
     case .lookedUp(let number, let result, let isComplete):
       continueLookup(number, with: result, isComplete: isComplete, at: now, into: &effects)
@@ -179,6 +179,11 @@ package struct MasterCore: Core {
       commit(.messagesChanged(deliveries.finish(message, failure, at: now.boot)), into: &effects)
     case .closed(let request): subscriptions.close(request)
     }
+  }
+
+  private mutating func noteDisk(isLow: Bool) {
+    leadership.isDiskLow = isLow
+    cluster.archive.needsReview = true
   }
 
   package mutating func decide(at now: Now, into effects: inout [MasterEffect]) {

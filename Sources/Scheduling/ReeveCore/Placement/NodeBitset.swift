@@ -3,25 +3,31 @@ struct NodeBitset: Hashable, Sendable {
   private var words: [UInt64] = []
 
   static let wordSize = 64
+  private static var wordShift: Int { wordSize.trailingZeroBitCount }
+  private static var bitMask: Int { wordSize - 1 }
 
   var count: Int { words.reduce(0) { $0 + $1.nonzeroBitCount } }
   var isEmpty: Bool { words.allSatisfy { $0 == 0 } }
 
   subscript(node: Int) -> Bool {
-    get { node >> 6 < words.count && words[node >> 6] & 1 << UInt64(node & 63) != 0 }
+    get {
+      node >> Self.wordShift < words.count
+        && words[node >> Self.wordShift] & 1 << UInt64(node & Self.bitMask) != 0
+    }
     set {
-      while words.count <= node >> 6 { words.append(0) }
-      let bit: UInt64 = 1 << UInt64(node & 63)
-      words[node >> 6] = newValue ? words[node >> 6] | bit : words[node >> 6] & ~bit
+      while words.count <= node >> Self.wordShift { words.append(0) }
+      let bit: UInt64 = 1 << UInt64(node & Self.bitMask)
+      words[node >> Self.wordShift] =
+        newValue ? words[node >> Self.wordShift] | bit : words[node >> Self.wordShift] & ~bit
     }
   }
 
   /// Replaces the bits of 16 nodes. `first` is a multiple of that number.
   mutating func replaceBits(from first: Int, by bits: UInt16) {
-    while words.count <= first >> 6 { words.append(0) }
-    let shift = UInt64(first & 63)
-    let others: UInt64 = words[first >> 6] & ~(UInt64(UInt16.max) << shift)
-    words[first >> 6] = others | UInt64(bits) << shift
+    while words.count <= first >> Self.wordShift { words.append(0) }
+    let shift = UInt64(first & Self.bitMask)
+    let others: UInt64 = words[first >> Self.wordShift] & ~(UInt64(UInt16.max) << shift)
+    words[first >> Self.wordShift] = others | UInt64(bits) << shift
   }
 
   var first: Int? {
@@ -36,7 +42,7 @@ struct NodeBitset: Hashable, Sendable {
     for index in words.indices {
       var word = words[index] & ~(index < other.words.count ? other.words[index] : 0)
       while word != 0 {
-        nodes.append(index << 6 + word.trailingZeroBitCount)
+        nodes.append(index << Self.wordShift + word.trailingZeroBitCount)
         word &= word - 1
       }
     }

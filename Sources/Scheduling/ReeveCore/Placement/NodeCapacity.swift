@@ -22,14 +22,17 @@ package struct NodeCapacity: Sendable {
 
   package init(number: NodeNumber, total: Resources, units: [CustomResourceAmount] = []) {
     self.number = number
-    (self.total, free, scale) = (total, total, Shares(inverseOf: total))
+    self.total = total
+    free = total
+    scale = Shares(inverseOf: total)
     resize(to: total, units: units)
   }
 
   /// Changes the total resources. The used ones stay the same.
   package mutating func resize(to newTotal: Resources, units newUnits: [CustomResourceAmount]) {
     free += newTotal - total
-    (total, scale) = (newTotal, Shares(inverseOf: newTotal))
+    total = newTotal
+    scale = Shares(inverseOf: newTotal)
     gpuCount = min(newUnits[CustomResourceAmount.gpuName]?.count ?? 0, Limits.units)
     units = newUnits.filter { $0.name != CustomResourceAmount.gpuName && $0.count > 0 }
   }
@@ -85,7 +88,8 @@ package struct NodeCapacity: Sendable {
 
   /// Whether the end of an occupant would free something that a task lacks.
   @inline(__always) func lacks(partOf occupant: TaskNeeds, for needs: TaskNeeds) -> Bool {
-    let (shortfall, usedResources) = (needs.resources - free, occupant.resources)
+    let shortfall = needs.resources - free
+    let usedResources = occupant.resources
     return shortfall.cpuMillis > 0 && usedResources.cpuMillis > 0
       || shortfall.memory > 0 && usedResources.memory > 0
       || shortfall.disk > 0 && usedResources.disk > 0 || needs.isExclusive || occupant.isExclusive
@@ -186,7 +190,9 @@ struct Shares: Sendable {
   /// Without a resource, its factor is 0.
   init(inverseOf total: Resources) {
     func inverse(_ amount: Int64) -> Double { amount > 0 ? 1 / Double(amount) : 0 }
-    (cpu, memory, disk) = (inverse(total.cpuMillis), inverse(total.memory), inverse(total.disk))
+    cpu = inverse(total.cpuMillis)
+    memory = inverse(total.memory)
+    disk = inverse(total.disk)
   }
 
   func shares(of amounts: Resources) -> (cpu: Double, memory: Double, disk: Double) {

@@ -21,7 +21,8 @@ package struct TaskNeeds: Hashable, Sendable {
     for unit in placement.units where unit.count > 0 {
       if unit.name == CustomResourceAmount.gpuName { gpuMillis = unit.millis } else { units.append(unit) }
     }
-    (group, isExclusive) = (placement.antiAffinity, placement.isExclusive)
+    group = placement.antiAffinity
+    isExclusive = placement.isExclusive
     hasOtherExtras = !units.isEmpty || !group.isEmpty || isExclusive
   }
 
@@ -31,7 +32,10 @@ package struct TaskNeeds: Hashable, Sendable {
     return needs
   }
 
-  mutating func makeExclusive() { (isExclusive, hasOtherExtras) = (true, true) }
+  mutating func makeExclusive() {
+    isExclusive = true
+    hasOtherExtras = true
+  }
 
   var hasExtras: Bool { gpuMillis > 0 || hasOtherExtras }
   var sharesGPU: Bool { gpuMillis > 0 && gpuMillis < 1_000 }

@@ -32,8 +32,13 @@ package struct VictimSelection: Sendable {
       ranFor: TimeSpan,
       sequence: UInt64
     ) {
-      (self.index, self.role, self.priority) = (index, role, priority)
-      (self.needs, self.device, self.nodes, self.sequence) = (needs, device, nodes, sequence)
+      self.index = index
+      self.role = role
+      self.priority = priority
+      self.needs = needs
+      self.device = device
+      self.nodes = nodes
+      self.sequence = sequence
       work = Double(max(0, ranFor.microseconds)) * max(1, node.cpuEquivalent(of: needs)) / 1_000
       work *= Double(nodes)
     }
@@ -91,7 +96,8 @@ package struct VictimSelection: Sendable {
 
   /// Takes candidates in order until the task fits, then spares those that aren't needed.
   private init?(greedily sorted: [Preemptible], _ needs: TaskNeeds, _ room: NodeCapacity, _ limits: Limits) {
-    var (remainingLimits, room) = (limits, room)
+    var remainingLimits = limits
+    var room = room
     var chosenVictims: [Preemptible] = []
     for candidate in sorted where !room.fits(needs) && room.lacks(partOf: candidate.needs, for: needs) {
       if let preemptible = remainingLimits[candidate.role] {
@@ -128,7 +134,9 @@ struct PreemptionSite: Sendable {
   fileprivate let leastCost: VictimSelection.PreemptionCost
 
   init(node: Int, room: NodeCapacity, candidates: [VictimSelection.Preemptible]) {
-    (self.node, self.room, self.candidates) = (node, room, candidates)
+    self.node = node
+    self.room = room
+    self.candidates = candidates
     leastCost = candidates.reduce(VictimSelection.PreemptionCost(priority: .max)) {
       min($0, VictimSelection.PreemptionCost(priority: $1.priority, work: $1.work, count: 1))
     }

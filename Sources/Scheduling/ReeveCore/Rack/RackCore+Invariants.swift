@@ -57,7 +57,8 @@ extension RackCore {
 
   /// The use counts of payloads, templates and inputs must match the unstarted launches.
   private func payloadDisagreements() -> [String] {
-    let (payloadNeeds, templateUses) = (launches.payloads.needs, launches.templates.useCounts)
+    let payloadNeeds = launches.payloads.needs
+    let templateUses = launches.templates.useCounts
     var loads = payloadNeeds.map { _ in 0 }
     var useCounts = templateUses.map { _ in 0 }
     var readerCounts = locality.catalogue.useCounts.map { _ in 0 }

@@ -79,7 +79,8 @@ extension RackCore {
       failed.append(reservations.rows[i].id)
     }
     for id in failed { withdraw(id) }
-    (nodes.needsReservationCheck, reservations.hasGrown) = (false, false)
+    nodes.needsReservationCheck = false
+    reservations.hasGrown = false
   }
 
   /// Grants a reservation, or preempts attempts for it.

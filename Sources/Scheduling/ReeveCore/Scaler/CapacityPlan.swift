@@ -86,7 +86,8 @@ struct CapacityPlan {
   mutating func extend(by pool: MachinePool, atMost countMax: Int, canRun: (Shape) -> Bool) -> Int {
     let unmetIndices = needs.indices.filter { !needs[$0].isMet && canRun(needs[$0].demand.shape) }
     guard !unmetIndices.isEmpty else { return 0 }
-    let (horizon, first) = (pool.finishWithin, supplies.count)
+    let horizon = pool.finishWithin
+    let first = supplies.count
     for supplyIndex in supplies.indices { measure(supplyIndex, until: horizon) }
     for needIndex in unmetIndices {
       guard needs[needIndex].demand.shape.nodes == 1 else {
@@ -108,8 +109,11 @@ struct CapacityPlan {
 
   /// Gives gangs groups of present machines, and completes further groups with up to `countMax` new ones.
   private mutating func planGangs(_ needIndex: Int, with pool: MachinePool, atMost countMax: Int) {
-    let (demand, horizon) = (needs[needIndex].demand, pool.finishWithin)
-    let (size, sameRack, end) = (demand.shape.nodes, demand.shape.sameRack, supplies.count + countMax)
+    let demand = needs[needIndex].demand
+    let horizon = pool.finishWithin
+    let size = demand.shape.nodes
+    let sameRack = demand.shape.sameRack
+    let end = supplies.count + countMax
     var groups: [String?: [Int]] = [:]
     for index in supplies.indices
     where !needs[needIndex].isMet && memberCount(of: demand, on: supplies[index], within: horizon) > 0 {
@@ -140,20 +144,24 @@ struct CapacityPlan {
   }
 
   private mutating func assignGangs(_ needIndex: Int, to group: [Int], within horizon: TimeSpan) {
-    let (demand, unplaced) = (needs[needIndex].demand, needs[needIndex].unplaced)
+    let demand = needs[needIndex].demand
+    let unplaced = needs[needIndex].unplaced
     let count = group.reduce(unplaced) { min($0, memberCount(of: demand, on: supplies[$1], within: horizon)) }
     for supplyIndex in group {
-      (needs[needIndex].unplaced, needs[needIndex].unplanned) = (count, Double(count))
+      needs[needIndex].unplaced = count
+      needs[needIndex].unplanned = Double(count)
       assign(needIndex, to: supplyIndex, within: horizon)
     }
-    (needs[needIndex].unplaced, needs[needIndex].unplanned) = (unplaced - count, Double(unplaced - count))
+    needs[needIndex].unplaced = unplaced - count
+    needs[needIndex].unplanned = Double(unplaced - count)
   }
 
   /// Finds how much of a node its running attempts take. Their work after the horizon doesn't count, because
   /// more machines can't shorten it.
   private mutating func measure(_ supplyIndex: Int, until horizon: TimeSpan) {
     var supply = supplies[supplyIndex]
-    (supply.running, supply.lastingRoom) = (0, nil)
+    supply.running = 0
+    supply.lastingRoom = nil
     for attempt in supply.attempts {
       let part = min(1, attempt.time.seconds / horizon.seconds)
       supply.running += Self.share(of: attempt.shape, in: supply) * part

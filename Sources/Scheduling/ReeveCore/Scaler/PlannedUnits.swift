@@ -22,7 +22,8 @@ struct PlannedUnits: Hashable, Sendable {
       unused[index].count -= unit.count * Int64(count)
       return
     }
-    var (remainingCount, device) = (Int64(count), 0)
+    var remainingCount = Int64(count)
+    var device = 0
     while remainingCount > 0 {
       if device == freeMillisOfSharedGPUs.count {
         freeMillisOfSharedGPUs.append(1_000)
@@ -30,7 +31,8 @@ struct PlannedUnits: Hashable, Sendable {
       }
       let placed = min(remainingCount, freeMillisOfSharedGPUs[device] / unit.millis)
       freeMillisOfSharedGPUs[device] -= placed * unit.millis
-      (remainingCount, device) = (remainingCount - placed, device + 1)
+      remainingCount = remainingCount - placed
+      device = device + 1
     }
     freeMillisOfSharedGPUs.sort()
   }

@@ -15,7 +15,9 @@ package struct PoolTable: Equatable, Sendable {
   package init() {}
 
   init(_ snapshot: PoolSnapshot) {
-    (records, limit, orders) = (snapshot.pools, snapshot.limit, snapshot.orders)
+    records = snapshot.pools
+    limit = snapshot.limit
+    orders = snapshot.orders
     formerTime = snapshot.machineTime
     for machine in snapshot.machines { apply(.machineSet(machine)) }
   }
@@ -32,7 +34,9 @@ package struct PoolTable: Equatable, Sendable {
 
   var snapshot: PoolSnapshot {
     var snapshot = PoolSnapshot()
-    (snapshot.pools, snapshot.limit, snapshot.orders) = (records, limit, orders)
+    snapshot.pools = records
+    snapshot.limit = limit
+    snapshot.orders = orders
     snapshot.machineTime = formerTime
     snapshot.machines = allMachines
     return snapshot

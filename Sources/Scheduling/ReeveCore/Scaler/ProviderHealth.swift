@@ -70,7 +70,8 @@ struct ProviderHealth: Sendable {
 
   /// Notes that a node has joined. A pause continues, because the provider may have started too few.
   mutating func noteJoin(at now: Instant) {
-    (failedOrderCount, neverJoined) = (0, 0)
+    failedOrderCount = 0
+    neverJoined = 0
     if retryAt <= now { orderFailure = nil }
   }
 
@@ -81,7 +82,9 @@ struct ProviderHealth: Sendable {
 
   /// Ends the pause and asks for a new list, because an operator has changed the pool.
   mutating func reset() {
-    (failedOrderCount, orderFailure, listedAt) = (0, nil, nil)
+    failedOrderCount = 0
+    orderFailure = nil
+    listedAt = nil
     retryAt = Instant(microseconds: .min)
   }
 
@@ -94,17 +97,22 @@ struct ProviderHealth: Sendable {
   }
 
   mutating func noteList(_ result: Result<[ListedMachine], ProviderFailure>, at now: Instant) {
-    (listingSince, listedAt, hasAnswered) = (nil, now, true)
+    listingSince = nil
+    listedAt = now
+    hasAnswered = true
     switch result {
     case .success(let machines):
-      (listing, listFailure) = (machines, nil)
+      listing = machines
+      listFailure = nil
       queueReasons = Dictionary(machines.filter { $0.state == .queued }.map { ($0.id, $0.reason) }) { $1 }
     case .failure(let failure): listFailure = failure
     }
   }
 
   mutating func noteStop(_ failure: ProviderFailure?, at now: Instant) {
-    (isStopping, stoppedAt, stopFailure) = (false, now, failure)
+    isStopping = false
+    stoppedAt = now
+    stopFailure = failure
   }
 
   /// Whether machines that are still listed as alive should be stopped again.

@@ -117,10 +117,8 @@ extension ScalerCore {
     into effects: inout [ScalerEffect]
   ) {
     for var machineOrder in table.orders(of: pool.name) where machineOrder.isAccepted {
-      let (entries, missingCount) = (
-        listing.filter { $0.key == machineOrder.key },
-        machineOrder.expected - table.startingCount(of: machineOrder)
-      )
+      let entries = listing.filter { $0.key == machineOrder.key }
+      let missingCount = machineOrder.expected - table.startingCount(of: machineOrder)
       guard missingCount > 0, entries.count >= machineOrder.count,
         let stoppingMachine = entries.last(where: \.isStopping)
       else {
@@ -237,9 +235,8 @@ extension ScalerCore {
       timers.orders[machineOrder.key] = since
       guard record.isRemoved || now - since >= pool.joinWithin else { continue }
       let delayed = record.isRemoved ? [] : delayedMachines(of: machineOrder, in: pool, at: now)
-      let (starting, lateCount) = (
-        table.startingMachines(of: machineOrder), machineOrder.expected - delayed.count
-      )
+      let starting = table.startingMachines(of: machineOrder)
+      let lateCount = machineOrder.expected - delayed.count
       guard lateCount > 0 else { continue }
       if starting.count < machineOrder.expected { providers[pool.name]?.expectLateMachines(from: now) }
       machineOrder.expected = delayed.count
@@ -267,7 +264,8 @@ extension ScalerCore {
     at now: Instant,
     into effects: inout [ScalerEffect]
   ) {
-    let (pool, machines) = (record.pool, table.machines(of: record.pool.name))
+    let pool = record.pool
+    let machines = table.machines(of: record.pool.name)
     // Machines beyond the maximum don't wait for the idle time.
     var excess = machines.count(where: \.isInService) - (record.isRemoved ? 0 : pool.machinesMax)
     for machine in machines where machine.hasNode {

@@ -5,7 +5,8 @@ extension ScalerCore {
   /// Notes that a machine has entered or left its provider's queue. Its time counts from then on.
   mutating func recordProviderQueue(isQueued: Bool, of machine: inout PoolMachine, at now: Now) {
     guard machine.isQueued != isQueued else { return }
-    (machine.isQueued, machine.since) = (isQueued, now.wall)
+    machine.isQueued = isQueued
+    machine.since = now.wall
     providers[machine.pool]?.dequeued[machine.id] = isQueued ? nil : now.boot
   }
 
@@ -38,7 +39,8 @@ extension ScalerCore {
         TimeSpan.zero.adding(from: machineOrder.orderedAt, to: now.wall) >= MachinePool.queueTimeMax
       guard isUnneeded || excess > 0 || hasExpired else { continue }
       stop(machine, into: &effects)
-      (machineOrder.expected, excess) = (machineOrder.expected - 1, excess - 1)
+      machineOrder.expected = machineOrder.expected - 1
+      excess = excess - 1
       update(machineOrder, into: &effects)
     }
   }

@@ -4,7 +4,8 @@ package import ReeveModel
 extension ScalerCore {
   /// The sentence about why a pool orders nothing now. `nil`: it can order.
   func obstacle(of record: PoolRecord, at now: Now) -> String? {
-    let (pool, name) = (record.pool, record.pool.name.quoted)
+    let pool = record.pool
+    let name = record.pool.name.quoted
     if record.isRemoved { return removalSentence(of: pool.name, at: now.boot) }
     if let health = providers[pool.name] {
       if let failure = health.listFailure {
@@ -32,7 +33,8 @@ extension ScalerCore {
 
   /// Says why a removed pool is still listed.
   private func removalSentence(of pool: String, at now: Instant) -> String {
-    let (start, health) = ("Pool \(pool.quoted) is being removed.", providers[pool] ?? ProviderHealth())
+    let start = "Pool \(pool.quoted) is being removed."
+    let health = providers[pool] ?? ProviderHealth()
     if table.size(of: pool) > 0 {
       let failure = health.listFailure.map { " It can't list them: \($0.message)." } ?? ""
       return "\(start) Its machines stop when they are idle.\(failure)"
@@ -67,7 +69,8 @@ extension ScalerCore {
   func sentences(for shape: Shape, at now: Now) -> [String] {
     var sentences: [String] = []
     for record in table.records where !record.isRemoved && record.pool.canSupply(shape) {
-      let (machineOrders, name) = (table.orders(of: record.pool.name), record.pool.name.quoted)
+      let machineOrders = table.orders(of: record.pool.name)
+      let name = record.pool.name.quoted
       if let first = machineOrders.first {
         let count = machineOrders.reduce(0) { $0 + $1.expected }
         let age = Self.text(TimeSpan.zero.adding(from: first.orderedAt, to: now.wall))
@@ -101,8 +104,10 @@ extension ScalerCore {
   }
 
   private func view(of record: PoolRecord, at now: Now) -> PoolView {
-    let (name, health) = (record.pool.name, providers[record.pool.name] ?? ProviderHealth())
-    var (view, totals) = (PoolView(record.pool), record)
+    let name = record.pool.name
+    let health = providers[record.pool.name] ?? ProviderHealth()
+    var view = PoolView(record.pool)
+    var totals = record
     for machine in table.machines(of: name) {
       totals.count(machine, until: now.wall)
       var machineView = MachineView(
@@ -119,7 +124,8 @@ extension ScalerCore {
     }
     view.isRemoved = record.isRemoved
     view.ordered = table.unlistedCount(of: name)
-    (view.machineTime, view.interruptions) = (totals.machineTime, totals.interruptions)
+    view.machineTime = totals.machineTime
+    view.interruptions = totals.interruptions
     view.cost = record.pool.hourlyPrice == nil && totals.cost == 0 ? nil : totals.cost
     view.failure = health.failure
     view.neverJoined = health.neverJoined

@@ -27,7 +27,8 @@ package struct ScalerCore: Core {
   package mutating func handle(_ event: ScalerEvent, at now: Now, into effects: inout [ScalerEffect]) {
     switch event {
     case .leading(let term, let table):
-      (self.term, self.table) = (term, table)
+      self.term = term
+      self.table = table
       // The last leader may have closed an order of a removed pool whose machines aren't listed yet.
       for record in table.records where record.isRemoved {
         providers[record.pool.name, default: ProviderHealth()].expectLateMachines(from: now.boot)
@@ -53,7 +54,8 @@ package struct ScalerCore: Core {
 
   package mutating func decide(at now: Now, into effects: inout [ScalerEffect]) {
     guard let observation else { return }
-    (self.observation, decidedAt) = (nil, now.boot)
+    self.observation = nil
+    decidedAt = now.boot
     nodes = Dictionary(observation.nodes.map { ($0.status.name, $0) }) { first, _ in first }
     timers.recordNodes(markingAwaited(observation.nodes, for: observation.demands), at: now.boot)
     let demands = Self.displacedDemands(of: observation.nodes) + observation.demands
@@ -159,7 +161,8 @@ package struct ScalerCore: Core {
     }
     if !health.isStopping, !health.unstopped.isEmpty {
       effects.append(.call(ProviderCall(.stop(health.unstopped.sorted()), of: pool)))
-      (health.isStopping, health.unstopped) = (true, [])
+      health.isStopping = true
+      health.unstopped = []
     }
     // Machines can be queued for hours, and frequent lists would burden a batch system.
     let isChanging =
@@ -186,8 +189,12 @@ struct ScalerTimers: Sendable {
   private(set) var firstTimeLeft: [String: TaskTemplate.Variable] = [:]
 
   mutating func recordNodes(_ nodes: [ObservedNode], at now: Instant) {
-    let (wasIdle, wasAbsent, first) = (idle, absent, firstTimeLeft)
-    (idle, absent, firstTimeLeft) = ([:], [:], [:])
+    let wasIdle = idle
+    let wasAbsent = absent
+    let first = firstTimeLeft
+    idle = [:]
+    absent = [:]
+    firstTimeLeft = [:]
     for node in nodes {
       let name = node.status.name
       let state = node.status.state

@@ -36,7 +36,8 @@ package final class VirtualLoop {
 
   package init(_ master: MasterCore, racks: Int, settings: RackSettings = RackSettings(), at time: Now) {
     var settings = settings
-    (settings.nodeSuspectAfter, settings.lateTurn) = (.never, .never)
+    settings.nodeSuspectAfter = .never
+    settings.lateTurn = .never
     // The slices of a planning pass share an instant, so that their starts do.
     masters = CoreGroup([master], turnTime: .zero)
     rackSchedulers = CoreGroup(Array(repeating: RackCore(settings), count: racks))

@@ -10,7 +10,9 @@ package struct CommandID: Hashable, Sendable {
   package static let header = "idempotency-key"
 
   package init(user: String, key: UInt64, fingerprint: UInt64) {
-    (self.user, self.key, self.fingerprint) = (user, key, fingerprint)
+    self.user = user
+    self.key = key
+    self.fingerprint = fingerprint
   }
 }
 
@@ -31,7 +33,10 @@ package struct CommandReceipt: Hashable, Sendable {
   package var nextAttempt: AttemptID
 
   package init(id: CommandID, outcome: Outcome, issued: WallTime, nextAttempt: AttemptID) {
-    (self.id, self.outcome, self.issued, self.nextAttempt) = (id, outcome, issued, nextAttempt)
+    self.id = id
+    self.outcome = outcome
+    self.issued = issued
+    self.nextAttempt = nextAttempt
   }
 }
 

@@ -5,7 +5,10 @@ extension TaskView {
   ///
   /// An empty command without a container shows that the details were redacted.
   package mutating func redact() {
-    (inputs, outputs, outputFiles, shortValue) = ([], [], .none, "")
+    inputs = []
+    outputs = []
+    outputFiles = .none
+    shortValue = ""
     guard let fullDetails = details else { return }
     // Only the listed fields are copied, so that a new field is private until it is added here.
     var redactedDetails = Details(
@@ -15,12 +18,14 @@ extension TaskView {
       end: nil,
       attempts: fullDetails.attempts
     )
-    (redactedDetails.durable, redactedDetails.queued, redactedDetails.prioritySource) = (
-      fullDetails.durable, fullDetails.queued, fullDetails.prioritySource
-    )
+    redactedDetails.durable = fullDetails.durable
+    redactedDetails.queued = fullDetails.queued
+    redactedDetails.prioritySource = fullDetails.prioritySource
     redactedDetails.cancelledBy = fullDetails.cancelledBy
-    (redactedDetails.serial, redactedDetails.notes.comment) = (fullDetails.serial, fullDetails.notes.comment)
-    (redactedDetails.ranksPerNode, redactedDetails.members) = (fullDetails.ranksPerNode, fullDetails.members)
+    redactedDetails.serial = fullDetails.serial
+    redactedDetails.notes.comment = fullDetails.notes.comment
+    redactedDetails.ranksPerNode = fullDetails.ranksPerNode
+    redactedDetails.members = fullDetails.members
     for i in redactedDetails.members.indices {
       redactedDetails.members[i].live = fullDetails.members[i].live.map {
         LiveUse(cpuMillis: $0.cpuMillis, memory: $0.memory, processes: $0.processes)

@@ -32,9 +32,11 @@ package struct UserLimits: Hashable, Sendable {
   /// The limits of ordinary users in a new cluster. They allow the largest array next to others.
   package static let builtIn: UserLimits = {
     var limits = UserLimits()
-    (limits.pendingTasks, limits.storedBytes) = (2 * Int64(Limits.tasks), builtInStoredBytes)
+    limits.pendingTasks = 2 * Int64(Limits.tasks)
+    limits.storedBytes = builtInStoredBytes
     limits.archivedBytes = builtInDiskBytes
-    (limits.priority, limits.roles) = (0, [Role.batchName])
+    limits.priority = 0
+    limits.roles = [Role.batchName]
     limits.requestsPerSecond = 200
     return limits
   }()

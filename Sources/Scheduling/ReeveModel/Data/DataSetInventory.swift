@@ -20,12 +20,16 @@ package struct DataSetInventory: Hashable, Sendable {
     /// Whether the node has lost the directory. The entries then show its earlier content.
     package var isLost = false
 
-    package init(path: String, kind: Kind) { (self.path, self.kind) = (path, kind) }
+    package init(path: String, kind: Kind) {
+      self.path = path
+      self.kind = kind
+    }
 
     package init(file path: String, size: Int64) {
       self.init(path: path, kind: .file)
       var mixer = SeededRandom(StableHash(path).value ^ UInt64(truncatingIfNeeded: size))
-      (self.size, digest) = (size, mixer.next())
+      self.size = size
+      digest = mixer.next()
     }
 
     /// Counts a file or a directory towards this directory.
@@ -103,7 +107,9 @@ package struct DataSetRecord: Hashable, Sendable {
   package var inventory: DataSetInventory
 
   package init(_ inventory: DataSetInventory, of set: String, on node: NodeNumber) {
-    (self.inventory, self.set, self.node) = (inventory, set, node)
+    self.inventory = inventory
+    self.set = set
+    self.node = node
   }
 }
 
@@ -116,5 +122,8 @@ package struct DirectoryProbe: Hashable, Sendable {
   package static let absent = DirectoryProbe(identity: 0, isEmpty: false)
   package static let unreadable = DirectoryProbe(identity: 1, isEmpty: true)
 
-  package init(identity: UInt64, isEmpty: Bool) { (self.identity, self.isEmpty) = (identity, isEmpty) }
+  package init(identity: UInt64, isEmpty: Bool) {
+    self.identity = identity
+    self.isEmpty = isEmpty
+  }
 }

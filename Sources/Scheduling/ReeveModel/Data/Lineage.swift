@@ -13,7 +13,9 @@ package struct Lineage: Hashable, Sendable {
     package var until: AttemptID
 
     package init(tasks: Range<TaskNumber>, since: AttemptID, until: AttemptID) {
-      (self.tasks, self.since, self.until) = (tasks, since, until)
+      self.tasks = tasks
+      self.since = since
+      self.until = until
     }
   }
 
@@ -92,7 +94,8 @@ extension Lineage.Source {
 
   fileprivate mutating func merge(_ next: Self) {
     tasks = tasks.lowerBound..<max(tasks.upperBound, next.tasks.upperBound)
-    (since, until) = (max(since, next.since), min(until, next.until))
+    since = max(since, next.since)
+    until = min(until, next.until)
   }
 
   /// The number of tasks between both. `.max`: they weren't current together, or only one is of the same job.

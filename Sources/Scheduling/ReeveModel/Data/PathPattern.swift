@@ -64,21 +64,25 @@ package struct PathPattern: Sendable {
         let startsName = i == 0 || path[i - 1] == UInt8(ascii: "/")
         return path[i] != UInt8(ascii: "/") && !(startsName && path[i] == UInt8(ascii: "."))
       }
-      var (position, i) = (0, 0)
+      var position = 0
+      var i = 0
       // After a mismatch, the last star takes one more byte.
       var star: (position: Int, i: Int)?
       while i < path.count {
         guard budget.spend(steps: 4) else { return false }
         if position < bytes.count, bytes[position] == path[i], !Self.isSign(path[i]) {
-          (position, i) = (position + 1, i + 1)
+          position = position + 1
+          i = i + 1
         } else if position < bytes.count, bytes[position] == UInt8(ascii: "*") {
           guard isWild(i) || path[i] == UInt8(ascii: "/") else { return false }
           position += 1
           star = (position, i)
         } else if let next = step(from: position, over: path[i], isWild: isWild(i), &budget) {
-          (position, i) = (next, i + 1)
+          position = next
+          i = i + 1
         } else if let last = star, isWild(last.i) {
-          (position, i) = (last.position, last.i + 1)
+          position = last.position
+          i = last.i + 1
           star = (position, i)
         } else {
           return false
@@ -102,7 +106,8 @@ package struct PathPattern: Sendable {
       let end = rest.dropFirst(isNegated ? 2 : 1).firstIndex(of: UInt8(ascii: "]"))
       budget.spend(steps: 4 + (end ?? bytes.count) - position)
       guard let end else { break }
-      var (i, isMember) = (position + (isNegated ? 2 : 1), false)
+      var i = position + (isNegated ? 2 : 1)
+      var isMember = false
       while i < end {
         let last = i + 2 < end && bytes[i + 1] == UInt8(ascii: "-") ? i + 2 : i
         if bytes[i] <= byte, byte <= bytes[last] { isMember = true }

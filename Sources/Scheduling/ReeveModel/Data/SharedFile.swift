@@ -32,7 +32,10 @@ package struct DataSetPage: Hashable, Sendable {
     package var kind: Kind
 
     package init(key: UInt64, bytes: Int64, content: UInt32 = 0, kind: Kind) {
-      (self.key, self.bytes, self.content, self.kind) = (key, bytes, content, kind)
+      self.key = key
+      self.bytes = bytes
+      self.content = content
+      self.kind = kind
     }
   }
 
@@ -47,7 +50,9 @@ package struct DataSetPage: Hashable, Sendable {
   package static let entriesMax = 100_000
 
   package init(set: String, number: UInt8, entries: [Entry]) {
-    (self.set, self.number, self.entries) = (set, number, entries)
+    self.set = set
+    self.number = number
+    self.entries = entries
   }
 
   package static func number(of key: UInt64) -> UInt8 { UInt8(key >> 56) }
@@ -79,7 +84,10 @@ package struct SharingNode: Hashable, Sendable {
   package var inventory: DataSetInventory?
 
   package init(_ status: NodeStatus, rack: String) {
-    (name, self.rack, address, state) = (status.name, rack, status.address, status.state)
+    name = status.name
+    self.rack = rack
+    address = status.address
+    state = status.state
   }
 }
 

@@ -17,7 +17,10 @@ package struct WrittenFile: Hashable, Sendable {
   private static let listedReadersMax = 8
 
   package init(path: String, origin: AttemptID, digest: UInt64, isDeclared: Bool = true) {
-    (self.path, self.origin, self.digest, self.isDeclared) = (path, origin, digest, isDeclared)
+    self.path = path
+    self.origin = origin
+    self.digest = digest
+    self.isDeclared = isDeclared
   }
 
   package init(_ item: DataItem, isDeclared: Bool = true) {

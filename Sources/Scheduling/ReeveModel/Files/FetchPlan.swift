@@ -10,7 +10,10 @@ package struct FetchPlan: Hashable, Sendable {
     package var isFromSandbox = false
 
     package init(kind: TaskFile.Kind, size: Int64 = 0, modified: WallTime = .none, target: String = "") {
-      (self.kind, self.size, self.modified, self.target) = (kind, size, modified, target)
+      self.kind = kind
+      self.size = size
+      self.modified = modified
+      self.target = target
     }
   }
 
@@ -22,7 +25,9 @@ package struct FetchPlan: Hashable, Sendable {
     package var isFailure: Bool
 
     package init(path: String, reason: String, isFailure: Bool) {
-      (self.path, self.reason, self.isFailure) = (path, reason, isFailure)
+      self.path = path
+      self.reason = reason
+      self.isFailure = isFailure
     }
   }
 

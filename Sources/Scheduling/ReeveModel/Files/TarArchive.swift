@@ -19,7 +19,9 @@ package struct TarArchive: Sendable {
     }
     if !records.isEmpty {
       var attributes = file
-      (attributes.path, attributes.target, attributes.size) = ("pax", nil, Int64(records.count))
+      attributes.path = "pax"
+      attributes.target = nil
+      attributes.size = Int64(records.count)
       addBlocks(Self.header(attributes, type: "x"))
       addBlocks(records)
     }

@@ -30,8 +30,13 @@ package struct TaskFile: Hashable, Sendable {
     target: String = "",
     problem: String = ""
   ) {
-    (self.path, self.kind, self.size, self.modified) = (path, kind, size, modified)
-    (self.isExecutable, self.target, self.problem) = (isExecutable, target, problem)
+    self.path = path
+    self.kind = kind
+    self.size = size
+    self.modified = modified
+    self.isExecutable = isExecutable
+    self.target = target
+    self.problem = problem
   }
 
   /// Whether the path stays below the sandbox. Nodes send no other paths, unless they are malicious.

@@ -4,7 +4,10 @@ package struct UploadedArchive: Hashable, Sendable {
   /// Bytes.
   package var size: Int64
 
-  package init(checksum: DataChecksum, size: Int64) { (self.checksum, self.size) = (checksum, size) }
+  package init(checksum: DataChecksum, size: Int64) {
+    self.checksum = checksum
+    self.size = size
+  }
 
   package var item: DataItem { DataItem(name: DataName(upload: checksum), size: size, checksum: checksum) }
 }

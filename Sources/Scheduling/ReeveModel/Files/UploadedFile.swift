@@ -19,8 +19,11 @@ package struct UploadedFile: Hashable, Sendable {
     isExecutable: Bool = false,
     target: String? = nil
   ) {
-    (self.path, self.size, self.modified) = (path, size, modified)
-    (self.isExecutable, self.target) = (isExecutable, target)
+    self.path = path
+    self.size = size
+    self.modified = modified
+    self.isExecutable = isExecutable
+    self.target = target
   }
 }
 
@@ -54,6 +57,6 @@ extension UploadedFile {
   /// True for one of sixteen names.
   fileprivate var startsArchive: Bool {
     var hash = SeededRandom(path.utf8.reduce(0) { $0 &* 31 &+ UInt64($1) })
-    return hash.next() & 15 == 0
+    return hash.next().isMultiple(of: 16)
   }
 }

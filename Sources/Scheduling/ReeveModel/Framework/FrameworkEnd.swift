@@ -12,7 +12,8 @@ package struct FrameworkEnd: Hashable, Sendable {
   package var progress: FrameworkProgress?
 
   package init(outcome: Outcome? = nil, progress: FrameworkProgress? = nil) {
-    (self.outcome, self.progress) = (outcome, progress)
+    self.outcome = outcome
+    self.progress = progress
   }
 }
 
@@ -26,8 +27,11 @@ package struct FrameworkProgress: Hashable, Sendable {
   package var failed: Int64
 
   package init(unit: String, total: Int64, running: Int64 = 0, completed: Int64 = 0, failed: Int64 = 0) {
-    (self.unit, self.total) = (unit, total)
-    (self.running, self.completed, self.failed) = (running, completed, failed)
+    self.unit = unit
+    self.total = total
+    self.running = running
+    self.completed = completed
+    self.failed = failed
   }
 
   package var isUnfinished: Bool { completed.saturatingAdd(failed) < total }

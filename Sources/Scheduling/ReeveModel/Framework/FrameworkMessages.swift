@@ -91,7 +91,9 @@ package struct FrameworkReply: Hashable, Sendable {
   package var locations: [LocatedInput]
 
   package init(count: Int = 0, usedSlices: [Int] = [], locations: [LocatedInput] = []) {
-    (self.count, self.usedSlices, self.locations) = (count, usedSlices, locations)
+    self.count = count
+    self.usedSlices = usedSlices
+    self.locations = locations
   }
 }
 
@@ -104,7 +106,10 @@ package struct LocatedInput: Hashable, Sendable {
   package var racks: [String]
 
   package init(_ input: String, bytes: Int64, nodes: [String], racks: [String]) {
-    (self.input, self.bytes, self.nodes, self.racks) = (input, bytes, nodes, racks)
+    self.input = input
+    self.bytes = bytes
+    self.nodes = nodes
+    self.racks = racks
   }
 }
 
@@ -221,7 +226,10 @@ package struct FrameworkInverseOffer: Hashable, Sendable {
   package var isRescinded = false
 
   package init(node: String, tasks: [String], cause: Cause, timeLeft: TimeSpan?) {
-    (self.node, self.tasks, self.cause, self.timeLeft) = (node, tasks, cause, timeLeft)
+    self.node = node
+    self.tasks = tasks
+    self.cause = cause
+    self.timeLeft = timeLeft
   }
 }
 
@@ -260,7 +268,9 @@ package struct TaskUpdate: Hashable, Sendable {
   package var resultNumber: TaskNumber?
 
   package init(id: UInt64, task: String, state: TaskState?) {
-    (self.id, self.task, self.state) = (id, task, state)
+    self.id = id
+    self.task = task
+    self.state = state
   }
 }
 

@@ -6,7 +6,8 @@ package struct ResourceQuota: Hashable, Sendable {
   package var custom: [String: Int64]
 
   package init(_ standard: Resources = .unlimited, custom: [String: Int64] = [:]) {
-    (self.standard, self.custom) = (standard, custom)
+    self.standard = standard
+    self.custom = custom
   }
 
   /// A quota that names no resource.

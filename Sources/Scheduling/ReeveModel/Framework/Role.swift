@@ -26,7 +26,8 @@ package struct Role: Hashable, Sendable {
   /// Whether the role uses less than its guarantee of every resource.
   package func isBelowGuarantee(_ usage: ResourceSet) -> Bool {
     guard let guarantee else { return false }
-    let (usedResources, guaranteed) = (usage.standard, guarantee.standard)
+    let usedResources = usage.standard
+    let guaranteed = guarantee.standard
     return usedResources.cpuMillis < guaranteed.cpuMillis && usedResources.memory < guaranteed.memory
       && usedResources.disk < guaranteed.disk
       && guarantee.custom.allSatisfy { usage[$0.key] < $0.value }

@@ -7,7 +7,9 @@ package struct GangLaunch: Hashable, Sendable {
   package var addressList: String
 
   package init(first: AttemptID, count: Int, addressList: String) {
-    (self.first, self.count, self.addressList) = (first, count, addressList)
+    self.first = first
+    self.count = count
+    self.addressList = addressList
   }
 
   package init(first: AttemptID, addresses: [String]) {
@@ -21,7 +23,10 @@ package final class GangMember: Equatable, Sendable {
   package let rank: Int
   package let gang: GangLaunch
 
-  package init(rank: Int, of gang: GangLaunch) { (self.rank, self.gang) = (rank, gang) }
+  package init(rank: Int, of gang: GangLaunch) {
+    self.rank = rank
+    self.gang = gang
+  }
 
   /// The addresses of the agents by rank, as `node@host:port`.
   /// - Complexity: O(*n*) in the number of nodes.

@@ -13,7 +13,11 @@ package struct MemberResult: Hashable, Sendable {
 
   package init(_ end: TaskEnd) {
     node = end.node
-    (started, ended, reason, status, usage) = (end.started, end.ended, end.reason, end.status, end.usage)
+    started = end.started
+    ended = end.ended
+    reason = end.reason
+    status = end.status
+    usage = end.usage
   }
 }
 
@@ -35,8 +39,14 @@ package struct MemberView: Hashable, Sendable {
   package var live: LiveUse?
 
   package init(_ result: MemberResult, attempt: AttemptID, node: String, rack: String, isOver: Bool) {
-    (self.attempt, self.node, self.rack, self.isOver) = (attempt, node, rack, isOver)
-    (started, ended, usage) = (result.started, result.ended, result.usage)
-    (reason, status) = (result.reason, result.status)
+    self.attempt = attempt
+    self.node = node
+    self.rack = rack
+    self.isOver = isOver
+    started = result.started
+    ended = result.ended
+    usage = result.usage
+    reason = result.reason
+    status = result.status
   }
 }

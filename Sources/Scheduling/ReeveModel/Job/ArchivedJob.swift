@@ -75,7 +75,10 @@ package struct ArchiveRow: Hashable, Sendable {
     ownerBytesMax: Int64
   ) {
     self.ownerBytesMax = ownerBytesMax
-    (self.job, self.progress, self.names, self.lastUse) = (job, progress, names, lastUse)
+    self.job = job
+    self.progress = progress
+    self.names = names
+    self.lastUse = lastUse
   }
 
   package var fileID: JobID { job.parts[0].job.spec.fileID }

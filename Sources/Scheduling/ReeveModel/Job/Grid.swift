@@ -4,7 +4,10 @@ package struct Grid: Hashable, Sendable {
     package var name: String
     package var values: PackedStrings
 
-    package init(_ name: String, _ values: PackedStrings) { (self.name, self.values) = (name, values) }
+    package init(_ name: String, _ values: PackedStrings) {
+      self.name = name
+      self.values = values
+    }
   }
 
   /// The master writes a combination for each launch and each row of a list. These limits bound that work.
@@ -80,10 +83,12 @@ package struct Grid: Hashable, Sendable {
     }
     let tables: [[Int?]] = axes.reversed().map { axis in axis.texts.map { offsets[axis.name]?[$0] } }
     return { element in
-      var (rest, position) = (element, 0)
+      var rest = element
+      var position = 0
       for table in tables {
         guard let offset = table[rest % table.count] else { return nil }
-        (rest, position) = (rest / table.count, position + offset)
+        rest = rest / table.count
+        position = position + offset
       }
       return position
     }
@@ -110,7 +115,8 @@ extension Grid.Axis {
         hint: "give it 1 to \(Self.valuesMax)"
       )
     }
-    var (seen, longest) = (Set<ArraySlice<UInt8>>(), 0)
+    var seen = Set<ArraySlice<UInt8>>()
+    var longest = 0
     for (i, bytes) in texts.enumerated() {
       guard let text = String(validating: bytes, as: UTF8.self), !bytes.contains(0) else {
         throw refusal("binary data in value \(i + 1)", hint: "pass binary data in a file")

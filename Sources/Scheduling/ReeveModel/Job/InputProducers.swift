@@ -11,7 +11,8 @@ extension JobSpec {
   func inputProducers(_ budget: inout WorkBudget) throws(Refusal) -> [Int: [InputProducer]] {
     let patterns = templates.map { $0.inputs.compactMap(PathPattern.text(ofInput:)) }
     guard patterns.contains(where: { !$0.isEmpty }) else { return [:] }
-    let (layout, targets) = (TaskLayout(of: self), ownTargets())
+    let layout = TaskLayout(of: self)
+    let targets = ownTargets()
     let outputs = templates.map { $0.outputs.compactMap(PathPattern.ownPath) }
     var byEntry: [Int: [InputProducer]] = [:]
     // By the templates of the reader and the producer.

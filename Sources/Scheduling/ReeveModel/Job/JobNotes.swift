@@ -7,7 +7,9 @@ package struct JobNotes: Hashable, Sendable {
   package var notify = NotifyRule()
 
   package init(comment: String = "", submitDirectory: String = "", scriptPath: String = "") {
-    (self.comment, self.submitDirectory, self.scriptPath) = (comment, submitDirectory, scriptPath)
+    self.comment = comment
+    self.submitDirectory = submitDirectory
+    self.scriptPath = scriptPath
   }
 
   package var byteCount: Int {

@@ -28,11 +28,14 @@ extension JobID {
 /// As in the prefix expansion of routers, `12??` stands for 1200 to 1299. A range needs at most 18 names per digit.
 package enum SerialPatterns {
   package static func covering(_ serials: Range<UInt64>) -> [String] {
-    var (names, next) = ([String](), serials.lowerBound)
+    var names = [String]()
+    var next = serials.lowerBound
     while next < serials.upperBound {
-      var (size, digits): (UInt64, Int) = (1, 0)
+      var size: UInt64 = 1
+      var digits: Int = 0
       while next % (10 * size) == 0, next + 10 * size <= serials.upperBound {
-        (size, digits) = (10 * size, digits + 1)
+        size = 10 * size
+        digits = digits + 1
       }
       names.append(pattern(String(next), open: digits))
       next += size

@@ -81,7 +81,8 @@ package struct JobSpec: Hashable, Sendable {
     var job = self
     job.key = ""
     job.boxedFiles = .absent
-    (job.notes.submitDirectory, job.notes.scriptPath) = ("", "")
+    job.notes.submitDirectory = ""
+    job.notes.scriptPath = ""
     job.externalDependencies.removeAll { $0.kind.followsSlurm }
     for i in job.templates.indices {
       job.templates[i].inheritedEnvironment = templates[i].effectiveInheritance

@@ -129,7 +129,8 @@ extension JobSpec {
 
   func validateOuterKinds() throws(Refusal) {
     for external in externalDependencies where external.kind.needsOtherJob {
-      let (kind, field) = (external.kind, "tasks[\(external.entry)].after")
+      let kind = external.kind
+      let field = "tasks[\(external.entry)].after"
       let subject = "the dependency on \(external.description.quoted)"
       if isOwn(external) {
         throw Refusal(
@@ -166,7 +167,8 @@ extension JobSpec {
     guard externalDependencies.contains(where: isOwn) else {
       return Array(repeating: nil, count: externalDependencies.count)
     }
-    let (index, layout) = (NameIndex(of: taskNames), TaskLayout(of: self))
+    let index = NameIndex(of: taskNames)
+    let layout = TaskLayout(of: self)
     return externalDependencies.map { isOwn($0) ? indices(named: $0.task, layout, index) : nil }
   }
 
@@ -176,7 +178,9 @@ extension JobSpec {
     guard targets.contains(where: { $0 != nil }) else { return self }
     let layout = TaskLayout(of: self)
     var graph = self
-    (graph.dependencies, graph.dependencyEnds, graph.dependencyKinds) = ([], [], [])
+    graph.dependencies = []
+    graph.dependencyEnds = []
+    graph.dependencyKinds = []
     for entry in 0..<entryCount {
       graph.dependencies += dependencies[dependencyRange(entry)]
       for target in outerRange(entry).compactMap({ targets[$0] }) {

@@ -13,7 +13,8 @@ extension JobSpec {
     else { return }
     var budget = WorkBudget(steps: Self.producerCheckSteps)
     guard budget.spend(items: 4 * count) else { return }
-    let (layout, targets) = (TaskLayout(of: self), ownTargets())
+    let layout = TaskLayout(of: self)
+    let targets = ownTargets()
     func paths(_ names: KeyPath<TaskTemplate, [String]>, of task: Int) -> [String] {
       let texts = templates[Int(taskTemplates[layout.entry(at: task)])][keyPath: names]
       guard !texts.isEmpty, !budget.isExhausted, budget.spend(on: texts) else { return [] }
@@ -87,7 +88,8 @@ extension JobSpec {
   ) {
     let entry = layout.entry(at: task)
     let position = task - layout.indices(ofEntry: entry).lowerBound
-    var (counterparts, all): ([Int], [Range<Int>]) = ([], [])
+    var counterparts: [Int] = []
+    var all: [Range<Int>] = []
     func add(_ indices: Range<Int>, _ kind: DependencyKind) {
       let tasks = kind.isEach ? indices.dropFirst(position).prefix(1) : indices
       all.append(tasks)

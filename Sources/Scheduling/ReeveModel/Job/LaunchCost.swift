@@ -54,12 +54,15 @@ package struct LaunchCost: Sendable {
   /// The steps for all tasks of a job that aren't cheap, without the values of other tasks.
   package static func costlySteps(of spec: JobSpec) -> Int {
     let costs = spec.templates.map { LaunchCost(of: $0) }
-    var (sum, arrays) = (0, spec.arrays[...])
+    var sum = 0
+    var arrays = spec.arrays[...]
     for entry in 0..<spec.entryCount {
-      var (count, valueBytes) = (1, 0)
+      var count = 1
+      var valueBytes = 0
       if !arrays.isEmpty, arrays[arrays.startIndex].entry == entry {
         let array = arrays.removeFirst()
-        (count, valueBytes) = (array.count, array.grid?.valueBytesMax ?? 0)
+        count = array.count
+        valueBytes = array.grid?.valueBytesMax ?? 0
         for element in 0..<array.values.count {
           valueBytes = max(valueBytes, array.values.range(element).count)
         }

@@ -8,7 +8,9 @@ package struct LocalFiles: Hashable, Sendable {
     package var changed: WallTime
 
     package init(name: String, bytes: Int64, changed: WallTime) {
-      (self.name, self.bytes, self.changed) = (name, bytes, changed)
+      self.name = name
+      self.bytes = bytes
+      self.changed = changed
     }
   }
 

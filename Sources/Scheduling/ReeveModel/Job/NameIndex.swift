@@ -4,6 +4,9 @@
 /// each process, so users can't choose names that collide. Results don't depend on the seed.
 /// - Complexity: O(1) per lookup, 16 to 32 bytes per name.
 package struct NameIndex: Sendable {
+  /// The part of a slot with the index. The rest has bits of the hash.
+  private static var indexMask: UInt64 { UInt64(UInt32.max) }
+
   /// The upper half of the hash, then the string's index + 1. 0: free.
   private var slots: [UInt64]
   private var usedSlotCount = 0
@@ -31,7 +34,7 @@ package struct NameIndex: Sendable {
       Self.equal(names.bytes, names.range(index), names.bytes, names.range(nameIndex))
     }
     if let existingIndex { return existingIndex }
-    slots[slot] = hash & 0xffff_ffff_0000_0000 | UInt64(nameIndex + 1)
+    slots[slot] = hash & ~Self.indexMask | UInt64(nameIndex + 1)
     usedSlotCount += 1
     return nil
   }
@@ -51,7 +54,7 @@ package struct NameIndex: Sendable {
     let mask = slots.count - 1
     var slot = Int(truncatingIfNeeded: hash) & mask
     while slots[slot] != 0 {
-      let index = Int(slots[slot] & 0xffff_ffff) - 1
+      let index = Int(slots[slot] & Self.indexMask) - 1
       if slots[slot] >> 32 == hash >> 32 && matches(index) { return (slot, index) }
       slot = (slot + 1) & mask
     }

@@ -34,7 +34,10 @@ package struct OutputReferences: Hashable, Sendable {
   }
 
   /// Creates an empty list.
-  package init() { (all, referred) = ([], [:]) }
+  package init() {
+    all = []
+    referred = [:]
+  }
 
   /// - Parameters:
   ///   - spec: the job.
@@ -93,7 +96,8 @@ package struct OutputReferences: Hashable, Sendable {
   }
 
   private init(_ allReferences: [Reference], referred: [Int: Set<String>]) {
-    (self.all, self.referred) = (allReferences, referred)
+    self.all = allReferences
+    self.referred = referred
   }
 
   package var isEmpty: Bool { all.isEmpty && producers.isEmpty }

@@ -103,7 +103,8 @@ extension ValueFields {
   /// Removes the bytes before the next `:`, `,` or `}` that is outside of strings and brackets.
   private static func takeItem(from rest: inout Bytes) -> Bytes {
     let whole = rest
-    var (depth, isQuoted) = (0, false)
+    var depth = 0
+    var isQuoted = false
     scan: while let byte = rest.first {
       switch Unicode.Scalar(byte) {
       case "\"": isQuoted.toggle()

@@ -51,7 +51,8 @@ package struct MessageChannel: Hashable, Sendable {
   /// Takes the settings that are neither given nor reset from the existing channel, and validates the result.
   package func merged(into old: MessageChannel, resetting fields: [String]) throws(Refusal) -> MessageChannel
   {
-    var (new, unusedFields) = (self, Set(fields))
+    var new = self
+    var unusedFields = Set(fields)
     func keep<Value: Collection>(_ path: WritableKeyPath<MessageChannel, Value>, _ field: String) {
       if new[keyPath: path].isEmpty, unusedFields.remove(field) == nil {
         new[keyPath: path] = old[keyPath: path]
@@ -65,7 +66,10 @@ package struct MessageChannel: Hashable, Sendable {
       let hint = "name sender, subscriptions, recipients or page_url, and leave that field empty"
       throw Refusal(.invalid, field: "reset_fields", "can't reset \(field.quoted)", hint: hint)
     }
-    if ciphertext.isEmpty, domains.isEmpty { (new.ciphertext, new.domains) = (old.ciphertext, old.domains) }
+    if ciphertext.isEmpty, domains.isEmpty {
+      new.ciphertext = old.ciphertext
+      new.domains = old.domains
+    }
     if rateLimit == 0 { new.rateLimit = old.rateLimit }
     try new.validate()
     return new

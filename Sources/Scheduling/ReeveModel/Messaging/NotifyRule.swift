@@ -17,7 +17,8 @@ package enum MessageEvent: String, CaseIterable, Sendable {
   package static func parse(_ lists: [String], among choices: [MessageEvent], field: String) throws(Refusal)
     -> [MessageEvent]
   {
-    let (words, names) = (lists.splitAtCommas, choices.map { $0.rawValue })
+    let words = lists.splitAtCommas
+    let names = choices.map { $0.rawValue }
     if let word = words.first(where: { !names.contains($0) }) {
       let hint = "use one of: \(names.joined(separator: ", "))"
       throw Refusal(.invalid, field: field, "invalid event \(word.quoted)", hint: hint)
@@ -37,7 +38,8 @@ package struct NotifyRule: Hashable, Sendable {
   package var isBestEffort = false
 
   package init(channel: String = "", recipients: [String] = []) {
-    (self.channel, self.recipients) = (channel, recipients)
+    self.channel = channel
+    self.recipients = recipients
   }
 
   package var isEmpty: Bool { events.isEmpty && channel.isEmpty && recipients.isEmpty }

@@ -21,7 +21,9 @@ package struct OutboundMessage: Hashable, Sendable {
   package var problem = ""
 
   package init(_ event: MessageEvent, subject: String, text: String) {
-    (self.event, self.subject, self.text) = (event, subject, text)
+    self.event = event
+    self.subject = subject
+    self.text = text
   }
 
   /// Selects the newest messages. `nil`: any value.
@@ -40,7 +42,8 @@ package struct DeliveryFailure: Error, Hashable, Sendable {
   package let isPermanent: Bool
 
   package init(_ problem: String, isPermanent: Bool = false) {
-    (self.problem, self.isPermanent) = (String(problem.unicodeScalars.prefix(200)), isPermanent)
+    self.problem = String(problem.unicodeScalars.prefix(200))
+    self.isPermanent = isPermanent
   }
 }
 

@@ -7,7 +7,9 @@ package struct OptionConflict: Sendable {
   package let problem: @Sendable (TaskTemplate, OptionContext) -> String?
 
   init(_ key: String, hint: String, problem: @escaping @Sendable (TaskTemplate, OptionContext) -> String?) {
-    (self.key, self.hint, self.problem) = (key, hint, problem)
+    self.key = key
+    self.hint = hint
+    self.problem = problem
   }
 
   init(_ key: String, _ message: String, hint: String, if applies: @escaping @Sendable (TaskTemplate) -> Bool)

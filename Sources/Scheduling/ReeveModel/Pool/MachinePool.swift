@@ -61,7 +61,12 @@ package struct MachinePool: Hashable, Sendable {
   }
 
   /// Removes the settings that may contain secrets.
-  package mutating func redact() { (options, agentArguments, packageURL, packageSHA256) = ("", [], "", "") }
+  package mutating func redact() {
+    options = ""
+    agentArguments = []
+    packageURL = ""
+    packageSHA256 = ""
+  }
 }
 
 /// The limits for all pools together. They stop new orders, and never a machine that works.

@@ -49,7 +49,8 @@ package struct CronLine: Hashable, Sendable {
   }
 
   private static func mask(of field: Substring, _ column: Column) -> UInt64? {
-    let (values, names) = (column.values, column.names.split(separator: " "))
+    let values = column.values
+    let names = column.names.split(separator: " ")
     var mask: UInt64 = 0
     for item in field.split(separator: ",", omittingEmptySubsequences: false) {
       let parts = item.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
@@ -77,7 +78,8 @@ package struct CronLine: Hashable, Sendable {
     while true {
       let day = minute / 1_440
       let date = CivilDate(daysSince1970: day)
-      let (isDate, isWeekday) = (allows(date.day, in: 2), allows((day + 4) % 7, in: 4))
+      let isDate = allows(date.day, in: 2)
+      let isWeekday = allows((day + 4) % 7, in: 4)
       if !allows(date.month, in: 3) {
         minute = (day + max(1, 29 - date.day)) * 1_440
       } else if !(needsBothDays ? isDate && isWeekday : isDate || isWeekday) {

@@ -13,7 +13,8 @@ extension JobSchedule {
     func expand(_ word: String) -> String {
       guard word.utf8.contains(UInt8(ascii: "%")) else { return word }
       let bytes = ArraySlice(word.utf8)
-      var (result, end) = ([UInt8](), 0)
+      var result = [UInt8]()
+      var end = 0
       let uses = Placeholders.find(in: bytes)
       let planned = uses.filter { $0.name == "planned" || $0.name == "planned_date" }
       for (name, range) in planned {
@@ -29,8 +30,10 @@ extension JobSchedule {
     var run = job
     run.templates = job.templates.map { template in
       var task = template
-      (task.command, task.directory) = (task.command.map(expand), task.directory.map(expand))
-      (task.inputs, task.outputs) = (task.inputs.map(expand), task.outputs.map(expand))
+      task.command = task.command.map(expand)
+      task.directory = task.directory.map(expand)
+      task.inputs = task.inputs.map(expand)
+      task.outputs = task.outputs.map(expand)
       task.outputFiles.stdout = task.outputFiles.stdout.map(expand)
       task.outputFiles.stderr = task.outputFiles.stderr.map(expand)
       for i in task.environment.indices { task.environment[i].value = expand(task.environment[i].value) }

@@ -5,7 +5,10 @@ package struct JobSchedule: Hashable, Sendable {
     package var user: String
     package var name: String
 
-    package init(user: String, name: String) { (self.user, self.name) = (user, name) }
+    package init(user: String, name: String) {
+      self.user = user
+      self.name = name
+    }
     package static func < (a: Key, b: Key) -> Bool { (a.user, a.name) < (b.user, b.name) }
   }
 
@@ -25,12 +28,15 @@ package struct JobSchedule: Hashable, Sendable {
   /// Whether only operators may end the pause.
   package var isPausedByOperator = false
   /// No planned time up to this one runs any more. It never decreases, even if the clock does.
-  package var settledUntil = WallTime.none
+  package var handledUntil = WallTime.none
   /// The latest runs, oldest first.
   package var runs: [ScheduleRun] = []
 
   package init(name: String, cron: CronLine, zone: String, job: JobSpec) {
-    (self.name, self.cron, self.zone, self.job) = (name, cron, zone, job)
+    self.name = name
+    self.cron = cron
+    self.zone = zone
+    self.job = job
   }
 
   package var key: Key { Key(user: job.user, name: name) }
@@ -55,7 +61,9 @@ package struct ScheduleRun: Hashable, Sendable {
   package init(_ outcome: Outcome, _ times: ClosedRange<WallTime>, reason: String) {
     var scalars = reason.unicodeScalars.prefix(Self.reasonBytesMax)
     while Substring(scalars).utf8.count > Self.reasonBytesMax { scalars = scalars.dropLast() }
-    (self.outcome, self.times, self.reason) = (outcome, times, String(scalars))
+    self.outcome = outcome
+    self.times = times
+    self.reason = String(scalars)
   }
 }
 
@@ -99,7 +107,9 @@ package struct ScheduleView: Hashable, Sendable {
   package var jobs: [JobProgress]
 
   package init(_ schedule: JobSchedule, _ rules: ZoneRules, jobs: [JobProgress] = []) {
-    (self.schedule, self.rules, self.jobs) = (schedule, rules, jobs)
+    self.schedule = schedule
+    self.rules = rules
+    self.jobs = jobs
   }
 }
 

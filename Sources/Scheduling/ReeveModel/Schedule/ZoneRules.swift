@@ -8,7 +8,10 @@ package struct ZoneRules: Hashable, Sendable {
 
   package static let utc = ZoneRules(name: "UTC", offset: 0)
 
-  package init(name: String, offset: Int64) { (self.name, offsets) = (name, [offset]) }
+  package init(name: String, offset: Int64) {
+    self.name = name
+    offsets = [offset]
+  }
 
   /// Adds a change, unless a later one is known.
   package mutating func change(to offset: Int64, at seconds: Int64) {

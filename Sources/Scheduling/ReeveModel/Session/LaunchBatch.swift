@@ -124,7 +124,10 @@ package struct LaunchBatch: Hashable, Sendable {
   }
 
   package mutating func takeTemplates() -> [NumberedTemplate] {
-    defer { (newTemplates, templateBytes) = ([], 0) }
+    defer {
+      newTemplates = []
+      templateBytes = 0
+    }
     return newTemplates
   }
 

@@ -18,7 +18,8 @@ package struct NodeWrites: Hashable, Sendable {
   package var lost: ClosedRange<WriteEpoch>?
 
   package init(unsynced: ClosedRange<WriteEpoch>, lost: ClosedRange<WriteEpoch>? = nil) {
-    (self.unsynced, self.lost) = (unsynced, lost)
+    self.unsynced = unsynced
+    self.lost = lost
   }
 }
 
@@ -28,7 +29,10 @@ package struct RecordedPowerCut: Hashable, Sendable {
   /// The last of the lost epochs.
   package var epoch: WriteEpoch
 
-  package init(node: NodeNumber, epoch: WriteEpoch) { (self.node, self.epoch) = (node, epoch) }
+  package init(node: NodeNumber, epoch: WriteEpoch) {
+    self.node = node
+    self.epoch = epoch
+  }
 }
 
 /// The tasks that ended on a node in one epoch.
@@ -37,7 +41,10 @@ package struct EpochTasks: Hashable, Sendable {
   /// In the order of their ends.
   package var tasks: [TaskRange]
 
-  package init(epoch: WriteEpoch, tasks: [TaskRange]) { (self.epoch, self.tasks) = (epoch, tasks) }
+  package init(epoch: WriteEpoch, tasks: [TaskRange]) {
+    self.epoch = epoch
+    self.tasks = tasks
+  }
 }
 
 /// The master's knowledge about the files that tasks have written on one node.
@@ -51,6 +58,9 @@ package struct SnapshotWrites: Hashable, Sendable {
 
   package init(node: NodeNumber, unsynced: [EpochTasks], lost: ClosedRange<WriteEpoch>?, marked: [TaskRange])
   {
-    (self.node, self.unsynced, self.lost, self.marked) = (node, unsynced, lost, marked)
+    self.node = node
+    self.unsynced = unsynced
+    self.lost = lost
+    self.marked = marked
   }
 }

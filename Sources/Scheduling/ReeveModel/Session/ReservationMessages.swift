@@ -104,7 +104,9 @@ package struct PromisedMemory: Hashable, Sendable {
   package var ending: Set<AttemptID>
 
   package init(node: NodeNumber, bytes: Int64, ending: Set<AttemptID>) {
-    (self.node, self.bytes, self.ending) = (node, bytes, ending)
+    self.node = node
+    self.bytes = bytes
+    self.ending = ending
   }
 }
 

@@ -81,7 +81,8 @@ package struct CustomResourceAmount: Hashable, Sendable {
         hint: "use a name and a number, such as gpu=2"
       )
     }
-    let (name, amount) = (String(parts[0]), parts[1])
+    let name = String(parts[0])
+    let amount = parts[1]
     if amount.first == "[", amount.last == "]" {
       let ids = amount.dropFirst().dropLast().split(separator: ",", omittingEmptySubsequences: false)
       self.init(name, ids: ids.flatMap(Self.ids))

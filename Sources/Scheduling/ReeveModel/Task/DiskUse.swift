@@ -4,7 +4,10 @@ package struct DiskUse: Hashable, Sendable {
   /// The number of files and directories.
   package var files: Int64
 
-  package init(bytes: Int64 = 0, files: Int64 = 0) { (self.bytes, self.files) = (bytes, files) }
+  package init(bytes: Int64 = 0, files: Int64 = 0) {
+    self.bytes = bytes
+    self.files = files
+  }
 
   package static func + (a: DiskUse, b: DiskUse) -> DiskUse {
     DiskUse(bytes: a.bytes.saturatingAdd(b.bytes), files: a.files.saturatingAdd(b.files))

@@ -31,7 +31,10 @@ package struct ObservedRunTimes: Hashable, Sendable {
       recent.values[index] = recent.values[index].with(time)
       return
     }
-    if recent.count >= Self.generation { (older, recent) = (recent, [:]) }
+    if recent.count >= Self.generation {
+      older = recent
+      recent = [:]
+    }
     recent[kind] = (older[kind] ?? Mean()).with(time)
   }
 }
@@ -78,7 +81,8 @@ package struct TaskKind: Hashable, Sendable {
 
   /// The tasks of this kind that have the arguments of an entry.
   package func adding(_ arguments: PackedLists, at entry: Int) -> TaskKind {
-    let (words, strings) = (arguments.range(entry), arguments.strings)
+    let words = arguments.range(entry)
+    let strings = arguments.strings
     let bytes =
       words.last.map { strings.range(words.lowerBound).lowerBound..<strings.range($0).upperBound } ?? 0..<0
     var added = StableHash()

@@ -91,7 +91,8 @@ package struct Placeholders: Sendable {
     guard word.utf8.contains(UInt8(ascii: "%")) else { return word }
     var word = word
     return word.withUTF8 { bytes in
-      var (result, unparsed) = ([UInt8](), bytes[...])
+      var result = [UInt8]()
+      var unparsed = bytes[...]
       result.reserveCapacity(bytes.count + 16)
       while result.count <= Limits.argumentBytes, let percent = unparsed.firstIndex(of: UInt8(ascii: "%")) {
         result += unparsed[..<percent]
@@ -143,7 +144,8 @@ package struct Placeholders: Sendable {
 
   /// Returns the word that expands to `text`.
   package static func escaping(_ text: String) -> String {
-    let (bytes, percent) = (Array(text.utf8), UInt8(ascii: "%"))
+    let bytes = Array(text.utf8)
+    let percent = UInt8(ascii: "%")
     var escaped: [UInt8] = []
     for i in bytes.indices {
       if bytes[i] == percent, name(atStartOf: bytes[i...]) != nil { escaped.append(percent) }

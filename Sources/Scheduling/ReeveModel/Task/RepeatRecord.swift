@@ -30,7 +30,8 @@ package struct RepeatRecord: Hashable, Sendable {
   /// The record for a new series. `nil`: nothing remains.
   package var reset: RepeatRecord? {
     var record = RepeatRecord()
-    (record.firstValidCheckpoint, record.earlierRuns) = (firstValidCheckpoint, earlierRuns)
+    record.firstValidCheckpoint = firstValidCheckpoint
+    record.earlierRuns = earlierRuns
     return record == RepeatRecord() ? nil : record
   }
 }

@@ -19,7 +19,8 @@ package enum ScriptCall {
 
   /// Divides a text into arguments. If possible, each ends with a line, so that placeholders stay whole.
   package static func parts(of text: String) -> [String] {
-    var (parts, rest) = ([String](), ArraySlice(text.utf8))
+    var parts = [String]()
+    var rest = ArraySlice(text.utf8)
     while rest.count > partBytesMax {
       let head = rest.prefix(partBytesMax).dropFirst()
       let end =

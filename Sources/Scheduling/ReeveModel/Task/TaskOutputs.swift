@@ -51,7 +51,10 @@ package struct TaskOutputs: Hashable, Sendable {
 
   package mutating func outdateFiles() { for i in files.indices { files[i].isOutdated = true } }
 
-  package mutating func removeFiles() { (files, lineage) = ([], Lineage()) }
+  package mutating func removeFiles() {
+    files = []
+    lineage = Lineage()
+  }
 
   package subscript(key: String) -> String? {
     let index = values.partitioningIndex { $0.name >= key }

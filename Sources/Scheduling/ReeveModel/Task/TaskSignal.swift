@@ -18,7 +18,10 @@ package struct TaskSignal: Hashable, Sendable {
     """.split(separator: " ")
   package static let numbers: ClosedRange<UInt8> = 1...64
 
-  package init(number: UInt8, to target: Target) { (self.number, self.target) = (number, target) }
+  package init(number: UInt8, to target: Target) {
+    self.number = number
+    self.target = target
+  }
 
   /// `SIGUSR1`, `usr1` and `10` mean the same signal.
   package init(parsing text: String, to target: Target) throws(Refusal) {

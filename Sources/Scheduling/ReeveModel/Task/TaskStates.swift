@@ -6,6 +6,10 @@
   /// State and hold flag per task. The task at index 2i is in the lower half of byte i.
   @usableFromInline var packed: [UInt8] = []
 
+  @inlinable static var stateMask: UInt8 { 0b0111 }
+  @inlinable static var heldFlag: UInt8 { 0b1000 }
+  @inlinable static var markMask: UInt8 { stateMask | heldFlag }
+
   package init(_ state: TaskState, count: Int) {
     self.count = count
     common = state.rawValue
@@ -21,16 +25,19 @@
       common = bytes[0]
       return
     }
-    guard bytes.count == (count + 1) / 2, bytes.allSatisfy({ Self.isMark($0 & 15) && Self.isMark($0 >> 4) })
+    guard bytes.count == (count + 1) / 2,
+      bytes.allSatisfy({ Self.isMark($0 & Self.markMask) && Self.isMark($0 >> 4) })
     else { return nil }
     if count == 1 {
-      common = bytes[0] & 15
+      common = bytes[0] & Self.markMask
     } else {
       packed = bytes
     }
   }
 
-  private static func isMark(_ mark: UInt8) -> Bool { TaskState(rawValue: mark & 7) != nil && mark < 16 }
+  private static func isMark(_ mark: UInt8) -> Bool {
+    TaskState(rawValue: mark & Self.stateMask) != nil && mark <= markMask
+  }
 
   package var bytes: [UInt8] {
     if !packed.isEmpty { return packed }
@@ -39,22 +46,22 @@
 
   package subscript(index: Int) -> TaskState {
     @inlinable get {
-      guard let state = TaskState(rawValue: mark(index) & 7) else {
+      guard let state = TaskState(rawValue: mark(index) & Self.stateMask) else {
         preconditionFailure("no state at \(index)")
       }
       return state
     }
-    @inline(__always) set { set(index, newValue.rawValue | mark(index) & 8) }
+    @inline(__always) set { set(index, newValue.rawValue | mark(index) & Self.heldFlag) }
   }
 
-  @inlinable package func isHeld(_ index: Int) -> Bool { mark(index) & 8 != 0 }
+  @inlinable package func isHeld(_ index: Int) -> Bool { mark(index) & Self.heldFlag != 0 }
 
   package mutating func setHeld(_ isHeld: Bool, at indices: Range<Int>) {
     if packed.isEmpty, indices == 0..<count {
-      common = common & 7 | (isHeld ? 8 : 0)
+      common = common & Self.stateMask | (isHeld ? Self.heldFlag : 0)
       return
     }
-    for index in indices { set(index, mark(index) & 7 | (isHeld ? 8 : 0)) }
+    for index in indices { set(index, mark(index) & Self.stateMask | (isHeld ? Self.heldFlag : 0)) }
   }
 
   /// The state and hold flag of the first task in `range`, and the indices that share them.
@@ -79,11 +86,11 @@
         }
       }
     }
-    return (self[range.lowerBound], first & 8 != 0, range.lowerBound..<end)
+    return (self[range.lowerBound], first & Self.heldFlag != 0, range.lowerBound..<end)
   }
 
   @inlinable func mark(_ index: Int) -> UInt8 {
-    packed.isEmpty ? common : packed[index >> 1] >> (UInt8(index & 1) << 2) & 15
+    packed.isEmpty ? common : packed[index >> 1] >> (UInt8(index & 1) << 2) & Self.markMask
   }
 
   @inline(__always) private mutating func set(_ index: Int, _ mark: UInt8) {
@@ -102,10 +109,10 @@
   /// Sets the state of many tasks. If the range covers all tasks, nothing is packed.
   package mutating func fill(_ indices: Range<Int>, _ state: TaskState, keepingHeld: Bool) {
     if packed.isEmpty, indices == 0..<count {
-      common = state.rawValue | (keepingHeld ? common & 8 : 0)
+      common = state.rawValue | (keepingHeld ? common & Self.heldFlag : 0)
       return
     }
-    for index in indices { set(index, state.rawValue | (keepingHeld ? mark(index) & 8 : 0)) }
+    for index in indices { set(index, state.rawValue | (keepingHeld ? mark(index) & Self.heldFlag : 0)) }
   }
 
   /// Replaces the packed states by one byte if all tasks are equal.

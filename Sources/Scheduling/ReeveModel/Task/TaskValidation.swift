@@ -32,7 +32,8 @@ extension TaskTemplate {
 
   func validateMemoryMax(at path: String) throws(Refusal) {
     guard let memoryMax else { return }
-    let (field, limitText) = ("\(path).memory.max", Quantity.text(bytes: memoryMax))
+    let field = "\(path).memory.max"
+    let limitText = Quantity.text(bytes: memoryMax)
     if memoryMax < resources.memory || memoryMax > Limits.bytes {
       throw Refusal(
         .invalid,

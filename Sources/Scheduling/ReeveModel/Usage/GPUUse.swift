@@ -6,7 +6,8 @@ package struct GPUUse: Hashable, Sendable {
   package let loadMillis: UInt16
 
   package init(loadMillis: Int, peakMebibytes: UInt32) {
-    (self.loadMillis, self.peakMebibytes) = (UInt16(clamping: min(loadMillis, 1_000)), peakMebibytes)
+    self.loadMillis = UInt16(clamping: min(loadMillis, 1_000))
+    self.peakMebibytes = peakMebibytes
   }
 
   /// Combines equal parts, such as the members of a gang. Fails unless all were measured.

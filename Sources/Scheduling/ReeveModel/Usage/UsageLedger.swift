@@ -15,7 +15,9 @@ package struct UsageLedger: Hashable, Sendable {
     private static let labelSumsMax = 5_000
 
     package init(user: String, role: String, periods: [UsagePeriod] = []) {
-      (self.user, self.role, self.periods) = (user, role, periods)
+      self.user = user
+      self.role = role
+      self.periods = periods
     }
 
     fileprivate mutating func add(_ sum: UsageSum, on day: Int, labels: [TaskTemplate.Variable]) {
@@ -68,7 +70,8 @@ package struct UsageLedger: Hashable, Sendable {
 
   /// The exponentially weighted mean of the resources that a user's ended attempts have held.
   package func meanResources(of user: String, halfLife: TimeSpan, at now: WallTime) -> ResourceSet {
-    let (ln2, today) = (0.693_147, Double(now.microseconds) / Double(UsagePeriod.dayMicroseconds))
+    let ln2 = 0.693_147
+    let today = Double(now.microseconds) / Double(UsagePeriod.dayMicroseconds)
     var mean = UsageSum.ResourceTime()
     for row in series[series.partitioningIndex { $0.user >= user }...].prefix(while: { $0.user == user }) {
       for period in row.periods.reversed() {

@@ -30,8 +30,12 @@ package struct UsagePeriod: Hashable, Sendable {
   }
 
   private mutating func add(_ sum: UsageSum, name: String, value: String) {
-    var (name, value) = (name, value)
-    if labels.count >= Self.labelsMax, labels[name] == nil { (name, value) = (Self.other, Self.other) }
+    var name = name
+    var value = value
+    if labels.count >= Self.labelsMax, labels[name] == nil {
+      name = Self.other
+      value = Self.other
+    }
     if labels[name]?.count ?? 0 >= Self.labelsMax, labels[name]?[value] == nil { value = Self.other }
     labels[name, default: [:]][value, default: UsageSum()].add(sum)
   }

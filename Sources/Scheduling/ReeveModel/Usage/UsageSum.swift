@@ -7,7 +7,9 @@ package struct UsageSum: Hashable, Sendable {
     package var gpu: Double
 
     package init(cpu: Double = 0, memory: Double = 0, gpu: Double = 0) {
-      (self.cpu, self.memory, self.gpu) = (cpu, memory, gpu)
+      self.cpu = cpu
+      self.memory = memory
+      self.gpu = gpu
     }
 
     /// The amounts for one second.

@@ -67,7 +67,10 @@ package struct NodeView: Hashable, Sendable {
     package var repeatedTasks = 0
     package var requested = ResourceSet.zero
 
-    package init(framework: JobID, user: String) { (self.framework, self.user) = (framework, user) }
+    package init(framework: JobID, user: String) {
+      self.framework = framework
+      self.user = user
+    }
   }
 
   package init(status: NodeStatus, rack: String, drain: Drain? = nil, usableDisk: Int64 = .max) {

@@ -13,7 +13,8 @@ package struct Occupancy: Hashable, Sendable {
   }
 
   package init(_ node: NodeStatus, usableDisk: Int64 = .max) {
-    (total, free) = (ResourceSet(node.total, node.units), ResourceSet(node.free))
+    total = ResourceSet(node.total, node.units)
+    free = ResourceSet(node.free)
     for unit in node.units { free[unit.name] = node.freeMillis(of: unit.name) }
     unusableDisk = max(0, node.total.disk - max(usableDisk, node.free.disk, 0))
   }

@@ -138,6 +138,8 @@ package struct WaitingJob: Hashable, Sendable {
   package var isStuck: Bool
 
   package init(_ job: JobProgress, task: TaskNumber, isStuck: Bool) {
-    (self.job, self.task, self.isStuck) = (job, task, isStuck)
+    self.job = job
+    self.task = task
+    self.isStuck = isStuck
   }
 }

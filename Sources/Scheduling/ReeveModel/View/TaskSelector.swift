@@ -39,7 +39,10 @@ package struct TaskSelector: Hashable, Sendable {
     package var name: String
     package var ranges: [ClosedRange<UInt32>]
 
-    package init(name: String, ranges: [ClosedRange<UInt32>]) { (self.name, self.ranges) = (name, ranges) }
+    package init(name: String, ranges: [ClosedRange<UInt32>]) {
+      self.name = name
+      self.ranges = ranges
+    }
   }
 
   /// Parses `tile.17`, `tile.1-100` or `tile.1,5-7`, and Slurm's `12_3` or `12_[1,5-7%2]`. `nil`: no indices.

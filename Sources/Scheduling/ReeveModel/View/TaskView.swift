@@ -84,12 +84,16 @@ package struct TaskView: Hashable, Sendable {
     /// The task with that priority, in the format of a selector.
     package var task: String
 
-    package init(priority: Int32, task: String) { (self.priority, self.task) = (priority, task) }
+    package init(priority: Int32, task: String) {
+      self.priority = priority
+      self.task = task
+    }
   }
 
   /// Shortens a value to at most 60 characters. Both ends remain, because paths differ at their end.
   package static func shortened(_ value: String) -> String {
-    let (length, start) = (60, 20)
+    let length = 60
+    let start = 20
     guard value.utf8.count > length, !value.unicodeScalars.dropFirst(length).isEmpty else { return value }
     let scalars = value.unicodeScalars
     return "\(Substring(scalars.prefix(start)))…\(Substring(scalars.suffix(length - start - 1)))"
@@ -113,7 +117,10 @@ package struct TaskView: Hashable, Sendable {
     package var reason: FailureReason
 
     package init(number: TaskNumber, name: String, state: TaskState, reason: FailureReason) {
-      (self.number, self.name, self.state, self.reason) = (number, name, state, reason)
+      self.number = number
+      self.name = name
+      self.state = state
+      self.reason = reason
     }
   }
 

@@ -27,11 +27,13 @@ struct AWSProfiles {
       if line.hasPrefix("[") {
         let section = line.dropFirst().prefix { $0 != "]" }.trimmed
         let name = section.hasPrefix(sectionPrefix) ? section.dropFirst(sectionPrefix.count).trimmed : nil
-        (profile, parent) = (section == "default" ? section : name, nil)
+        profile = section == "default" ? section : name
+        parent = nil
         if let profile, profiles[profile] == nil { profiles[profile] = [:] }
       } else if let profile, let equals = line.firstIndex(of: "="), !line.hasPrefix("#"), !line.hasPrefix(";")
       {
-        let (key, value) = (line[..<equals].trimmed.lowercased(), line[equals...].dropFirst().trimmed)
+        let key = line[..<equals].trimmed.lowercased()
+        let value = line[equals...].dropFirst().trimmed
         if let parent, rawLine.first?.isWhitespace == true {
           profiles[profile]?["\(parent).\(key)"] = value
         } else {

@@ -29,14 +29,17 @@ extension CloudError {
   private mutating func classify(_ code: String) {
     switch code {
     case "ExpiredToken", "ExpiredTokenException", "RequestExpired", "TokenRefreshRequired":
-      (cause, message) = (.credentials, "the session token has expired (\(code))")
+      cause = .credentials
+      message = "the session token has expired (\(code))"
       hint = "renew the AWS credentials, or use a role or a credential_process, which renew themselves"
     case "AuthFailure", "InvalidAccessKeyId", "InvalidClientTokenId", "InvalidToken", "InvalidSecurity",
       "SignatureDoesNotMatch":
-      (cause, message) = (.credentials, "the credentials were rejected (\(code))")
+      cause = .credentials
+      message = "the credentials were rejected (\(code))"
       hint = "check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the profile in ~/.aws"
     case "RequestTimeTooSkewed":
-      (cause, hint) = (.credentials, "correct the clock of this machine")
+      cause = .credentials
+      hint = "correct the clock of this machine"
     case "AccessDenied", "UnauthorizedOperation":
       cause = .denied
     case "Throttling", "ThrottlingException", "RequestLimitExceeded", "RequestThrottled", "SlowDown",

@@ -129,7 +129,9 @@ package struct EC2Client: Sendable {
 
   /// Returns the items of a list, from all pages of the answer.
   func items(_ list: String, of action: String, _ query: EC2Query) async throws -> [XMLTree] {
-    var (query, items, tokens) = (query, [XMLTree](), Set<String>())
+    var query = query
+    var items = [XMLTree]()
+    var tokens = Set<String>()
     while true {
       let page = try await call(action, query)
       // Otherwise the page of a proxy would look like an empty list.

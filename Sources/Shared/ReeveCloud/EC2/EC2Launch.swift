@@ -11,7 +11,10 @@ package struct EC2Machine: Sendable {
   package var instanceProfile: String?
   package var keyName: String?
 
-  package init(image: EC2Image, volumeGiB: Int64) { (self.image, self.volumeGiB) = (image, volumeGiB) }
+  package init(image: EC2Image, volumeGiB: Int64) {
+    self.image = image
+    self.volumeGiB = volumeGiB
+  }
 }
 
 /// A request for instances. They require IMDSv2.
@@ -36,7 +39,10 @@ package struct EC2Launch: Sendable {
   /// At most 64 ASCII characters. EC2 performs only one request with each token.
   package var clientToken = ""
 
-  package init(_ source: MachineSource, count: Int) { (self.source, self.count) = (source, count) }
+  package init(_ source: MachineSource, count: Int) {
+    self.source = source
+    self.count = count
+  }
 
   /// Whether EC2 has a choice, which only `CreateFleet` offers.
   package var needsFleet: Bool { types.count > 1 || subnets.count > 1 }
@@ -44,8 +50,11 @@ package struct EC2Launch: Sendable {
   /// The parameters of `RunInstances`, which starts as many instances as it can.
   var runQuery: EC2Query {
     var query = templateData
-    (query["MinCount"], query["MaxCount"], query["ClientToken"]) = ("1", "\(count)", clientToken)
-    (query["InstanceType"], query["SubnetId"]) = (types.first, subnets.first)
+    query["MinCount"] = "1"
+    query["MaxCount"] = "\(count)"
+    query["ClientToken"] = clientToken
+    query["InstanceType"] = types.first
+    query["SubnetId"] = subnets.first
     if case .template(let name, let version) = source {
       query.set("LaunchTemplate", to: Self.reference(to: name, version: version))
     }
@@ -64,7 +73,8 @@ package struct EC2Launch: Sendable {
     var query = EC2Query(["UserData": encodedUserData, "InstanceInitiatedShutdownBehavior": "terminate"])
     query.set("MetadataOptions", to: Self.metadataOptions)
     guard case .settings(let machine) = source else { return query }
-    (query["ImageId"], query["KeyName"]) = (machine.image.id, machine.keyName)
+    query["ImageId"] = machine.image.id
+    query["KeyName"] = machine.keyName
     query.set("SecurityGroupId", to: machine.securityGroups)
     let isARN = machine.instanceProfile?.hasPrefix("arn:") == true
     query[isARN ? "IamInstanceProfile.Arn" : "IamInstanceProfile.Name"] = machine.instanceProfile
@@ -85,7 +95,8 @@ package struct EC2Launch: Sendable {
     ])
     query[isSpot ? "SpotOptions.AllocationStrategy" : "OnDemandOptions.AllocationStrategy"] =
       isSpot ? "price-capacity-optimized" : "prioritized"
-    var (reference, override) = (Self.reference(to: template, version: version), EC2Query())
+    var reference = Self.reference(to: template, version: version)
+    var override = EC2Query()
     if case .template = source {
       reference["LaunchTemplateSpecificationUserData"] = encodedUserData
       override.set("MetadataOptions", to: Self.metadataOptions)
@@ -94,7 +105,8 @@ package struct EC2Launch: Sendable {
     var number = 0
     for (rank, type) in (types.isEmpty ? [nil] : types as [String?]).enumerated() {
       for subnet in subnets.isEmpty ? [nil] : subnets as [String?] {
-        (override["InstanceType"], override["SubnetId"]) = (type, subnet)
+        override["InstanceType"] = type
+        override["SubnetId"] = subnet
         override["Priority"] = isSpot ? nil : "\(rank)"
         number += 1
         query.set("LaunchTemplateConfigs.1.Overrides.\(number)", to: override)

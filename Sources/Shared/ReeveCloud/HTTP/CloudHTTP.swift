@@ -59,7 +59,8 @@ package struct CloudHTTP: Sendable {
   }
 
   private static func timeout(of address: WebAddress, after time: Duration) -> CloudError {
-    let (seconds, milliseconds) = (time.components.seconds, Int(time / .milliseconds(1)))
+    let seconds = time.components.seconds
+    let milliseconds = Int(time / .milliseconds(1))
     return CloudError(
       .timeout,
       "\(address.authority) didn't answer within \(seconds > 0 ? "\(seconds)s" : "\(milliseconds)ms")",

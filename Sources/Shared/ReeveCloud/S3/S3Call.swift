@@ -20,7 +20,10 @@ struct S3Call: Sendable {
     query: [String: String] = [:],
     headers: [String: String] = [:]
   ) {
-    (self.method, self.location, self.query, self.headers) = (method, location, query, headers)
+    self.method = method
+    self.location = location
+    self.query = query
+    self.headers = headers
   }
 
   /// A listing goes to the bucket, and has the location's key in its query.
@@ -42,9 +45,12 @@ struct S3Call: Sendable {
       error.message = "access denied (\(error.code ?? "HTTP status 403"))"
       error.hint = "allow \(permission) for the credentials of this machine"
     } else if error.code == "NoSuchKey" {
-      (error.message, error.hint) = ("object not found", "check its key")
+      error.message = "object not found"
+      error.hint = "check its key"
     } else if error.status == 412, headers["if-match"] != nil {
-      (error.cause, error.message, error.hint) = (.invalid, "the object was replaced meanwhile", "try again")
+      error.cause = .invalid
+      error.message = "the object was replaced meanwhile"
+      error.hint = "try again"
     } else if error.cause == .alreadyExists {
       error.message = "the object already exists"
     } else if error.cause == .busy {

@@ -79,7 +79,8 @@ extension S3Client {
       let remainingBytes = part.remainingRange
       guard !remainingBytes.isEmpty else { return }
       var call = call
-      (call.headers["range"], call.size) = (Self.header(for: remainingBytes), Int64(remainingBytes.count))
+      call.headers["range"] = Self.header(for: remainingBytes)
+      call.size = Int64(remainingBytes.count)
       try await send(call) { response in
         guard response.status == .partialContent || remainingBytes.lowerBound == 0 else {
           throw IncomingPart.wrongRange
@@ -139,7 +140,8 @@ private final class IncomingPart: Sendable {
   private let progress: Mutex<(remainingRange: Range<Int64>, hash: SHA256)>
 
   init(file: TransferFile, range: Range<Int64>, isHashed: Bool) {
-    (self.file, self.isHashed) = (file, isHashed)
+    self.file = file
+    self.isHashed = isHashed
     progress = Mutex((range, SHA256()))
   }
 

@@ -17,7 +17,8 @@ extension S3Client {
       partSize: PartChecksum.partSize(for: size, preferred: options.partSize)
     )
     var call = S3Call("PUT", location, headers: [PartChecksum.header: checksum.text])
-    (call.body, call.size) = (bytes, size)
+    call.body = bytes
+    call.size = size
     try await publish(call, checksum, ifAbsent: ifAbsent)
   }
 
@@ -36,7 +37,8 @@ extension S3Client {
     let checksum = PartChecksum(partSize: partSize, digests: digests)
     var calls = zip(ranges, digests).map { range, digest in
       var call = S3Call("PUT", location, headers: ["x-amz-content-sha256": digest.hexadecimal])
-      (call.part, call.size) = (UploadBody(file: file, range: range), Int64(range.count))
+      call.part = UploadBody(file: file, range: range)
+      call.size = Int64(range.count)
       return call
     }
     guard calls.count == 1 else { return try await upload(calls, to: location, checksum, ifAbsent: ifAbsent) }
@@ -81,7 +83,8 @@ extension S3Client {
   private func publish(_ call: S3Call, _ checksum: PartChecksum, ifAbsent: Bool) async throws {
     // S3 would create the bucket.
     guard !call.location.key.isEmpty else { throw CloudError(.invalid, "\(call.location) names no object") }
-    var (call, tries) = (call, 0)
+    var call = call
+    var tries = 0
     if ifAbsent { call.headers["if-none-match"] = "*" }
     do {
       try await retrying(call) {

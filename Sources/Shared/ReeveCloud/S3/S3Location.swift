@@ -6,7 +6,10 @@ package struct S3Location: Hashable, Sendable, CustomStringConvertible {
   /// Empty: the whole bucket.
   package var key: String
 
-  package init(bucket: String, key: String) { (self.bucket, self.key) = (bucket, key) }
+  package init(bucket: String, key: String) {
+    self.bucket = bucket
+    self.key = key
+  }
 
   /// Parses `s3://BUCKET/KEY`. The key isn't percent-encoded.
   /// - Throws: a `CloudError` if the URL is invalid.

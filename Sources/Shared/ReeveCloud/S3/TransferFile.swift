@@ -34,7 +34,8 @@ final class TransferFile: Sendable {
 
   /// Removes up to one chunk from the start of `range`, and returns its bytes.
   func readChunk(from range: inout Range<Int64>) throws -> ByteBuffer {
-    let (offset, byteCount) = (range.lowerBound, Int(min(Int64(range.count), Self.chunkBytes)))
+    let offset = range.lowerBound
+    let byteCount = Int(min(Int64(range.count), Self.chunkBytes))
     var buffer = ByteBuffer()
     let count = try buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: byteCount) { room in
       let count = pread(descriptor, room.baseAddress, byteCount, off_t(offset))
@@ -47,7 +48,8 @@ final class TransferFile: Sendable {
   }
 
   func digest(of range: Range<Int64>) throws -> SHA256Digest {
-    var (remainingRange, hash) = (range, SHA256())
+    var remainingRange = range
+    var hash = SHA256()
     while !remainingRange.isEmpty {
       try Task.checkCancellation()
       try readChunk(from: &remainingRange).withUnsafeReadableBytes { hash.update(bufferPointer: $0) }

@@ -31,7 +31,8 @@ extension JobFileReader {
       )
     }
     var fields = base
-    var (directory, sandbox): (Int?, Int?) = (nil, nil)
+    var directory: Int? = nil
+    var sandbox: Int? = nil
     var hasResources = false
     for (keyNode, value) in document.children(of: node) {
       let key = try key(at: keyNode, of: owner)
@@ -94,7 +95,8 @@ extension JobFileReader {
   func readMemory(_ value: Int, _ field: JobFileField, into template: inout TaskTemplate)
     throws(Refusal)
   {
-    var (request, memoryLimit): (Int64?, Int64?) = (nil, nil)
+    var request: Int64? = nil
+    var memoryLimit: Int64? = nil
     if document.kind(value) == .object {
       for (keyNode, value) in document.children(of: value) {
         let word = document.string(keyNode)

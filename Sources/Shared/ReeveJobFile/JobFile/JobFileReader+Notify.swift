@@ -9,7 +9,8 @@ extension JobFileReader {
       return rule
     }
     for (keyNode, value) in document.children(of: node) {
-      let (key, path) = (document.string(keyNode), "notify.\(document.string(keyNode))")
+      let key = document.string(keyNode)
+      let path = "notify.\(document.string(keyNode))"
       switch key {
       case "events": rule.events = try events(of: value, path)
       case "channel": rule.channel = try text(of: value, path)

@@ -169,13 +169,15 @@ private struct ParameterExpansion {
       }
       count += try copy(value, isElement: kind == .array)
     }
-    (nodes[position].start, nodes[position].length) = (UInt32(count), UInt32(nodes.count))
+    nodes[position].start = UInt32(count)
+    nodes[position].length = UInt32(nodes.count)
     return 1
   }
 
   private mutating func copyText(_ node: Int, isElement: Bool) throws(Refusal) -> Int {
     let (bytes, range) = document.text(node)
-    var (text, next) = ([UInt8](), range.lowerBound)
+    var text = [UInt8]()
+    var next = range.lowerBound
     for use in Self.uses(in: bytes[range]) {
       let (kind, texts) = try take(String(use.name.dropFirst(Self.prefix.count)), at: node)
       guard use.range == range else {
@@ -187,9 +189,9 @@ private struct ParameterExpansion {
       // A placeholder that is the whole value has the type of its parameter.
       if kind == .array, !isElement {
         var list = document.nodes[node]
-        (list.kind, list.start, list.length) = (
-          .array, UInt32(texts.count), UInt32(nodes.count + 1 + texts.count)
-        )
+        list.kind = .array
+        list.start = UInt32(texts.count)
+        list.length = UInt32(nodes.count + 1 + texts.count)
         nodes.append(list)
       }
       for text in texts { append(Array(text.utf8), kind == .array ? .string : kind, for: node) }
@@ -230,8 +232,11 @@ private struct ParameterExpansion {
 
   private mutating func append(_ text: [UInt8], _ kind: Document.ValueKind, for node: Int) {
     var value = document.nodes[node]
-    (value.kind, value.isDecoded, value.isParameter) = (kind, true, true)
-    (value.start, value.length) = (UInt32(decoded.count), UInt32(text.count))
+    value.kind = kind
+    value.isDecoded = true
+    value.isParameter = true
+    value.start = UInt32(decoded.count)
+    value.length = UInt32(text.count)
     nodes.append(value)
     decoded += text
   }

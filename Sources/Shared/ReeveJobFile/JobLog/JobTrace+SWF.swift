@@ -46,9 +46,8 @@ extension JobTrace {
 
   private mutating func read(_ line: SWFLine) throws(Refusal) {
     let run = try line.time(.runTime)
-    let (requested, allocated) = (
-      try line.wholeNumber(.requestedCores), try line.wholeNumber(.allocatedCores)
-    )
+    let requested = try line.wholeNumber(.requestedCores)
+    let allocated = try line.wholeNumber(.allocatedCores)
     let cores = requested > 0 ? requested : allocated
     let limit = try line.time(.requestedTime)
     if run < .zero {
@@ -118,7 +117,8 @@ private struct SWFLine {
           + "\(Self.columnCount)"
       )
     }
-    (self.words, self.number) = (words, number)
+    self.words = words
+    self.number = number
   }
 
   /// Reads a number. Some logs write whole numbers with a fraction.

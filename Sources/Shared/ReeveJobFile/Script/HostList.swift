@@ -9,7 +9,9 @@ package enum HostList {
       "invalid node list \(text.quoted)",
       hint: "use a form such as n1,n[3-5], with at most \(limit) nodes"
     )
-    var (names, beginnings, unparsed) = ([String](), [""], (text + ",")[...])
+    var names = [String]()
+    var beginnings = [""]
+    var unparsed = (text + ",")[...]
     while let character = unparsed.popFirst() {
       if character == "," || character.isWhitespace {
         names += beginnings.filter { !$0.isEmpty }
@@ -33,7 +35,8 @@ package enum HostList {
     var groups: [(stem: Substring, ranges: [(first: String, last: String)])] = []
     for name in names {
       let digits = String(name.reversed().prefix(9).prefix { $0.isASCII && $0.isNumber }.reversed())
-      let (stem, i) = (name.dropLast(digits.count), groups.count - 1)
+      let stem = name.dropLast(digits.count)
+      let i = groups.count - 1
       guard !digits.isEmpty, groups.last?.stem == stem, let range = groups[i].ranges.last,
         let last = Int(range.last)
       else {

@@ -40,8 +40,12 @@ package struct SlurmAllocation: Sendable {
   /// Reads an option if it concerns the allocation.
   mutating func read(_ directive: SlurmArgument) throws(Refusal) {
     switch directive.option {
-    case .nodes: (nodeRange, nodesOption) = (try directive.nodes(), directive)
-    case .ntasks: (tasks, tasksOption) = (try directive.count(), directive)
+    case .nodes:
+      nodeRange = try directive.nodes()
+      nodesOption = directive
+    case .ntasks:
+      tasks = try directive.count()
+      tasksOption = directive
     case .ntasksPerNode: tasksPerNode = try directive.count()
     case .ntasksPerGPU: tasksPerGPUOption = directive
     case .mincpus: cpusMin = try directive.count()
@@ -57,7 +61,8 @@ package struct SlurmAllocation: Sendable {
     case .constraint: demands[directive.option] = try directive.features()
     case .nodelist:
       let names = try directive.hosts()
-      (listedNodes, listOption) = (Int64(Set(names).count), directive)
+      listedNodes = Int64(Set(names).count)
+      listOption = directive
       demands[directive.option] = NodeDemand(constraints: [AttributeConstraint("node", in: names)])
     case .exclude: demands[directive.option] = NodeDemand(constraints: [try directive.excludedNodes()])
     default: break

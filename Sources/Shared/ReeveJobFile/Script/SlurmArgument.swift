@@ -10,7 +10,10 @@ package struct SlurmArgument: Sendable {
   let line: Int?
 
   package init(_ option: SlurmOption, spelling: String, value: String, line: Int? = nil) {
-    (self.option, self.spelling, self.value, self.line) = (option, spelling, value, line)
+    self.option = option
+    self.spelling = spelling
+    self.value = value
+    self.line = line
   }
 
   package func refusal(_ message: String, hint: String = "") -> Refusal {

@@ -15,7 +15,8 @@ package func slurmVariables(
   replacesCPUs: Bool,
   directory: String?
 ) -> [TaskTemplate.Variable] {
-  let (processes, nodes) = (allocation.processes, allocation.nodes)
+  let processes = allocation.processes
+  let nodes = allocation.nodes
   let (perNode, rest) = processes.quotientAndRemainder(dividingBy: nodes)
   let id = SlurmVariable.jobID.placeholder
   var values = [

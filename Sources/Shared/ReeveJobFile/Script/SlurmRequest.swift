@@ -175,7 +175,8 @@ extension SlurmArgument {
 
   /// Splits the value at commas. Quotes around the value of a variable protect its commas, and are removed.
   private var unquotedItems: [String] {
-    var (items, rest) = ([String](), value[...])
+    var items = [String]()
+    var rest = value[...]
     while !rest.isEmpty {
       var item = String(rest.prefix { $0 != "=" && $0 != "," })
       rest = rest.dropFirst(item.count)

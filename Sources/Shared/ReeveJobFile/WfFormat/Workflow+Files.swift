@@ -24,7 +24,8 @@ func jobSpecWithFiles(from workflow: Workflow, options: WorkflowOptions) throws(
   }
   for (index, task) in workflow.tasks.enumerated() {
     var template = TaskTemplate(command: options.burner, resources: options.resources(of: task))
-    let (inputs, outputs) = (task.foreignInputs, task.outputs.withoutRepeats)
+    let inputs = task.foreignInputs
+    let outputs = task.outputs.withoutRepeats
     template.inputs = inputs.map { paths.path(of: $0) }
     template.outputs = outputs.map { paths.path(of: $0) }
     var arguments = try options.time(of: task)

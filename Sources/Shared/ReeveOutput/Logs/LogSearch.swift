@@ -19,10 +19,17 @@ package struct LogSearch: Sendable {
   package init() {}
 
   /// Starts with the next list.
-  package mutating func begin() { (isComplete, isFull, index) = (true, false, firstPageIndex) }
+  package mutating func begin() {
+    isComplete = true
+    isFull = false
+    index = firstPageIndex
+  }
 
   /// Lets the next list start without a token. No task is followed twice.
-  package mutating func rewind() { (firstPageToken, firstPageIndex) = ("", 0) }
+  package mutating func rewind() {
+    firstPageToken = ""
+    firstPageIndex = 0
+  }
 
   /// Takes a task of the list. They come in the order of their submission.
   /// - Parameters:
@@ -41,6 +48,9 @@ package struct LogSearch: Sendable {
 
   /// Ends a page of the list. The last page has no `nextToken`, and is listed again, because it can grow.
   package mutating func endPage(nextToken: String) {
-    if isComplete, !nextToken.isEmpty { (firstPageToken, firstPageIndex) = (nextToken, index) }
+    if isComplete, !nextToken.isEmpty {
+      firstPageToken = nextToken
+      firstPageIndex = index
+    }
   }
 }

@@ -56,7 +56,9 @@ extension Reeve_Api_V1_TaskRecord {
   /// One of the tasks that this record stands for.
   package func element(_ offset: Int32) -> Self {
     var task = self
-    (task.position, task.arrayIndex, task.count) = (position + offset, arrayIndex + offset * arrayStep, 1)
+    task.position = position + offset
+    task.arrayIndex = arrayIndex + offset * arrayStep
+    task.count = 1
     if number > 0 { task.number += Int64(offset) }
     return task
   }

@@ -25,7 +25,8 @@ enum AttemptFields {
   }
 
   static func of(_ member: Reeve_Api_V1_TaskMember, rank: Int) -> [Field] {
-    let (attempt, live) = (member.attempt, member.liveUsage)
+    let attempt = member.attempt
+    let live = member.liveUsage
     return [
       Field("nodeRank", .integer(rank)),
       Field("attempt", .text(attempt.attemptID)),

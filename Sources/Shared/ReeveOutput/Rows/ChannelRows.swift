@@ -88,6 +88,8 @@ extension Reeve_Api_V1_NotifySpec {
   package init(_ rule: NotifyRule) {
     self.init()
     events = rule.events.map { Reeve_Api_V1_MessageEvent($0) }
-    (channel, recipients, bestEffort) = (rule.channel, rule.recipients, rule.isBestEffort)
+    channel = rule.channel
+    recipients = rule.recipients
+    bestEffort = rule.isBestEffort
   }
 }

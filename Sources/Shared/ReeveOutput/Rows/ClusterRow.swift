@@ -10,7 +10,10 @@ package struct ClusterRow: Row {
   /// The end of the login's validity.
   package var expires = WallTime.none
 
-  package init(name: String, isDefault: Bool) { (self.name, self.isDefault) = (name, isDefault) }
+  package init(name: String, isDefault: Bool) {
+    self.name = name
+    self.isDefault = isDefault
+  }
 
   package var selector: String { name }
   package var state: String { isDefault ? "yes" : "-" }

@@ -187,7 +187,8 @@ enum CapacityFields {
   static let customColumns = ["GPUS FREE", "OTHER FREE"]
 
   static func customCells(_ occupancy: Reeve_Api_V1_Occupancy) -> [String] {
-    var (gpus, others) = ("", [String]())
+    var gpus = ""
+    var others = [String]()
     for amount in occupancy.custom {
       let text =
         "\(Quantity.text(unitMillis: amount.freeMillis))/\(Quantity.text(unitMillis: amount.total.millis))"

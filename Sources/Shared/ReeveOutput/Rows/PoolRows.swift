@@ -94,7 +94,8 @@ package struct MachineRow: Row {
   private let machine: Reeve_Api_V1_Machine
 
   package init(_ machine: Reeve_Api_V1_Machine, of pool: String) {
-    (self.machine, self.pool) = (machine, pool)
+    self.machine = machine
+    self.pool = pool
   }
 
   /// The machines of all pools.

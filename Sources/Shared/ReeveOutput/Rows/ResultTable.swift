@@ -96,7 +96,10 @@ private struct SortedCell {
   private let text: String
   private let number: Double
 
-  init(_ text: String) { (self.text, number) = (text, Double(text.drop { $0 == " " }) ?? .nan) }
+  init(_ text: String) {
+    self.text = text
+    number = Double(text.drop { $0 == " " }) ?? .nan
+  }
 
   private var rank: Int { text.isEmpty ? 2 : number.isNaN ? 1 : 0 }
 
@@ -118,7 +121,10 @@ package struct ResultRow: Row {
   fileprivate var columns: [(name: String, slot: Int)] = []
 
   fileprivate init(_ task: Reeve_Api_V1_Task, now: WallTime) {
-    (selector, state, node, exit) = (task.fullName, task.state.shown, task.node, TaskRow(task).exit)
+    selector = task.fullName
+    state = task.state.shown
+    node = task.node
+    exit = TaskRow(task).exit
     let microseconds =
       (task.hasEndTime ? task.endTime.wall : now).microseconds - task.startTime.wall.microseconds
     time = task.hasStartTime ? TimeSpan(microseconds: max(0, microseconds)) : nil

@@ -228,9 +228,9 @@ package struct RoleRow: Row {
     var amounts = Reeve_Api_V1_Quota()
     guard role.hasBlockedRequest else { return amounts }
     let request = role.blockedRequest
-    (amounts.cpus, amounts.memoryBytes, amounts.diskBytes) = (
-      request.cpus, request.memoryBytes, request.diskBytes
-    )
+    amounts.cpus = request.cpus
+    amounts.memoryBytes = request.memoryBytes
+    amounts.diskBytes = request.diskBytes
     return amounts
   }
 

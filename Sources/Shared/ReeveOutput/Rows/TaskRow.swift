@@ -113,7 +113,8 @@ package struct TaskRow: Row {
   }
 
   private static func liveFields(of details: Reeve_Api_V1_TaskDetails) -> [Field] {
-    let (live, checkpoint) = (details.liveUsage, details.checkpoint)
+    let live = details.liveUsage
+    let checkpoint = details.checkpoint
     return [
       Field("cpusUsed", live.cpus.last.map { .thousandths($0.millis) } ?? .null),
       Field("memoryUsed", live.memoryBytes.last.map { .integer($0) } ?? .null),

@@ -8,7 +8,9 @@ package struct UsageRow: Row {
   private let until: WallTime
 
   package init(_ group: Reeve_Api_V1_GroupUsage, in report: Reeve_Api_V1_UsageReport) {
-    (self.group, since, until) = (group, report.startTime.wall, report.endTime.wall)
+    self.group = group
+    since = report.startTime.wall
+    until = report.endTime.wall
   }
 
   package var selector: String {
@@ -19,7 +21,8 @@ package struct UsageRow: Row {
 
   /// In the order of the columns. `nil`: not measured.
   private var hours: [(name: String, amount: Double?)] {
-    let (sum, gib) = (group.sum, Double(1 << 30))
+    let sum = group.sum
+    let gib = Double(1 << 30)
     let seconds: [(String, Double?)] = [
       ("cpuHours", sum.requestedCpuSeconds), ("usedCpuHours", sum.usedCpuSeconds),
       ("wastedCpuHours", sum.wastedCpuSeconds),

@@ -54,7 +54,9 @@ package struct AuditBuffer: Sendable {
     func summarize(_ count: inout Int, as result: String) {
       guard count > 0 else { return }
       var record = AuditRecord(actor: "", peer: "", action: "other", object: "", result: result)
-      (record.time, record.count, count) = (now.wall, count, 0)
+      record.time = now.wall
+      record.count = count
+      count = 0
       records.append(record)
     }
     summarize(&droppedCount, as: "not-recorded")
@@ -65,7 +67,8 @@ package struct AuditBuffer: Sendable {
       $0.time.microseconds < $1.time.microseconds
     }
     summarize(&otherRejections, as: "rejected")
-    (repeatedRejections, periodEnd) = ([:], nil)
+    repeatedRejections = [:]
+    periodEnd = nil
     return records
   }
 }

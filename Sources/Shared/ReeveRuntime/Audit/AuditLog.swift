@@ -23,7 +23,9 @@ package final class AuditLog: Sendable {
   private let writer = Mutex((quota: AuditQuota(), hasLastWriteFailed: false))
 
   package init(directory: String, fileBytes: Int = defaultFileBytes, log: Logger) {
-    (self.directory, self.fileBytes, self.log) = (directory, fileBytes, log)
+    self.directory = directory
+    self.fileBytes = fileBytes
+    self.log = log
   }
 
   /// Adds a record with the current time.

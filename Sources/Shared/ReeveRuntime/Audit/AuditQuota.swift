@@ -13,7 +13,10 @@ package struct AuditQuota: Sendable {
 
   /// Counts a line, and returns whether it is within the quota of its actor.
   package mutating func admitLine(bytes: Int, of actor: String, at now: Instant) -> Bool {
-    if now >= periodEnd ?? now { (bytesByActor, periodEnd) = ([:], now + Self.period) }
+    if now >= periodEnd ?? now {
+      bytesByActor = [:]
+      periodEnd = now + Self.period
+    }
     let total = bytesByActor[actor, default: 0] + bytes
     bytesByActor[actor] = total
     return total <= Self.bytesPerPeriod

@@ -23,7 +23,10 @@ package struct AuditRecord: Hashable, Sendable {
   private static let objectBytesMax = 1_000
 
   package init(actor: String, peer: String, action: String, object: String, result: String) {
-    (self.actor, self.peer, self.action, self.result) = (actor, peer, action, result)
+    self.actor = actor
+    self.peer = peer
+    self.action = action
+    self.result = result
     let isShort = object.utf8.count <= Self.objectBytesMax
     self.object = isShort ? object : String(decoding: object.utf8.prefix(Self.objectBytesMax), as: UTF8.self)
   }

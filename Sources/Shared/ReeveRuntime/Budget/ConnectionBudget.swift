@@ -14,7 +14,10 @@ package final class ConnectionBudget: Sendable {
   private let unsent = Mutex(WeakBytes())
   private let isAborted = Atomic(false)
 
-  init(of user: UserBudget, on channel: any NIOCore.Channel) { (self.user, self.channel) = (user, channel) }
+  init(of user: UserBudget, on channel: any NIOCore.Channel) {
+    self.user = user
+    self.channel = channel
+  }
 
   package var userName: String { user.name }
   package var worker: UserWorker { user.worker }

@@ -17,7 +17,8 @@ final class ReceivedMessages: Sendable {
   private let state = Mutex<(frames: Deque<(message: Int, bytes: Int)>, last: Int, taken: Int)>(([], 0, 0))
 
   init(_ budget: ConnectionBudget) {
-    (self.budget, unsentFrames) = (budget, budget.unsentFrames)
+    self.budget = budget
+    unsentFrames = budget.unsentFrames
     held = budget.hold(Self.overheadBytes.call)
   }
 

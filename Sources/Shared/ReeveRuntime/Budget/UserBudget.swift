@@ -56,7 +56,9 @@ final class UserBudget: Sendable {
   private let memory = Mutex(Memory())
 
   init(of name: String, rate: Int64, log: Logger, onFreedMemory: @escaping @Sendable () -> Void) {
-    (self.name, self.log, self.onFreedMemory) = (name, log, onFreedMemory)
+    self.name = name
+    self.log = log
+    self.onFreedMemory = onFreedMemory
     rates = Mutex(Rates(perSecond: rate))
   }
 

@@ -14,7 +14,8 @@ package final class UserBudgets: Sendable {
 
   /// `onFreedMemory` is called when a user holds far fewer bytes than before. It must not block.
   package init(log: Logger, onFreedMemory: @escaping @Sendable () -> Void) {
-    (self.log, self.onFreedMemory) = (log, onFreedMemory)
+    self.log = log
+    self.onFreedMemory = onFreedMemory
   }
 
   package func apply(_ record: UserRecord) {

@@ -104,7 +104,8 @@ package final class DirectStream: TaskExecutor {
     _ inbound: RPCAsyncSequence<Element, any Error>,
     handle: @escaping @Sendable (Element) throws -> Void
   ) async throws {
-    let (failure, failed) = (LatestValue<any Error>(), Outbox<Void>())
+    let failure = LatestValue<any Error>()
+    let failed = Outbox<Void>()
     loop.execute { [tap] in
       tap?.value.reader = { bytes in
         do { try handle(Element(serializedBytes: bytes)) } catch {

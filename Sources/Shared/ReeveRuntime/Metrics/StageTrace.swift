@@ -22,7 +22,8 @@ package struct StageTrace: Sendable {
 
   /// Maps the file until the process ends. `nil`: it can't be opened.
   package init?(path: String) {
-    let (file, bytes) = (open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600), Self.slotCount * 8)
+    let file = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600)
+    let bytes = Self.slotCount * 8
     guard file >= 0 else { return nil }
     defer { close(file) }
     guard posix_fallocate(file, 0, bytes) == 0,

@@ -142,7 +142,8 @@ extension WallTime {
 
 /// Formats seconds since 1970 for messages, as in `2026-01-31 12:00:00 UTC`.
 func utcText(_ seconds: Int64) -> String {
-  var (time, parts) = (time_t(seconds), tm())
+  var time = time_t(seconds)
+  var parts = tm()
   guard gmtime_r(&time, &parts) != nil else { return "\(seconds) s after 1970" }
   var text = [UInt8](repeating: 0, count: 64)
   let count = strftime(&text, 64, "%F %T UTC", &parts)

@@ -39,9 +39,8 @@ package struct AuthorityKey: Sendable, Equatable, CustomStringConvertible {
   package func verify(_ bytes: [UInt8], at now: WallTime = .machine) throws(Refusal) -> CertifiedProcess {
     let (process, validity) = try read(bytes)
     guard validity.contains(now.date) else {
-      let (from, until) = (
-        validity.lowerBound.timeIntervalSince1970, validity.upperBound.timeIntervalSince1970
-      )
+      let from = validity.lowerBound.timeIntervalSince1970
+      let until = validity.upperBound.timeIntervalSince1970
       let hasExpired = now.date > validity.upperBound && process.id != 0
       throw Refusal(
         .denied,

@@ -72,7 +72,8 @@ final class ConnectionTable: Sendable {
   /// Registers a new connection.
   /// - Returns: Its number.
   func add(_ channel: any NIOCore.Channel) -> UInt64 {
-    let (key, limit) = (ObjectIdentifier(channel), Self.arrivalsMax)
+    let key = ObjectIdentifier(channel)
+    let limit = Self.arrivalsMax
     let (number, oldest) = state.withLock { state in
       state.last += 1
       state.numbers[key] = state.last
@@ -221,7 +222,8 @@ final class ConnectionTable: Sendable {
   /// Counts a call. With a login, its connection is no longer closed for others.
   /// - Throws: `unavailable` if the client has too many connections or calls.
   func begin(on number: UInt64, by peer: Peer) throws(Refusal) -> LimitTicket {
-    let (client, isLimited) = (peer.account, peer.isLimited)
+    let client = peer.account
+    let isLimited = peer.isLimited
     let limit = peer.identity == .anonymous ? Self.anonymousCallsMax : isLimited ? Self.callsMax : .max
     let firstUse = try state.withLock { state throws(Refusal) -> (any NIOCore.Channel)? in
       guard state.entries[number] != nil else { throw Self.closed }
@@ -243,7 +245,8 @@ final class ConnectionTable: Sendable {
   }
 
   private func admit(_ peer: Peer, _ number: UInt64, _ state: inout State) throws(Refusal) {
-    let (limit, isUser) = (min(Self.connectionsMax, allUsersMax / 4), peer.caller != nil)
+    let limit = min(Self.connectionsMax, allUsersMax / 4)
+    let isUser = peer.caller != nil
     guard !peer.isLimited || state.connections[peer.account, default: 0] < limit else {
       throw Refusal(
         .unavailable,

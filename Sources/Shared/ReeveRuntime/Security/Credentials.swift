@@ -18,12 +18,16 @@ package struct Credentials: Sendable {
 
   /// Credentials of a master, a rack scheduler or an agent.
   package init(_ certificate: ProcessCertificate) {
-    (authority, self.certificate, bearer) = (certificate.authority, certificate, nil)
+    authority = certificate.authority
+    self.certificate = certificate
+    bearer = nil
   }
 
   /// Credentials of an agent that is about to join.
   package init(anonymous authority: AuthorityKey) {
-    (self.authority, certificate, bearer) = (authority, nil, nil)
+    self.authority = authority
+    certificate = nil
+    bearer = nil
   }
 
   /// Credentials of a user with a login.
@@ -31,7 +35,9 @@ package struct Credentials: Sendable {
   ///   - login: The login.
   ///   - renew: Gets a new token before this one expires. It may block. `nil`: there is no way to get one.
   package init(_ login: ClusterLogin, renew: (@Sendable () -> String?)? = nil) {
-    (authority, certificate, bearer) = (login.authority, nil, TokenBearer(login.token, renew: renew))
+    authority = login.authority
+    certificate = nil
+    bearer = TokenBearer(login.token, renew: renew)
   }
 
   /// Credentials of an operator that has the cluster's token. The user is that of this process.
@@ -43,7 +49,9 @@ package struct Credentials: Sendable {
     let sign: @Sendable () -> String = {
       UserToken(caller: caller, for: .seconds(2 * 86_400)).signed(by: token)
     }
-    (authority, certificate, bearer) = (Authority(token).fingerprint, nil, TokenBearer(sign(), renew: sign))
+    authority = Authority(token).fingerprint
+    certificate = nil
+    bearer = TokenBearer(sign(), renew: sign)
   }
 }
 

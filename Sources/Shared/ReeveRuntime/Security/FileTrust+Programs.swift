@@ -70,7 +70,8 @@ extension FileTrust {
 
   /// Whether a file is as safe as this program, which the operator has chosen to run.
   private static func isInstalledWithReeve(_ path: String) -> Bool {
-    var (ownStatus, fileStatus) = (stat(), stat())
+    var ownStatus = stat()
+    var fileStatus = stat()
     guard let program = try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe"),
       program.components(separatedBy: "/").dropLast() == path.components(separatedBy: "/").dropLast(),
       stat("/proc/self/exe", &ownStatus) == 0, lstat(path, &fileStatus) == 0
@@ -92,8 +93,11 @@ extension FileTrust {
   /// Follows a path as the kernel does, and describes the first part that another user controls. `nil`: none.
   private static func weakness(of path: String) -> String? {
     let absolutePath = path.hasPrefix("/") ? path : "\(FileManager.default.currentDirectoryPath)/\(path)"
-    var (names, directory, links) = (absolutePath.split(separator: "/")[...], "", 0)
-    var (root, fileStatus) = (stat(), stat())
+    var names = absolutePath.split(separator: "/")[...]
+    var directory = ""
+    var links = 0
+    var root = stat()
+    var fileStatus = stat()
     // In a user namespace, the files of root have another owner.
     stat("/", &root)
     while let name = names.popFirst(), links <= linksMax {

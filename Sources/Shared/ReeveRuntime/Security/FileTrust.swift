@@ -62,7 +62,8 @@ package enum FileTrust {
   /// Whether only the owner is in the file's group. With such groups, many systems use the umask 002.
   private static func hasPrivateGroup(_ file: stat) -> Bool {
     let owner = userName(of: file.st_uid)
-    var (entry, entryPointer) = (group(), UnsafeMutablePointer<group>?.none)
+    var entry = group()
+    var entryPointer = UnsafeMutablePointer<group>?.none
     return withUnsafeTemporaryAllocation(of: CChar.self, capacity: 16_384) { buffer in
       guard let start = buffer.baseAddress,
         getgrgid_r(file.st_gid, &entry, start, buffer.count, &entryPointer) == 0,

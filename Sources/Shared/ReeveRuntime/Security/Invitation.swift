@@ -14,8 +14,10 @@ package struct Invitation: Sendable, Equatable {
   private static let secretLength = 32
 
   package init(id: UInt64, at addresses: [Address], signedBy token: Token) {
-    (self.addresses, self.id) = (addresses, id)
-    (authority, secret) = (Authority(token).fingerprint, Self.secret(of: id, token))
+    self.addresses = addresses
+    self.id = id
+    authority = Authority(token).fingerprint
+    secret = Self.secret(of: id, token)
   }
 
   /// - Throws: `invalid` if a part is missing or damaged. The message doesn't repeat the secret.
@@ -32,7 +34,10 @@ package struct Invitation: Sendable, Equatable {
         hint: "copy the whole line that `reeve nodes invite` printed"
       )
     }
-    (self.addresses, self.authority, self.id, secret) = (addresses, authority, id, String(parts[3]))
+    self.addresses = addresses
+    self.authority = authority
+    self.id = id
+    secret = String(parts[3])
   }
 
   package var text: String { "\(addresses.list)/\(authority)/\(CredentialRecord.text(ofID: id))/\(secret)" }

@@ -23,7 +23,9 @@ package enum LoginSocket {
     private let descriptor: Int32
 
     fileprivate init(_ peer: UnixSocket.Peer) {
-      (process, user, descriptor) = (peer.process, peer.user, peer.descriptor)
+      process = peer.process
+      user = peer.user
+      descriptor = peer.descriptor
     }
 
     deinit { close(descriptor) }
@@ -128,7 +130,8 @@ package enum LoginSocket {
     defer { close(descriptor) }
     var timeout = timeval(tv_sec: timeoutSeconds, tv_usec: 0)
     setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &timeout, socklen_t(MemoryLayout<timeval>.size))
-    var (bytes, size) = ([UInt8](repeating: 0, count: 16_384), 0)
+    var bytes = [UInt8](repeating: 0, count: 16_384)
+    var size = 0
     while true {
       let count = bytes[size...].withUnsafeMutableBytes { Glibc.read(descriptor, $0.baseAddress, $0.count) }
       if count == 0 { return String(decoding: bytes[..<size], as: UTF8.self) }

@@ -52,7 +52,9 @@ package final class ProcessCertificate: Sendable {
   /// Creates a key in memory, for a process that has the cluster's token. It renews its own certificate.
   package init(_ name: ProcessName, issuedBy issuer: Authority) {
     let key = ProcessKey()
-    (self.name, authority, self.key) = (name, issuer.fingerprint, key.privateBytes)
+    self.name = name
+    authority = issuer.fingerprint
+    self.key = key.privateBytes
     issue = { now throws(Refusal) in try issuer.issue(to: name, publicKey: key.publicBytes, at: now) }
     issued = Mutex(nil)
   }
@@ -61,7 +63,10 @@ package final class ProcessCertificate: Sendable {
   /// - Throws: `denied` if the certificate isn't from this authority.
   package init(key: ProcessKey, certificate: [UInt8], authority: AuthorityKey) throws(Refusal) {
     let (process, validity) = try authority.read(certificate)
-    (name, self.authority, self.key, issue) = (process.name, authority, key.privateBytes, nil)
+    name = process.name
+    self.authority = authority
+    self.key = key.privateBytes
+    issue = nil
     issued = Mutex(Issued(bytes: certificate, time: validity.lowerBound + Authority.lead))
   }
 

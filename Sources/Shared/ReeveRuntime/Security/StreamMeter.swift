@@ -28,7 +28,8 @@ final class StreamMeter: ChannelDuplexHandler {
   private var claim: ConnectionTable.LimitTicket?
 
   init(_ connection: UInt64, in table: ConnectionTable) {
-    (self.connection, self.table) = (connection, table)
+    self.connection = connection
+    self.table = table
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {

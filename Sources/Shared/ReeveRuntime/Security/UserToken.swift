@@ -133,7 +133,8 @@ package func userName(of user: UInt32) -> String { accountName(of: user) ?? "\(u
 
 /// The name of the account with this user ID. `nil`: the ID has no account.
 package func accountName(of user: UInt32) -> String? {
-  var (entry, entryPointer) = (passwd(), UnsafeMutablePointer<passwd>?.none)
+  var entry = passwd()
+  var entryPointer = UnsafeMutablePointer<passwd>?.none
   return withUnsafeTemporaryAllocation(of: CChar.self, capacity: 16_384) { buffer in
     guard let start = buffer.baseAddress, getpwuid_r(user, &entry, start, buffer.count, &entryPointer) == 0,
       entryPointer != nil

@@ -19,7 +19,9 @@ package struct AgentDialer: Sendable {
   private let relayDeadlines = LockedDictionary<NodeAddress, Instant>()
 
   package init(_ masters: MasterEndpoints, as certificate: ProcessCertificate, log: Logger) {
-    (self.masters, self.certificate, self.log) = (masters, certificate, log)
+    self.masters = masters
+    self.certificate = certificate
+    self.log = log
   }
 
   private var masterRoutes: [ConnectionRace.Route] {

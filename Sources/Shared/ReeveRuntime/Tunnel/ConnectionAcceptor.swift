@@ -28,7 +28,9 @@ package final class ConnectionAcceptor: Sendable {
     _ table: ConnectionTable,
     secure: @escaping @Sendable (SocketChannel) -> EventLoopFuture<Void>
   ) throws {
-    let (pipeline, entry, exit) = (listener.pipeline.syncOperations, Bypass(), Bypass())
+    let pipeline = listener.pipeline.syncOperations
+    let entry = Bypass()
+    let exit = Bypass()
     try pipeline.addHandlers(AcceptBackoffHandler(shouldForwardIOErrorCaught: false), entry)
     let queue = try NIOAsyncChannel<Connection, Never>(wrappingChannelSynchronously: listener)
     try pipeline.addHandler(exit)

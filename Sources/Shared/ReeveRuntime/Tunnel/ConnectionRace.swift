@@ -55,14 +55,16 @@ struct ConnectionRace: Sendable {
     tls.certificateVerification = .noHostnameVerification
     tls.trustRoots = .certificates([])
     context = try NIOSSLContext(configuration: tls)
-    (self.purpose, authority) = (purpose, certificate.authority)
+    self.purpose = purpose
+    authority = certificate.authority
     setUp = loop.makePromise(of: Void.self)
   }
 
   /// - Returns: The winner after its handshake. Its bytes are buffered until `startReading`.
   /// - Throws: `unavailable` with the reasons of all routes.
   func connect(_ routes: [Route]) async throws -> (socket: SocketChannel, route: Route) {
-    var (last, reasons) = (0, [String]())
+    var last = 0
+    var reasons = [String]()
     start(routes[0], 0)
     while let batch = await events.next() {
       for event in batch {

@@ -8,7 +8,10 @@ package struct NodeAddress: Hashable, Sendable, CustomStringConvertible {
   /// The address for connections that the master doesn't relay.
   package let direct: Address
 
-  package init(_ node: String, at direct: Address) { (self.node, self.direct) = (node, direct) }
+  package init(_ node: String, at direct: Address) {
+    self.node = node
+    self.direct = direct
+  }
 
   package init(parsing text: String) throws(Refusal) {
     guard let at = text.lastIndex(of: "@") else {

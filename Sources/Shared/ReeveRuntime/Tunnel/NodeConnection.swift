@@ -35,7 +35,8 @@ package final class NodeConnection: Sendable {
   }
 
   private init(_ channel: GRPCClient<NodeTransport>, _ socket: SocketChannel) {
-    (self.channel, self.socket) = (channel, socket)
+    self.channel = channel
+    self.socket = socket
   }
 
   /// Closes the connection at once. All calls throw an error.
@@ -67,7 +68,8 @@ private struct RelayHeader: ClientInterceptor {
     // An agent delays the answer to standard input while the task doesn't read. That must not delay other calls.
     let pass = context.descriptor.method == "WriteInput" ? nil : try await openings.passUnlessCancelled()
     defer { pass?.release() }
-    let (key, received) = ("\(Self.numbers.next())", ReceivedMessages(budget))
+    let key = "\(Self.numbers.next())"
+    let received = ReceivedMessages(budget)
     request.metadata.addString(key, forKey: StreamCharge.header)
     StreamCharge.relays.insert(received, for: key)
     defer { StreamCharge.relays.remove(key) }

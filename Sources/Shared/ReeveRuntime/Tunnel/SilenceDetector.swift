@@ -27,7 +27,8 @@ final class SilenceDetector: ChannelInboundHandler, RemovableChannelHandler {
     needsAnswers: Bool = false,
     mayClose: @escaping @Sendable () -> Bool = { true }
   ) {
-    (self.needsAnswers, self.mayClose) = (needsAnswers, mayClose)
+    self.needsAnswers = needsAnswers
+    self.mayClose = mayClose
     silentIntervalsMax = limit.map { $0.nanoseconds / Self.interval.nanoseconds } ?? .max
   }
 

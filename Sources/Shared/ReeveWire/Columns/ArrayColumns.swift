@@ -11,7 +11,12 @@ extension Reeve_V1_TaskArray {
     parallel = array.parallel
     if !array.values.isEmpty { values = Reeve_V1_PackedStrings(array.values) }
     for axis in array.grid?.axes ?? [] {
-      grid.append(.with { ($0.name, $0.values) = (axis.name, Reeve_V1_PackedStrings(axis.values)) })
+      grid.append(
+        .with {
+          $0.name = axis.name
+          $0.values = Reeve_V1_PackedStrings(axis.values)
+        }
+      )
     }
   }
 
@@ -26,7 +31,9 @@ extension Reeve_V1_TaskArray {
 extension TaskArray {
   /// Checks only lengths and the grid. The model rejects steps and counts of 0, and sums that overflow.
   init(wire: Reeve_V1_TaskArray) throws(WireError) {
-    let (firsts, steps, counts) = (wire.firsts, wire.steps, wire.counts)
+    let firsts = wire.firsts
+    let steps = wire.steps
+    let counts = wire.counts
     try check("steps", length: steps.count, is: firsts.count)
     try check("counts", length: counts.count, is: firsts.count)
     self.init(

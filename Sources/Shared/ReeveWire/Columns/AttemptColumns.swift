@@ -10,7 +10,8 @@ extension Reeve_V1_AttemptColumns {
 
 extension Array where Element == TaskAttempt {
   package init(wire: Reeve_V1_AttemptColumns) throws(WireError) {
-    let (attempts, tasks) = (wire.attempts, wire.tasks)
+    let attempts = wire.attempts
+    let tasks = wire.tasks
     try check("tasks", length: tasks.count, is: attempts.count)
     try check("tasks", tasks, bits: Limits.numberBits)
     self = attempts.indices.map { i in
@@ -35,7 +36,9 @@ extension Reeve_V1_LostColumns {
 extension Array where Element == LostAttempt {
   init(_ field: String, wire: Reeve_V1_LostColumns) throws(WireError) {
     self = try part(field) { () throws(WireError) in
-      let (attempts, tasks, nodes) = (wire.attempts, wire.tasks, wire.nodes)
+      let attempts = wire.attempts
+      let tasks = wire.tasks
+      let nodes = wire.nodes
       try check("tasks", length: tasks.count, is: attempts.count)
       try check("nodes", length: nodes.count, is: attempts.count)
       try check("tasks", tasks, bits: Limits.numberBits)
@@ -65,7 +68,9 @@ extension Reeve_V1_StartColumns {
 
 extension Array where Element == TaskStart {
   package init(wire: Reeve_V1_StartColumns) throws(WireError) {
-    let (attempts, tasks, nodes) = (wire.attempts, wire.tasks, wire.nodes)
+    let attempts = wire.attempts
+    let tasks = wire.tasks
+    let nodes = wire.nodes
     let started = try check("started_micros", amounts: wire.startedMicros)
     try check("tasks", length: tasks.count, is: attempts.count)
     try check("nodes", length: nodes.count, is: attempts.count)

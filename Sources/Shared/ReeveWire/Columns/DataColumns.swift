@@ -13,7 +13,8 @@ extension Reeve_V1_DataColumns {
 extension Array where Element == DataItem {
   package init(wire: Reeve_V1_DataColumns) throws(WireError) {
     let names = try [DataName]("names", wire: wire.names)
-    let (sizes, checksums) = (wire.sizes, [UInt8](wire.checksums))
+    let sizes = wire.sizes
+    let checksums = [UInt8](wire.checksums)
     try check("sizes", length: sizes.count, is: names.count)
     try check("sizes", amounts: sizes)
     let width = DataChecksum.byteCount
@@ -85,7 +86,8 @@ extension Array where Element == DataLocation {
 extension Reeve_V1_InputQueryColumns {
   init(_ queries: [InputQuery]) {
     self.init()
-    var (fileNames, imageNames) = ([DataName](), PackedStrings())
+    var fileNames = [DataName]()
+    var imageNames = PackedStrings()
     for query in queries {
       if let image = query.names.first, image.isImage {
         imageNames.append(image.set)
@@ -95,7 +97,8 @@ extension Reeve_V1_InputQueryColumns {
       ids.append(query.id)
       ends.append(UInt32(fileNames.count))
     }
-    (files, images) = (Reeve_V1_PackedStrings(fileNames), Reeve_V1_PackedStrings(imageNames))
+    files = Reeve_V1_PackedStrings(fileNames)
+    images = Reeve_V1_PackedStrings(imageNames)
   }
 }
 

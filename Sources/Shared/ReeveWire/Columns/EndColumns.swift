@@ -34,10 +34,16 @@ extension Array where Element == TaskEnd {
     try wire.checkLengths()
     try wire.checkValues()
     let reasons = try [FailureReason]("reasons", wire: wire.reasons)
-    let (attempts, tasks, nodes, statuses) = (wire.attempts, wire.tasks, wire.nodes, wire.statuses)
+    let attempts = wire.attempts
+    let tasks = wire.tasks
+    let nodes = wire.nodes
+    let statuses = wire.statuses
     let started = try check("started_micros", amounts: wire.startedMicros)
     let endedMicros = try check("ended_micros", amounts: wire.endedMicros)
-    let (cpu, memory, read, written) = (wire.cpuMicros, wire.memoryPeak, wire.readBytes, wire.writeBytes)
+    let cpu = wire.cpuMicros
+    let memory = wire.memoryPeak
+    let read = wire.readBytes
+    let written = wire.writeBytes
     self = attempts.indices.map { i in
       TaskEnd(
         attempt: AttemptID(attempts[i]),

@@ -23,13 +23,16 @@ extension Reeve_V1_LaunchColumns {
 extension LaunchBatch {
   package init(wire: Reeve_V1_LaunchColumns) throws(WireError) {
     let newTemplates = try parts("new_templates", wire.newTemplates, NumberedTemplate.init(wire:))
-    let (attempts, tasks, templates) = (wire.attempts, wire.tasks, wire.templates)
+    let attempts = wire.attempts
+    let tasks = wire.tasks
+    let templates = wire.templates
     try check("tasks", length: tasks.count, is: attempts.count)
     try check("templates", length: templates.count, is: attempts.count)
     try check("tasks", tasks, bits: Limits.numberBits)
     let names = try PackedStrings("names", wire: wire.names)
     let arguments = try PackedLists("arguments", wire: wire.arguments)
-    let (indices, values) = (wire.indices, try PackedStrings("values", wire: wire.values))
+    let indices = wire.indices
+    let values = try PackedStrings("values", wire: wire.values)
     try check("names", length: names.count, is: attempts.count)
     try check("arguments", length: arguments.count, is: attempts.count)
     if !indices.isEmpty { try check("indices", length: indices.count, is: attempts.count) }
@@ -47,7 +50,8 @@ extension LaunchBatch {
     }
     self.init(launches: launches, names: names, arguments: arguments, values: values)
     for (i, wireOutputs) in wire.outputs.enumerated() {
-      let (first, end) = (Int(wireOutputs.place), Int(wireOutputs.place) + Int(wireOutputs.more) + 1)
+      let first = Int(wireOutputs.place)
+      let end = Int(wireOutputs.place) + Int(wireOutputs.more) + 1
       guard end <= count, outputs.last.map({ $0.lines.upperBound <= first }) ?? true else {
         throw WireError(
           "outputs[\(i)].place",

@@ -21,7 +21,9 @@ extension Reeve_V1_PlacementColumns {
       try check("choices", choices, bits: UInt16.bitWidth)
       try check("lead_millis", leadMillis, bits: UInt16.bitWidth)
       guard !isNothing else { return }
-      let (causes, choices, leads) = ([UInt8](causes), choices, leadMillis)
+      let causes = [UInt8](causes)
+      let choices = choices
+      let leads = leadMillis
       for i in 0..<count {
         // A newer version may have sent a cause that this one doesn't know.
         let cause = PlacementReason.Cause(rawValue: entry(i, of: causes)) ?? .unknown

@@ -30,8 +30,10 @@ extension Array where Element == NumberedTask<RepeatRecord> {
     try check("outdated_tasks", wire.outdatedTasks, bits: Limits.numberBits)
     self = tasks.indices.map { i in
       var record = RepeatRecord()
-      (record.lostPath, record.losses) = (wire.lostPaths[i], UInt8(wire.losses[i]))
-      (record.changes, record.outdatedTasks) = (UInt8(wire.changes[i]), wire.outdatedTasks[i])
+      record.lostPath = wire.lostPaths[i]
+      record.losses = UInt8(wire.losses[i])
+      record.changes = UInt8(wire.changes[i])
+      record.outdatedTasks = wire.outdatedTasks[i]
       record.earlierRuns = wire.earlierRuns[i]
       record.lastChange = AttemptID(wire.lastChanges[i])
       record.firstValidCheckpoint = AttemptID(wire.firstValidCheckpoints[i])

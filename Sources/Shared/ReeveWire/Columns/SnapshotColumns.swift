@@ -29,7 +29,9 @@ extension Reeve_V1_SnapshotJobs {
 extension Array where Element == SnapshotJob {
   init(wire: Reeve_V1_SnapshotJobs) throws(WireError) {
     let endedMicros = try check("ended_micros", amounts: wire.endedMicros)
-    let (states, reasons, statuses) = (wire.states, wire.lastReasons, wire.lastStatuses)
+    let states = wire.states
+    let reasons = wire.lastReasons
+    let statuses = wire.lastStatuses
     try check("ended_micros", length: endedMicros.count, is: wire.jobs.count)
     try check("states", length: states.count, is: wire.jobs.count)
     try check("last_reasons", length: reasons.count, is: wire.jobs.count)
@@ -205,8 +207,12 @@ extension Reeve_V1_SnapshotActive {
 
 extension Array where Element == NumberedTask<ActiveTask> {
   init(wire: Reeve_V1_SnapshotActive) throws(WireError) {
-    let (tasks, attempts, jobs, templates) = (wire.tasks, wire.attempts, wire.jobs, wire.templates)
-    let (racks, nodes) = (wire.racks, wire.nodes)
+    let tasks = wire.tasks
+    let attempts = wire.attempts
+    let jobs = wire.jobs
+    let templates = wire.templates
+    let racks = wire.racks
+    let nodes = wire.nodes
     let started = try check("started_micros", amounts: wire.startedMicros)
     try check("tasks", tasks, bits: Limits.numberBits)
     for (field, length) in [
@@ -259,8 +265,12 @@ extension Reeve_V1_SnapshotSetbacks {
 
 extension Array where Element == NumberedTask<RetryState> {
   init(wire: Reeve_V1_SnapshotSetbacks) throws(WireError) {
-    let (tasks, attempts, losses, retries) = (wire.tasks, wire.attempts, wire.losses, wire.retries)
-    let (retried, statuses) = (try check("retried_micros", amounts: wire.retriedMicros), wire.statuses)
+    let tasks = wire.tasks
+    let attempts = wire.attempts
+    let losses = wire.losses
+    let retries = wire.retries
+    let retried = try check("retried_micros", amounts: wire.retriedMicros)
+    let statuses = wire.statuses
     for (field, length) in [
       ("attempts", attempts.count), ("losses", losses.count), ("retries", retries.count),
       ("retried_micros", retried.count), ("lost_micros", wire.lostMicros.count),
@@ -272,7 +282,8 @@ extension Array where Element == NumberedTask<RetryState> {
     try check("attempts", attempts, bits: UInt16.bitWidth)
     try check("losses", losses, bits: UInt8.bitWidth)
     try check("retries", retries, bits: UInt16.bitWidth)
-    let (preemptions, preemptors) = (wire.preemptions, wire.preemptors)
+    let preemptions = wire.preemptions
+    let preemptors = wire.preemptors
     try check("preemptions", sparse: preemptions.count, is: tasks.count)
     try check("preemptors", sparse: preemptors.count, is: tasks.count)
     try check("preemptions", preemptions, bits: UInt8.bitWidth)
@@ -313,7 +324,8 @@ extension Reeve_V1_SnapshotAwaited {
 
 extension Array where Element == NumberedTask<NodeNumber> {
   init(wire: Reeve_V1_SnapshotAwaited) throws(WireError) {
-    let (tasks, nodes) = (wire.tasks, wire.nodes)
+    let tasks = wire.tasks
+    let nodes = wire.nodes
     try check("nodes", length: nodes.count, is: tasks.count)
     try check("tasks", tasks, bits: Limits.numberBits)
     self = tasks.indices.map { NumberedTask(task: TaskNumber(tasks[$0]), value: NodeNumber(nodes[$0])) }
@@ -333,9 +345,11 @@ extension Reeve_V1_SnapshotUnacknowledged {
 
 extension Array where Element == NumberedTask<UnacknowledgedEnd> {
   init(wire: Reeve_V1_SnapshotUnacknowledged) throws(WireError) {
-    let (tasks, reasons, statuses, nodes, attempts) = (
-      wire.tasks, wire.reasons, wire.statuses, wire.nodes, wire.attempts
-    )
+    let tasks = wire.tasks
+    let reasons = wire.reasons
+    let statuses = wire.statuses
+    let nodes = wire.nodes
+    let attempts = wire.attempts
     try check("tasks", tasks, bits: Limits.numberBits)
     try check("reasons", length: reasons.count, is: tasks.count)
     try check("statuses", length: statuses.count, is: tasks.count)

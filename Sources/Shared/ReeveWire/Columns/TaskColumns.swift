@@ -56,8 +56,11 @@ extension JobSpec {
     self.arrays += arrays
     try appendKinds(wire)
     if entryCount == 0 {
-      (taskNames, taskTemplates, arguments) = (names, wire.templates, lists)
-      (dependencyEnds, dependencies) = (wire.dependencyEnds, wire.dependencies)
+      taskNames = names
+      taskTemplates = wire.templates
+      arguments = lists
+      dependencyEnds = wire.dependencyEnds
+      dependencies = wire.dependencies
     } else {
       let base = UInt32(dependencies.count)
       taskNames.append(contentsOf: names)

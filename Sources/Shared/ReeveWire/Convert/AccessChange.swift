@@ -7,14 +7,21 @@ extension Reeve_V1_CredentialRecord {
     id = record.id
     expiresMicros = record.expires.microseconds
     switch record.purpose {
-    case .user(let caller): (user.name, user.access) = (caller.user, caller.access.rawValue)
+    case .user(let caller):
+      user.name = caller.user
+      user.access = caller.access.rawValue
     case .invitation(let usesLeft): invitationUses = usesLeft
-    case .node(let name, let keyDigest): (node.name, node.keyDigest) = (name, keyDigest)
+    case .node(let name, let keyDigest):
+      node.name = name
+      node.keyDigest = keyDigest
     case .secret(let model):
-      (secret.user, secret.name) = (model.user, model.name)
-      (secret.ciphertext, secret.updatedMicros) = (Data(model.ciphertext), model.updated.microseconds)
+      secret.user = model.user
+      secret.name = model.name
+      secret.ciphertext = Data(model.ciphertext)
+      secret.updatedMicros = model.updated.microseconds
     case .tokenHistory(let model):
-      (tokenHistory.retired, tokenHistory.current) = (model.retired, model.current)
+      tokenHistory.retired = model.retired
+      tokenHistory.current = model.current
       tokenHistory.firstTrustedTask = model.firstTrustedTask.rawValue
     }
   }
@@ -39,7 +46,8 @@ extension CredentialRecord {
       )
     case .tokenHistory(let message):
       var history = TokenHistory()
-      (history.retired, history.current) = (message.retired, message.current)
+      history.retired = message.retired
+      history.current = message.current
       history.firstTrustedTask = TaskNumber(message.firstTrustedTask)
       purpose = .tokenHistory(history)
     case nil: throw WireError("purpose", "missing, or unknown to this version")

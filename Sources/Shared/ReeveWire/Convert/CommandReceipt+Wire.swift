@@ -4,8 +4,11 @@ import ReeveModel
 extension Reeve_V1_CommandReceipt {
   init(_ receipt: CommandReceipt) {
     self.init()
-    (user, key, fingerprint) = (receipt.id.user, receipt.id.key, receipt.id.fingerprint)
-    (issuedMicros, nextAttempt) = (receipt.issued.microseconds, receipt.nextAttempt.rawValue)
+    user = receipt.id.user
+    key = receipt.id.key
+    fingerprint = receipt.id.fingerprint
+    issuedMicros = receipt.issued.microseconds
+    nextAttempt = receipt.nextAttempt.rawValue
     switch receipt.outcome {
     case .count(let number): count = Int64(number)
     case .credential(let record): credential = Reeve_V1_CredentialRecord(record)
@@ -32,6 +35,7 @@ extension CommandReceipt {
 extension Reeve_V1_ReceiptIssued {
   init(_ receipt: CommandReceipt, changes: Int) {
     self.init()
-    (self.receipt, self.changes) = (Reeve_V1_CommandReceipt(receipt), UInt32(changes))
+    self.receipt = Reeve_V1_CommandReceipt(receipt)
+    self.changes = UInt32(changes)
   }
 }

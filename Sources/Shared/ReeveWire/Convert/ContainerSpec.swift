@@ -7,7 +7,11 @@ extension Reeve_V1_ContainerSpec {
     image = container.image
     driver = container.driver ?? ""
     mounts = container.mounts.map { mount in
-      .with { ($0.source, $0.target, $0.readOnly) = (mount.source, mount.target, mount.isReadOnly) }
+      .with {
+        $0.source = mount.source
+        $0.target = mount.target
+        $0.readOnly = mount.isReadOnly
+      }
     }
     network = UInt32(container.network.rawValue)
     pull = UInt32(container.pull.rawValue)
@@ -39,8 +43,11 @@ extension Reeve_V1_NodeImages {
     self.init()
     images = nodeImages.map { image in
       .with {
-        ($0.name, $0.driver, $0.digest) = (image.name, image.driver, image.digest)
-        ($0.bytes, $0.lastUsedMicros) = (image.bytes, image.lastUsed.microseconds)
+        $0.name = image.name
+        $0.driver = image.driver
+        $0.digest = image.digest
+        $0.bytes = image.bytes
+        $0.lastUsedMicros = image.lastUsed.microseconds
       }
     }
   }

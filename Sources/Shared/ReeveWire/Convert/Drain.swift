@@ -4,7 +4,8 @@ extension Reeve_V1_Drain {
   package init(_ drain: Drain) {
     self.init()
     endsMicros = drain.endsAt?.microseconds ?? 0
-    (record, maintenance) = (Reeve_V1_DrainRecord(drain.record), drain.isMaintenance)
+    record = Reeve_V1_DrainRecord(drain.record)
+    maintenance = drain.isMaintenance
     culprit = drain.culprit
   }
 }
@@ -12,7 +13,8 @@ extension Reeve_V1_Drain {
 extension Drain {
   package init(wire: Reeve_V1_Drain) throws(WireError) {
     self.init(endsAt: wire.endsMicros == 0 ? nil : try WallTime("ends_micros", wire: wire.endsMicros))
-    (record, isMaintenance) = (try DrainRecord(wire: wire.record), wire.maintenance)
+    record = try DrainRecord(wire: wire.record)
+    isMaintenance = wire.maintenance
     culprit = wire.culprit
   }
 }
@@ -40,7 +42,9 @@ extension ServiceChange {
 extension Reeve_V1_DrainRecord {
   fileprivate init(_ record: DrainRecord) {
     self.init()
-    (reason, author, timeMicros) = (record.reason, record.author, record.time.microseconds)
+    reason = record.reason
+    author = record.author
+    timeMicros = record.time.microseconds
   }
 }
 
@@ -54,7 +58,8 @@ extension DrainRecord {
 extension Reeve_V1_WallPeriod {
   init(_ period: Range<WallTime>) {
     self.init()
-    (startMicros, endMicros) = (period.lowerBound.microseconds, period.upperBound.microseconds)
+    startMicros = period.lowerBound.microseconds
+    endMicros = period.upperBound.microseconds
   }
 }
 
@@ -68,7 +73,8 @@ extension Range<WallTime> {
 extension Reeve_V1_MaintenanceWindow {
   init(_ window: MaintenanceWindow) {
     self.init()
-    (period, record) = (Reeve_V1_WallPeriod(window.period), Reeve_V1_DrainRecord(window.record))
+    period = Reeve_V1_WallPeriod(window.period)
+    record = Reeve_V1_DrainRecord(window.record)
     over = window.isOver
   }
 }

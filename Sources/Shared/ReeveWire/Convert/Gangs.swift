@@ -3,7 +3,9 @@ import ReeveModel
 extension Reeve_V1_GangLaunch {
   init(_ gang: GangLaunch) {
     self.init()
-    (firstAttempt, count, addresses) = (gang.first.rawValue, UInt32(gang.count), gang.addressList)
+    firstAttempt = gang.first.rawValue
+    count = UInt32(gang.count)
+    addresses = gang.addressList
   }
 }
 
@@ -16,7 +18,9 @@ extension GangLaunch {
 extension Reeve_V1_GangAssigned {
   init(_ task: TaskNumber, first: AttemptID, nodes: [NodeNumber]) {
     self.init()
-    (self.task, firstAttempt, self.nodes) = (task.rawValue, first.rawValue, nodes.map { $0.rawValue })
+    self.task = task.rawValue
+    firstAttempt = first.rawValue
+    self.nodes = nodes.map { $0.rawValue }
   }
 
   fileprivate func decoded() throws(WireError) -> (TaskNumber, GangRecord) {
@@ -59,10 +63,15 @@ extension SnapshotPart {
 extension Reeve_V1_MemberResult {
   init(_ result: MemberResult) {
     self.init()
-    (node, reason, status) = (result.node.rawValue, UInt32(result.reason.rawValue), result.status)
-    (startedMicros, endedMicros) = (result.started.microseconds, result.ended.microseconds)
-    (cpuMicros, memoryPeak) = (result.usage.cpu.microseconds, result.usage.memoryPeak)
-    (readBytes, writeBytes) = (result.usage.readBytes, result.usage.writeBytes)
+    node = result.node.rawValue
+    reason = UInt32(result.reason.rawValue)
+    status = result.status
+    startedMicros = result.started.microseconds
+    endedMicros = result.ended.microseconds
+    cpuMicros = result.usage.cpu.microseconds
+    memoryPeak = result.usage.memoryPeak
+    readBytes = result.usage.readBytes
+    writeBytes = result.usage.writeBytes
   }
 }
 
@@ -71,7 +80,8 @@ extension MemberResult {
     self.init(node: NodeNumber(wire.node))
     started = try WallTime("started_micros", wire: wire.startedMicros)
     ended = try WallTime("ended_micros", wire: wire.endedMicros)
-    (reason, status) = (try FailureReason("reason", number: wire.reason), wire.status)
+    reason = try FailureReason("reason", number: wire.reason)
+    status = wire.status
     usage = TaskEnd.Usage(
       cpu: TimeSpan(microseconds: shown(wire.cpuMicros)),
       memoryPeak: shown(wire.memoryPeak),

@@ -3,7 +3,8 @@ import ReeveModel
 extension Reeve_V1_ImageUse {
   init(_ imageUse: ImageUse) {
     self.init()
-    (driver, digest) = (imageUse.driver, imageUse.digest)
+    driver = imageUse.driver
+    digest = imageUse.digest
   }
 }
 

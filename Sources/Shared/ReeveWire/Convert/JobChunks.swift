@@ -31,7 +31,8 @@ extension JobSpec {
       let cost = bytes(of: i, indexBytes: indexBytes) + (arrays[i] ?? 0)
       if size + cost > limit && i > start {
         ranges.append(start..<i)
-        (start, size) = (i, frame)
+        start = i
+        size = frame
       }
       size += cost
     }

@@ -22,8 +22,10 @@ extension Reeve_V1_JobSpec {
     held = spec.isHeld
     mayWaitForNodes = spec.mayWaitForNodes
     open = spec.isOpen
-    (singleton, comment) = (spec.isSingleton, spec.notes.comment)
-    (submitDirectory, scriptPath) = (spec.notes.submitDirectory, spec.notes.scriptPath)
+    singleton = spec.isSingleton
+    comment = spec.notes.comment
+    submitDirectory = spec.notes.submitDirectory
+    scriptPath = spec.notes.scriptPath
     if !spec.notes.notify.isEmpty { notify = Reeve_V1_NotifyRule(spec.notes.notify) }
     addition = spec.addition
     localFilesComplete = spec.localFiles.isComplete
@@ -106,7 +108,9 @@ extension RunLengthMap<Int> {
   fileprivate var wire: [Reeve_V1_ReusedTasks] {
     runs.map { run in
       var wire = Reeve_V1_ReusedTasks()
-      (wire.first, wire.count, wire.offset) = (run.first, run.count, Int64(run.value))
+      wire.first = run.first
+      wire.count = run.count
+      wire.offset = Int64(run.value)
       return wire
     }
   }
@@ -127,7 +131,8 @@ extension Reeve_V1_JobFiles {
     deleted = files.isDeleted
     source = files.source.rawValue
     sourceEndedMicros = files.sourceEnded.microseconds
-    (reused, counterparts) = (files.reused.wire, files.counterparts.wire)
+    reused = files.reused.wire
+    counterparts = files.counterparts.wire
     for (taskIndex, outputs) in files.values {
       values[UInt32(taskIndex)] = Data((try? outputs.encoded()) ?? [])
     }

@@ -13,28 +13,25 @@ extension Reeve_V1_Fact {
     case .membersStarted(let starts): membersStarted = Reeve_V1_StartColumns(starts)
     case .membersEnded(let ends): membersEnded = Reeve_V1_EndColumns(ends)
     case .returned(let attempts): returned = Reeve_V1_AttemptColumns(attempts)
-    case .lost(let attempts, let wall):
-      (lost.attempts, lost.wallMicros) = (Reeve_V1_AttemptColumns(attempts), wall.microseconds)
+    case .lost(let attempts, let wall): lost = .init(attempts, at: wall)
     case .started(let starts): started = Reeve_V1_StartColumns(starts)
     case .resumed(let starts): resumed = Reeve_V1_StartColumns(starts)
     case .ended(let ends): ended = Reeve_V1_EndColumns(ends)
     case .retried(let ends): retried = Reeve_V1_EndColumns(ends)
     case .calledOff(let runs, let reason, let wall): calledOff = .init(runs, reason, at: wall)
-    case .endOrdered(let tasks, let reason):
-      (endOrdered.tasks, endOrdered.reason) = (tasks.map { $0.rawValue }, UInt32(reason.rawValue))
+    case .endOrdered(let tasks, let reason): endOrdered = .init(tasks, reason)
     case .held(let runs): held = Reeve_V1_TaskRuns(runs)
     case .released(let runs): released = Reeve_V1_TaskRuns(runs)
-    case .prioritySet(let runs, let priority):
-      (prioritySet.tasks, prioritySet.priority) = (Reeve_V1_TaskRuns(runs), priority)
+    case .prioritySet(let runs, let priority): prioritySet = .init(runs, priority)
     case .seriesBegan(let runs): seriesBegan = Reeve_V1_TaskRuns(runs)
-    case .resized(let runs, let change):
-      (resized.tasks, resized.change) = (Reeve_V1_TaskRuns(runs), Reeve_V1_ResourceChange(change))
+    case .resized(let runs, let change): resized = .init(runs, change)
     case .repeatsCounted(let rows): repeatsCounted = Reeve_V1_RepeatColumns(rows)
     case .policySet(let setting): policySet = Reeve_V1_PolicySet(setting)
     case .jobClosed(let job, let reason, let wall): jobClosed = .init(job, reason, at: wall)
     case .frameworkSubscribed(let framework): frameworkSubscribed = Reeve_V1_SubscribedFramework(framework)
     case .frameworkRemoved(let number, let end):
-      (frameworkRemoved.framework, frameworkRemoved.end) = (number.rawValue, Reeve_V1_FrameworkEnd(end))
+      frameworkRemoved.framework = number.rawValue
+      frameworkRemoved.end = Reeve_V1_FrameworkEnd(end)
     case .endsAcknowledged(let tasks): endsAcknowledged.tasks = tasks.map { $0.rawValue }
     case .roleSet(let role): roleSet = Reeve_V1_Role(role)
     case .limitChanged(let change): limitChanged = Reeve_V1_LimitChange(change)
@@ -42,15 +39,16 @@ extension Reeve_V1_Fact {
     case .roleForgotten(let name): roleForgotten.name = name
     case .rackGranted(let grant): rackGranted = Reeve_V1_RackGranted(grant)
     case .nodePlaced(let node, let rack): nodePlaced = Reeve_V1_NodePlaced(node, in: rack)
-    case .nodeMarked(let node, let isLost): (nodeMarked.node, nodeMarked.lost) = (node.rawValue, isLost)
+    case .nodeMarked(let node, let isLost): nodeMarked = .init(node, isLost: isLost)
     case .nodeReset(let node, let incarnation):
-      (nodeReset.node, nodeReset.incarnation) = (node.rawValue, incarnation)
+      nodeReset.node = node.rawValue
+      nodeReset.incarnation = incarnation
     case .nodeAwaited(let attempts): nodeAwaited = Reeve_V1_LostColumns(attempts)
     case .nodeReturned(let tasks): nodeReturned.tasks = tasks.map { $0.rawValue }
     case .windowsSet(let node, let windows):
-      (windowsSet.node, windowsSet.windows) = (node.rawValue, windows.map { Reeve_V1_MaintenanceWindow($0) })
-    case .nodeDrained(let node, let drain):
-      (nodeDrained.node, nodeDrained.drain) = (node.rawValue, Reeve_V1_Drain(drain))
+      windowsSet.node = node.rawValue
+      windowsSet.windows = windows.map { Reeve_V1_MaintenanceWindow($0) }
+    case .nodeDrained(let node, let drain): nodeDrained = .init(node, drain)
     case .dataSetsPinned(let pins): dataSetsPinned = Reeve_V1_DataSetPins(pins)
     case .dataSetRecorded(let record): dataSetRecorded = Reeve_V1_DataSetRecord(record)
     case .filesRecorded(let task, let files, let lineage):
@@ -62,10 +60,9 @@ extension Reeve_V1_Fact {
     case .jobUnarchived(let job): jobUnarchived = Data((try? encodeArchivedJob(job)) ?? [])
     case .jobsForgotten(let jobs): jobsForgotten.jobs = jobs.map { $0.rawValue }
     case .nodeResumed(let node): nodeResumed.node = node.rawValue
-    case .nodeKept(let node, let isKept): (nodeKept.node, nodeKept.kept) = (node.rawValue, isKept)
+    case .nodeKept(let node, let isKept): nodeKept = .init(node, isKept: isKept)
     case .nodeForgotten(let node): nodeForgotten.node = node.rawValue
-    case .writesSettled(let node, let writes):
-      (writesSettled.node, writesSettled.writes) = (node.rawValue, Reeve_V1_NodeWrites(writes))
+    case .writesSettled(let node, let writes): writesSettled = .init(node, writes)
     case .accessChanged(let change): accessChanged = Reeve_V1_AccessChange(change)
     case .receiptIssued(let receipt, let changes): receiptIssued = .init(receipt, changes: changes)
     case .commanded(let record): commanded = Reeve_V1_CommandRecord(record)
@@ -123,9 +120,7 @@ extension JournalEntry {
     case .nodeReturned(let row): self = .nodeReturned(try .init("node_returned.tasks", wire: row.tasks))
     case .windowsSet(let row):
       self = .windowsSet(NodeNumber(row.node), try parts("windows", row.windows, MaintenanceWindow.init))
-    case .nodeDrained(let drained):
-      let drain = try part("node_drained.drain") { () throws(WireError) in try Drain(wire: drained.drain) }
-      self = .nodeDrained(NodeNumber(drained.node), drain)
+    case .nodeDrained(let row): self = try JournalEntry(drained: row)
     case .dataSetsPinned(let pins): self = .dataSetsPinned(try DataSetPins(wire: pins))
     case .dataSetRecorded(let record): self = .dataSetRecorded(try DataSetRecord(wire: record))
     case .filesRecorded(let row): self = try JournalEntry(files: row)
@@ -151,6 +146,11 @@ extension JournalEntry {
   private init(ordered: Reeve_V1_EndOrdered) throws(WireError) {
     let tasks = try [TaskNumber]("end_ordered.tasks", wire: ordered.tasks)
     self = .endOrdered(tasks, try FailureReason("end_ordered.reason", number: ordered.reason))
+  }
+
+  private init(drained: Reeve_V1_NodeDrained) throws(WireError) {
+    let drain = try part("node_drained.drain") { () throws(WireError) in try Drain(wire: drained.drain) }
+    self = .nodeDrained(NodeNumber(drained.node), drain)
   }
 
   private init(issued: Reeve_V1_ReceiptIssued) throws(WireError) {
@@ -202,7 +202,8 @@ extension Reeve_V1_TaskRuns {
 
 extension Array where Element == TaskRange {
   init(_ field: String, wire: Reeve_V1_TaskRuns) throws(WireError) {
-    let (firsts, counts) = (wire.firsts, wire.counts)
+    let firsts = wire.firsts
+    let counts = wire.counts
     try part(field) { () throws(WireError) in
       try check("counts", length: counts.count, is: firsts.count)
       try check("firsts", firsts, bits: Limits.numberBits)
@@ -304,7 +305,8 @@ extension RackOwnership {
 extension Reeve_V1_Assigned {
   fileprivate init(_ numbers: [TaskNumber], first: AttemptID, rack: RackNumber) {
     self.init()
-    (self.rack, firstAttempt) = (rack.rawValue, first.rawValue)
+    self.rack = rack.rawValue
+    firstAttempt = first.rawValue
     tasks = numbers.map { $0.rawValue }
   }
 }
@@ -313,21 +315,26 @@ extension Reeve_V1_CalledOff {
   fileprivate init(_ runs: [TaskRange], _ reason: FailureReason, at wall: WallTime) {
     self.init()
     tasks = Reeve_V1_TaskRuns(runs)
-    (self.reason, wallMicros) = (UInt32(reason.rawValue), wall.microseconds)
+    self.reason = UInt32(reason.rawValue)
+    wallMicros = wall.microseconds
   }
 }
 
 extension Reeve_V1_JobClosed {
   fileprivate init(_ job: JobNumber, _ reason: FailureReason, at wall: WallTime) {
     self.init()
-    (self.job, self.reason, wallMicros) = (job.rawValue, UInt32(reason.rawValue), wall.microseconds)
+    self.job = job.rawValue
+    self.reason = UInt32(reason.rawValue)
+    wallMicros = wall.microseconds
   }
 }
 
 extension Reeve_V1_NodePlaced {
   init(_ placed: RegisteredNode, in rack: RackNumber) {
     self.init()
-    (node, name, self.rack) = (placed.number.rawValue, placed.name, rack.rawValue)
+    node = placed.number.rawValue
+    name = placed.name
+    self.rack = rack.rawValue
     if placed.lowestGeneration != .none { since = Reeve_V1_Generation(placed.lowestGeneration) }
     isVirtual = placed.isVirtual
   }

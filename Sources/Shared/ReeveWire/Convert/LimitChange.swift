@@ -11,8 +11,11 @@ extension Reeve_V1_LimitChange {
       prologHold.job = job.rawValue
       prologHold.reason = reason
     case .user(let record):
-      (user.name, user.disabled, user.ordinary) = (record.name, record.isDisabled, record.isOrdinary)
-      (user.revokedMicros, user.roles) = (record.revoked.microseconds, record.limits.roles ?? [])
+      user.name = record.name
+      user.disabled = record.isDisabled
+      user.ordinary = record.isOrdinary
+      user.revokedMicros = record.revoked.microseconds
+      user.roles = record.limits.roles ?? []
       user.expiresMicros = record.expires.microseconds
       user.local = record.isLocal
       if let quota = record.limits.resources { user.resources = Reeve_V1_ResourceSet(quota: quota) }
@@ -37,7 +40,8 @@ extension LimitChange {
     case .prologHold(let hold): self = .prologHold(JobNumber(hold.job), reason: hold.reason)
     case .user(let user):
       var record = UserRecord(name: user.name)
-      (record.isDisabled, record.isOrdinary) = (user.disabled, user.ordinary)
+      record.isDisabled = user.disabled
+      record.isOrdinary = user.ordinary
       record.revoked = try WallTime("revoked_micros", wire: user.revokedMicros)
       record.expires = try WallTime("expires_micros", wire: user.expiresMicros)
       record.isLocal = user.local

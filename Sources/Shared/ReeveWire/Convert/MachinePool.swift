@@ -3,7 +3,8 @@ import ReeveModel
 extension Reeve_V1_MachinePool {
   init(_ pool: MachinePool) {
     self.init()
-    (name, provider) = (pool.name, pool.provider)
+    name = pool.name
+    provider = pool.provider
     resources = Reeve_V1_Resources(pool.resources)
     attributes = pool.attributes.map { Reeve_V1_Variable($0) }
     units = pool.units.map { Reeve_V1_Units($0) }
@@ -15,7 +16,9 @@ extension Reeve_V1_MachinePool {
     if let time = pool.keepOutputs { keepOutputsMicros = time.microseconds }
     if let price = pool.hourlyPrice { hourlyPrice = price }
     agentArguments = pool.agentArguments
-    (options, packageURL, packageSha256) = (pool.options, pool.packageURL, pool.packageSHA256)
+    options = pool.options
+    packageURL = pool.packageURL
+    packageSha256 = pool.packageSHA256
   }
 }
 
@@ -35,7 +38,9 @@ extension MachinePool {
     }
     if wire.hasHourlyPrice { hourlyPrice = wire.hourlyPrice }
     agentArguments = wire.agentArguments
-    (options, packageURL, packageSHA256) = (wire.options, wire.packageURL, wire.packageSha256)
+    options = wire.options
+    packageURL = wire.packageURL
+    packageSHA256 = wire.packageSha256
   }
 
   init(_ field: String, wire: Reeve_V1_MachinePool) throws(WireError) {

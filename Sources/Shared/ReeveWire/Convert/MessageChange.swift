@@ -6,17 +6,28 @@ extension Reeve_V1_MessageChange {
     self.init()
     switch model {
     case .channelSet(let channel):
-      (channelSet.name, channelSet.ciphertext) = (channel.name, Data(channel.ciphertext))
-      (channelSet.domains, channelSet.sender) = (channel.domains, channel.sender)
+      channelSet.name = channel.name
+      channelSet.ciphertext = Data(channel.ciphertext)
+      channelSet.domains = channel.domains
+      channelSet.sender = channel.sender
       channelSet.subscriptions = channel.subscriptions.map { $0.rawValue }
-      (channelSet.recipients, channelSet.pageURL) = (channel.recipients, channel.pageURL)
+      channelSet.recipients = channel.recipients
+      channelSet.pageURL = channel.pageURL
       channelSet.rateLimit = UInt32(channel.rateLimit)
     case .channelRemoved(let name): channelRemoved = name
-    case .recorded(let rows): (recorded, messages) = (true, rows.map { Reeve_V1_OutboundMessage($0) })
+    case .recorded(let rows):
+      recorded = true
+      messages = rows.map { Reeve_V1_OutboundMessage($0) }
     case .announced(let event, let numbers, let rows):
-      (announced, sources, messages) = (event.rawValue, numbers, rows.map { Reeve_V1_OutboundMessage($0) })
-    case .occurred(let event, let numbers): (occurred, sources) = (event.rawValue, numbers)
-    case .startsAwaited(let jobs): (startsAwaited, sources) = (true, jobs)
+      announced = event.rawValue
+      sources = numbers
+      messages = rows.map { Reeve_V1_OutboundMessage($0) }
+    case .occurred(let event, let numbers):
+      occurred = event.rawValue
+      sources = numbers
+    case .startsAwaited(let jobs):
+      startsAwaited = true
+      sources = jobs
     }
   }
 }
@@ -27,11 +38,12 @@ extension MessageChange {
     switch wire.change {
     case .channelSet(let row):
       var channel = MessageChannel(name: row.name)
-      (channel.ciphertext, channel.domains, channel.sender) = (
-        [UInt8](row.ciphertext), row.domains, row.sender
-      )
+      channel.ciphertext = [UInt8](row.ciphertext)
+      channel.domains = row.domains
+      channel.sender = row.sender
       channel.subscriptions = try parts("subscriptions", row.subscriptions, MessageEvent.init(wire:))
-      (channel.recipients, channel.pageURL) = (row.recipients, row.pageURL)
+      channel.recipients = row.recipients
+      channel.pageURL = row.pageURL
       channel.rateLimit = Int(try check("rate_limit", Int64(row.rateLimit), in: 1 ... .max))
       self = .channelSet(channel)
     case .channelRemoved(let name): self = .channelRemoved(name)
@@ -48,9 +60,17 @@ extension MessageChange {
 extension Reeve_V1_OutboundMessage {
   fileprivate init(_ model: OutboundMessage) {
     self.init()
-    (id, event, channel, recipients) = (model.id, model.event.rawValue, model.channel, model.recipients)
-    (user, job, subject, text) = (model.user, model.job, model.subject, model.text)
-    (state, tries, problem) = (model.state.rawValue, UInt32(model.tries), model.problem)
+    id = model.id
+    event = model.event.rawValue
+    channel = model.channel
+    recipients = model.recipients
+    user = model.user
+    job = model.job
+    subject = model.subject
+    text = model.text
+    state = model.state.rawValue
+    tries = UInt32(model.tries)
+    problem = model.problem
   }
 }
 
@@ -59,8 +79,13 @@ extension OutboundMessage {
     guard let state = State(rawValue: wire.state) else { throw WireError("state", "unknown to this version") }
     self.init(try MessageEvent(wire: wire.event), subject: wire.subject, text: wire.text)
     id = try WallTime("id", wire: wire.id).microseconds
-    (channel, recipients, user, job) = (wire.channel, wire.recipients, wire.user, wire.job)
-    (self.state, tries, problem) = (state, Int(wire.tries), wire.problem)
+    channel = wire.channel
+    recipients = wire.recipients
+    user = wire.user
+    job = wire.job
+    self.state = state
+    tries = Int(wire.tries)
+    problem = wire.problem
   }
 }
 
@@ -77,7 +102,9 @@ extension Reeve_V1_NotifyRule {
   init(_ rule: NotifyRule) {
     self.init()
     events = rule.events.map { $0.rawValue }
-    (channel, recipients, bestEffort) = (rule.channel, rule.recipients, rule.isBestEffort)
+    channel = rule.channel
+    recipients = rule.recipients
+    bestEffort = rule.isBestEffort
   }
 }
 

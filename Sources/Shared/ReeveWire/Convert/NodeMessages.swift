@@ -12,7 +12,10 @@ extension Reeve_V1_NodeReport {
     if let nodeUsage = report.usage { use = Reeve_V1_NodeUse(nodeUsage) }
     resized = report.resized.map { Reeve_V1_ResizedAttempt($0) }
     sharedGpus = report.sharedGPUs.map { grant in
-      .with { ($0.attempt, $0.device) = (grant.attempt.rawValue, UInt32(clamping: grant.device)) }
+      .with {
+        $0.attempt = grant.attempt.rawValue
+        $0.device = UInt32(clamping: grant.device)
+      }
     }
     if let allAttributes = report.attributes {
       attributes.attributes = allAttributes.map { Reeve_V1_Variable($0) }

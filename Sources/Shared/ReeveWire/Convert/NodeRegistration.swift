@@ -17,14 +17,16 @@ extension Reeve_V1_NodeStatement {
     units = registration.units.map { Reeve_V1_Units($0) }
     extras = registration.running.enumerated().filter { $0.element.placement != .none }.map { index, held in
       .with {
-        ($0.place, $0.placement) = (UInt32(index), Reeve_V1_PlacementRequest(held.placement))
+        $0.place = UInt32(index)
+        $0.placement = Reeve_V1_PlacementRequest(held.placement)
         if let device = held.sharedGPU { $0.sharedGpu = UInt32(clamping: device) }
       }
     }
     if !registration.ends.isEmpty { ends = Reeve_V1_EndColumns(registration.ends) }
     obeyed = Reeve_V1_Generation(registration.obeyed)
     health = Reeve_V1_NodeHealth(registration.health)
-    (knowsWindows, version) = (registration.knowsWindows, registration.version)
+    knowsWindows = registration.knowsWindows
+    version = registration.version
     if let nodeWrites = registration.writes { writes = Reeve_V1_NodeWrites(nodeWrites) }
   }
 }

@@ -3,7 +3,8 @@ import ReeveModel
 extension Reeve_V1_EpochRange {
   fileprivate init(_ epochs: ClosedRange<WriteEpoch>) {
     self.init()
-    (first, last) = (epochs.lowerBound.rawValue, epochs.upperBound.rawValue)
+    first = epochs.lowerBound.rawValue
+    last = epochs.upperBound.rawValue
   }
 }
 
@@ -37,7 +38,8 @@ extension Reeve_V1_SnapshotNodeWrites {
     node = writes.node.rawValue
     unsynced = writes.unsynced.map { row in
       var wire = Reeve_V1_EpochTasks()
-      (wire.epoch, wire.tasks) = (row.epoch.rawValue, Reeve_V1_TaskRuns(row.tasks))
+      wire.epoch = row.epoch.rawValue
+      wire.tasks = Reeve_V1_TaskRuns(row.tasks)
       return wire
     }
     if let epochs = writes.lost { lost = Reeve_V1_EpochRange(epochs) }

@@ -36,7 +36,12 @@ extension Reeve_V1_PriorityCriteria {
   fileprivate init(_ criteria: PriorityCriteria) {
     self.init()
     terms = criteria.terms.map { Reeve_V1_PriorityTerm($0) }
-    shares = criteria.shares.map { share in .with { ($0.user, $0.share) = (share.user, share.share) } }
+    shares = criteria.shares.map { share in
+      .with {
+        $0.user = share.user
+        $0.share = share.share
+      }
+    }
   }
 }
 
@@ -58,7 +63,12 @@ extension Reeve_V1_PriorityTerm {
     per = term.per
     guard case .label(let name, let values) = term.factor else { return }
     label = name
-    self.values = values.table.map { entry in .with { ($0.word, $0.value) = (entry.word, entry.value) } }
+    self.values = values.table.map { entry in
+      .with {
+        $0.word = entry.word
+        $0.value = entry.value
+      }
+    }
     otherwise = values.otherwise
   }
 }
@@ -106,7 +116,8 @@ extension ObservedRunTimes {
     guard Int(wire.older) <= wire.kinds.count else {
       throw WireError("older", "\(wire.older) is out of range for \(wire.kinds.count) kinds")
     }
-    var (recent, older): ([TaskKind: Mean], [TaskKind: Mean]) = ([:], [:])
+    var recent: [TaskKind: Mean] = [:]
+    var older: [TaskKind: Mean] = [:]
     for i in wire.kinds.indices {
       var mean = Mean()
       mean.time = try TimeSpan("mean_micros[\(i)]", wire: wire.meanMicros[i])

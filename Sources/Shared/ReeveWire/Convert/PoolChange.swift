@@ -103,7 +103,8 @@ extension PoolRecord {
 extension Reeve_V1_MachineOrder {
   fileprivate init(_ machineOrder: MachineOrder) {
     self.init()
-    (key, pool) = (machineOrder.key, machineOrder.pool)
+    key = machineOrder.key
+    pool = machineOrder.pool
     count = UInt32(clamping: machineOrder.count)
     expected = UInt32(clamping: machineOrder.expected)
     orderedMicros = machineOrder.orderedAt.microseconds
@@ -123,7 +124,10 @@ extension MachineOrder {
 extension Reeve_V1_PoolMachine {
   fileprivate init(_ machine: PoolMachine) {
     self.init()
-    (pool, id, key, node) = (machine.pool, machine.id, machine.key, machine.node)
+    pool = machine.pool
+    id = machine.id
+    key = machine.key
+    node = machine.node
     phase = machine.phase.rawValue
     sinceMicros = machine.since.microseconds
     queued = machine.isQueued

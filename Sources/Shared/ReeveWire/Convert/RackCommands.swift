@@ -23,7 +23,8 @@ extension Reeve_V1_RackOrders {
     removals = commands.removals.map(\.rawValue)
     recordedPowerCuts = commands.recordedPowerCuts.map { powerCut in
       var wire = Reeve_V1_RecordedPowerCut()
-      (wire.node, wire.epoch) = (powerCut.node.rawValue, powerCut.epoch.rawValue)
+      wire.node = powerCut.node.rawValue
+      wire.epoch = powerCut.epoch.rawValue
       return wire
     }
     placement = commands.placement.number
@@ -76,7 +77,9 @@ extension LaunchBatch {
 extension Reeve_V1_MemoryPromises.Promise {
   init(_ promise: PromisedMemory) {
     self.init()
-    (node, bytes, ending) = (promise.node.rawValue, promise.bytes, promise.ending.map(\.rawValue).sorted())
+    node = promise.node.rawValue
+    bytes = promise.bytes
+    ending = promise.ending.map(\.rawValue).sorted()
   }
 }
 

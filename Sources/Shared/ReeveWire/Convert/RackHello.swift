@@ -6,7 +6,8 @@ extension Reeve_V1_RackHello {
     self.init()
     rack = hello.rack
     claim = UInt32(hello.claim.rawValue)
-    (address, version) = (hello.address, hello.version)
+    address = hello.address
+    version = hello.version
     incarnation = hello.incarnation
   }
 }

@@ -55,7 +55,8 @@ extension Reeve_V1_NodeState {
     total = Reeve_V1_Resources(status.total)
     free = Reeve_V1_Resources(status.free)
     running = UInt32(clamping: status.running)
-    (address, version) = (status.address, status.version)
+    address = status.address
+    version = status.version
     attributes = status.attributes.map { Reeve_V1_Variable($0) }
     if status.data != DataFigures() { data = Reeve_V1_DataFigures(status.data) }
     if let newImages = status.images { images = Reeve_V1_NodeImages(newImages) }

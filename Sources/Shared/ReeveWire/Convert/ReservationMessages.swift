@@ -49,7 +49,8 @@ extension Reeve_V1_ReservationUses {
 extension [ReservationUse] {
   init(_ field: String, wire: Reeve_V1_ReservationUses) throws(WireError) {
     self = try part(field) { () throws(WireError) in
-      let (attempts, reservationIDs) = (wire.attempts, wire.reservations)
+      let attempts = wire.attempts
+      let reservationIDs = wire.reservations
       try check("reservations", length: reservationIDs.count, is: attempts.count)
       try check("reservations", reservationIDs, bits: Limits.numberBits)
       return attempts.indices.map {
@@ -72,7 +73,8 @@ extension Reeve_V1_KnownAttempts {
 extension [AttemptFacts] {
   init(_ field: String, wire: Reeve_V1_KnownAttempts) throws(WireError) {
     self = try part(field) { () throws(WireError) in
-      let (attempts, roles) = (wire.attempts, wire.roles)
+      let attempts = wire.attempts
+      let roles = wire.roles
       try check("roles", length: roles.count, is: attempts.count)
       let priorities = wire.priorities
       try check("priorities", sparse: priorities.count, is: attempts.count)
@@ -105,7 +107,8 @@ extension Reeve_V1_GrantedColumns {
 extension [GrantedReservation] {
   init(_ field: String, wire: Reeve_V1_GrantedColumns) throws(WireError) {
     self = try part(field) { () throws(WireError) in
-      let (reservationIDs, nodes) = (wire.reservations, wire.nodes)
+      let reservationIDs = wire.reservations
+      let nodes = wire.nodes
       try check("nodes", length: nodes.count, is: reservationIDs.count)
       try check("reservations", reservationIDs, bits: Limits.numberBits)
       return reservationIDs.indices.map {
@@ -126,7 +129,8 @@ extension Reeve_V1_PreemptionColumns {
 extension [PreemptedAttempt] {
   init(_ field: String, wire: Reeve_V1_PreemptionColumns) throws(WireError) {
     self = try part(field) { () throws(WireError) in
-      let (attempts, reservationIDs) = (wire.attempts, wire.reservations)
+      let attempts = wire.attempts
+      let reservationIDs = wire.reservations
       try check("reservations", length: reservationIDs.count, is: attempts.count)
       try check("reservations", reservationIDs, bits: Limits.numberBits)
       return attempts.indices.map {

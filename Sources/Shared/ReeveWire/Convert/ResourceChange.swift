@@ -8,7 +8,8 @@ extension Reeve_V1_ResourceChange {
     if let amount = change.disk { disk = Reeve_V1_AmountChange(amount) }
     if let amount = change.time { timeMicros = Reeve_V1_AmountChange(amount) }
     if let millis = change.gpuMillis { gpuMillis.amount = millis }
-    (nodes, droppedConstraint) = (UInt32(clamping: change.nodes ?? 0), change.droppedConstraint ?? "")
+    nodes = UInt32(clamping: change.nodes ?? 0)
+    droppedConstraint = change.droppedConstraint ?? ""
     beginMicros = change.beginTime?.microseconds ?? 0
     constraints = change.constraints.map { constraint in
       var wire = Reeve_V1_ConstraintChange()
@@ -26,7 +27,9 @@ extension Reeve_V1_AmountChange {
     self.init()
     switch amount {
     case .to(let amount): self.amount = amount
-    case .by(let amount): (self.amount, relative) = (amount, true)
+    case .by(let amount):
+      self.amount = amount
+      relative = true
     }
   }
 }
@@ -73,7 +76,8 @@ extension ResourceChange.Amount {
 extension Reeve_V1_ResizedTemplate {
   init(_ template: ResizedTemplate) {
     self.init()
-    (number, base) = (template.number.rawValue, template.base.rawValue)
+    number = template.number.rawValue
+    base = template.base.rawValue
     change = Reeve_V1_ResourceChange(template.change)
   }
 }

@@ -39,7 +39,8 @@ extension Reeve_V1_ResourceSet {
 extension Reeve_V1_CustomSum {
   fileprivate init(_ sum: ResourceSet.CustomSum) {
     self.init()
-    (name, millis) = (sum.name, sum.millis.clamped(to: Limits.amounts))
+    name = sum.name
+    millis = sum.millis.clamped(to: Limits.amounts)
   }
 }
 

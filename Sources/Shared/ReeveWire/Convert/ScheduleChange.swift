@@ -9,21 +9,34 @@ extension Reeve_V1_ScheduleChange {
       rules.changes = zone.changes.map { UInt64(clamping: $0) }
       rules.offsets = zone.offsets.map { Int32(clamping: $0) }
     case .set(let row):
-      (name, schedule.cron, schedule.timeZone) = (row.name, row.cron.text, row.zone)
-      (schedule.job, schedule.overlap) = (Reeve_V1_JobSpec(row.job), UInt32(row.overlap.rawValue))
-      (schedule.restricted, schedule.paused) = (row.isRestricted, row.isPaused)
+      name = row.name
+      schedule.cron = row.cron.text
+      schedule.timeZone = row.zone
+      schedule.job = Reeve_V1_JobSpec(row.job)
+      schedule.overlap = UInt32(row.overlap.rawValue)
+      schedule.restricted = row.isRestricted
+      schedule.paused = row.isPaused
       schedule.pausedByOperator = row.isPausedByOperator
       schedule.catchUpMicros = row.catchUp?.microseconds ?? 0
-      schedule.settledMicros = row.settledUntil.microseconds
+      schedule.settledMicros = row.handledUntil.microseconds
       schedule.runs = row.runs.map { Reeve_V1_ScheduleRun($0) }
-    case .paused(let key, let isPaused): (user, name, paused) = (key.user, key.name, isPaused)
+    case .paused(let key, let isPaused):
+      user = key.user
+      name = key.name
+      paused = isPaused
     case .pausedByOperator(let key):
       user = key.user
       name = key.name
       pausedByOperator = true
-    case .removed(let key): (user, name, removed) = (key.user, key.name, true)
+    case .removed(let key):
+      user = key.user
+      name = key.name
+      removed = true
     case .ran(let key, let row, let count):
-      (user, name, run, changes) = (key.user, key.name, Reeve_V1_ScheduleRun(row), UInt32(count))
+      user = key.user
+      name = key.name
+      run = Reeve_V1_ScheduleRun(row)
+      changes = UInt32(count)
     }
   }
 }
@@ -49,10 +62,12 @@ extension ScheduleChange {
         zone: row.timeZone,
         job: try JobSpec(wire: row.job)
       )
-      (schedule.overlap, schedule.isRestricted, schedule.isPaused) = (overlap, row.restricted, row.paused)
+      schedule.overlap = overlap
+      schedule.isRestricted = row.restricted
+      schedule.isPaused = row.paused
       schedule.isPausedByOperator = row.pausedByOperator
       schedule.catchUp = try TimeSpan.limit("schedule.catch_up_micros", wire: row.catchUpMicros)
-      schedule.settledUntil = try WallTime("schedule.settled_micros", wire: row.settledMicros)
+      schedule.handledUntil = try WallTime("schedule.settled_micros", wire: row.settledMicros)
       schedule.runs = try parts("schedule.runs", row.runs, ScheduleRun.init(wire:))
       self = .set(schedule)
     case .paused(let isPaused): self = .paused(key, isPaused)
@@ -67,9 +82,13 @@ extension ScheduleChange {
 extension Reeve_V1_ScheduleRun {
   fileprivate init(_ run: ScheduleRun) {
     self.init()
-    (firstMicros, lastMicros) = (run.times.lowerBound.microseconds, run.times.upperBound.microseconds)
-    (outcome, reason, manual) = (UInt32(run.outcome.rawValue), run.reason, run.isManual)
-    (job, serial) = (run.job.rawValue, run.serial)
+    firstMicros = run.times.lowerBound.microseconds
+    lastMicros = run.times.upperBound.microseconds
+    outcome = UInt32(run.outcome.rawValue)
+    reason = run.reason
+    manual = run.isManual
+    job = run.job.rawValue
+    serial = run.serial
   }
 }
 
@@ -81,6 +100,8 @@ extension ScheduleRun {
       throw WireError("run", "invalid times or outcome")
     }
     self.init(outcome, first...last, reason: wire.reason)
-    (isManual, job, serial) = (wire.manual, JobNumber(wire.job), wire.serial)
+    isManual = wire.manual
+    job = JobNumber(wire.job)
+    serial = wire.serial
   }
 }

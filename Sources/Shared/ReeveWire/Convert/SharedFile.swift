@@ -4,7 +4,10 @@ package import ReeveModel
 extension Reeve_V1_SharedFile {
   package init(_ file: SharedFile) {
     self.init()
-    (path, size, stamp, problem) = (file.path, file.size, file.stamp, file.problem)
+    path = file.path
+    size = file.size
+    stamp = file.stamp
+    problem = file.problem
     checksum = Data(file.checksum?.bytes ?? [])
   }
 }
@@ -12,7 +15,9 @@ extension Reeve_V1_SharedFile {
 extension SharedFile {
   package init(wire: Reeve_V1_SharedFile) {
     self.init(path: wire.path)
-    (size, stamp, problem) = (max(0, wire.size), wire.stamp, wire.problem)
+    size = max(0, wire.size)
+    stamp = wire.stamp
+    problem = wire.problem
     checksum = DataChecksum(bytes: wire.checksum)
   }
 }
@@ -20,9 +25,12 @@ extension SharedFile {
 extension Reeve_V1_DataSetPage {
   package init(_ page: DataSetPage) {
     self.init()
-    (set, number) = (page.set, UInt32(page.number))
-    (keys, sizes) = (page.entries.map { $0.key }, page.entries.map { $0.bytes })
-    (contents, kinds) = (page.entries.map { $0.content }, page.entries.map { UInt32($0.kind.rawValue) })
+    set = page.set
+    number = UInt32(page.number)
+    keys = page.entries.map { $0.key }
+    sizes = page.entries.map { $0.bytes }
+    contents = page.entries.map { $0.content }
+    kinds = page.entries.map { UInt32($0.kind.rawValue) }
   }
 }
 
@@ -45,7 +53,10 @@ extension DataSetPage {
 extension Reeve_V1_DataSetPins {
   init(_ pins: DataSetPins) {
     self.init()
-    (job, keys, versions, warnings) = (pins.job.rawValue, pins.keys, pins.versions, pins.warnings)
+    job = pins.job.rawValue
+    keys = pins.keys
+    versions = pins.versions
+    warnings = pins.warnings
   }
 }
 
@@ -53,14 +64,17 @@ extension DataSetPins {
   init(wire: Reeve_V1_DataSetPins) throws(WireError) {
     guard wire.keys.count == wire.versions.count else { throw WireError("versions", "not one for each key") }
     self.init(job: JobNumber(wire.job))
-    (keys, versions, warnings) = (wire.keys, wire.versions, wire.warnings)
+    keys = wire.keys
+    versions = wire.versions
+    warnings = wire.warnings
   }
 }
 
 extension Reeve_V1_DirectoryProbe {
   package init(_ probe: DirectoryProbe) {
     self.init()
-    (identity, empty) = (probe.identity, probe.isEmpty)
+    identity = probe.identity
+    empty = probe.isEmpty
   }
 }
 
@@ -73,9 +87,13 @@ extension Reeve_V1_DataSetInventory {
     self.init()
     entries = inventory.entries.map { entry in
       var row = Entry()
-      (row.path, row.kind) = (entry.path, UInt32(entry.kind.rawValue))
-      (row.size, row.digest) = (entry.size, entry.digest)
-      (row.identity, row.mountPoint, row.lost) = (entry.identity, entry.isMountPoint, entry.isLost)
+      row.path = entry.path
+      row.kind = UInt32(entry.kind.rawValue)
+      row.size = entry.size
+      row.digest = entry.digest
+      row.identity = entry.identity
+      row.mountPoint = entry.isMountPoint
+      row.lost = entry.isLost
       return row
     }
   }
@@ -89,8 +107,11 @@ extension DataSetInventory {
         throw WireError("entries", "invalid kind \(row.kind)")
       }
       var entry = Entry(path: row.path, kind: kind)
-      (entry.size, entry.digest) = (row.size, row.digest)
-      (entry.identity, entry.isMountPoint, entry.isLost) = (row.identity, row.mountPoint, row.lost)
+      entry.size = row.size
+      entry.digest = row.digest
+      entry.identity = row.identity
+      entry.isMountPoint = row.mountPoint
+      entry.isLost = row.lost
       entries.append(entry)
     }
     guard storedBytes <= Self.bytesMax else { throw WireError("entries", "too many") }
@@ -100,7 +121,9 @@ extension DataSetInventory {
 extension Reeve_V1_DataSetRecord {
   init(_ record: DataSetRecord) {
     self.init()
-    (set, node, inventory) = (record.set, record.node.rawValue, Reeve_V1_DataSetInventory(record.inventory))
+    set = record.set
+    node = record.node.rawValue
+    inventory = Reeve_V1_DataSetInventory(record.inventory)
   }
 }
 

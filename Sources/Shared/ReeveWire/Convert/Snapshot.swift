@@ -112,8 +112,10 @@ extension Reeve_V1_SnapshotHead {
     repeats = Reeve_V1_RepeatColumns(head.repeats)
     unsuccessful = Array(repeating: 0, count: head.unsuccessful.keys.map { Int($0.rawValue) + 1 }.max() ?? 0)
     for (reason, count) in head.unsuccessful { unsuccessful[Int(reason.rawValue)] = UInt64(count) }
-    (nextJob, nextTask) = (head.nextJob.rawValue, head.nextTask.rawValue)
-    (nextTemplate, nextFramework) = (head.nextTemplate.rawValue, head.nextFramework.rawValue)
+    nextJob = head.nextJob.rawValue
+    nextTask = head.nextTask.rawValue
+    nextTemplate = head.nextTemplate.rawValue
+    nextFramework = head.nextFramework.rawValue
     for (id, job) in head.removed.forgottenSets { forgottenSets[id.text] = job.rawValue }
     let taskCounts: [Int] = finalStates.map { head.removed.tasks[$0] }
     removed = ([head.removed.jobs, head.removed.dependencyFailures] + taskCounts).map { UInt64(clamping: $0) }
@@ -154,12 +156,14 @@ extension SnapshotHead {
       unsuccessful[reason] = Int(count)
     }
     nextTask = TaskNumber(try check("next_task", number: wire.nextTask))
-    (nextJob, nextTemplate) = (JobNumber(wire.nextJob), TemplateNumber(wire.nextTemplate))
+    nextJob = JobNumber(wire.nextJob)
+    nextTemplate = TemplateNumber(wire.nextTemplate)
     nextFramework = FrameworkNumber(wire.nextFramework)
     for (id, job) in wire.forgottenSets { removed.forgottenSets[JobID(id)] = JobNumber(job) }
     try check("removed", length: wire.removed.count, is: 2 + finalStates.count)
     try check("removed", wire.removed, bits: 60)
-    (removed.jobs, removed.dependencyFailures) = (Int(wire.removed[0]), Int(wire.removed[1]))
+    removed.jobs = Int(wire.removed[0])
+    removed.dependencyFailures = Int(wire.removed[1])
     for (state, count) in zip(finalStates, wire.removed.dropFirst(2)) { removed.tasks[state] = Int(count) }
   }
 }
@@ -168,7 +172,10 @@ extension Reeve_V1_SnapshotFramework {
   init(_ saved: SnapshotFramework) {
     self.init()
     framework = Reeve_V1_SubscribedFramework(saved.framework)
-    if let end = saved.end { (removed, self.end) = (true, Reeve_V1_FrameworkEnd(end)) }
+    if let end = saved.end {
+      removed = true
+      self.end = Reeve_V1_FrameworkEnd(end)
+    }
   }
 }
 

@@ -40,8 +40,11 @@ extension Reeve_V1_FrameworkEnd {
     self.init()
     outcome = end.outcome?.rawValue ?? ""
     guard let work = end.progress else { return }
-    (progress.unit, progress.total) = (work.unit, work.total)
-    (progress.running, progress.completed, progress.failed) = (work.running, work.completed, work.failed)
+    progress.unit = work.unit
+    progress.total = work.total
+    progress.running = work.running
+    progress.completed = work.completed
+    progress.failed = work.failed
   }
 }
 

@@ -27,7 +27,8 @@ extension Lineage {
     )
     self.init()
     identity = wire.identity == 0 ? nil : TaskNumber(wire.identity)
-    (since, resumedDigest) = (AttemptID(wire.since), wire.resumedDigest)
+    since = AttemptID(wire.since)
+    resumedDigest = wire.resumedDigest
     sources = wire.sources.map {
       let tasks = TaskNumber($0.first)..<TaskNumber($0.first + $0.count)
       return Source(tasks: tasks, since: AttemptID($0.since), until: AttemptID($0.until))
@@ -39,12 +40,14 @@ extension Reeve_V1_Lineage {
   fileprivate init(_ lineage: Lineage) {
     self.init()
     identity = lineage.identity?.rawValue ?? 0
-    (since, resumedDigest) = (lineage.since.rawValue, lineage.resumedDigest)
+    since = lineage.since.rawValue
+    resumedDigest = lineage.resumedDigest
     sources = lineage.sources.map { source in
       var wire = Reeve_V1_LineageSource()
       wire.first = source.tasks.lowerBound.rawValue
       wire.count = source.tasks.upperBound.rawValue - wire.first
-      (wire.since, wire.until) = (source.since.rawValue, source.until.rawValue)
+      wire.since = source.since.rawValue
+      wire.until = source.until.rawValue
       return wire
     }
   }
@@ -53,17 +56,20 @@ extension Reeve_V1_Lineage {
 extension WrittenFile {
   package init(wire: Reeve_V1_WrittenFile) {
     self.init(path: wire.path, origin: AttemptID(wire.origin), digest: wire.digest, isDeclared: wire.declared)
-    (distantReaders, isOutdated) = (wire.distantReaders.map { TaskNumber($0) }, wire.outdated)
+    distantReaders = wire.distantReaders.map { TaskNumber($0) }
+    isOutdated = wire.outdated
   }
 }
 
 extension Reeve_V1_WrittenFile {
   package init(_ file: WrittenFile) {
     self.init()
-    (path, origin, digest) = (file.path, file.origin.rawValue, file.digest)
-    (declared, distantReaders, outdated) = (
-      file.isDeclared, file.distantReaders.map { $0.rawValue }, file.isOutdated
-    )
+    path = file.path
+    origin = file.origin.rawValue
+    digest = file.digest
+    declared = file.isDeclared
+    distantReaders = file.distantReaders.map { $0.rawValue }
+    outdated = file.isOutdated
   }
 }
 
@@ -83,7 +89,9 @@ extension Reeve_V1_LaunchOutputs {
     more = UInt32(outputs.lines.count - 1)
     values = outputs.values.map { output in
       var wire = Reeve_V1_ReferredOutput()
-      (wire.name, wire.value, wire.problem) = (output.name, output.value, output.problem)
+      wire.name = output.name
+      wire.value = output.value
+      wire.problem = output.problem
       return wire
     }
   }
@@ -106,7 +114,8 @@ extension Reeve_V1_SnapshotOutputs {
 
 extension OutputRecords {
   init(wire: Reeve_V1_SnapshotOutputs) throws(WireError) {
-    let (tasks, outputs) = (wire.tasks, wire.outputs)
+    let tasks = wire.tasks
+    let outputs = wire.outputs
     try check("outputs", length: outputs.count, is: tasks.count)
     try check("tasks", tasks, bits: Limits.numberBits)
     self.init()
@@ -151,7 +160,8 @@ extension OutputBlock {
 extension Reeve_V1_FilesRecorded {
   init(_ written: [WrittenFile], _ newLineage: Lineage?, of number: TaskNumber) {
     self.init()
-    (task, files) = (number.rawValue, written.map { Reeve_V1_WrittenFile($0) })
+    task = number.rawValue
+    files = written.map { Reeve_V1_WrittenFile($0) }
     if let newLineage { lineage = Reeve_V1_Lineage(newLineage) }
   }
 }

@@ -23,23 +23,33 @@ extension UsageSum {
     }
     requested = ResourceTime(cpu: amounts[1], memory: amounts[2], gpu: amounts[3])
     wasted = ResourceTime(cpu: amounts[4], memory: amounts[5], gpu: amounts[6])
-    (seconds, usedCPU, usedMemory) = (amounts[0], amounts[7], amounts[8])
-    if amounts.count > 9 { (usedGPU, idleGPU) = (amounts[9], amounts[10]) }
+    seconds = amounts[0]
+    usedCPU = amounts[7]
+    usedMemory = amounts[8]
+    if amounts.count > 9 {
+      usedGPU = amounts[9]
+      idleGPU = amounts[10]
+    }
   }
 }
 
 extension Reeve_V1_UsageSeries {
   init(_ series: UsageLedger.Series) {
     self.init()
-    (user, role) = (series.user, series.role)
+    user = series.user
+    role = series.role
     for period in series.periods {
       var row = Reeve_V1_UsagePeriod()
-      (row.firstDay, row.dayCount) = (UInt32(period.days.lowerBound), UInt32(period.days.count))
-      (row.total, row.unlabelled) = (Reeve_V1_UsageSum(period.total), Reeve_V1_UsageSum(period.unlabelled))
+      row.firstDay = UInt32(period.days.lowerBound)
+      row.dayCount = UInt32(period.days.count)
+      row.total = Reeve_V1_UsageSum(period.total)
+      row.unlabelled = Reeve_V1_UsageSum(period.unlabelled)
       for (name, values) in period.labels {
         for (value, sum) in values {
           var label = Reeve_V1_LabelUsage()
-          (label.name, label.value, label.sum) = (name, value, Reeve_V1_UsageSum(sum))
+          label.name = name
+          label.value = value
+          label.sum = Reeve_V1_UsageSum(sum)
           row.labels.append(label)
         }
       }

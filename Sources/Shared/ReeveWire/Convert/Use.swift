@@ -121,7 +121,8 @@ extension AttemptUse {
 extension Reeve_V1_GpuUse {
   init(_ use: GPUUse) {
     self.init()
-    (loadMillis, peakMebibytes) = (UInt32(use.loadMillis), use.peakMebibytes)
+    loadMillis = UInt32(use.loadMillis)
+    peakMebibytes = use.peakMebibytes
   }
 }
 

@@ -14,12 +14,15 @@ extension Array where Element: WireSized {
 
   /// Divides the items into batches. `nil`: one is enough.
   package func dividedIfLarge() -> [[Element]]? {
-    var (batches, start, bytes) = ([[Element]](), 0, 0)
+    var batches = [[Element]]()
+    var start = 0
+    var bytes = 0
     for i in indices.dropLast() {
       bytes += self[i].wireBytes
       guard bytes >= wireBatchBytes else { continue }
       batches.append(Array(self[start...i]))
-      (start, bytes) = (i + 1, 0)
+      start = i + 1
+      bytes = 0
     }
     return batches.isEmpty ? nil : batches + [Array(self[start...])]
   }

@@ -23,7 +23,8 @@ import Testing
     -> AgentEvent
   {
     var sample = DiskSample(free: DiskUse(bytes: free << 30, files: .max), reserve: DiskUse(bytes: 8 << 30))
-    (sample.usageByAttempt, sample.victims) = (uses.mapValues { DiskUse(bytes: $0 << 30) }, victims)
+    sample.usageByAttempt = uses.mapValues { DiskUse(bytes: $0 << 30) }
+    sample.victims = victims
     return .diskMeasured(sample)
   }
 

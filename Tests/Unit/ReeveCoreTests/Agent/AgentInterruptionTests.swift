@@ -11,7 +11,8 @@ import Testing
   private mutating func run(grace: Int64 = 5, warning: TimeWarning? = nil, checkpoint: CheckpointRule? = nil)
   {
     var template = TaskTemplate.needing(.cores(4), grace: .seconds(grace)).numbered(1)
-    (template.template.warning, template.template.checkpoint) = (warning, checkpoint)
+    template.template.warning = warning
+    template.template.checkpoint = checkpoint
     story.at(1_000, .rackOrdered(1, .launch(.of([1], as: 1, carrying: [template]))))
     story.at(1_000, .started(1, .ms(1_000)))
   }

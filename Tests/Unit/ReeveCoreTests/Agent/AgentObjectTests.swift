@@ -29,7 +29,8 @@ import Testing
   }
 
   @Test mutating func `each launch asks for the version, and only a new one is fetched`() throws {
-    let (old, new) = (try item(version: "1"), try item(version: "2"))
+    let old = try item(version: "1")
+    let new = try item(version: "2")
     launch(1, reading: input.url, at: 1)
     #expect(story.effects == [.findObjects(1, [input])])
     story.at(2, .objectsFound(1, .found([old.name: 7])))

@@ -51,7 +51,8 @@ import Testing
   }
 
   @Test func `priority ranks by priority, and fcfs ranks all tasks equally`() {
-    let (low, high) = (Candidate(priority: 4), Candidate(priority: 5))
+    let low = Candidate(priority: 4)
+    let high = Candidate(priority: 5)
     #expect(PriorityPolicy().rank(of: high) < PriorityPolicy().rank(of: low))
     #expect(FirstComeFirstServed().rank(of: high) == FirstComeFirstServed().rank(of: low))
   }

@@ -11,10 +11,11 @@ import Testing
     master.offer(.cores(1, memory: 64))
     var end = master.end(1)
     let midnight = 19_676 * UsagePeriod.dayMicroseconds
-    (end.started, end.ended) = (
-      WallTime(microseconds: midnight - 100_000_000), WallTime(microseconds: midnight + 300_000_000)
-    )
-    (end.reason, end.status, end.usage.cpu) = (.exitCode, 1, .seconds(40))
+    end.started = WallTime(microseconds: midnight - 100_000_000)
+    end.ended = WallTime(microseconds: midnight + 300_000_000)
+    end.reason = .exitCode
+    end.status = 1
+    end.usage.cpu = .seconds(40)
     master.report { [end] in $0.ends = [end] }
     let sums = master.replayed.ledger.series.flatMap(\.periods).map(\.total)
     #expect(sums.map(\.wasted.cpu) == [100, 300])
@@ -67,7 +68,8 @@ import Testing
     func seconds(by group: String) throws -> [Double] {
       UsageReport(of: ledger, days: 0..<99, by: try .init([group], field: "")).rows.map(\.value.seconds)
     }
-    let (teams, runs) = (try seconds(by: "label=team"), try seconds(by: "label=run"))
+    let teams = try seconds(by: "label=team")
+    let runs = try seconds(by: "label=run")
     #expect(teams == [6_000, 6_000])
     #expect(runs.count < 5_100)
     #expect(runs.reduce(0, +) == 12_000)

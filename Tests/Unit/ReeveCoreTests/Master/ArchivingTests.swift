@@ -90,7 +90,8 @@ import Testing
 
   @Test mutating func `an incomplete archive rejects only the IDs that it lacks`() {
     for id in ["lost", "kept"] { finish(id) }
-    (rows, isComplete) = (rows.filter { $0.value.progress.id == "kept" }, false)
+    rows = rows.filter { $0.value.progress.id == "kept" }
+    isComplete = false
     submit("lost")
     submit("", after: "lost")
     order(.cancel, "lost")
@@ -198,7 +199,8 @@ import Testing
     move()
     master.turn(.copiesWanted(master.request(), .job(JobID("flow"))))
     lookUp()
-    var (spec, copies) = (JobSpec.of(2, id: "flow"), [JobCopy]())
+    var spec = JobSpec.of(2, id: "flow")
+    var copies = [JobCopy]()
     for case .copied(_, let found) in master.sent { copies = found }
     var plan = try ResumePlan(spec, resuming: try #require(copies.first), rerun: [])
     plan.check(ResumePlan.Evidence())

@@ -50,8 +50,10 @@ import Testing
     var cluster = LivingCluster(racks: 2, nodes: 2, .cores(4))
     let limit = Resources(cpuMillis: 5_000, memory: .max, disk: .max)
     cluster.order(.role(RoleChange(name: Role.batchName, limit: .amounts(limit))))
-    var (large, small) = (sand("large", 2, cores: 4), sand("small", 200, cores: 2))
-    (large.user, small.user) = ("ann", "bob")
+    var large = sand("large", 2, cores: 4)
+    var small = sand("small", 200, cores: 2)
+    large.user = "ann"
+    small.user = "bob"
     cluster.submit(large, for: [.seconds(20)])
     cluster.submit(small, for: [.milliseconds(900), .milliseconds(1_100)])
     cluster.run(for: .seconds(600)) { $0.ended("large") == 2 }

@@ -11,8 +11,10 @@ import Testing
   @Test(.slow, arguments: QueueOrder.allCases)
   mutating func `costly launches pause their user, but not others`(order: QueueOrder) {
     master.order(.policy(PolicySetting(order, backfills: true)))
-    var (costly, cheap) = (JobSpec.of(6, id: "costly"), JobSpec.of(2, id: "cheap"))
-    (costly.user, cheap.user) = ("eve", "bob")
+    var costly = JobSpec.of(6, id: "costly")
+    var cheap = JobSpec.of(2, id: "cheap")
+    costly.user = "eve"
+    cheap.user = "bob"
     costly.templates[0].outputs = (0..<Limits.dataNames).map { "file-\($0)" }
     master.submit(costly)
     master.offer(.cores(20))
@@ -37,8 +39,10 @@ import Testing
   }
 
   @Test func `a pattern stops when its budget runs out`() {
-    let (pattern, path) = (PathPattern("*aaaaaaaab*"), String(repeating: "a", count: 200) + "b")
-    var (small, large) = (WorkBudget(steps: 100), WorkBudget())
+    let pattern = PathPattern("*aaaaaaaab*")
+    let path = String(repeating: "a", count: 200) + "b"
+    var small = WorkBudget(steps: 100)
+    var large = WorkBudget()
     let results = [pattern.matches(path, &small), pattern.matches(path, &large)]
     #expect(results == [false, true] && small.spent < 110)
   }

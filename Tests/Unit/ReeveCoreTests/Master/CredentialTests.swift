@@ -88,10 +88,12 @@ import Testing
     ask(.setSecret(secret("KEY"), id: 1))
     ask(.setSecret(secret("OTHER"), id: 2))
     var spec = JobSpec.of(1)
-    (spec.user, spec.templates[0].secrets) = ("root", ["KEY"])
+    spec.user = "root"
+    spec.templates[0].secrets = ["KEY"]
     master.submit(spec)
     master.offer(.cores(1))
-    let (start, end) = (master.start(1), master.end(1))
+    let start = master.start(1)
+    let end = master.end(1)
     func secretsByNode() -> [[UInt64]?] {
       ["a", "b", "far"].map { try? ask(.readSecrets(1, start.attempt, node: $0)).get().map(\.id) }
     }
@@ -141,7 +143,8 @@ import Testing
     ask(join("a"))
     #expect(problem(join("local", id: 11)).contains("already exists"))
     #expect(problem(join("a", id: 11, key: "other")).contains("already exists"))
-    let (isOwn, isOther) = (isLocated("a", credential: 10), isLocated("local", credential: 10))
+    let isOwn = isLocated("a", credential: 10)
+    let isOther = isLocated("local", credential: 10)
     #expect(isOwn && !isOther)
   }
 

@@ -17,7 +17,9 @@ import Testing
       parent.add(file)
     }
     root.add(parent)
-    (parent.identity, root.identity, root.isMountPoint) = (directory, disk, true)
+    parent.identity = directory
+    root.identity = disk
+    root.isMountPoint = true
     builder.add(parent)
     builder.add(root)
     return builder.inventory
@@ -35,7 +37,8 @@ import Testing
 
   /// Whether a job may read a path if one node lists these files, and the other one is silent.
   private func isComplete(_ path: String, listed: Range<Int>, silent: DataSetInventory?) throws -> Bool {
-    let (input, inventory) = (try DataName(set: "set", path: path), scan(listed))
+    let input = try DataName(set: "set", path: path)
+    let inventory = scan(listed)
     var survey = DataSetSurvey(of: input)
     let files = listed.map { "d/\($0)" }.filter { path == "d" || PathPattern(path).matches($0) }.map { path in
       var file = SharedFile(path: path)

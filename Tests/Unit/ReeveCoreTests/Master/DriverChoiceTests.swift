@@ -27,7 +27,8 @@ import Testing
     -> Refusal?
   {
     var spec = JobSpec.of(1, id: id)
-    (spec.templates[0].container, spec.mayWaitForNodes) = (container, mayWait)
+    spec.templates[0].container = container
+    spec.mayWaitForNodes = mayWait
     master.submit(spec)
     guard case .submitted(_, .failure(let refusal))? = master.sent.first else { return nil }
     return refusal

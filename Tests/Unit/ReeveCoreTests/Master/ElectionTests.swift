@@ -37,7 +37,8 @@ import Testing
   }
 
   @Test mutating func `a leader hands over only if its fault and the health of the standby last`() {
-    let (healthy, full) = (Self.master("b"), Self.master("b", .disk))
+    let healthy = Self.master("b")
+    let full = Self.master("b", .disk)
     let answers = [
       successor(.disk, healthy, at: 0), successor([], healthy, at: 3), successor(.disk, healthy, at: 4),
       successor(.disk, full, at: 7), successor(.disk, healthy, at: 8), successor(.disk, healthy, at: 10),

@@ -61,7 +61,8 @@ import Testing
     master.connect()
     let nodes = zip(["a", "b", "c"], [[400, 300], [0, 0], [100, 500]] as [[Int64]]).map { name, remainders in
       var node = NodeStatus(number: master.place(name), name: name, state: .up, total: .cores(4, memory: 64))
-      (node.units, node.gpuRemainders) = ([CustomResourceAmount("gpu", 2)], remainders)
+      node.units = [CustomResourceAmount("gpu", 2)]
+      node.gpuRemainders = remainders
       return node
     }
     master.report { $0.nodes = nodes }

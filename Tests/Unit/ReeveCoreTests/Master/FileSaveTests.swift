@@ -30,7 +30,8 @@ import Testing
     master.order(.pools(.set([.named("a")])))
     master.turn(.providerReplied(.listed(pool: "a", .success([]))))
     var spec = JobSpec.of(2)
-    (spec.templates[0].outputs, spec.isHeld) = (outputs, true)
+    spec.templates[0].outputs = outputs
+    spec.isHeld = true
     master.submit(spec)
     master.order(.release, "j/t0")
     wait()
@@ -47,7 +48,8 @@ import Testing
   private mutating func run(_ task: Int) {
     master.offer(.cores(4, memory: 16))
     master.report { [start = master.start(task), end = master.end(task, .none)] in
-      ($0.started, $0.ends) = ([start], [end])
+      $0.started = [start]
+      $0.ends = [end]
     }
   }
 

@@ -18,7 +18,9 @@ import Testing
     user: String = ""
   ) {
     var spec = JobSpec.of(count, id: id, cores: cores, priority: priority)
-    (spec.templates[0].nodes, spec.templates[0].sameRack, spec.user) = (nodes, sameRack, user)
+    spec.templates[0].nodes = nodes
+    spec.templates[0].sameRack = sameRack
+    spec.user = user
     spec.templates[0].timeLimit = hasLimit ? .seconds(seconds) : nil
     cluster.start([spec], for: [.seconds(seconds)])
   }
@@ -176,7 +178,8 @@ import Testing
       cores: size[1],
       edges: isChain ? [[]] + (0..<119).map { [$0] } : []
     )
-    (spec.templates[0].nodes, spec.user) = (size[0], "other")
+    spec.templates[0].nodes = size[0]
+    spec.user = "other"
     cluster.start([spec], for: [.seconds(6)])
     cluster.run(for: .seconds(75))
     let share = Double(succeededCount("long") * size[0] * size[1] * 6) / (16 * 75)

@@ -24,7 +24,10 @@ import Testing
     var status = NodeStatus(number: 1, name: "n1", state: state, total: .cores(4, memory: 64))
     status.health = NodeHealth(problem: stage == nil ? "" : "reclaimed", interruption: stage)
     let lost = losing ? [master.lost(1)] : []
-    master.report { ($0.nodes, $0.lost) = ([status], lost) }
+    master.report {
+      $0.nodes = [status]
+      $0.lost = lost
+    }
   }
 
   private mutating func endAttempt(_ reason: FailureReason = .interrupted) {

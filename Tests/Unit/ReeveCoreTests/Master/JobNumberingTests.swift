@@ -34,7 +34,8 @@ import Testing
     open.isOpen = true
     #expect(id(of: open) == "3")
     var more = JobSpec.of(3, id: "3")
-    (more.name, more.addition) = ("", "more")
+    more.name = ""
+    more.addition = "more"
     #expect(id(of: more) == "3")
     #expect(id() == "4")
     #expect(master.core.state.jobs[JobID("2")] == master.core.state.jobs[JobID("nightly")])
@@ -66,7 +67,8 @@ import Testing
     #expect(id("a", key: "k") == "a")
     #expect(id("b", key: "k") == nil)
     var unnamed = JobSpec.of(1, id: "")
-    (unnamed.name, unnamed.key) = ("a", "k")
+    unnamed.name = "a"
+    unnamed.key = "k"
     #expect(id(of: unnamed) == "a")
     #expect(id(key: "n") == "2")
     #expect(id("c", key: "n") == nil)
@@ -88,7 +90,8 @@ import Testing
     var restoration = Restoration()
     try master.core.state.forEachPart(at: .ms(0)) { part in
       guard case .head(var head) = part else { return }
-      (head.jobCount, head.taskCount) = (0, 0)
+      head.jobCount = 0
+      head.taskCount = 0
       try restoration.restore(.head(head))
     }
     #expect(try restoration.finish().state.jobs.ids.next == "3")

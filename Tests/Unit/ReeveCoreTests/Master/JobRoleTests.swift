@@ -20,14 +20,19 @@ import Testing
 
   private mutating func submit(_ id: String, role: String = "", user: String = "ada", isOpen: Bool = false) {
     var spec = JobSpec.of(1, id: id)
-    (spec.user, spec.role, spec.isOpen) = (user, role, isOpen)
+    spec.user = user
+    spec.role = role
+    spec.isOpen = isOpen
     spec.key = "\(user) \(id)"
     master.submit(spec)
   }
 
   private mutating func add(_ task: String, to id: String, role: String = "") {
     var spec = JobSpec.of(1, id: id)
-    (spec.user, spec.role, spec.name, spec.addition) = ("ada", role, "", task)
+    spec.user = "ada"
+    spec.role = role
+    spec.name = ""
+    spec.addition = task
     spec.taskNames = PackedStrings([task])
     master.submit(spec)
   }

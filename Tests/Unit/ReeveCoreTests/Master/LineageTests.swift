@@ -46,7 +46,8 @@ import Testing
     var end = master.end(task, reason)
     let written = files.map { WrittenFile(path: $0, origin: end.attempt, digest: $1) }
     lastEnd += 1
-    (end.detail, end.ended) = (TaskEnd.Detail(), WallTime(microseconds: lastEnd))
+    end.detail = TaskEnd.Detail()
+    end.ended = WallTime(microseconds: lastEnd)
     end.detail?.outputs.set(files: written)
     master.report { [end] in $0.ends = [end] }
     settle()

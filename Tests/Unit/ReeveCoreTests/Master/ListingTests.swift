@@ -93,7 +93,8 @@ import Testing
     master.submit(spec)
     var what = TaskSelector(job: "", label: spec.templates[1].labels[0])
     #expect(pages(what, limit: 2) == [["j/t1.0", "j/t1.1"], ["j/t1.2", "j/t2"]])
-    (what.job, what.task) = ("j", "t1.1-2")
+    what.job = "j"
+    what.task = "t1.1-2"
     #expect(pages(what, limit: 9) == [["j/t1.1", "j/t1.2"]])
     what.task = "t3"
     #expect(pages(what, limit: 9) == [[]])
@@ -130,7 +131,8 @@ import Testing
     #expect(pages.map(\.count) == [3, 3, 3, 1] && pages.flatMap { $0 } == all)
     // The size of a shared template counts once.
     var alike = spec
-    (alike.id, alike.templates) = (JobID("k"), [spec.templates[0]])
+    alike.id = JobID("k")
+    alike.templates = [spec.templates[0]]
     alike.taskTemplates = Array(repeating: 0, count: 10)
     master.submit(alike)
     #expect(page(Query.TaskFilter(selector: TaskSelector(job: "k"))).names.count == 10)

@@ -157,10 +157,12 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
   mutating func `while users compete, only short tasks join a backlog`(areShort: Bool, rivalCores: Int) {
     master.order(.policy(PolicySetting(.fair)))
     master.connect()
-    var (ending, next, rival) = (
-      JobSpec.of(8, id: "e"), JobSpec.of(9), JobSpec.of(9, id: "r", cores: rivalCores)
-    )
-    (ending.user, next.user, rival.user) = ("ada", "ada", "bob")
+    var ending = JobSpec.of(8, id: "e")
+    var next = JobSpec.of(9)
+    var rival = JobSpec.of(9, id: "r", cores: rivalCores)
+    ending.user = "ada"
+    next.user = "ada"
+    rival.user = "bob"
     // Jobs of the same user and name share their run times.
     if areShort { next.name = ending.name }
     submit(ending)

@@ -52,7 +52,8 @@ import Testing
 
   @Test mutating func `nothing is assigned, but starts, ends and cancels continue`() {
     #expect(story.launches.map(\.task) == [1, 2])
-    let (start, end) = (story.start(2), story.end(1))
+    let start = story.start(2)
+    let end = story.end(1)
     story.report {
       $0.started = [start]
       $0.ends = [end]

@@ -13,7 +13,8 @@ import Testing
     master.connect("b", on: 2)
     for (node, rack) in [("n1", "a"), ("n2", "a"), ("n3", "b")] { _ = master.place(node, rack: rack) }
     var spec = JobSpec.of(1)
-    (spec.templates[0].nodes, spec.mayWaitForNodes) = (3, true)
+    spec.templates[0].nodes = 3
+    spec.mayWaitForNodes = true
     change(&spec.templates[0])
     master.submit(spec)
     master = MasterStory(after: master.entries + [.gangAssigned(1, first: first, nodes: [1, 2, 3])])
@@ -49,7 +50,8 @@ import Testing
     nodes: NodeStatus.Liveness = .up
   ) {
     var report = RackReport()
-    (report.waiting, report.started) = (waiting.map(name), running.map(started))
+    report.waiting = waiting.map(name)
+    report.started = running.map(started)
     report.nodes = (0..<3).filter { session($0) == rack }.map { status($0, nodes) }
     master.connect(rack == 1 ? "a" : "b", on: rack, registering: report)
   }
@@ -249,7 +251,10 @@ import Testing
     run()
     master.order(.moveNodes(["n1"], to: "b"))
     lose(0)
-    report(2) { ($0.started, $0.nodes) = ([$1.started(0)], [$1.status(0, .up)]) }
+    report(2) {
+      $0.started = [$1.started(0)]
+      $0.nodes = [$1.status(0, .up)]
+    }
     #expect(master.core.state.gangs[1]?.ends == [] && master.core.state.active[1]?.rack == 2)
   }
 
@@ -287,7 +292,10 @@ import Testing
   @Test func `settings that gangs can't have are rejected`() {
     let changes: [String: (inout TaskTemplate) -> Void] = [
       "nodes": { $0.nodes = 0 }, "perNode": { $0.ranksPerNode = 0 }, "onNodeLoss": { $0.onNodeLoss = .wait },
-      "memory.max": { ($0.memoryLimit, $0.memoryMax) = ($0.resources.memory, 1 << 30) },
+      "memory.max": {
+        $0.memoryLimit = $0.resources.memory
+        $0.memoryMax = 1 << 30
+      },
       "network": { $0.container = ContainerSpec(image: "debian", network: .none) },
       "driver": { $0.container = ContainerSpec(image: "debian", driver: "kubernetes") },
     ]

@@ -8,9 +8,9 @@ import Testing
 
   init() {
     var channel = MessageChannel(name: "chat")
-    (channel.ciphertext, channel.subscriptions, channel.rateLimit) = (
-      [1], [.nodeUnhealthy, .nodeDrained], 100_000
-    )
+    channel.ciphertext = [1]
+    channel.subscriptions = [.nodeUnhealthy, .nodeDrained]
+    channel.rateLimit = 100_000
     master.order(.channel(.set(channel)))
   }
 
@@ -20,7 +20,8 @@ import Testing
 
   private mutating func endJob() {
     var job = JobSpec.of(3)
-    (job.user, job.notes.notify.events) = ("ada", [.started, .ended])
+    job.user = "ada"
+    job.notes.notify.events = [.started, .ended]
     master.submit(job)
     master.order(.cancel, "j")
   }
@@ -29,7 +30,8 @@ import Testing
     endJob()
     let entries = master.entries
     for count in 1...entries.count {
-      var (state, restoration) = (ClusterState(), Restoration())
+      var state = ClusterState()
+      var restoration = Restoration()
       for entry in entries.prefix(count) { state.apply(entry) }
       try state.forEachPart(at: .none) { try restoration.restore($0) }
       #expect(try restoration.finish().state == state)
@@ -40,7 +42,8 @@ import Testing
 
   @Test mutating func `a job that is forgotten in the turn of its end has its message`() {
     var job = JobSpec.of(1)
-    (job.user, job.notes.notify.events) = ("ada", [.ended])
+    job.user = "ada"
+    job.notes.notify.events = [.ended]
     master.submit(job)
     let commands: [OperatorCommand] = [.cancel, .forget]
     master.turn(commands.map { .ordered(RequestNumber(1), $0, [TaskSelector(job: "j")]) })

@@ -92,7 +92,8 @@ import Testing
     var end = master.end(1, .outOfMemory)
     end.usage.memoryPeak = 1 << 30
     // After a short attempt, the task would wait in the rack's backlog.
-    (end.started, end.ended) = (.ms(0), .ms(5_000))
+    end.started = .ms(0)
+    end.ended = .ms(5_000)
     master.offer(.zero, largest: .cores(100, memory: 64))
     master.report { $0.ends = [end] }
     master.turn(.asked(master.request(), .explain(TaskSelector(job: "j", task: "t0"))))

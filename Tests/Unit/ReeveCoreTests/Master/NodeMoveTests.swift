@@ -55,7 +55,8 @@ import Testing
 
   @Test mutating func `only the new rack decides which tasks of the node are lost`() {
     move()
-    let (first, second) = (master.start(1), master.lost(2))
+    let first = master.start(1)
+    let second = master.lost(2)
     master.report(on: 1) {
       $0.lost = [second]
       $0.started = [first]

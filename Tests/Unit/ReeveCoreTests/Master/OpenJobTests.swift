@@ -20,7 +20,8 @@ import Testing
   /// Creates an addition of `count` tasks, `NAME-0` and so on, to the open job `j`.
   private static func addition(_ count: Int, named name: String, after task: String? = nil) -> JobSpec {
     var spec = JobSpec.of(count)
-    (spec.name, spec.addition) = ("", name)
+    spec.name = ""
+    spec.addition = name
     spec.taskNames = PackedStrings((0..<count).map { "\(name)-\($0)" })
     if let task { spec.externalDependencies = [ExternalDependency(entry: 0, job: JobID(""), task: task)] }
     return spec
@@ -282,7 +283,8 @@ import Testing
     begin(Self.open(50_000), room: 0)
     let time = cpuTime {
       var more = JobSpec.of(2_000)
-      (more.name, more.addition) = ("", "arrays")
+      more.name = ""
+      more.addition = "arrays"
       more.taskNames = PackedStrings((0..<2_000).map { "a\($0)" })
       more.arrays = (0..<2_000).map { TaskArray(entry: $0, runs: [.init(first: 0, count: 3)]) }
       master.submit(more)

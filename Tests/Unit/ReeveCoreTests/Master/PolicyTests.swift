@@ -78,8 +78,10 @@ import Testing
 
   @Test(arguments: [1, 30] as [Int64]) mutating func `past usage counts until it has decayed`(days: Int64) {
     master.connect()
-    var (spec, setting) = (JobSpec.of(1, id: "old"), PolicySetting(.fair))
-    (spec.user, setting.halfLife) = ("ada", .seconds(86_400))
+    var spec = JobSpec.of(1, id: "old")
+    var setting = PolicySetting(.fair)
+    spec.user = "ada"
+    setting.halfLife = .seconds(86_400)
     master.submit(spec)
     master.offer(.cores(1, memory: 64))
     finish(1, after: 86_400)

@@ -64,7 +64,10 @@ import Testing
   private mutating func finish(_ reason: FailureReason = .none) {
     var end = master.end(1, reason)
     end.ended = .none
-    master.report { [start = master.start(1), end] in ($0.started, $0.ends) = ([start], [end]) }
+    master.report { [start = master.start(1), end] in
+      $0.started = [start]
+      $0.ends = [end]
+    }
   }
 
   @Test func `a cluster without pools calls no provider and needs no turn for them`() {
@@ -157,7 +160,8 @@ import Testing
 
   @Test mutating func `a time limit must fit the time of a pool, unless the task names its own need`() throws
   {
-    var (pool, spec) = (MachinePool.named("a"), JobSpec.of(1))
+    var pool = MachinePool.named("a")
+    var spec = JobSpec.of(1)
     pool.lifetime = .seconds(3_600)
     master.order(.pools(.set([pool])))
     spec.templates[0].timeLimit = .seconds(3_600)
@@ -197,7 +201,10 @@ import Testing
     #expect(phases == [.running])
     // This launch leaves before the master has noticed that its rack knows of the drain.
     let closed = RackOffer(nodes: [NodeOffer(node: 1, availability: .outOfService, free: .zero)])
-    master.report { [attempt = master.named(1)] in ($0.returned, $0.offer) = ([attempt], closed) }
+    master.report { [attempt = master.named(1)] in
+      $0.returned = [attempt]
+      $0.offer = closed
+    }
     for _ in 0..<120 where phases == [.running] { wait() }
     master.offer(.cores(4, memory: 16))
     wait(120)
@@ -227,7 +234,8 @@ import Testing
     var pool = MachinePool.named("a")
     pool.keepOutputs = .seconds(10)
     master.order(.pools(.set([pool])))
-    var (writer, reader) = (JobSpec.of(1), JobSpec.of(1, id: "reader"))
+    var writer = JobSpec.of(1)
+    var reader = JobSpec.of(1, id: "reader")
     writer.templates[0].outputs = ["result"]
     reader.templates[0].inputs = ["j:result"]
     reader.isHeld = true

@@ -53,7 +53,9 @@ import Testing
   ) {
     var spec = JobSpec.of(1, id: id)
     spec.externalDependencies = [ExternalDependency(entry: 0, job: user.isEmpty ? "first" : "@first")]
-    (spec.isHeld, spec.user, spec.templates[0].inputs) = (isHeld, user, inputs)
+    spec.isHeld = isHeld
+    spec.user = user
+    spec.templates[0].inputs = inputs
     master.submit(spec)
   }
 
@@ -128,7 +130,8 @@ import Testing
     report(Self.cut)
     #expect(master.kills.map(\.attempt) == [master.attempt(2)] && master.state(3) == .running)
     master.report { [returned = master.named(2), lost = master.lost(3)] in
-      ($0.returned, $0.lost) = ([returned], [lost])
+      $0.returned = [returned]
+      $0.lost = [lost]
     }
     #expect([2, 3, 4].map(master.reason) == [.dataMissing, .dataMissing, .dependencyFailed])
     try check()
@@ -138,7 +141,8 @@ import Testing
     var first = JobSpec.of(1, id: "first")
     first.arrays = [TaskArray(entry: 0, runs: [.init(first: 1, count: 3)])]
     var second = first
-    (second.id, second.isHeld) = ("second", true)
+    second.id = "second"
+    second.isHeld = true
     second.externalDependencies = [ExternalDependency(entry: 0, job: "first", DependencyKind(isEach: true))]
     master.submit(first)
     master.submit(second)

@@ -28,10 +28,19 @@ import Testing
 
   @Test(.slow) func `the random histories cover all states and most features`() throws {
     var states: Set<TaskState> = []
-    var (ordered, losses, retries, held, blocked, awaiting, forgotten, unstartedEnds) = (
-      0, 0, 0, 0, 0, 0, 0, 0
-    )
-    var (priorities, steps, outer, outputs, orders) = (0, 0, 0, 0, Set<QueueOrder>())
+    var ordered = 0
+    var losses = 0
+    var retries = 0
+    var held = 0
+    var blocked = 0
+    var awaiting = 0
+    var forgotten = 0
+    var unstartedEnds = 0
+    var priorities = 0
+    var steps = 0
+    var outer = 0
+    var outputs = 0
+    var orders = Set<QueueOrder>()
     for seed in 1...60 as ClosedRange<UInt64> {
       var history = RandomHistory(seed: seed)
       history.live(80)
@@ -76,7 +85,8 @@ import Testing
       .rackRegistered(SessionNumber(9), offer),
     ]
     for (i, event) in events.enumerated() {
-      var (these, those): ([MasterEffect], [MasterEffect]) = ([], [])
+      var these: [MasterEffect] = []
+      var those: [MasterEffect] = []
       replaying.handle(event, at: .ms(Int64(i)), into: &these)
       replaying.decide(at: .ms(Int64(i)), into: &these)
       restored.handle(event, at: .ms(Int64(i)), into: &those)

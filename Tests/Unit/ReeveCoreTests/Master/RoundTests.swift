@@ -30,7 +30,8 @@ import Testing
     offer()
     var end = master.end(task, paths.isEmpty ? reason : .dataMissing)
     end.detail = TaskEnd.Detail()
-    let (names, attempt) = (["a", "b", "c", "d"], end.attempt)
+    let names = ["a", "b", "c", "d"]
+    let attempt = end.attempt
     end.detail?.missingInputs = paths.compactMap { path in
       try? DataName(set: "j", path: path).bound(
         to: names.firstIndex(of: path).map { master.attempt($0 + 1) } ?? .none
@@ -46,7 +47,8 @@ import Testing
   private var states: [TaskState] { (1...4).map(master.state) }
 
   private mutating func view(_ task: String) throws -> TaskView {
-    let (request, selector) = (master.request(), TaskSelector(job: "j", task: task))
+    let request = master.request()
+    let selector = TaskSelector(job: "j", task: task)
     master.turn(.asked(request, .tasks(Query.TaskFilter(selector: selector, details: true))))
     let views = master.sent.compactMap { if case .answered(_, .tasks(let all, _)) = $0 { all } else { nil } }
     return try #require(views.first?.first)

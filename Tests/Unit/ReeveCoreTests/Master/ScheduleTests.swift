@@ -13,7 +13,8 @@ import Testing
     events: [MessageEvent] = []
   ) throws {
     var job = JobSpec.of(1, id: "")
-    (job.user, job.templates[0].inputs) = (user, inputs)
+    job.user = user
+    job.templates[0].inputs = inputs
     job.notes.notify.events = events
     job.label(asRunOf: name)
     master.order(
@@ -67,7 +68,8 @@ import Testing
   @Test mutating func `missed runs and the first skip for a job are failures`() throws {
     for (name, events) in [("own", []), ("all", [MessageEvent.failed])] {
       var channel = MessageChannel(name: name)
-      (channel.ciphertext, channel.subscriptions) = ([1], events)
+      channel.ciphertext = [1]
+      channel.subscriptions = events
       master.order(.channel(.set(channel)))
     }
     try set("s", of: "ada", events: [.failed])
@@ -96,7 +98,8 @@ import Testing
   @Test mutating func `a new leader keeps the uploads of a schedule until it is removed`() throws {
     let upload = DataName(upload: try #require(DataChecksum(hexadecimal: String(repeating: "a", count: 64))))
     try set("s", of: "ada", inputs: [upload.description])
-    var (restoration, counts) = (Restoration(), [Int]())
+    var restoration = Restoration()
+    var counts = [Int]()
     try master.core.state.forEachPart(at: .none) { try restoration.restore($0) }
     #expect(try restoration.finish().state == master.core.state)
     master = MasterStory(after: master.entries)

@@ -29,7 +29,8 @@ import Testing
     _ kind: DependencyKind = DependencyKind(.ended)
   ) -> Refusal.Code? {
     var spec = JobSpec.of(submitsArrays ? 2 : 1, id: id)
-    (spec.user, spec.isHeld) = (user, true)
+    spec.user = user
+    spec.isHeld = true
     spec.templates[0].command.append(String(repeating: "x", count: bytes))
     if submitsArrays { spec.arrays = [TaskArray(entry: 0, runs: [TaskArray.IndexRun(first: 1, count: 2)])] }
     if let target { spec.externalDependencies = [ExternalDependency(entry: 0, job: JobID(target), kind)] }
@@ -119,7 +120,8 @@ import Testing
 
   @Test mutating func `racks forget the shapes of removed jobs, and the numbers are reused`() {
     var settings = MasterCore.Settings.prompt
-    (settings.idleShapeBytesMax, settings.finishedMax.jobs) = (0, 0)
+    settings.idleShapeBytesMax = 0
+    settings.finishedMax.jobs = 0
     master = MasterStory(settings: settings)
     master.connect()
     _ = master.place("n")

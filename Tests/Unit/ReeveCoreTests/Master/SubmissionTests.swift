@@ -129,7 +129,9 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
     master.offer(cores(4))
     #expect(cancel("t0") == 1)
     var end = master.end(1)
-    (end.reason, end.status, end.detail) = (reason, reason == .none ? 0 : 3, TaskEnd.Detail())
+    end.reason = reason
+    end.status = reason == .none ? 0 : 3
+    end.detail = TaskEnd.Detail()
     end.detail?.image = ImageUse(driver: "docker")
     master.report { [end] in $0.ends = [end] }
     #expect(master.state(1) == expected)

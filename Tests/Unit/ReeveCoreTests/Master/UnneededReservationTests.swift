@@ -60,7 +60,8 @@ import Testing
     var cluster = LivingCluster(racks: 1, nodes: 1, .cores(4))
     cluster.start([job("running")], for: long)
     for i in 0..<8 {
-      let (count, cores) = (Int.random(in: 1...3, using: &chance), Int.random(in: 1...6, using: &chance))
+      let count = Int.random(in: 1...3, using: &chance)
+      let cores = Int.random(in: 1...6, using: &chance)
       cluster.submit(job("j\(i)", count, cores: cores), for: long)
       cluster.run(for: .milliseconds(Int64.random(in: 0...300, using: &chance)))
       let commands = [OperatorCommand.cancel, .hold, .release, .priority(1)]

@@ -15,7 +15,10 @@ import Testing
   /// Returns task 1 whenever the first rack has it, at most 100 times.
   private mutating func refuse() {
     for _ in 0..<100 where master.core.state.active[1]?.rack == 1 {
-      master.report { [attempt = master.named(1), idle] in ($0.returned, $0.offer) = ([attempt], idle) }
+      master.report { [attempt = master.named(1), idle] in
+        $0.returned = [attempt]
+        $0.offer = idle
+      }
     }
   }
 
@@ -46,7 +49,12 @@ import Testing
 
   @Test mutating func `offers that don't count the last launches free no resources`() {
     master.submit(.of(100))
-    for _ in 0..<10 { master.report { [idle] in ($0.countedIn, $0.offer) = (0, idle) } }
+    for _ in 0..<10 {
+      master.report { [idle] in
+        $0.countedIn = 0
+        $0.offer = idle
+      }
+    }
     #expect(master.launches.count == 4)
     master.offer(.cores(1), largest: .cores(4))
     #expect(master.launches.count == 5)
@@ -56,7 +64,10 @@ import Testing
     master.submit(.of(2, cores: 4))
     var offer = RackOffer(node: 2, free: .cores(4), total: .cores(4))
     offer.nodes.append(NodeOffer(node: 1, free: .zero))
-    master.report { ($0.countedIn, $0.offer) = (0, offer) }
+    master.report {
+      $0.countedIn = 0
+      $0.offer = offer
+    }
     #expect(master.launches.count == 1)
   }
 

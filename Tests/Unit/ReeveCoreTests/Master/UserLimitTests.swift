@@ -19,7 +19,8 @@ import Testing
     isExclusive: Bool = false
   ) {
     var spec = JobSpec.of(count, id: "\(user)\(priority)", cores: cores, priority: priority)
-    (spec.user, spec.templates[0].placement.isExclusive) = (user, isExclusive)
+    spec.user = user
+    spec.templates[0].placement.isExclusive = isExclusive
     master.submit(spec)
   }
 
@@ -119,7 +120,8 @@ import Testing
     master.offer(.cores(8))
     submit(1, of: "eve", isExclusive: true)
     var end = master.end(1)
-    (end.started, end.ended) = (WallTime(microseconds: 5_000_000), WallTime(microseconds: 15_000_000))
+    end.started = WallTime(microseconds: 5_000_000)
+    end.ended = WallTime(microseconds: 15_000_000)
     master.report { $0.ends = [end] }
     var sum = UsageSum()
     for series in master.core.state.ledger.series { for period in series.periods { sum.add(period.total) } }

@@ -17,9 +17,8 @@ import Testing
   }
 
   @Test func `memory and disk count as much as cpu`() {
-    var (fullOfMemory, fullOfCpu) = (
-      room(1, .cores(10, memory: 10, disk: 10)), room(2, .cores(10, memory: 10, disk: 10))
-    )
+    var fullOfMemory = room(1, .cores(10, memory: 10, disk: 10))
+    var fullOfCpu = room(2, .cores(10, memory: 10, disk: 10))
     fullOfMemory.add(TaskNeeds(.cores(0, memory: 6, disk: 6)))
     fullOfCpu.add(TaskNeeds(.cores(7)))
     #expect(bestNode(.cores(1), .pack, in: [fullOfCpu, fullOfMemory]) == 1)
@@ -27,7 +26,8 @@ import Testing
   }
 
   @Test func `packing prefers a node that it can use up`() {
-    var (usedUp, even) = (room(1, .cores(10, memory: 10)), room(2, .cores(10, memory: 10)))
+    var usedUp = room(1, .cores(10, memory: 10))
+    var even = room(2, .cores(10, memory: 10))
     usedUp.add(TaskNeeds(.cores(8, memory: 1)))
     even.add(TaskNeeds(.cores(5, memory: 5)))
     #expect(bestNode(.cores(2), .pack, in: [even, usedUp]) == 1)
@@ -121,7 +121,8 @@ import Testing
 func naive(_ need: Resources, _ rule: PlacementRule, _ rooms: [NodeCapacity]) -> Int? {
   func score(_ room: NodeCapacity) -> Double {
     func share(_ used: Int64, _ total: Int64) -> Double { total > 0 ? Double(used) / Double(total) : 0 }
-    let (used, total) = (room.total - room.free + need, room.total)
+    let used = room.total - room.free + need
+    let total = room.total
     let shares = [
       share(used.cpuMillis, total.cpuMillis), share(used.memory, total.memory), share(used.disk, total.disk),
     ]

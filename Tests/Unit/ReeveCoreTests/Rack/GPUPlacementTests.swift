@@ -30,7 +30,8 @@ import Testing
   }
 
   @Test func `a fraction goes to the device with the smallest rest`() {
-    let (loose, tight) = (node(2, running: task(gpuMillis: 200)), node(3, running: task(gpuMillis: 700)))
+    let loose = node(2, running: task(gpuMillis: 200))
+    let tight = node(3, running: task(gpuMillis: 700))
     #expect(best(for: task(gpuMillis: 300), node(1), loose, tight) == 3)
     #expect(best(for: task(gpuMillis: 400), node(1), loose, tight) == 2)
   }

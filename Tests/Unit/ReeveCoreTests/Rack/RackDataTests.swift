@@ -75,7 +75,8 @@ import Testing
   }
 
   @Test mutating func `the files of two attempts stay apart, until the master withdraws one`() {
-    let (older, newer) = (DataItem.file("a", by: 1), DataItem.file("a", 200, sum: 2, by: 9))
+    let older = DataItem.file("a", by: 1)
+    let newer = DataItem.file("a", 200, sum: 2, by: 9)
     store(older, on: 1, at: 1)
     store(newer, on: 2, at: 2)
     want(older, on: 3, at: 3)
@@ -83,7 +84,8 @@ import Testing
     want(a, on: 3, at: 4)
     #expect(located(3) == [])
     var commands = RackCommands()
-    (commands.data.withdrawn, commands.data.bound) = ([older.name], [newer.name])
+    commands.data.withdrawn = [older.name]
+    commands.data.bound = [newer.name]
     story.at(5, .masterOrdered(1, commands))
     #expect(
       story.commands[1]?.data.superseded == [older.name] && story.commands[3]?.data.bound == [newer.name]
@@ -91,7 +93,8 @@ import Testing
   }
 
   @Test mutating func `if the copies of a file differ, the most frequent one counts`() {
-    let (one, other) = (DataItem.file("a", sum: 1, by: .none), DataItem.file("a", sum: 2, by: .none))
+    let one = DataItem.file("a", sum: 1, by: .none)
+    let other = DataItem.file("a", sum: 2, by: .none)
     store(other, on: 1, at: 1)
     store(one, on: 2, at: 2)
     store(one, on: 3, at: 3)

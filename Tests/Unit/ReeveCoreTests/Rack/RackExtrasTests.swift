@@ -93,14 +93,17 @@ import Testing
     )
     launch([1], asking: request, batch: 10)
     var extras = UsedExtras()
-    (extras.wholeGPUs, extras.exclusiveCount, extras.groups) = (2, 1, ["web"])
+    extras.wholeGPUs = 2
+    extras.exclusiveCount = 1
+    extras.groups = ["web"]
     #expect(story.report.offer?.nodes.map(\.extras) == [extras])
     story.at(20, .nodeReported(1, 1, NodeReport(ends: [AttemptID(1).end(on: 1)])))
     #expect(story.report.offer?.nodes == [NodeOffer(node: 1, free: .cores(8))])
   }
 
   @Test mutating func `a fraction counts on the GPU that the agent has chosen`() {
-    let (half, whole) = (CustomResourceAmount(gpuMillis: 500), CustomResourceAmount("gpu", 1))
+    let half = CustomResourceAmount(gpuMillis: 500)
+    let whole = CustomResourceAmount("gpu", 1)
     launch([1, 2, 3, 4], asking: PlacementRequest(units: [half]), batch: 1)
     #expect(story.launched == [2: [1, 2], 1: [3, 4]])
     var report = NodeReport()

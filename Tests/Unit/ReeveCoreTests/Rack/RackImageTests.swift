@@ -38,7 +38,8 @@ import Testing
   ) {
     batch += 1
     var template = TaskTemplate.needing(.cores(1)).numbered(TemplateNumber(batch))
-    (template.template.container, template.template.placement.rule) = (container, rule)
+    template.template.container = container
+    template.template.placement.rule = rule
     story.at(
       2,
       .masterOrdered(1, .launch(UInt64(batch), .of(attempts, as: template.number, carrying: [template])))

@@ -200,10 +200,8 @@ extension RackSettings {
       paces.ended(on: 0, at: Now.ms(time).boot)
       paces.ended(on: 1, at: Now.ms(time).boot)
     }
-    let (one, two) = (
-      paces.wait(for: [0], atMost: .seconds(3), at: Now.ms(2_000).boot),
-      paces.wait(for: [0, 1], atMost: .seconds(3), at: Now.ms(2_000).boot)
-    )
+    let one = paces.wait(for: [0], atMost: .seconds(3), at: Now.ms(2_000).boot)
+    let two = paces.wait(for: [0, 1], atMost: .seconds(3), at: Now.ms(2_000).boot)
     #expect(one == .milliseconds(400) && two == .milliseconds(200))
     #expect(paces.wait(for: [0], atMost: .seconds(3), at: Now.ms(6_000).boot) == .milliseconds(200))
     #expect(paces.wait(for: [0], atMost: .zero, at: Now.ms(6_000).boot) == .zero)

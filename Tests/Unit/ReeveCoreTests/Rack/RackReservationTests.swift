@@ -18,9 +18,8 @@ import Testing
       )
       if i == 2 {
         story.at(2, .masterOrdered(1, .reservation(99, of: 2)))
-        (commands.reservationUses, commands.releases) = (
-          [ReservationUse(attempt: 2, reservation: 99)], [99]
-        )
+        commands.reservationUses = [ReservationUse(attempt: 2, reservation: 99)]
+        commands.releases = [99]
       }
       story.at(2, .masterOrdered(1, commands))
       let node = NodeNumber(UInt32(i))

@@ -106,7 +106,8 @@ struct RackWorld {
     pipes[i].isCut = true
     pipes[i].up.removeLast(Int.random(in: 0...pipes[i].up.count, using: &random))
     pipes[i].down.removeLast(Int.random(in: 0...pipes[i].down.count, using: &random))
-    let (session, agent) = (pipes[i].session, pipes[i].agent)
+    let session = pipes[i].session
+    let agent = pipes[i].agent
     if random.one(in: 2) { sendToRack([.nodeDisconnected(session, Self.number(agent))]) }
     if random.one(in: 2) { tell(agent, .rackDisconnected(session)) }
   }
@@ -165,7 +166,8 @@ struct RackWorld {
 
   private mutating func deliver(_ i: Int, slowly: Bool) {
     if slowly, random.one(in: 3) { return }
-    let (session, agent) = (pipes[i].session, pipes[i].agent)
+    let session = pipes[i].session
+    let agent = pipes[i].agent
     let ups = pipes[i].up.prefix(slowly ? Int.random(in: 0...3, using: &random) : .max)
     let downs = pipes[i].down.prefix(slowly ? Int.random(in: 0...3, using: &random) : .max)
     pipes[i].up.removeFirst(ups.count)

@@ -20,7 +20,8 @@ import Testing
   }
 
   @Test(.slow) func `the simulated faults lose and return enough attempts`() {
-    var (lost, returned) = (0, 0)
+    var lost = 0
+    var returned = 0
     for seed in 1...10 as ClosedRange<UInt64> {
       var world = RackWorld(seed: seed, nodes: 4, tasks: 200)
       world.run(faultsFor: 400, atMost: 3_000)

@@ -54,7 +54,8 @@ import Testing
     story.at(10_002)
     #expect(story.report.lost.map(\.name) == [AttemptID(1).named, AttemptID(2).named])
     var lost = NodeStatus.node(1, .lost, .cores(2), free: .zero, incarnation: 1)
-    (lost.trialReason, lost.silentSince) = ("timed out with 2 tasks", .ms(2))
+    lost.trialReason = "timed out with 2 tasks"
+    lost.silentSince = .ms(2)
     #expect(story.report.nodes == [lost])
     #expect(story.report.returned == [AttemptID(3).named])
     #expect(story.effects.contains { if case .refuse(1, 1, _) = $0 { true } else { false } })

@@ -71,7 +71,8 @@ import Testing
   }
 
   @Test func `the victims suffice, are all needed, and have the lowest priority of any sufficient set`() {
-    var (work, leastWork) = (0.0, 0.0)
+    var work = 0.0
+    var leastWork = 0.0
     for seed in 1...300 as ClosedRange<UInt64> {
       var chance = SeededRandom(seed)
       let all = (0..<7).map { index in

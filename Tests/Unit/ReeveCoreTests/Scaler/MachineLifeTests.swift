@@ -26,7 +26,8 @@ import Testing
     scaler.observation.nodes[0].attempts = work
     scaler.wait(600)
     #expect(scaler.effects == [])
-    (scaler.observation.nodes[0].attempts, scaler.observation.nodes[0].wasUsed) = ([], true)
+    scaler.observation.nodes[0].attempts = []
+    scaler.observation.nodes[0].wasUsed = true
     scaler.wait(600)
     #expect(scaler.effects == [])
   }

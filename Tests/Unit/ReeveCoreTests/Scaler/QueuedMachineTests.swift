@@ -18,7 +18,8 @@ import Testing
     scaler.listings["a"] = .success(
       zip(["x", "y"], states).map { id, state in
         var machine = ListedMachine(id: id, key: key, node: id)
-        (machine.state, machine.reason) = (state, state == .queued ? "Priority" : "FAILED")
+        machine.state = state
+        machine.reason = state == .queued ? "Priority" : "FAILED"
         return machine
       }
     )

@@ -20,7 +20,8 @@ struct ScalerStory {
 
   /// Replaces the scaler by that of a new leader, which only has the journal.
   mutating func takeOver() {
-    (core, effects) = (ScalerCore(), [])
+    core = ScalerCore()
+    effects = []
     turn([.leading(Term(2), journal)])
   }
 
@@ -32,7 +33,9 @@ struct ScalerStory {
 
   mutating func limit(machines: Int, machineTime: TimeSpan? = nil) {
     var limit = PoolLimit()
-    (limit.machines, limit.machineTime, limit.since) = (machines, machineTime, .ms(seconds * 1_000))
+    limit.machines = machines
+    limit.machineTime = machineTime
+    limit.since = .ms(seconds * 1_000)
     change(.limitSet(limit))
   }
 
@@ -101,7 +104,8 @@ struct ScalerStory {
 
   private mutating func turn(_ events: [ScalerEvent]) {
     let now = Now.ms(seconds * 1_000)
-    var (decided, replies) = ([ScalerEffect](), [ScalerEvent]())
+    var decided = [ScalerEffect]()
+    var replies = [ScalerEvent]()
     for event in events + [.observed(observation)] { core.handle(event, at: now, into: &decided) }
     core.decide(at: now, into: &decided)
     for effect in decided {
@@ -131,7 +135,8 @@ extension MachinePool {
   /// A pool of machines with four CPUs, which may be idle for a minute.
   static func named(_ name: String, max: Int = 10) -> MachinePool {
     var pool = MachinePool(name: name, provider: "/machines.sh", resources: .cores(4, memory: 16))
-    (pool.machinesMax, pool.idle) = (max, .seconds(60))
+    pool.machinesMax = max
+    pool.idle = .seconds(60)
     return pool
   }
 }

@@ -25,7 +25,8 @@ import Testing
         - {command: [x], driver: bubblewrap, image: ""}
       """
     )
-    let (a, b) = (ContainerMount(source: "/a", isReadOnly: true), ContainerMount(source: "/b"))
+    let a = ContainerMount(source: "/a", isReadOnly: true)
+    let b = ContainerMount(source: "/b")
     let c = ContainerMount(source: "/c", target: "/a")
     let expected: [ContainerSpec?] = [
       ContainerSpec(image: "python:3.13", driver: "docker", mounts: [a, b], network: .none),

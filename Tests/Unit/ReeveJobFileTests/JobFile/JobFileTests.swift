@@ -39,13 +39,17 @@ import Testing
       command: ["curl"],
       resources: Resources(cpuMillis: 1_000, memory: 512 << 20)
     )
-    (fetch.environment, fetch.priority) = (shared, 50)
-    (fetch.memoryLimit, fetch.timeLimit) = (512 << 20, .seconds(600))
+    fetch.environment = shared
+    fetch.priority = 50
+    fetch.memoryLimit = 512 << 20
+    fetch.timeLimit = .seconds(600)
     var tile = TaskTemplate(
       command: TextCommand.shell,
       resources: Resources(cpuMillis: 1_000, memory: 2 << 30, disk: 1 << 30)
     )
-    (tile.environment, tile.priority, tile.memoryLimit) = (shared, 50, 2 << 30)
+    tile.environment = shared
+    tile.priority = 50
+    tile.memoryLimit = 2 << 30
     var join = TaskTemplate(
       command: ["join.py"],
       resources: Resources(cpuMillis: 250, memory: 512 << 20)
@@ -53,8 +57,11 @@ import Testing
     join.environment = [
       .init(name: "A", value: "1"), .init(name: "MODE", value: "slow"), .init(name: "Z", value: "1.50"),
     ]
-    (join.priority, join.memoryLimit, join.grace) = (50, 512 << 20, .milliseconds(500))
-    (join.onNodeLoss, join.directory) = (.wait, "/data")
+    join.priority = 50
+    join.memoryLimit = 512 << 20
+    join.grace = .milliseconds(500)
+    join.onNodeLoss = .wait
+    join.directory = "/data"
     #expect(job.templates == [fetch, tile, join])
   }
 

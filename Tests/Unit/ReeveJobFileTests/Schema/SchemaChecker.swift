@@ -74,7 +74,8 @@ struct SchemaChecker {
 
   private func isInRange(_ word: String, _ value: Int, _ instance: Document, _ node: Int) -> Bool {
     guard instance.kind(node) == .number else { return true }
-    let (given, bound) = (number(instance, node), number(schema, value))
+    let given = number(instance, node)
+    let bound = number(schema, value)
     return word == "minimum" ? given >= bound : word == "maximum" ? given <= bound : given > bound
   }
 

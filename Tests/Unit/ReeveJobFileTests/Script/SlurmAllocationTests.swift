@@ -76,7 +76,8 @@ import Testing
   func `processes are divided among the nodes`(options: String, nodes: Int64, list: String, cpuMillis: Int64?)
     throws
   {
-    let (allocation, told) = (try allocation(options), try variables(options))
+    let allocation = try allocation(options)
+    let told = try variables(options)
     #expect(allocation.nodes == nodes && allocation.cpuMillis == cpuMillis)
     #expect(told["SLURM_TASKS_PER_NODE"] == list && told["SLURM_NNODES"] == "\(nodes)")
   }
@@ -144,7 +145,8 @@ import Testing
 
   @Test func `a resized script has the variables of a submission with its new request`() throws {
     var template = TaskTemplate(resources: Resources(cpuMillis: 2_500, memory: 4 << 30))
-    (template.nodes, template.memoryLimit) = (2, 4 << 30)
+    template.nodes = 2
+    template.memoryLimit = 4 << 30
     template.environment = try variables("-N 2 -n 3").map { .init(name: $0.key, value: $0.value) }
     func told(after change: ResourceChange) -> [String: String] {
       Dictionary(uniqueKeysWithValues: template.resized(by: change).environment.map { ($0.name, $0.value) })

@@ -5,7 +5,9 @@ import Testing
 @Suite("Words about failures") struct FailureWordsTests {
   private func task(_ reason: FailureReason, status: Int32, _ command: String...) -> TaskView {
     var view = TaskView(number: TaskNumber(1), name: "t", job: JobID("j"), state: reason.outcome)
-    (view.reason, view.status, view.attempts) = (reason, status, 1)
+    view.reason = reason
+    view.status = status
+    view.attempts = 1
     view.details = TaskView.Details(command: command, environment: [], after: [], end: nil)
     return view
   }

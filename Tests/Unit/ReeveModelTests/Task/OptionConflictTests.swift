@@ -28,7 +28,8 @@ import Testing
     "units": { $0.task.placement.units = [CustomResourceAmount(gpuMillis: 500)] },
     "isExclusive": { $0.task.placement.isExclusive = true },
     "antiAffinity": {
-      ($0.task.placement.antiAffinity, $0.task.placement.antiAffinityDomain) = ("web", .rack)
+      $0.task.placement.antiAffinity = "web"
+      $0.task.placement.antiAffinityDomain = .rack
     },
     "antiAffinityDomain": { $0.task.placement.antiAffinityDomain = .rack },
     "nodes": { $0.task.nodes = 2 },
@@ -37,7 +38,8 @@ import Testing
     "timeLimit": { $0.task.timeLimit = .seconds(60) },
     "deadline": { $0.task.deadline = .seconds(60) },
     "beginTime": {
-      ($0.task.beginTime, $0.cluster.submitted) = (WallTime(microseconds: 1 << 40), WallTime(microseconds: 1))
+      $0.task.beginTime = WallTime(microseconds: 1 << 40)
+      $0.cluster.submitted = WallTime(microseconds: 1)
     },
     "grace": { $0.task.grace = .seconds(600) },
     "priority": { $0.task.priority = 5 },
@@ -80,7 +82,9 @@ import Testing
   }
 
   @Test func `all pairs act together, except for the known ones`() {
-    var (conflicts, needs, usedRows) = (Set<String>(), Set<String>(), Set<Int>())
+    var conflicts = Set<String>()
+    var needs = Set<String>()
+    var usedRows = Set<Int>()
     for a in Self.options.keys {
       for b in Self.options.keys where a != b {
         let both = rows(min(a, b), max(a, b))

@@ -15,7 +15,8 @@ final class EtcdMember {
     let ports = Loopback.freePorts(2)
     port = ports[0]
     scheme = isSecured ? "https" : "http"
-    let (client, peer) = ("\(scheme)://127.0.0.1:\(port)", "http://127.0.0.1:\(ports[1])")
+    let client = "\(scheme)://127.0.0.1:\(port)"
+    let peer = "http://127.0.0.1:\(ports[1])"
     var arguments = [
       "--data-dir", directory + "/data", "--listen-client-urls", client, "--advertise-client-urls", client,
       "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster",

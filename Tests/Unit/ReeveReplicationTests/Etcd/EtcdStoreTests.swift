@@ -36,7 +36,8 @@ import Testing
   private func log(_ store: EtcdStore) -> EtcdLog { EtcdLog(store, cluster: 7) { _ in } }
 
   private static func all(_ log: EtcdLog, after position: UInt64 = 0) async throws -> [[UInt8]] {
-    var (found, last) = ([[UInt8]](), position)
+    var found = [[UInt8]]()
+    var last = position
     while try await log.read(
       after: last,
       {
@@ -58,7 +59,8 @@ import Testing
   }
 
   @Test func `only one master leads, and a former leader can't write any more`() async throws {
-    let (first, second) = (try await master(1), try await master(2))
+    let first = try await master(1)
+    let second = try await master(2)
     #expect(try await first.lead())
     #expect(try await !second.lead())
     // The leader asks again after a lost answer.
@@ -106,7 +108,8 @@ import Testing
   /// Checks the same laws as for files.
   @Test(arguments: 1...2 as ClosedRange<UInt64>)
   func `the etcd journal obeys the laws of journals`(seed: UInt64) async throws {
-    let (lease, log) = (try await master(1), log(store))
+    let lease = try await master(1)
+    let log = log(store)
     #expect(try await lease.lead())
     try await onThread {
       Result {

@@ -137,7 +137,8 @@ import Testing
     try files.append([payload(1)])
     let path = try files.segments()[0]
     try files.change(path) { bytes in
-      (bytes[8], bytes[9]) = (0x60, 0xEA)
+      bytes[8] = 0x60
+      bytes[9] = 0xEA
       let checksum = castagnoli(bytes[..<60])
       for index in 0..<4 { bytes[60 + index] = UInt8(truncatingIfNeeded: checksum >> UInt32(8 * index)) }
     }
@@ -148,7 +149,8 @@ import Testing
     try files.append([payload(1)])
     let path = try files.segments()[0]
     try files.change(path) { bytes in
-      (bytes[8], bytes[9]) = (4, 0)
+      bytes[8] = 4
+      bytes[9] = 0
       let checksum = castagnoli(bytes[..<60])
       for index in 0..<4 { bytes[60 + index] = UInt8(truncatingIfNeeded: checksum >> UInt32(8 * index)) }
     }

@@ -39,7 +39,8 @@ struct FullDiskTests {
   }
 
   /// Number of frames in a segment of 64 KiB, and the number that fills more than half of it.
-  private static let (full, half) = (274, 129)
+  private static let full = 274
+  private static let half = 129
 
   private func append(_ numbers: Range<Int>, to journal: FileJournal) throws {
     for number in numbers { #expect(try journal.append(payload(number, count: 200)) == UInt64(number) + 1) }

@@ -33,7 +33,9 @@ private final class Beat: Sendable {
   /// The record of a master on another machine.
   private func foreign(count: UInt64 = 1) -> MasterRecord {
     var record = MasterRecord(address: "10.0.0.9:7070")
-    (record.machine, record.host, record.count) = ("feedfacefeedface", "other", count)
+    record.machine = "feedfacefeedface"
+    record.host = "other"
+    record.count = count
     return record
   }
 

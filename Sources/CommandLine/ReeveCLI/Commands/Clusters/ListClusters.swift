@@ -23,7 +23,8 @@ struct ListClusters: Command {
       do {
         let login = try store.login(named: name)
         let token = UserToken(unverified: login.token)
-        (row.caller, row.addresses) = (token?.caller, login.addresses.map(\.description))
+        row.caller = token?.caller
+        row.addresses = login.addresses.map(\.description)
         row.expires =
           token.map { WallTime(microseconds: Int64(UInt32(clamping: $0.expires)) * 1_000_000) } ?? .none
       } catch {

@@ -38,7 +38,8 @@ struct TestDriver: Command {
   @concurrent func perform() async throws -> Int32 {
     let driver = try DriverUnderTest(command: try command(), image: image, limit: timeout ?? .seconds(120))
     defer { driver.removeFiles() }
-    var (passedCount, failed) = (0, 0)
+    var passedCount = 0
+    var failed = 0
     for rule in DriverRule.all where !(rule.needsImage && image.isEmpty) {
       do {
         try rule.check(driver)

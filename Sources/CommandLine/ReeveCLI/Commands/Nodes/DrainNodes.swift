@@ -67,7 +67,9 @@ struct DrainNodes: Command {
       )
     }
     let request = Reeve_Api_V1_DrainNodesRequest.with {
-      ($0.nodes, $0.racks, $0.all) = (selection.nodes.unpacked, selection.rack.unpacked, selection.all)
+      $0.nodes = selection.nodes.unpacked
+      $0.racks = selection.rack.unpacked
+      $0.all = selection.all
       $0.reason = reason ?? ""
       if let deadline { $0.deadline = Google_Protobuf_Duration(deadline) }
       if let at { $0.startTime = Google_Protobuf_Timestamp(at) }

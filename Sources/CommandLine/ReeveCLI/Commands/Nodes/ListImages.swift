@@ -29,7 +29,8 @@ struct ListImages: Command {
 
   @concurrent func perform() async throws -> Int32 {
     let (allNodes, images) = try await connection.with { (try await $0.nodes(), try await $0.images()) }
-    let (requestedNames, existingNames) = (Set(nodes.unpacked), Set(allNodes.map(\.name)))
+    let requestedNames = Set(nodes.unpacked)
+    let existingNames = Set(allNodes.map(\.name))
     if let unknownNode = nodes.unpacked.first(where: { !existingNames.contains($0) }) {
       throw Refusal(
         .notFound,

@@ -40,7 +40,9 @@ struct MoveNodes: Command {
 
   @concurrent func perform() async throws -> Int32 {
     let request = Reeve_Api_V1_MoveNodesRequest.with {
-      ($0.nodes, $0.rack, $0.asLabelled) = (nodes.unpacked, rack ?? "", asLabelled)
+      $0.nodes = nodes.unpacked
+      $0.rack = rack ?? ""
+      $0.asLabelled = asLabelled
     }
     let movedCount = try await connection.change {
       Int(try await $0.nodes.moveNodes(request, options: $0.options).movedCount)

@@ -41,7 +41,9 @@ struct ResumeNodes: Command {
       )
     }
     let request = Reeve_Api_V1_ResumeNodesRequest.with {
-      ($0.nodes, $0.racks, $0.all) = (selection.nodes.unpacked, selection.rack.unpacked, selection.all)
+      $0.nodes = selection.nodes.unpacked
+      $0.racks = selection.rack.unpacked
+      $0.all = selection.all
       $0.cancelWindows = cancelWindows
       if let at { $0.windowTime = Google_Protobuf_Timestamp(at) }
     }

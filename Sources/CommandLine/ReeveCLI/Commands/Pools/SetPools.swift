@@ -100,7 +100,8 @@ struct SetPools: Command {
     try PoolCommand.set(pools).validate()
     let request = Reeve_Api_V1_SetPoolsRequest.with {
       $0.pools = pools.map { Reeve_Api_V1_PoolSpec($0) }
-      ($0.checkPrevious, $0.previous) = (file == nil, existing.map(\.spec).filter { $0.name == pool })
+      $0.checkPrevious = file == nil
+      $0.previous = existing.map(\.spec).filter { $0.name == pool }
     }
     do { try await client.change { try await $0.cluster.setPools(request, options: $0.options) } } catch var
       refusal as Refusal
@@ -134,12 +135,12 @@ struct SetPools: Command {
   private static func noteOldMachines(of pool: MachinePool, among existing: [Reeve_Api_V1_Pool]) throws {
     guard let existingPool = existing.first(where: { $0.spec.name == pool.name }) else { return }
     var comparablePool = try MachinePool(existingPool.spec, field: "pools")
-    (comparablePool.machinesMax, comparablePool.idle, comparablePool.hourlyPrice) = (
-      pool.machinesMax, pool.idle, pool.hourlyPrice
-    )
-    (comparablePool.finishWithin, comparablePool.joinWithin, comparablePool.keepOutputs) = (
-      pool.finishWithin, pool.joinWithin, pool.keepOutputs
-    )
+    comparablePool.machinesMax = pool.machinesMax
+    comparablePool.idle = pool.idle
+    comparablePool.hourlyPrice = pool.hourlyPrice
+    comparablePool.finishWithin = pool.finishWithin
+    comparablePool.joinWithin = pool.joinWithin
+    comparablePool.keepOutputs = pool.keepOutputs
     let count = Int(existingPool.orderedCount) + existingPool.starting + existingPool.running
     guard comparablePool != pool, count > 0 else { return }
     StandardError.notice(

@@ -29,7 +29,10 @@ struct MoveRack: Command {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let request = Reeve_Api_V1_MoveRackRequest.with { ($0.rack, $0.address) = (rack, address) }
+    let request = Reeve_Api_V1_MoveRackRequest.with {
+      $0.rack = rack
+      $0.address = address
+    }
     let hasMoved = try await connection.change { try await $0.nodes.moveRack(request, options: $0.options) }
       .moved
     output.report(

@@ -102,7 +102,9 @@ struct SetSchedule: Command {
     // The message would lose some of the settings that a schedule rejects.
     try JobSchedule(name: schedule, cron: CronLine(cron), zone: "", job: job).validateJob()
     var request = Reeve_Api_V1_SetScheduleRequest()
-    (request.name, request.cron, request.timeZone) = (schedule, cron, zone ?? "")
+    request.name = schedule
+    request.cron = cron
+    request.timeZone = zone ?? ""
     request.job.spec = try Reeve_Api_V1_GetJobSpecResponse([job], forOwner: true).spec
     request.job.spec.role = job.role
     if let overlap { request.overlap = overlap == .skip ? .skip : overlap == .queue ? .queue : .replace }

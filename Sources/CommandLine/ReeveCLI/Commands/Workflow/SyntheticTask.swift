@@ -78,7 +78,9 @@ private struct Work {
     var dependsOnInputs: Bool
 
     init(path: String, size: Int, dependsOnInputs: Bool) {
-      (self.path, self.size, self.dependsOnInputs) = (path, size, dependsOnInputs)
+      self.path = path
+      self.size = size
+      self.dependsOnInputs = dependsOnInputs
     }
 
     init?(parsing text: String) {

@@ -50,11 +50,15 @@ enum AnalysisMethods {
       }
       if explanation.code == .running || explanation.code == .ended {
         // The task has started since the first query.
-        (explanation.code, explanation.sentence) = (.starting, "The job's tasks are starting.")
+        explanation.code = .starting
+        explanation.sentence = "The job's tasks are starting."
       }
-      (explanation.racks, explanation.task.inputs, explanation.task.outputs) = ([], [], [])
+      explanation.racks = []
+      explanation.task.inputs = []
+      explanation.task.outputs = []
       var message = Reeve_Api_V1_WaitingJob()
-      (message.job, message.stuck) = (Reeve_Api_V1_Job(waiting.job), waiting.isStuck)
+      message.job = Reeve_Api_V1_Job(waiting.job)
+      message.stuck = waiting.isStuck
       message.explanation = Reeve_Api_V1_Explanation(explanation)
       response.jobs.append(message)
     }

@@ -27,13 +27,16 @@ extension JobAnalysis {
     var nodes: Set<String> = []
 
     mutating func add(_ tasks: Int, on nodes: some Sequence<String>, first: TaskNumber) {
-      (self.first, count) = (min(self.first, first), count + tasks)
+      self.first = min(self.first, first)
+      count = count + tasks
       self.nodes.formUnion(nodes)
     }
   }
 
   func failures() async throws -> Reeve_Api_V1_JobFailures {
-    var (groups, total, isReadable) = ([Cause: Group](), 0, isReadable)
+    var groups = [Cause: Group]()
+    var total = 0
+    var isReadable = isReadable
     let steps = try await forEachTask(in: [.failed]) { view, step in
       var cause = Cause(step: step, reason: view.reason, status: view.status, line: [])
       if isReadable, view.attempts > 0, !Self.limitReasons.contains(view.reason) {
@@ -58,21 +61,25 @@ extension JobAnalysis {
       // A user may have retried the task meanwhile.
       guard let example = views.first, example.state == .failed else { continue }
       var message = Reeve_Api_V1_FailureGroup()
-      (message.step, message.taskCount) = (steps[cause.step], Int32(clamping: group.count))
-      (message.lastLine, message.mixed) = (
-        Self.lastLine(example.details?.end), cause.line == nil && group.count > 1
-      )
+      message.step = steps[cause.step]
+      message.taskCount = Int32(clamping: group.count)
+      message.lastLine = Self.lastLine(example.details?.end)
+      message.mixed = cause.line == nil && group.count > 1
       message.nodeCount = Int32(group.nodes.subtracting([""]).count)
       message.example = Reeve_Api_V1_Task(example)
       let details = message.example.details
       message.example.details = .with {
-        ($0.redacted, $0.message, $0.failureHint) = (details.redacted, details.message, details.failureHint)
-        ($0.stdoutTail, $0.stderrTail) = (details.stdoutTail, details.stderrTail)
+        $0.redacted = details.redacted
+        $0.message = details.message
+        $0.failureHint = details.failureHint
+        $0.stdoutTail = details.stdoutTail
+        $0.stderrTail = details.stderrTail
         if details.hasTimeLimit { $0.timeLimit = details.timeLimit }
       }
       if group.count > 1, let index = example.index, example.name == "\(message.step).\(index)" {
         // One command retries all failed tasks of the array.
-        let (task, array) = (example.fullName, "\(example.job)/\(message.step)")
+        let task = example.fullName
+        let array = "\(example.job)/\(message.step)"
         message.example.details.failureHint = details.failureHint.replacing(
           "retry \(task.shellWord)",
           with: "retry \(array.shellWord)"
@@ -96,7 +103,8 @@ extension JobAnalysis {
 
   /// Lines that name a file would otherwise give each task its own group, and hide other causes.
   private static func mergingRareLines(_ groups: [Cause: Group]) -> [Cause: Group] {
-    var (merged, lineCounts) = ([Cause: Group](), [Cause: Int]())
+    var merged = [Cause: Group]()
+    var lineCounts = [Cause: Int]()
     for (cause, group) in bySize(groups) {
       var mixed = cause
       mixed.line = nil

@@ -19,6 +19,20 @@ extension JobAnalysis {
     var bars: [Reeve_Api_V1_TimelineBar] = []
     /// By the raw value of the public task state.
     var series = [Series](repeating: Series(), count: Reeve_Api_V1_TaskState.allCases.count)
+
+    func row(named name: String, withBars: Bool) -> Reeve_Api_V1_TimelineRow {
+      func means(_ state: Reeve_Api_V1_TaskState) -> [Double] { series[state.rawValue].means }
+      var row = Reeve_Api_V1_TimelineRow()
+      row.name = name
+      row.taskCount = taskCount
+      row.bars = withBars ? bars : []
+      row.waiting = means(.pending)
+      row.running = means(.running)
+      row.completed = means(.completed)
+      row.failed = means(.failed)
+      row.cancelled = means(.cancelled)
+      return row
+    }
   }
 
   /// The mean number of intervals in each bin, as a difference array. An interval takes constant time.
@@ -34,7 +48,8 @@ extension JobAnalysis {
     }
 
     private mutating func step(at position: Double, by sign: Double) {
-      let (bin, fraction) = (Int(position), position - position.rounded(.down))
+      let bin = Int(position)
+      let fraction = position - position.rounded(.down)
       differences[bin] += sign * (1 - fraction)
       differences[bin + 1] += sign * fraction
     }
@@ -60,14 +75,15 @@ extension JobAnalysis {
         / 1e6
     }
     let scale = Double(binCount) / seconds(.none)
-    let (isByStep, hasBars) = (
-      request.rows != .node && request.rows != .rack, job.counts.total <= Self.barsMax
-    )
-    var (places, lanes) = (RowNames(), [Lane](repeating: Lane(), count: RowNames.countMax + 1))
+    let isByStep = request.rows != .node && request.rows != .rack
+    let hasBars = job.counts.total <= Self.barsMax
+    var places = RowNames()
+    var lanes = [Lane](repeating: Lane(), count: RowNames.countMax + 1)
     let states: [TaskState] = isByStep ? TaskState.allCases : [.succeeded, .running, .failed, .cancelled]
     var barCount = 0
     func add(_ view: TaskView, to row: Int) {
-      let (state, end) = (Reeve_Api_V1_TaskState(view.state), seconds(view.ended))
+      let state = Reeve_Api_V1_TaskState(view.state)
+      let end = seconds(view.ended)
       let start = min(seconds(view.started), end)
       let created = min(seconds(view.submitted), start)
       lanes[row].taskCount += 1
@@ -80,8 +96,11 @@ extension JobAnalysis {
       barCount += 1
       guard hasBars, barCount <= Self.memberBarsMax else { return }
       var bar = Reeve_Api_V1_TimelineBar()
-      (bar.taskID, bar.state) = (view.name, state)
-      (bar.createSeconds, bar.startSeconds, bar.endSeconds) = (created, start, end)
+      bar.taskID = view.name
+      bar.state = state
+      bar.createSeconds = created
+      bar.startSeconds = start
+      bar.endSeconds = end
       lanes[row].bars.append(bar)
     }
     let steps = try await forEachTask(in: states, withNames: hasBars, withMembers: !isByStep) { view, step in
@@ -96,18 +115,12 @@ extension JobAnalysis {
       for row in rows { add(view, to: row) }
     }
     var rows = zip(isByStep ? steps : places.names, lanes).map { name, lane in
-      func means(_ state: Reeve_Api_V1_TaskState) -> [Double] { lane.series[state.rawValue].means }
-      var row = Reeve_Api_V1_TimelineRow()
-      (row.name, row.taskCount, row.bars) = (
-        name, lane.taskCount, barCount <= Self.memberBarsMax ? lane.bars : []
-      )
-      (row.waiting, row.running, row.completed) = (means(.pending), means(.running), means(.completed))
-      (row.failed, row.cancelled) = (means(.failed), means(.cancelled))
-      return row
+      lane.row(named: name, withBars: barCount <= Self.memberBarsMax)
     }
     if !isByStep { rows[..<min(rows.count, RowNames.countMax)].sort { byName($0.name, $1.name) } }
     var response = Reeve_Api_V1_JobTimeline()
-    (response.startTime, response.rows) = (Google_Protobuf_Timestamp(job.submitted), rows)
+    response.startTime = Google_Protobuf_Timestamp(job.submitted)
+    response.rows = rows
     response.duration = Google_Protobuf_Duration(TimeSpan(microseconds: length))
     return response
   }

@@ -39,16 +39,18 @@ extension JobAnalysis {
     var response = Reeve_Api_V1_JobUsage()
     response.total = Reeve_Api_V1_UsageSum(job.usage)
     for (name, step) in zip(steps, samples) where !step.memoryPeaks.isEmpty {
-      let (times, peaks, count) = (
-        step.runMicroseconds.sorted(), step.memoryPeaks.sorted(), step.memoryPeaks.count
-      )
+      let times = step.runMicroseconds.sorted()
+      let peaks = step.memoryPeaks.sorted()
+      let count = step.memoryPeaks.count
       var message = Reeve_Api_V1_StepUsage()
-      (message.step, message.taskCount) = (name, Int32(clamping: count))
+      message.step = name
+      message.taskCount = Int32(clamping: count)
       message.requested = Reeve_Api_V1_Resources(step.requested)
       message.requestedGpus = Double(step.gpuMillis) / 1_000
       message.requestedCustomResources = step.others
       message.usedCpus = step.cpuMicroseconds / max(1, times.reduce(0.0) { $0 + Double($1) })
-      (message.highMemoryBytes, message.maxMemoryBytes) = (peaks[count * 95 / 100], peaks[count - 1])
+      message.highMemoryBytes = peaks[count * 95 / 100]
+      message.maxMemoryBytes = peaks[count - 1]
       message.medianDuration = Google_Protobuf_Duration(TimeSpan(microseconds: times[count / 2]))
       message.maxDuration = Google_Protobuf_Duration(TimeSpan(microseconds: times[count - 1]))
       if step.gpus.measuredTime > 0 {

@@ -37,11 +37,13 @@ struct JobAnalysis: Sendable {
   {
     let pass = states.reduce(0) { $0 + job.counts[$1] } > Self.smallJobMax ? await Self.largeJobs.pass() : nil
     defer { pass?.release() }
-    var (steps, batch) = (RowNames(), Batch(needsMembers: withMembers))
+    var steps = RowNames()
+    var batch = Batch(needsMembers: withMembers)
     var filter = PartFilter()
     filter.skipsCompleted = !states.contains(.succeeded)
     try await call.forEachPart(of: job, filter) { part in
-      var (entry, step) = (-1, 0)
+      var entry = -1
+      var step = 0
       var view = TaskView(number: part.firstTask, name: "", job: job.id, state: .blocked)
       view.user = job.user
       view.submitted = part.submitted
@@ -57,8 +59,10 @@ struct JobAnalysis: Sendable {
           view.placement = part.spec.templates[template].placement
           view.nodes = part.spec.templates[template].nodes
         }
-        (view.number, view.state) = (TaskNumber(part.firstTask.rawValue + UInt64(i)), part.states[i])
-        (view.reason, view.ended) = (unstarted?.reason ?? .none, unstarted?.at ?? .none)
+        view.number = TaskNumber(part.firstTask.rawValue + UInt64(i))
+        view.state = part.states[i]
+        view.reason = unstarted?.reason ?? .none
+        view.ended = unstarted?.at ?? .none
         if withNames { view.name = part.spec.taskName(at: i, part.layout) }
         if view.state == .running || view.needsOutcome && part.resized[i] != nil {
           batch.inCore.append(batch.views.count)
@@ -92,7 +96,8 @@ struct JobAnalysis: Sendable {
     try call.runtime.history.fill(&batch.views)
     for i in batch.views.indices { body(batch.views[i], batch.steps[i]) }
     batch.views.removeAll(keepingCapacity: true)
-    (batch.steps, batch.inCore) = ([], [])
+    batch.steps = []
+    batch.inCore = []
     try Task.checkCancellation()
     await Task.yield()
   }
@@ -143,7 +148,8 @@ struct RowNames {
     // Tasks without a chosen ID start with their position.
     let isUnnamed = stem.prefix { $0 != UInt8(ascii: "-") }.allSatisfy(\.isDecimalDigit)
     let step = isUnnamed ? "tasks" : isArray ? name : String(decoding: stem, as: UTF8.self)
-    let (knownCount, index) = (names.count, index(of: step))
+    let knownCount = names.count
+    let index = index(of: step)
     if index < Self.countMax { names[index] = index == knownCount && !isUnnamed ? name : step }
     return index
   }

@@ -10,7 +10,8 @@ extension ClusterMethods {
   static let access: [PublicMethod] = [
     .unary(Method.GetCaller.descriptor, .view) { (_: Reeve_Api_V1_GetCallerRequest, call) in
       Reeve_Api_V1_Caller.with {
-        ($0.user, $0.accessLevel) = (call.caller.user, Reeve_Api_V1_AccessLevel(call.caller.access))
+        $0.user = call.caller.user
+        $0.accessLevel = Reeve_Api_V1_AccessLevel(call.caller.access)
       }
     },
     .unary(Method.CreateToken.descriptor, .manageAccess) { try await createToken($0, $1) },
@@ -39,9 +40,9 @@ extension ClusterMethods {
       // Browsers accept a certificate only for its name.
       if web.usesHTTPS, let name = web.names.first { address.host = name }
       var link = Reeve_Api_V1_LoginLink()
-      (link.address, link.https, link.code) = (
-        address.description, web.usesHTTPS, sessions.makeLink(for: token)
-      )
+      link.address = address.description
+      link.https = web.usesHTTPS
+      link.code = sessions.makeLink(for: token)
       return link
     }
   }
@@ -56,7 +57,11 @@ extension ClusterMethods {
         ? try TimeSpan(request.lifetime, field: "lifetime") : defaultTokenLifetime,
       field: "lifetime"
     )
-    return .with { ($0.token, $0.secret, $0.login) = (Reeve_Api_V1_Token(record), login.token, login.text) }
+    return .with {
+      $0.token = Reeve_Api_V1_Token(record)
+      $0.secret = login.token
+      $0.login = login.text
+    }
   }
 
   private static func createInvitation(_ request: Reeve_Api_V1_CreateInvitationRequest, _ call: UserCall)
@@ -69,7 +74,10 @@ extension ClusterMethods {
         ? try TimeSpan(request.lifetime, field: "lifetime") : defaultInvitationLifetime,
       field: "lifetime"
     )
-    return .with { ($0.token, $0.invitation) = (Reeve_Api_V1_Token(record), invitation.text) }
+    return .with {
+      $0.token = Reeve_Api_V1_Token(record)
+      $0.invitation = invitation.text
+    }
   }
 
   private static func listTokens(_ request: Reeve_Api_V1_ListTokensRequest, _ call: UserCall) async throws
@@ -77,7 +85,10 @@ extension ClusterMethods {
   {
     let pager = try NamePager("tokens", size: request.pageSize, token: request.pageToken, for: call)
     let page = pager.page(of: try await call.tokens()) { String($0.id) }
-    return .with { ($0.tokens, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_Token($0) }, page.next) }
+    return .with {
+      $0.tokens = page.items.map { Reeve_Api_V1_Token($0) }
+      $0.nextPageToken = page.next
+    }
   }
 
   private static func revokeToken(_ request: Reeve_Api_V1_RevokeTokenRequest, _ call: UserCall) async throws
@@ -110,8 +121,12 @@ extension Reeve_Api_V1_Token {
     if record.expires != .none { expireTime = Google_Protobuf_Timestamp(record.expires) }
     switch record.purpose {
     case .user(let caller):
-      (kind, user, accessLevel) = (.user, caller.user, Reeve_Api_V1_AccessLevel(caller.access))
-    case .invitation(let usesLeft): (kind, remainingUses) = (.invitation, Int64(usesLeft))
+      kind = .user
+      user = caller.user
+      accessLevel = Reeve_Api_V1_AccessLevel(caller.access)
+    case .invitation(let usesLeft):
+      kind = .invitation
+      remainingUses = Int64(usesLeft)
     // The core neither lists nor revokes the records of nodes and secrets as tokens.
     case .node, .secret, .tokenHistory: break
     }

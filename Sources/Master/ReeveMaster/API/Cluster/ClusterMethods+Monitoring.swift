@@ -58,8 +58,12 @@ extension Reeve_Api_V1_WatchTopicsResponse {
     var field = ""
     switch subject {
     case .cluster: break
-    case .job(let id): (topic, field) = (id.text, "job_ids")
-    case .task(let selector): (topic, field) = (selector.description, "tasks")
+    case .job(let id):
+      topic = id.text
+      field = "job_ids"
+    case .task(let selector):
+      topic = selector.description
+      field = "tasks"
     }
     switch content {
     case .cluster(var view):
@@ -69,9 +73,10 @@ extension Reeve_Api_V1_WatchTopicsResponse {
     case .task(let view): task = Reeve_Api_V1_Task(view)
     case .problem(let refusal):
       error = .with {
-        ($0.code, $0.field, $0.message, $0.hint) = (
-          refusal.code.rawValue, field, refusal.message, refusal.hint
-        )
+        $0.code = refusal.code.rawValue
+        $0.field = field
+        $0.message = refusal.message
+        $0.hint = refusal.hint
       }
     }
   }

@@ -26,7 +26,10 @@ extension ClusterMethods {
   {
     let pager = try NamePager("roles", size: request.pageSize, token: request.pageToken, for: call)
     let page = pager.page(of: try await roles(call), name: \.role.name)
-    return .with { ($0.roles, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_Role($0) }, page.next) }
+    return .with {
+      $0.roles = page.items.map { Reeve_Api_V1_Role($0) }
+      $0.nextPageToken = page.next
+    }
   }
 
   private static func updateRole(_ request: Reeve_Api_V1_UpdateRoleRequest, _ call: UserCall) async throws
@@ -70,7 +73,10 @@ extension ClusterMethods {
     let pager = try NamePager("users", size: request.pageSize, token: request.pageToken, for: call)
     let users = try await call.fetch(.users) { if case .users(let users) = $0 { users } else { nil } }
     let page = pager.page(of: users, name: \.name)
-    return .with { ($0.users, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_User($0) }, page.next) }
+    return .with {
+      $0.users = page.items.map { Reeve_Api_V1_User($0) }
+      $0.nextPageToken = page.next
+    }
   }
 
   private static func getUser(_ request: Reeve_Api_V1_GetUserRequest, _ call: UserCall) async throws
@@ -102,14 +108,16 @@ extension ClusterMethods {
     }
     let page = pager.page(of: frameworkViews, name: \.info.id.text)
     return .with {
-      ($0.frameworks, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_Framework($0) }, page.next)
+      $0.frameworks = page.items.map { Reeve_Api_V1_Framework($0) }
+      $0.nextPageToken = page.next
     }
   }
 
   private static func removeFramework(_ request: Reeve_Api_V1_RemoveFrameworkRequest, _ call: UserCall)
     async throws -> Reeve_Api_V1_RemoveFrameworkResponse
   {
-    let (id, field) = (JobID(request.frameworkID), "framework_id")
+    let id = JobID(request.frameworkID)
+    let field = "framework_id"
     try id.validateReference(field: field)
     let cancelled = try await call.perform(.removeFramework(id), fields: ["framework": field, "job": field])
     return .with { $0.cancelledTaskCount = Int64(cancelled) }
@@ -122,7 +130,8 @@ extension ClusterMethods {
     let offers = try await call.fetch(.offers) { if case .offers(let offers) = $0 { offers } else { nil } }
     let page = pager.page(of: offers) { String($0.id.rawValue) }
     return .with {
-      ($0.offers, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_OpenOffer($0) }, page.next)
+      $0.offers = page.items.map { Reeve_Api_V1_OpenOffer($0) }
+      $0.nextPageToken = page.next
     }
   }
 }

@@ -32,7 +32,9 @@ extension ClusterMethods {
     response.endTime.seconds = min(Int64(report.days.upperBound) * 86_400, 253_402_300_799)
     for (group, sum) in report.rows {
       var row = Reeve_Api_V1_GroupUsage()
-      (row.user, row.role, row.sum) = (group.user, group.role, Reeve_Api_V1_UsageSum(sum))
+      row.user = group.user
+      row.role = group.role
+      row.sum = Reeve_Api_V1_UsageSum(sum)
       if !group.labelName.isEmpty { row.label = "\(group.labelName)=\(group.labelValue)" }
       response.rows.append(row)
     }
@@ -47,7 +49,8 @@ extension Reeve_Api_V1_UsageSum {
     runSeconds = max(0, sum.seconds)
     requestedCpuSeconds = max(0, sum.requested.cpu)
     usedCpuSeconds = max(0, sum.usedCPU)
-    (usedGpuSeconds, idleGpuSeconds) = (max(0, sum.usedGPU), max(0, sum.idleGPU))
+    usedGpuSeconds = max(0, sum.usedGPU)
+    idleGpuSeconds = max(0, sum.idleGPU)
     wastedCpuSeconds = max(0, sum.wasted.cpu)
     requestedMemoryByteSeconds = max(0, sum.requested.memory)
     usedMemoryByteSeconds = max(0, sum.usedMemory)

@@ -103,7 +103,10 @@ enum ClusterMethods {
       )
     }
     let backup = try await call.runtime.upgrade.confirm(version, for: call)
-    return .with { ($0.clusterVersion, $0.backupPath) = (version.seriesName, backup) }
+    return .with {
+      $0.clusterVersion = version.seriesName
+      $0.backupPath = backup
+    }
   }
 
   private static func promoteMaster(_ request: Reeve_Api_V1_PromoteMasterRequest, _ call: UserCall)

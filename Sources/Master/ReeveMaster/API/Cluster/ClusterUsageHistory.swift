@@ -56,7 +56,8 @@ package final class ClusterUsageHistory: Sendable {
   package func restore(_ stored: [Reeve_Api_V1_UsageSample], at now: WallTime) {
     let end = now.microseconds / 1_000_000 / Self.intervalSeconds * Self.intervalSeconds
     let byTime = Dictionary(stored.map { ($0.sampleTime.seconds, $0) }) { first, _ in first }
-    var (samples, last) = ([Reeve_Api_V1_UsageSample](), Reeve_Api_V1_UsageSample?.none)
+    var samples = [Reeve_Api_V1_UsageSample]()
+    var last = Reeve_Api_V1_UsageSample?.none
     for seconds in stride(from: end - Self.keptSeconds, through: end, by: Int(Self.intervalSeconds))
       .dropFirst()
     {
@@ -77,9 +78,8 @@ package final class ClusterUsageHistory: Sendable {
       sample.total = Reeve_Api_V1_Resources(overview.occupancy.total.standard)
       sample.used = Reeve_Api_V1_Resources(overview.occupancy.reserved.standard)
       if let gpus = Reeve_Api_V1_Occupancy(overview.occupancy).gpus { sample.gpus = gpus }
-      (sample.pendingCount, sample.runningCount) = (
-        Int64(overview.tasks.pending), Int64(overview.tasks.running)
-      )
+      sample.pendingCount = Int64(overview.tasks.pending)
+      sample.runningCount = Int64(overview.tasks.running)
       sample.endedCount = Int64(overview.tally.ended.total - state.tally.ended.total)
       sample.failedCount = Int64(overview.tally.ended.failed - state.tally.ended.failed)
       state.samples.removeAll { $0.sampleTime.seconds <= seconds - Self.keptSeconds }
@@ -100,7 +100,9 @@ extension Reeve_Api_V1_UsageSample {
   /// The same load at another time, without ended tasks.
   fileprivate func repeated(at seconds: Int64) -> Self {
     var sample = self
-    (sample.sampleTime.seconds, sample.endedCount, sample.failedCount) = (seconds, 0, 0)
+    sample.sampleTime.seconds = seconds
+    sample.endedCount = 0
+    sample.failedCount = 0
     return sample
   }
 }

@@ -26,7 +26,8 @@ extension UserChange {
     try TaskName.validate(request.user, of: "user", field: "user")
     self.init(name: request.user)
     do throws(Refusal) { limits = try UserLimits(request.limits) } catch { throw error.below("limits") }
-    (isDisabled, resets) = (request.hasDisabled ? request.disabled : nil, request.resetLimits)
+    isDisabled = request.hasDisabled ? request.disabled : nil
+    resets = request.resetLimits
     guard self != UserChange(name: name) else {
       throw Refusal(
         .invalid,
@@ -74,7 +75,8 @@ extension UserLimits {
       defaultMicros = try micros(message.defaultTimeLimit, "default_time_limit")
     }
     if message.hasDefaultMemoryBytes {
-      let (bytes, range) = (message.defaultMemoryBytes, Limits.leastMemory...Limits.bytes)
+      let bytes = message.defaultMemoryBytes
+      let range = Limits.leastMemory...Limits.bytes
       defaultMemory =
         bytes == -1 ? Int64.max : try Refusal.check(bytes, in: range, field: "default_memory_bytes")
     }

@@ -7,14 +7,17 @@ extension Reeve_Api_V1_Node {
   package init(_ node: NodeView) {
     self.init()
     let status = node.status
-    (name, rack, plannedFor) = (status.name, node.rack, node.plannedFor)
+    name = status.name
+    rack = node.rack
+    plannedFor = node.plannedFor
     address = (try? NodeAddress(parsing: status.address))?.direct.description ?? ""
     state = Reeve_Api_V1_NodeState(node)
     problem = status.health.isHealthy || status.state == .lost ? status.trialReason : status.health.problem
     if state == .up, let bar = node.bars.first {
       problem = "refuses \(node.bars.map(\.user).joined(separator: ", ")): \(bar.reason)"
     }
-    (version, outdated) = (status.version, ReleaseVersion.current.isNewer(than: status.version))
+    version = status.version
+    outdated = ReleaseVersion.current.isNewer(than: status.version)
     drained = node.drain != nil
     if let end = node.drain?.endsAt { drainDeadlineTime = Google_Protobuf_Timestamp(end) }
     if status.silentSince > .none {
@@ -32,7 +35,8 @@ extension Reeve_Api_V1_Node {
       }
     }
     runningTaskCount = Int32(clamping: status.running)
-    (total, free) = (Reeve_Api_V1_Resources(status.total), Reeve_Api_V1_Resources(status.free))
+    total = Reeve_Api_V1_Resources(status.total)
+    free = Reeve_Api_V1_Resources(status.free)
     attributes = status.attributes.joinedByName.byName
     if let nodeUsage = status.usage { usage = Reeve_Api_V1_NodeUsage(nodeUsage) }
     data = Reeve_Api_V1_NodeDataStats(status.data)
@@ -47,7 +51,9 @@ extension Reeve_Api_V1_Node {
 extension Reeve_Api_V1_DrainRecord {
   fileprivate init(_ record: DrainRecord) {
     self.init()
-    (reason, author, createTime) = (record.reason, record.author, Google_Protobuf_Timestamp(record.time))
+    reason = record.reason
+    author = record.author
+    createTime = Google_Protobuf_Timestamp(record.time)
   }
 }
 
@@ -69,33 +75,42 @@ extension Reeve_Api_V1_NodeUsage {
   fileprivate init(_ nodeUsage: NodeUse) {
     self.init()
     cpus = Double(nodeUsage.cpuMillis) / 1_000
-    (memoryBytes, diskAvailableBytes) = (nodeUsage.memory, nodeUsage.diskFree)
+    memoryBytes = nodeUsage.memory
+    diskAvailableBytes = nodeUsage.diskFree
     load = Double(nodeUsage.load) / 1_000
     cpuPressure = Double(nodeUsage.pressure.cpu) / 1_000
     memoryPressure = Double(nodeUsage.pressure.memory) / 1_000
     ioPressure = Double(nodeUsage.pressure.io) / 1_000
-    (receiveByteRate, sendByteRate) = (nodeUsage.received, nodeUsage.sent)
+    receiveByteRate = nodeUsage.received
+    sendByteRate = nodeUsage.sent
   }
 }
 
 extension Reeve_Api_V1_NodeDataStats {
   fileprivate init(_ data: DataFigures) {
     self.init()
-    (fileCount, storedBytes, cachedBytes) = (data.files, data.bytes, data.cachedBytes)
-    (localBytes, fetchedBytes, servedBytes) = (data.localBytes, data.fetchedBytes, data.servedBytes)
+    fileCount = data.files
+    storedBytes = data.bytes
+    cachedBytes = data.cachedBytes
+    localBytes = data.localBytes
+    fetchedBytes = data.fetchedBytes
+    servedBytes = data.servedBytes
   }
 }
 
 extension Reeve_Api_V1_Rack {
   package init(_ rack: RackView) {
     self.init()
-    (name, address, generation) = (rack.name, rack.address, rack.generation.description)
+    name = rack.name
+    address = rack.address
+    generation = rack.generation.description
     switch rack.state {
     case .connected: state = .connected
     case .recovering: state = .recovering
     case .away: state = .away
     }
-    (version, outdated) = (rack.version, ReleaseVersion.current.isNewer(than: rack.version))
+    version = rack.version
+    outdated = ReleaseVersion.current.isNewer(than: rack.version)
     nodeCount = Int32(clamping: rack.nodes)
     assignedTaskCount = Int64(rack.assigned)
     total = Reeve_Api_V1_Resources(rack.occupancy.total.standard)
@@ -107,19 +122,20 @@ extension Reeve_Api_V1_Rack {
 extension Reeve_Api_V1_Node {
   init(loadsOf view: NodeView) {
     self.init(view)
-    (attributes, address) = ([:], "")
+    attributes = [:]
+    address = ""
     clearUsage()
     clearData()
     let fullest = occupancy.fullest
     let requested = view.loads.reduce(0.0) { $0 + $1.requested.amount(of: fullest.name) }
     loads = view.loads.map { load in
       var message = Reeve_Api_V1_NodeLoad()
-      (message.frameworkID, message.user) = (load.framework.text, load.user)
+      message.frameworkID = load.framework.text
+      message.user = load.user
       message.taskCount = Int32(clamping: load.tasks)
       message.repeatedTaskCount = Int32(clamping: load.repeatedTasks)
-      (message.cpus, message.customResources) = (
-        load.requested.amount(of: "cpus"), load.requested.customUnits
-      )
+      message.cpus = load.requested.amount(of: "cpus")
+      message.customResources = load.requested.customUnits
       // An exclusive task also holds resources that it hasn't requested.
       let weight =
         requested > 0 ? load.requested.amount(of: fullest.name) / requested : 1 / Double(view.loads.count)

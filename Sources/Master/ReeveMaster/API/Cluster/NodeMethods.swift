@@ -59,7 +59,10 @@ enum NodeMethods {
       (node.status.images ?? []).map { Reeve_Api_V1_Image($0, on: node.status.name) }
     }
     let page = pager.page(of: images) { "\($0.node) \($0.name) \($0.driver) \($0.digest)" }
-    return .with { ($0.images, $0.nextPageToken) = (page.items, page.next) }
+    return .with {
+      $0.images = page.items
+      $0.nextPageToken = page.next
+    }
   }
 
   private static func listNodes(_ request: Reeve_Api_V1_ListNodesRequest, _ call: UserCall) async throws
@@ -77,7 +80,8 @@ enum NodeMethods {
       throw Refusal.invalidEnum(request.states[i], field: "states[\(i)]")
     }
     if !request.rack.isEmpty { try TaskName.validate(request.rack, of: "rack", field: "rack") }
-    let (isDescending, states) = (request.orderBy == "name desc", Set(request.states))
+    let isDescending = request.orderBy == "name desc"
+    let states = Set(request.states)
     let list =
       "nodes \(isDescending) \(states.map(\.rawValue).sorted()) \(request.rack) \(request.outdatedOnly)"
     let pager = try NamePager(list, size: request.pageSize, token: request.pageToken, for: call)
@@ -88,7 +92,10 @@ enum NodeMethods {
     }
     let page = pager.page(of: matching, isDescending: isDescending, name: \.status.name)
     let messages = page.items.map { request.loads ? Reeve_Api_V1_Node(loadsOf: $0) : Reeve_Api_V1_Node($0) }
-    return .with { ($0.nodes, $0.nextPageToken) = (messages, page.next) }
+    return .with {
+      $0.nodes = messages
+      $0.nextPageToken = page.next
+    }
   }
 
   private static func drainNodes(_ request: Reeve_Api_V1_DrainNodesRequest, _ call: UserCall) async throws
@@ -110,7 +117,10 @@ enum NodeMethods {
       command = .windows(names, .plan(start: start, duration: duration, reason: request.reason))
     }
     let running = try await call.perform(command, fields: ["within": "deadline"])
-    return .with { ($0.runningTaskCount, $0.nodes) = (Int64(running), names) }
+    return .with {
+      $0.runningTaskCount = Int64(running)
+      $0.nodes = names
+    }
   }
 
   /// The names of the nodes that a request selects.
@@ -139,7 +149,10 @@ enum NodeMethods {
     let count = try await call.perform(
       request.cancelWindows ? .windows(names, .cancel(at: time)) : .resume(names)
     )
-    return .with { ($0.resumedCount, $0.nodes) = (Int32(clamping: count), names) }
+    return .with {
+      $0.resumedCount = Int32(clamping: count)
+      $0.nodes = names
+    }
   }
 
   private static func moveNodes(_ request: Reeve_Api_V1_MoveNodesRequest, _ call: UserCall) async throws
@@ -177,7 +190,10 @@ enum NodeMethods {
     let pager = try NamePager("racks", size: request.pageSize, token: request.pageToken, for: call)
     let racks = try await call.fetchRacks()
     let page = pager.page(of: racks, name: \.name)
-    return .with { ($0.racks, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_Rack($0) }, page.next) }
+    return .with {
+      $0.racks = page.items.map { Reeve_Api_V1_Rack($0) }
+      $0.nextPageToken = page.next
+    }
   }
 
   private static func moveRack(_ request: Reeve_Api_V1_MoveRackRequest, _ call: UserCall) async throws

@@ -8,7 +8,9 @@ extension Reeve_Api_V1_Occupancy {
     let reserved = occupancy.reserved
     resources = (["cpus", "memory", "disk"] + occupancy.total.custom.map(\.name)).map { name in
       .with {
-        ($0.name, $0.total, $0.reserved) = (name, occupancy.total.amount(of: name), reserved.amount(of: name))
+        $0.name = name
+        $0.total = occupancy.total.amount(of: name)
+        $0.reserved = reserved.amount(of: name)
       }
     }
     fullest = resources.reduce(gpus ?? resources[0]) { $1.part > $0.part ? $1 : $0 }

@@ -7,18 +7,20 @@ extension Reeve_Api_V1_Overview {
   init(_ overview: ClusterOverview) {
     self.init()
     sampleTime = Google_Protobuf_Timestamp(overview.at)
-    (nodeCount, upNodeCount) = (Int32(clamping: overview.nodes), Int32(clamping: overview.nodesUp))
-    (rackCount, connectedRackCount) = (
-      Int32(clamping: overview.racks), Int32(clamping: overview.racksConnected)
-    )
+    nodeCount = Int32(clamping: overview.nodes)
+    upNodeCount = Int32(clamping: overview.nodesUp)
+    rackCount = Int32(clamping: overview.racks)
+    connectedRackCount = Int32(clamping: overview.racksConnected)
     frameworkCount = Int32(clamping: overview.frameworks)
     total = Reeve_Api_V1_Resources(overview.occupancy.total.standard)
     free = Reeve_Api_V1_Resources(overview.occupancy.free.standard)
     occupancy = Reeve_Api_V1_Occupancy(overview.occupancy)
-    (jobCount, activeJobCount) = (Int64(overview.jobs), Int64(overview.openJobs))
+    jobCount = Int64(overview.jobs)
+    activeJobCount = Int64(overview.openJobs)
     taskCounts = Reeve_Api_V1_TaskCounts(overview.tasks)
     taskCounts.dependencyFailed = Int32(clamping: overview.dependencyFailures)
-    (term, storeFull) = (Int64(overview.term.rawValue), overview.isStoreFull)
+    term = Int64(overview.term.rawValue)
+    storeFull = overview.isStoreFull
     leaderStartTime = Google_Protobuf_Timestamp(overview.leaderSince)
     queueOrder = Reeve_Api_V1_QueueOrder(overview.policy)
     counters.assignedCount = Int64(overview.tally.assigned)
@@ -33,7 +35,10 @@ extension Reeve_Api_V1_Overview {
 extension ReasonCounts {
   fileprivate var failures: [Reeve_Api_V1_ReasonCount] {
     all.filter { $0.reason != .none }.map { reason, count in
-      .with { ($0.reason, $0.count) = (Reeve_Api_V1_FailureReason(reason), Int64(count)) }
+      .with {
+        $0.reason = Reeve_Api_V1_FailureReason(reason)
+        $0.count = Int64(count)
+      }
     }
   }
 }
@@ -41,9 +46,13 @@ extension ReasonCounts {
 extension Reeve_Api_V1_Master {
   init(_ master: MasterView, newest: ReleaseVersion) {
     self.init()
-    (address, httpAddress, leader) = (master.address, master.http, master.isLeading)
-    (lag, pid) = (Int64(master.behind), Int32(clamping: master.pid))
+    address = master.address
+    httpAddress = master.http
+    leader = master.isLeading
+    lag = Int64(master.behind)
+    pid = Int32(clamping: master.pid)
     faults = master.faults.names
-    (version, outdated) = (master.version, newest.isNewer(than: master.version))
+    version = master.version
+    outdated = newest.isNewer(than: master.version)
   }
 }

@@ -5,7 +5,9 @@ import SwiftProtobuf
 extension Reeve_Api_V1_Policy {
   package init(_ setting: PolicySetting) {
     self.init()
-    (order, backfill, preempt) = (Reeve_Api_V1_QueueOrder(setting.order), setting.backfills, setting.preempts)
+    order = Reeve_Api_V1_QueueOrder(setting.order)
+    backfill = setting.backfills
+    preempt = setting.preempts
     if let reservationLimit = setting.reservationsMax { maxReservations = Int32(clamping: reservationLimit) }
     placement = Reeve_Api_V1_PlacementRule(setting.placement ?? .pack)
     terms = setting.criteria.terms.map { Reeve_Api_V1_PriorityTerm($0) }
@@ -100,9 +102,12 @@ extension Reeve_Api_V1_PriorityFactor {
 extension Reeve_Api_V1_PriorityTerm {
   package init(_ term: PriorityCriteria.WeightedFactor) {
     self.init()
-    (factor, weight, unit) = (Reeve_Api_V1_PriorityFactor(term.factor), term.weight, term.per)
+    factor = Reeve_Api_V1_PriorityFactor(term.factor)
+    weight = term.weight
+    unit = term.per
     guard case .label(let name, let values) = term.factor else { return }
-    (label, labelDefault) = (name, values.otherwise)
+    label = name
+    labelDefault = values.otherwise
     for entry in values.table { labelValues[entry.word] = entry.value }
   }
 }

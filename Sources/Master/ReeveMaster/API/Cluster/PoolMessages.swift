@@ -23,8 +23,10 @@ extension MachinePool {
     if spec.hasLifetime { lifetime = try TimeSpan(spec.lifetime, field: "\(field).lifetime") }
     if spec.hasKeepOutputs { keepOutputs = try TimeSpan(spec.keepOutputs, field: "\(field).keep_outputs") }
     if spec.hasHourlyPrice { hourlyPrice = spec.hourlyPrice }
-    (packageURL, packageSHA256) = (spec.packageURL, spec.packageSha256)
-    (agentArguments, options) = (spec.agentArguments, spec.optionsJson)
+    packageURL = spec.packageURL
+    packageSHA256 = spec.packageSha256
+    agentArguments = spec.agentArguments
+    options = spec.optionsJson
   }
 }
 
@@ -40,38 +42,50 @@ extension Reeve_Api_V1_PoolSpec {
 
   package init(_ pool: MachinePool) {
     self.init()
-    (name, provider, resources) = (pool.name, pool.provider, Reeve_Api_V1_Resources(pool.resources))
+    name = pool.name
+    provider = pool.provider
+    resources = Reeve_Api_V1_Resources(pool.resources)
     for unit in pool.units { customResources[unit.name] = unit.count }
-    (attributes, maxMachines) = (pool.attributes.joinedByName.byName, Int32(clamping: pool.machinesMax))
+    attributes = pool.attributes.joinedByName.byName
+    maxMachines = Int32(clamping: pool.machinesMax)
     idle = Google_Protobuf_Duration(pool.idle)
     finishWithin = Google_Protobuf_Duration(pool.finishWithin)
     joinWithin = Google_Protobuf_Duration(pool.joinWithin)
     if let time = pool.lifetime { lifetime = Google_Protobuf_Duration(time) }
     if let time = pool.keepOutputs { keepOutputs = Google_Protobuf_Duration(time) }
     if let price = pool.hourlyPrice { hourlyPrice = price }
-    (packageURL, packageSha256) = (pool.packageURL, pool.packageSHA256)
-    (agentArguments, optionsJson) = (pool.agentArguments, pool.options)
+    packageURL = pool.packageURL
+    packageSha256 = pool.packageSHA256
+    agentArguments = pool.agentArguments
+    optionsJson = pool.options
   }
 }
 
 extension Reeve_Api_V1_Pool {
   init(_ view: PoolView) {
     self.init()
-    (spec, removed, reason) = (Reeve_Api_V1_PoolSpec(view.pool), view.isRemoved, view.sentence)
-    (orderedCount, machines) = (Int32(clamping: view.ordered), view.machines.map { Reeve_Api_V1_Machine($0) })
+    spec = Reeve_Api_V1_PoolSpec(view.pool)
+    removed = view.isRemoved
+    reason = view.sentence
+    orderedCount = Int32(clamping: view.ordered)
+    machines = view.machines.map { Reeve_Api_V1_Machine($0) }
     machineDuration = Google_Protobuf_Duration(view.machineTime)
     interruptionCount = Int32(clamping: view.interruptions)
     if let amount = view.cost { cost = amount }
     guard let failure = view.failure else { return }
-    (errorCode, retryDelay) = (failure.cause.rawValue, Google_Protobuf_Duration(view.retryIn))
+    errorCode = failure.cause.rawValue
+    retryDelay = Google_Protobuf_Duration(view.retryIn)
   }
 }
 
 extension Reeve_Api_V1_Machine {
   fileprivate init(_ view: MachineView) {
     self.init()
-    (machineID, node, keepReason) = (view.id, view.node, view.keptBecause)
-    (orderTime, interrupted) = (Google_Protobuf_Timestamp(view.since), view.isInterrupted)
+    machineID = view.id
+    node = view.node
+    keepReason = view.keptBecause
+    orderTime = Google_Protobuf_Timestamp(view.since)
+    interrupted = view.isInterrupted
     state =
       switch view.phase {
       case .starting: .starting
@@ -85,10 +99,8 @@ extension Reeve_Api_V1_Machine {
 extension Reeve_Api_V1_PoolLimit {
   init(_ view: PoolsView) {
     self.init()
-    (maxMachines, machineCount) = (
-      Int32(clamping: view.limit.machines),
-      Int32(clamping: view.pools.reduce(0) { $0 + $1.ordered + $1.machines.count })
-    )
+    maxMachines = Int32(clamping: view.limit.machines)
+    machineCount = Int32(clamping: view.pools.reduce(0) { $0 + $1.ordered + $1.machines.count })
     if let machineTimeLimit = view.limit.machineTime {
       maxMachineDuration = Google_Protobuf_Duration(machineTimeLimit)
     }

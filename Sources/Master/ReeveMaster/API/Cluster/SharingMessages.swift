@@ -5,18 +5,19 @@ import SwiftProtobuf
 extension Reeve_Api_V1_Role {
   init(_ view: RoleView) {
     self.init()
-    (name, weight) = (view.role.name, view.role.weight)
+    name = view.role.name
+    weight = view.role.weight
     if let amounts = view.role.guarantee { guarantee = Reeve_Api_V1_Quota(amounts) }
     if view.role.limit != .unlimited { limit = Reeve_Api_V1_Quota(view.role.limit) }
     frameworkCount = Int32(clamping: view.frameworks)
     usedCustomResources = view.used.customUnits
-    (used, offered) = (Reeve_Api_V1_Resources(view.used.standard), Reeve_Api_V1_Resources(view.offered))
+    used = Reeve_Api_V1_Resources(view.used.standard)
+    offered = Reeve_Api_V1_Resources(view.offered)
     share = Reeve_Api_V1_Share(SharePair(share: view.share, fairShare: view.fairShare))
     history = Reeve_Api_V1_ShareHistory(view.history)
     if let blocked = view.blocked {
-      (blockedRequest, blockedFrameworkID) = (
-        Reeve_Api_V1_Resources(blocked.resources), blocked.framework.text
-      )
+      blockedRequest = Reeve_Api_V1_Resources(blocked.resources)
+      blockedFrameworkID = blocked.framework.text
     }
     preemptedCount = Int64(view.wasted.preempted)
     preemptedCpuDuration = Google_Protobuf_Duration(view.wasted.coreTime)
@@ -89,7 +90,8 @@ extension Resources {
 extension Reeve_Api_V1_Share {
   fileprivate init(_ pair: SharePair) {
     self.init()
-    (actual, fair) = (pair.share, pair.fairShare)
+    actual = pair.share
+    fair = pair.fairShare
   }
 }
 
@@ -104,37 +106,47 @@ extension Reeve_Api_V1_ShareHistory {
 extension Reeve_Api_V1_User {
   init(_ view: UserView) {
     self.init()
-    (name, used) = (view.name, Reeve_Api_V1_Resources(view.used.standard))
+    name = view.name
+    used = Reeve_Api_V1_Resources(view.used.standard)
     usedCustomResources = view.used.customUnits
-    (share, history) = (Reeve_Api_V1_Share(view.now), Reeve_Api_V1_ShareHistory(view.history))
-    (limits, disabled) = (Reeve_Api_V1_UserLimits(view.limits), view.isDisabled)
-    (pendingTaskCount, storedBytes) = (Int64(view.pendingTasks), Int64(view.storedBytes))
+    share = Reeve_Api_V1_Share(view.now)
+    history = Reeve_Api_V1_ShareHistory(view.history)
+    limits = Reeve_Api_V1_UserLimits(view.limits)
+    disabled = view.isDisabled
+    pendingTaskCount = Int64(view.pendingTasks)
+    storedBytes = Int64(view.storedBytes)
   }
 }
 
 extension Reeve_Api_V1_Framework {
   init(_ view: FrameworkView) {
     self.init()
-    (frameworkID, displayName, role, user) = (
-      view.info.id.text, view.info.name, view.info.role, view.info.user
-    )
+    frameworkID = view.info.id.text
+    displayName = view.info.name
+    role = view.info.role
+    user = view.info.user
     connected = view.state == .connected
     usedCustomResources = view.used.customUnits
     if view.job.submitted != .none {
-      (jobID, createTime) = (view.job.id.text, Google_Protobuf_Timestamp(view.job.submitted))
+      jobID = view.job.id.text
+      createTime = Google_Protobuf_Timestamp(view.job.submitted)
     }
     answerTime = Google_Protobuf_Duration(view.info.answerTime)
     failoverTimeout = Google_Protobuf_Duration(view.info.failover)
     if !connected { remainingFailover = Google_Protobuf_Duration(view.leaves) }
-    (used, offered) = (Reeve_Api_V1_Resources(view.used.standard), Reeve_Api_V1_Resources(view.offered))
+    used = Reeve_Api_V1_Resources(view.used.standard)
+    offered = Reeve_Api_V1_Resources(view.offered)
     share = Reeve_Api_V1_Share(SharePair(share: view.share, fairShare: view.fairShare))
     taskCounts = Reeve_Api_V1_Job(view.job).taskCounts
     demands = view.demands.map { Reeve_Api_V1_DemandStatus($0) }
-    (waitReason, waitMessage) = (Reeve_Api_V1_FrameworkWaitReason(view.code), view.sentence)
+    waitReason = Reeve_Api_V1_FrameworkWaitReason(view.code)
+    waitMessage = view.sentence
     history = Reeve_Api_V1_ShareHistory(view.history)
     let counts = view.offerCounts
-    (offerCounts.accepted, offerCounts.declined) = (Int64(counts.accepted), Int64(counts.declined))
-    (offerCounts.expired, offerCounts.rescinded) = (Int64(counts.expired), Int64(counts.rescinded))
+    offerCounts.accepted = Int64(counts.accepted)
+    offerCounts.declined = Int64(counts.declined)
+    offerCounts.expired = Int64(counts.expired)
+    offerCounts.rescinded = Int64(counts.rescinded)
   }
 }
 
@@ -159,13 +171,14 @@ extension Reeve_Api_V1_FrameworkWaitReason {
 extension Reeve_Api_V1_DemandStatus {
   fileprivate init(_ view: FrameworkView.DemandView) {
     self.init()
-    (key, resources) = (view.key, Reeve_Api_V1_Resources(view.resources))
+    key = view.key
+    resources = Reeve_Api_V1_Resources(view.resources)
     (gpus, customResources) = view.units.gpusAndOthers
     nodeCount = Int32(clamping: view.nodes)
     constraints = view.constraints.map { Reeve_Api_V1_Constraint($0) }
-    (count, offeredCount, declineCount) = (
-      Int64(view.count), Int64(view.offered), Int32(clamping: view.declines)
-    )
+    count = Int64(view.count)
+    offeredCount = Int64(view.offered)
+    declineCount = Int32(clamping: view.declines)
     if view.remainingPause > .zero { remainingDelay = Google_Protobuf_Duration(view.remainingPause) }
   }
 }
@@ -173,10 +186,15 @@ extension Reeve_Api_V1_DemandStatus {
 extension Reeve_Api_V1_OpenOffer {
   init(_ view: OfferView) {
     self.init()
-    (offerID, frameworkID, role, rack) = (view.id.rawValue, view.framework.text, view.role, view.rack)
-    (resources, count) = (Reeve_Api_V1_Resources(view.resources), Int64(view.count))
+    offerID = view.id.rawValue
+    frameworkID = view.framework.text
+    role = view.role
+    rack = view.rack
+    resources = Reeve_Api_V1_Resources(view.resources)
+    count = Int64(view.count)
     (gpus, customResources) = view.units.gpusAndOthers
     nodeCount = Int32(clamping: view.nodes)
-    (age, ttl) = (Google_Protobuf_Duration(view.age), Google_Protobuf_Duration(view.expires))
+    age = Google_Protobuf_Duration(view.age)
+    ttl = Google_Protobuf_Duration(view.expires)
   }
 }

@@ -110,7 +110,10 @@ struct RelayFrames {
       case .error?: response.stderr = Data(body)
       case .taken? where length == 4: response.stdinTakenBytes = Int32(clamping: Self.number(body))
       case .exit? where length == 2:
-        response.exit = .with { ($0.exitCode, $0.signal) = (Int32(body.first ?? 0), Int32(body.last ?? 0)) }
+        response.exit = .with {
+          $0.exitCode = Int32(body.first ?? 0)
+          $0.signal = Int32(body.last ?? 0)
+        }
         return responses + [response]
       default: return nil
       }

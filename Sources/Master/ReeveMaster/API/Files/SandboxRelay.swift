@@ -24,7 +24,9 @@ struct SandboxRelay: Sendable {
     // Only earlier attempts need the details. For a running task, these cost a call to its node.
     let latest = try await call.task(selector, details: false)
     if latest.started != .none, requestedAttempt == .none || requestedAttempt == latest.attempt {
-      (task, attempt, node) = (latest, latest.attempt, latest.node)
+      task = latest
+      attempt = latest.attempt
+      node = latest.node
       return
     }
     let detailed = try await call.task(selector, details: true)
@@ -33,7 +35,9 @@ struct SandboxRelay: Sendable {
       $0.started != .none && (requestedAttempt == .none || requestedAttempt == $0.attempt)
     }
     guard let startedAttempt else { throw Self.absence(of: requestedAttempt, in: detailed) }
-    (task, attempt, node) = (detailed, startedAttempt.attempt, startedAttempt.node)
+    task = detailed
+    attempt = startedAttempt.attempt
+    node = startedAttempt.node
   }
 
   private static func absence(of attempt: AttemptID, in task: TaskView) -> Refusal {

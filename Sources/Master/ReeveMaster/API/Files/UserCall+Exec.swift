@@ -34,8 +34,10 @@ extension UserCall {
     let frame = try RelayFrames.frame(of: start)
     let target = try await target(of: start)
     let first = Reeve_V1_EnterRequest.with {
-      ($0.attempt, $0.task) = (target.attempt.rawValue, target.task.rawValue)
-      ($0.attach, $0.data) = (start.attach, frame)
+      $0.attempt = target.attempt.rawValue
+      $0.task = target.task.rawValue
+      $0.attach = start.attach
+      $0.data = frame
     }
     let badRequest = LatestValue<Refusal>()
     let problem: String?
@@ -81,7 +83,8 @@ extension UserCall {
     of target: ExecTarget,
     to writer: RPCWriter<Reeve_Api_V1_ExecResponse>
   ) async throws -> String? {
-    var (frames, hasStarted) = (RelayFrames(), false)
+    var frames = RelayFrames()
+    var hasStarted = false
     for try await reply in replies {
       guard !reply.data.isEmpty, let responses = frames.responses(after: reply.data) else {
         let reason = reply.data.isEmpty ? reply.problem : "reeve-relay has sent invalid data"
@@ -101,7 +104,8 @@ extension UserCall {
     let expected = try AttemptID(requested: start.attemptID)
     let selector = try await authorized(.enterJob, jobID: start.jobID, taskID: start.taskID)
     var task = try await task(selector, details: start.attach || start.nodeRank != 0)
-    let (name, rank) = (task.fullName, Int(start.nodeRank))
+    let name = task.fullName
+    let rank = Int(start.nodeRank)
     try await admitInput(to: name)
     guard (0..<task.nodes).contains(rank) else {
       let hint =

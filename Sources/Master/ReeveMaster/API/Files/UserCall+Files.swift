@@ -24,7 +24,9 @@ extension UserCall {
     @Sendable func send(_ files: [Reeve_V1_TaskFile], isLast: Bool) async throws {
       var page = Reeve_Api_V1_ListFilesResponse()
       page.files = try files.map { Reeve_Api_V1_TaskFile(try TaskFile(wire: $0)) }
-      (page.attemptID, page.offset, page.last) = (sandbox.attempt.description, sent.value ?? 0, isLast)
+      page.attemptID = sandbox.attempt.description
+      page.offset = sent.value ?? 0
+      page.last = isLast
       sent.value = page.offset + Int64(files.count)
       try await writer.write(page)
     }
@@ -49,11 +51,19 @@ extension UserCall {
     let pass = try await ConnectionBudget.current?.downloads.passUnlessCancelled()
     defer { pass?.release() }
     let position = LatestValue<(file: Int, offset: Int64)>()
-    try await sandbox.relay(.with { ($0.paths, $0.content) = (paths, true) }) { reply in
+    try await sandbox.relay(
+      .with {
+        $0.paths = paths
+        $0.content = true
+      }
+    ) { reply in
       let (file, offset) = position.value ?? (0, 0)
       guard file < paths.count else { throw Refusal.unexpectedAnswer }
       var part = Reeve_Api_V1_ReadFilesResponse()
-      (part.path, part.offset, part.data, part.problem) = (paths[file], offset, reply.data, reply.problem)
+      part.path = paths[file]
+      part.offset = offset
+      part.data = reply.data
+      part.problem = reply.problem
       part.last = reply.ends || !reply.problem.isEmpty
       position.value = part.last ? (file + 1, 0) : (file, offset + Int64(reply.data.count))
       try await writer.write(part)
@@ -87,8 +97,11 @@ extension Reeve_Api_V1_TaskFile {
       case .link: .link
       case .other: .other
       }
-    (path, sizeBytes, executable) = (file.path, file.size, file.isExecutable)
-    (linkTarget, problem) = (file.target, file.problem)
+    path = file.path
+    sizeBytes = file.size
+    executable = file.isExecutable
+    linkTarget = file.target
+    problem = file.problem
     // Tasks can give their files times that protobuf's JSON can't express.
     let validSeconds = WallTime.validSeconds
     modifyTime = Google_Protobuf_Timestamp(file.modified)

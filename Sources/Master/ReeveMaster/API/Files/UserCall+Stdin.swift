@@ -29,7 +29,9 @@ extension UserCall {
       $0.attempt = running.attempt.rawValue
       // For another attempt, the client has to begin again. The node then only reports how much that one has got.
       guard expected == .none || expected == running.attempt else { return }
-      ($0.offset, $0.data, $0.ends) = (UInt64(offset), request.data, request.last)
+      $0.offset = UInt64(offset)
+      $0.data = request.data
+      $0.ends = request.last
     }
     let reply = try? await runtime.nodes.call(running.node) {
       try await $0.writeInput(part, options: callOptions)
@@ -42,7 +44,8 @@ extension UserCall {
     if reply.hasProblem { throw try Refusal(wire: reply.problem) }
     return .with {
       $0.attemptID = running.attempt.description
-      ($0.receivedBytes, $0.closed) = (Int64(clamping: reply.taken), reply.closed)
+      $0.receivedBytes = Int64(clamping: reply.taken)
+      $0.closed = reply.closed
     }
   }
 }

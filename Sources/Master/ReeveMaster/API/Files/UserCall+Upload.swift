@@ -28,7 +28,9 @@ extension UserCall {
     let archive = try Self.archive(of: request)
     _ = try await runtime.access(.admitUpload(archive, caller), by: caller.user)
     let part = Reeve_V1_WriteInputRequest.with {
-      ($0.upload, $0.offset, $0.data) = (Reeve_V1_Upload(archive), UInt64(request.offset), request.data)
+      $0.upload = Reeve_V1_Upload(archive)
+      $0.offset = UInt64(request.offset)
+      $0.data = request.data
       $0.owner = caller.user
     }
     var replies: [Reeve_V1_WriteInputReply] = []
@@ -61,7 +63,8 @@ extension UserCall {
       )
     }
     return .with {
-      ($0.receivedBytes, $0.complete) = (Int64(clamping: received), replies.allSatisfy(\.stored))
+      $0.receivedBytes = Int64(clamping: received)
+      $0.complete = replies.allSatisfy(\.stored)
     }
   }
 
@@ -85,7 +88,10 @@ extension UserCall {
       throw RPCError.nodesUnavailable(problem, hint: "try again later")
     }
     guard let received else { throw Self.mismatch("the archive doesn't match its checksum") }
-    return .with { ($0.receivedBytes, $0.complete) = (received, received == archive.size) }
+    return .with {
+      $0.receivedBytes = received
+      $0.complete = received == archive.size
+    }
   }
 
   /// The connected nodes that should keep an archive, the best first. After a failover, it waits for them.

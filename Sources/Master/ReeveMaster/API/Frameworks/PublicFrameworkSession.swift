@@ -41,7 +41,9 @@ final class PublicFrameworkSession: Sendable {
   private let openFullReconciles = Mutex<Set<UInt64>>([])
 
   private init(_ call: UserCall) {
-    (runtime, permit, context) = (call.runtime, call.permit, call.context)
+    runtime = call.runtime
+    permit = call.permit
+    context = call.context
     session = SessionNumber(call.runtime.sessions.next())
   }
 
@@ -146,7 +148,9 @@ final class PublicFrameworkSession: Sendable {
     switch message {
     case .welcome(let welcome):
       response.subscribed = .with {
-        ($0.frameworkID, $0.jobID, $0.resumed) = (welcome.framework.text, welcome.job.text, welcome.isResumed)
+        $0.frameworkID = welcome.framework.text
+        $0.jobID = welcome.job.text
+        $0.resumed = welcome.isResumed
       }
     case .offers(let offers): response.offers.offers = offers.map { Reeve_Api_V1_Offer($0) }
     case .rescinded(let offers, let reason):

@@ -187,14 +187,18 @@ extension ShapeDemand {
       demand.gpus != 0 || !demand.customResources.isEmpty || !demand.image.isEmpty || !demand.driver.isEmpty
     else { return }
     // These fields have the same rules as in a task.
-    var (task, template) = (Reeve_Api_V1_TaskSpec(), TaskTemplate())
-    (task.customResources, task.image, task.driver) = (demand.customResources, demand.image, demand.driver)
+    var task = Reeve_Api_V1_TaskSpec()
+    var template = TaskTemplate()
+    task.customResources = demand.customResources
+    task.image = demand.image
+    task.driver = demand.driver
     if demand.gpus != 0 { task.gpus = demand.gpus }
     try template.apply(task)
     try template.placement.units.validate(field: "custom_resources", isRequest: true)
     if !demand.image.isEmpty { try ContainerSpec.validate(image: demand.image, field: "image") }
     if !demand.driver.isEmpty { try ContainerSpec.validate(driver: demand.driver, field: "driver") }
-    (units, constraints) = (template.placement.units, (constraints + template.nodeConstraints).normalised)
+    units = template.placement.units
+    constraints = (constraints + template.nodeConstraints).normalised
     try constraints.validate(field: "constraints")
   }
 }
@@ -261,9 +265,14 @@ extension TimeSpan {
 extension Reeve_Api_V1_Offer {
   init(_ offer: FrameworkOffer) {
     self.init()
-    (offerID, demandKey, rack, node) = (offer.id.rawValue, offer.key, offer.rack, offer.node ?? "")
-    (resources, count) = (Reeve_Api_V1_Resources(offer.resources), Int32(clamping: offer.count))
-    (ttl, nodes) = (Google_Protobuf_Duration(offer.expires), offer.nodes)
+    offerID = offer.id.rawValue
+    demandKey = offer.key
+    rack = offer.rack
+    node = offer.node ?? ""
+    resources = Reeve_Api_V1_Resources(offer.resources)
+    count = Int32(clamping: offer.count)
+    ttl = Google_Protobuf_Duration(offer.expires)
+    nodes = offer.nodes
     if !offer.units.isEmpty { (gpus, customResources) = offer.units.gpusAndOthers }
     guard offer.node != nil else { return }
     attributes = offer.attributes.joinedByName.byName
@@ -285,7 +294,9 @@ extension [CustomResourceAmount] {
 extension Reeve_Api_V1_InverseOffer {
   init(_ offer: FrameworkInverseOffer) {
     self.init()
-    (node, taskIds, rescinded) = (offer.node, offer.tasks, offer.isRescinded)
+    node = offer.node
+    taskIds = offer.tasks
+    rescinded = offer.isRescinded
     if let span = offer.timeLeft { timeLeft = Google_Protobuf_Duration(span) }
     switch offer.cause {
     case .drain: reason = .drain
@@ -299,10 +310,14 @@ extension Reeve_Api_V1_InverseOffer {
 extension Reeve_Api_V1_SessionReply {
   init(_ reply: FrameworkReply) {
     self.init()
-    (count, usedSlices) = (Int64(reply.count), reply.usedSlices.map { Int32(clamping: $0) })
+    count = Int64(reply.count)
+    usedSlices = reply.usedSlices.map { Int32(clamping: $0) }
     locations = reply.locations.map { file in
       .with {
-        ($0.input, $0.sizeBytes, $0.nodes, $0.racks) = (file.input, file.bytes, file.nodes, file.racks)
+        $0.input = file.input
+        $0.sizeBytes = file.bytes
+        $0.nodes = file.nodes
+        $0.racks = file.racks
       }
     }
   }
@@ -326,7 +341,9 @@ extension Reeve_Api_V1_RescindReason {
 extension Reeve_Api_V1_TaskUpdate {
   init(_ update: TaskUpdate) {
     self.init()
-    (updateID, taskID, node) = (update.id, update.task, update.node)
+    updateID = update.id
+    taskID = update.task
+    node = update.node
     state = update.state.map { Reeve_Api_V1_TaskState($0) } ?? .unspecified
     reason = Reeve_Api_V1_FailureReason(update.reason)
     resourceIds = update.units.idsByName

@@ -27,7 +27,8 @@ struct JobListing: ListScan {
 
   /// Validates the filters.
   init(_ request: Reeve_Api_V1_ListJobsRequest, for call: UserCall) throws(Refusal) {
-    (self.request, self.call) = (request, call)
+    self.request = request
+    self.call = call
     let label = try TaskTemplate.Variable.label(parsing: request.label)
     try TaskSelector(job: "", label: label, user: request.user).validate()
     states = Set(request.states.map { $0.word ?? "unknown" })
@@ -39,9 +40,9 @@ struct JobListing: ListScan {
       since: request.hasSince ? request.since : nil,
       until: request.hasUntil ? request.until : nil
     )
-    (filter.user, filter.label, filter.all) = (
-      request.user.isEmpty ? nil : request.user, label, !request.recent
-    )
+    filter.user = request.user.isEmpty ? nil : request.user
+    filter.label = label
+    filter.all = !request.recent
     filter.state = states.count == 1 ? request.states.first?.word : nil
     for reason in request.reasons {
       filter.reasons.formUnion(FailureReasons(try FailureReason(reason, field: "reasons")))
@@ -52,7 +53,8 @@ struct JobListing: ListScan {
     guard request.orderBy != "size desc" else { return try await largestJobs() }
     let order = try ListOrder.parse(request.orderBy, among: [.created, .ended], standard: Self.naturalOrder)
     var filters = request
-    (filters.pageSize, filters.pageToken) = (0, "")
+    filters.pageSize = 0
+    filters.pageToken = ""
     let tokens = PageTokens(
       listing: try "jobs".utf8 + (filters.serializedBytes() as [UInt8]),
       cluster: call.runtime.cluster
@@ -102,7 +104,8 @@ struct JobListing: ListScan {
   func batch(after cursor: UInt64, limit: Int) async throws(Refusal) -> (items: [ListedJob], next: UInt64?) {
     var filter = filter
     let isExact = request.text.isEmpty && states.count <= 1
-    (filter.before, filter.limit) = (cursor, isExact ? min(limit, Self.batchSize) : Self.batchSize)
+    filter.before = cursor
+    filter.limit = isExact ? min(limit, Self.batchSize) : Self.batchSize
     guard case .jobs(let current, var next) = await call.runtime.answer(.jobs(filter)) else {
       throw .unexpectedAnswer
     }

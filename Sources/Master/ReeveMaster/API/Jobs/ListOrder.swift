@@ -7,7 +7,10 @@ package struct ListPosition: Equatable, Sendable {
   /// The number of the job or task. It breaks ties.
   var number: UInt64
 
-  package init(key: Int64 = 0, number: UInt64) { (self.key, self.number) = (key, number) }
+  package init(key: Int64 = 0, number: UInt64) {
+    self.key = key
+    self.number = number
+  }
 }
 
 /// The value of `order_by` in a list request.

@@ -42,7 +42,8 @@ enum ListLimits {
     since: Google_Protobuf_Timestamp?,
     until: Google_Protobuf_Timestamp?
   ) throws(Refusal) -> Range<WallTime> {
-    var (start, end) = (WallTime(microseconds: .min), WallTime(microseconds: .max))
+    var start = WallTime(microseconds: .min)
+    var end = WallTime(microseconds: .max)
     if let since { start = try WallTime(since, field: "since") }
     if let until { end = try WallTime(until, field: "until") }
     guard start < end else {
@@ -75,7 +76,8 @@ extension ListScan {
     size: Int,
     in order: ListOrder
   ) async throws(Refusal) -> (items: [Listed], next: ListPosition?) {
-    var (items, next) = ([Listed](), ListPosition?.none)
+    var items = [Listed]()
+    var next = ListPosition?.none
     if order == Self.naturalOrder {
       var cursor: UInt64? = start?.number ?? 0
       for _ in 0..<ListLimits.batchesMax {
@@ -103,7 +105,8 @@ extension ListScan {
       let sorted = best.indices.sorted { order.precedes(best[$0].position, best[$1].position) }
       best = sorted.prefix(count).map { best[$0] }
     }
-    var (cursor, total) = (UInt64?.some(0), 0)
+    var cursor = UInt64?.some(0)
+    var total = 0
     while let currentCursor = cursor {
       let listedBatch = try await batch(after: currentCursor, limit: ListLimits.pageSizeMax)
       cursor = listedBatch.next

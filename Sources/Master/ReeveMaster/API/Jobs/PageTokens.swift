@@ -13,7 +13,10 @@ package struct PageTokens: Sendable {
   private let listing: [UInt8]
   private let cluster: ClusterID
 
-  package init(listing: [UInt8], cluster: ClusterID) { (self.listing, self.cluster) = (listing, cluster) }
+  package init(listing: [UInt8], cluster: ClusterID) {
+    self.listing = listing
+    self.cluster = cluster
+  }
 
   /// Creates the token for the page after a position, which can be any text.
   package func token(after position: String, at now: WallTime) -> String {

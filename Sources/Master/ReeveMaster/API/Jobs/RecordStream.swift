@@ -21,7 +21,8 @@ struct RecordStream: Sendable {
     for call: UserCall,
     to writer: ResponseWriter<Reeve_Api_V1_StreamRecordsResponse>
   ) throws(Refusal) {
-    (self.call, self.writer) = (call, writer)
+    self.call = call
+    self.writer = writer
     let numbers = request.numbers.reduce(0) { $0 + 1 + $1.utf8.count { $0 == UInt8(ascii: ",") } }
     let lists = [
       ("numbers", numbers, Self.numbersMax), ("users", request.users.count, Self.namesMax),
@@ -121,7 +122,8 @@ struct RecordStream: Sendable {
   private func sendArchivedJobs(since: WallTime, except listedJobs: Set<JobNumber>) async throws {
     var next = try await read { try $0.firstJob(endedSince: since) }
     while let first = next {
-      var (current, withoutSummary) = (query, [JobNumber]())
+      var current = query
+      var withoutSummary = [JobNumber]()
       current.job = first
       try await send {
         let batch = try await read { [current] in try $0.summaries(for: current) }
@@ -167,7 +169,8 @@ struct RecordStream: Sendable {
   /// Sends records without the tasks that ended too early, and without the private data of other users.
   private func send(_ build: () async throws -> [Reeve_Api_V1_JobRecord]) async throws {
     try Task.checkCancellation()
-    let (caller, tooEarly) = (call.caller, 1..<max(1, query.since?.microseconds ?? 0))
+    let caller = call.caller
+    let tooEarly = 1..<max(1, query.since?.microseconds ?? 0)
     try await writer.writePage {
       var response = Reeve_Api_V1_StreamRecordsResponse()
       response.records = try await build().compactMap { original in

@@ -33,7 +33,8 @@ enum SecretMethods {
 
   private static func message(_ secret: EncryptedSecret, _ call: UserCall) -> Reeve_Api_V1_Secret {
     .with {
-      ($0.name, $0.updateTime) = (secret.name, Google_Protobuf_Timestamp(secret.updated))
+      $0.name = secret.name
+      $0.updateTime = Google_Protobuf_Timestamp(secret.updated)
       $0.unreadable = !secret.ciphertext.isEmpty && call.runtime.token.decrypt(secret) == nil
     }
   }

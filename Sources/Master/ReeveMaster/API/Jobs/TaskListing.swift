@@ -39,10 +39,13 @@ struct TaskListing: Sendable {
         throw Refusal.mutuallyExclusive("start_position", and: "order_by")
       }
     }
-    (hasDetails, hasSettings) = (request.includeDetails, request.includeSettings)
+    hasDetails = request.includeDetails
+    hasSettings = request.includeSettings
     size = min(try ListLimits.pageSize(request.pageSize), hasDetails ? Self.detailedMax : .max)
     var filters = request
-    (filters.pageSize, filters.pageToken, filters.includeDetails) = (0, "", false)
+    filters.pageSize = 0
+    filters.pageToken = ""
+    filters.includeDetails = false
     filters.includeSettings = false
     tokens = PageTokens(
       listing: try "tasks".utf8 + (filters.serializedBytes() as [UInt8]),
@@ -110,10 +113,12 @@ extension UserCall {
       }
       return count == views.count ? views : Array(views.prefix(count))
     }
-    var (page, bytes) = ([TaskView](), 0)
+    var page = [TaskView]()
+    var bytes = 0
     while page.count < views.count {
       // One query reads all tasks with consecutive numbers.
-      let (laterViews, first) = (views[page.count...], views[page.count].number.rawValue)
+      let laterViews = views[page.count...]
+      let first = views[page.count].number.rawValue
       let count = zip(laterViews, first...).prefix { $0.number.rawValue == $1 }.count
       let matchingTasks = try await details(from: TaskNumber(first), of: views[page.count].job, limit: count)
       guard !matchingTasks.isEmpty else { throw .unexpectedAnswer }

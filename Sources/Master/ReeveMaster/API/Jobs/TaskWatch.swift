@@ -33,7 +33,9 @@ struct TaskWatch {
     for call: UserCall,
     to writer: ResponseWriter<Reeve_Api_V1_WatchTasksResponse>
   ) throws(Refusal) {
-    (self.request, self.call, self.writer) = (request, call, writer)
+    self.request = request
+    self.call = call
+    self.writer = writer
     states = try TaskScan.states(request.states)
   }
 
@@ -162,7 +164,8 @@ extension TaskStates {
   ) -> [Range<
     Int
   >] {
-    var (changes, start) = ([Range<Int>](), range.lowerBound)
+    var changes = [Range<Int>]()
+    var start = range.lowerBound
     while start < range.upperBound {
       let newRange = run(in: start..<range.upperBound)
       while start < newRange.indices.upperBound {

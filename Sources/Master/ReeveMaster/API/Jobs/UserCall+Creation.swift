@@ -56,7 +56,9 @@ extension UserCall {
   {
     _ = try await self.job(request.jobID)
     var message = Reeve_Api_V1_JobSpec()
-    (message.tasks, message.hold, message.allowPending) = (request.tasks, request.hold, request.allowPending)
+    message.tasks = request.tasks
+    message.hold = request.hold
+    message.allowPending = request.allowPending
     if request.hasDefaults { message.defaults = request.defaults }
     if request.jobFile.isEmpty {
       guard !request.tasks.isEmpty else { throw .missing("tasks", hint: "set tasks or job_file") }
@@ -87,7 +89,8 @@ extension UserCall {
     guard var message = try await messages.next(), message.hasSpec else {
       throw Refusal.missing("spec", hint: "send the settings of the job in the first message")
     }
-    let (id, key) = (message.jobID, try creationKey(jobID: message.jobID, requestID: message.requestID))
+    let id = message.jobID
+    let key = try creationKey(jobID: message.jobID, requestID: message.requestID)
     let resume = message.hasResume ? message.resume : nil
     var builder: JobSpecBuilder
     do throws(Refusal) { builder = try JobSpecBuilder(message.spec) } catch { throw error.below("spec") }
@@ -101,7 +104,8 @@ extension UserCall {
       throw Refusal.missing("last", hint: "set it in the last message of the stream")
     }
     var spec = await onThread { [builder] in builder.finish() }
-    (spec.id, spec.key) = (JobID(id), key)
+    spec.id = JobID(id)
+    spec.key = key
     let check = await onThread { [spec] in Result { () throws(Refusal) in try spec.validatePlaceholders() } }
     if case .failure(let refusal) = check { throw refusal.withSpecField }
     return try await submit(spec, resume) { refusal in

@@ -117,8 +117,10 @@ extension UserCall {
       )
     }
     var wire = Reeve_V1_ResizeRequest()
-    (wire.attempt, wire.node) = (task.attempt.rawValue, task.node)
-    (wire.change, wire.key) = (Reeve_V1_ResourceChange(change), id?.key ?? 0)
+    wire.attempt = task.attempt.rawValue
+    wire.node = task.node
+    wire.change = Reeve_V1_ResourceChange(change)
+    wire.key = id?.key ?? 0
     let reply: Reeve_V1_ResizeReply
     do throws(Refusal) { reply = try await resize(wire) } catch {
       // The node only reports that it has too little free. Trying again can't help if it is too small.

@@ -48,7 +48,8 @@ extension UserCall {
     var logRequest = LogFollow(
       task: try await authorized(.readJob, jobID: request.jobID, taskID: request.taskID)
     )
-    (logRequest.stdout, logRequest.stderr) = (request.stream != .stderr, request.stream != .stdout)
+    logRequest.stdout = request.stream != .stderr
+    logRequest.stderr = request.stream != .stdout
     logRequest.tail.lines = UInt64(
       try Refusal.check(request.tailLines, in: 0...Int32.max, field: "tail_lines")
     )
@@ -129,7 +130,8 @@ extension Reeve_Api_V1_StreamLogsResponse {
     case .ended(let view, let missingOutput):
       task = Reeve_Api_V1_Task(view)
       if let missingOutput {
-        (warning, warningError) = (missingOutput.text, Reeve_Api_V1_ApiError(missingOutput.withRequestField))
+        warning = missingOutput.text
+        warningError = Reeve_Api_V1_ApiError(missingOutput.withRequestField)
       }
     }
   }

@@ -29,9 +29,14 @@ extension ContainerSettings {
 
 extension Reeve_Api_V1_TaskDetails {
   mutating func add(_ container: ContainerSpec) {
-    (image, driver) = (container.image, container.driver ?? "")
+    image = container.image
+    driver = container.driver ?? ""
     mounts = container.mounts.map { mount in
-      .with { ($0.source, $0.target, $0.readOnly) = (mount.source, mount.target, mount.isReadOnly) }
+      .with {
+        $0.source = mount.source
+        $0.target = mount.target
+        $0.readOnly = mount.isReadOnly
+      }
     }
     network = container.network == .host ? .host : .none
     switch container.pull {
@@ -45,7 +50,11 @@ extension Reeve_Api_V1_TaskDetails {
 extension Reeve_Api_V1_Image {
   init(_ image: NodeImage, on node: String) {
     self.init()
-    (self.node, name, driver, digest, sizeBytes) = (node, image.name, image.driver, image.digest, image.bytes)
+    self.node = node
+    name = image.name
+    driver = image.driver
+    digest = image.digest
+    sizeBytes = image.bytes
     if image.lastUsed != .none { lastUseTime = Google_Protobuf_Timestamp(image.lastUsed) }
   }
 }

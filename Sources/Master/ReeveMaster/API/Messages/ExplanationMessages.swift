@@ -12,7 +12,8 @@ extension Reeve_Api_V1_Explanation {
     queuePosition = Int32(clamping: explanation.ahead)
     unmetDependencies = explanation.waitsFor.map { ancestor in
       var message = Reeve_Api_V1_UnmetDependency()
-      (message.jobID, message.taskID) = (ancestor.job.text, ancestor.task)
+      message.jobID = ancestor.job.text
+      message.taskID = ancestor.task
       message.state = Reeve_Api_V1_TaskState(ancestor.state)
       return message
     }
@@ -20,7 +21,9 @@ extension Reeve_Api_V1_Explanation {
     racks = explanation.racks.map { Reeve_Api_V1_RackFit($0) }
     rankTerms = explanation.terms.map { term in
       var message = Reeve_Api_V1_RankTerm()
-      (message.name, message.value, message.weight) = (term.name, term.value, term.weight)
+      message.name = term.name
+      message.value = term.value
+      message.weight = term.weight
       return message
     }
   }

@@ -7,7 +7,8 @@ extension Reeve_Api_V1_Job {
     self.init()
     jobID = job.id.text
     name = job.name
-    (number, comment) = (Int64(clamping: job.serial), job.comment)
+    number = Int64(clamping: job.serial)
+    comment = job.comment
     user = job.user
     role = job.role
     if let held = job.occupancy { occupancy = Reeve_Api_V1_Occupancy(held) }
@@ -22,7 +23,8 @@ extension Reeve_Api_V1_Job {
     reusedBy = job.reuser?.text ?? ""
     if job.keptUntil != .none { filesExpireTime = Google_Protobuf_Timestamp(job.keptUntil) }
     cancellingUsers = job.cancelledBy
-    (stopped, powerCutTaskCount) = (job.isStopped, Int32(clamping: job.hitByPowerCut))
+    stopped = job.isStopped
+    powerCutTaskCount = Int32(clamping: job.hitByPowerCut)
     dataWarnings = job.dataWarnings
     lostOutputRepeats = Int32(clamping: job.repeats.lost)
     changedInputRepeats = Int32(clamping: job.repeats.outdated)
@@ -32,8 +34,11 @@ extension Reeve_Api_V1_Job {
     if let code = exit.code { exitCode = code }
     if let number = exit.signal { signal = number }
     if let work = job.work {
-      (progress.unit, progress.total) = (work.unit, work.total)
-      (progress.running, progress.completed, progress.failed) = (work.running, work.completed, work.failed)
+      progress.unit = work.unit
+      progress.total = work.total
+      progress.running = work.running
+      progress.completed = work.completed
+      progress.failed = work.failed
     }
     guard !job.locality.isEmpty else { return }
     locality.nodeLocalStarts = job.locality.nodeLocal

@@ -41,7 +41,10 @@ package struct JobSpecBuilder: Sendable {
     if spec.hasNotify { job.notes.notify = try NotifyRule(spec.notify) }
     job.localFiles = LocalFiles(spec.localFiles)
     do throws(Refusal) { try readDefaults(spec.defaults) } catch { throw error.below("defaults") }
-    if spec.terminal { (defaults.hasTerminal, defaults.onNodeLoss) = (true, .fail) }
+    if spec.terminal {
+      defaults.hasTerminal = true
+      defaults.onNodeLoss = .fail
+    }
     try append(spec.tasks)
   }
 
@@ -112,12 +115,15 @@ package struct JobSpecBuilder: Sendable {
     var blank = TaskTemplate()
     blank.command = ["true"]
     var defaultsOnly = blank
-    (defaultsOnly.resources, defaultsOnly.priority, defaultsOnly.retry) = (
-      defaults.resources, defaults.priority, defaults.retry
-    )
-    (defaultsOnly.environment, defaultsOnly.labels) = (defaults.environment, defaults.labels)
-    (defaultsOnly.directory, defaultsOnly.constraints) = (defaults.directory, defaults.constraints)
-    (defaultsOnly.secrets, defaultsOnly.preferences) = (defaults.secrets, defaults.preferences)
+    defaultsOnly.resources = defaults.resources
+    defaultsOnly.priority = defaults.priority
+    defaultsOnly.retry = defaults.retry
+    defaultsOnly.environment = defaults.environment
+    defaultsOnly.labels = defaults.labels
+    defaultsOnly.directory = defaults.directory
+    defaultsOnly.constraints = defaults.constraints
+    defaultsOnly.secrets = defaults.secrets
+    defaultsOnly.preferences = defaults.preferences
     do throws(Refusal) { try defaultsOnly.validate(at: path) } catch {
       throw error.at(String(error.withSpecField.field.dropFirst(path.count + 1)))
     }
@@ -215,11 +221,14 @@ extension TaskArray {
 extension JobFileOptions {
   init(_ message: Reeve_Api_V1_JobFileOptions) throws(Refusal) {
     self.init()
-    var (settings, template) = (Reeve_Api_V1_TaskSpec(), TaskTemplate())
+    var settings = Reeve_Api_V1_TaskSpec()
+    var template = TaskTemplate()
     if message.hasBeginTime { settings.beginTime = message.beginTime }
     do throws(Refusal) { try template.apply(settings) } catch { throw error.below("file_options") }
-    (parameters, environment) = (message.params, [TaskTemplate.Variable](message.env))
-    (secrets, beginTime) = (message.secrets, template.beginTime)
+    parameters = message.params
+    environment = [TaskTemplate.Variable](message.env)
+    secrets = message.secrets
+    beginTime = template.beginTime
     if !message.role.isEmpty {
       try TaskName.validate(message.role, of: "role", field: "file_options.role")
       role = message.role
@@ -248,7 +257,8 @@ extension ExternalDependency {
       case .UNRECOGNIZED: throw .invalidEnum(message.condition, field: "condition")
       }
     var kind = DependencyKind(condition, isEach: message.each)
-    (kind.isAlternative, kind.followsSlurm) = (message.alternative, message.followsSlurm)
+    kind.isAlternative = message.alternative
+    kind.followsSlurm = message.followsSlurm
     self.init(entry: entry, job: JobID(message.jobID), task: message.taskID, kind)
   }
 }

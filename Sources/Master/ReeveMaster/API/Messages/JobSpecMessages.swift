@@ -39,11 +39,17 @@ extension Reeve_Api_V1_GetJobSpecResponse {
     let templates = parts.lazy.flatMap(\.templates)
     let inherited = templates.first?.inheritedEnvironment ?? []
     let isShared = templates.allSatisfy { $0.inheritedEnvironment == inherited }
-    var (job, bytes) = (Reeve_Api_V1_JobSpec(), JobSpec.bytesMax(of: inherited))
-    (job.name, job.labels, job.maxFailures) = (head.name, head.labels.byName, Int32(head.failuresMax))
-    (job.hold, job.allowPending) = (head.isHeld, parts.contains(where: \.mayWaitForNodes))
-    (job.comment, job.singleton) = (head.notes.comment, head.isSingleton)
-    (job.submitDirectory, job.scriptPath) = (head.notes.submitDirectory, head.notes.scriptPath)
+    var job = Reeve_Api_V1_JobSpec()
+    var bytes = JobSpec.bytesMax(of: inherited)
+    job.name = head.name
+    job.labels = head.labels.byName
+    job.maxFailures = Int32(head.failuresMax)
+    job.hold = head.isHeld
+    job.allowPending = parts.contains(where: \.mayWaitForNodes)
+    job.comment = head.notes.comment
+    job.singleton = head.isSingleton
+    job.submitDirectory = head.notes.submitDirectory
+    job.scriptPath = head.notes.scriptPath
     if !head.notes.notify.isEmpty { job.notify = Reeve_Api_V1_NotifySpec(head.notes.notify) }
     if head.role != Role.batchName { job.role = head.role }
     if isOwner, isShared, !inherited.isEmpty { job.defaults.inheritedEnv = inherited.byName }
@@ -85,7 +91,8 @@ extension Reeve_Api_V1_GetJobSpecResponse {
 extension Reeve_Api_V1_TaskSpec {
   fileprivate init(entry: Int, of job: JobSpec, fileID: JobID) {
     self.init()
-    let (template, words) = (job.templates[Int(job.taskTemplates[entry])], job.command(entry))
+    let template = job.templates[Int(job.taskTemplates[entry])]
+    let words = job.command(entry)
     taskID = job.taskNames[entry]
     let text = words.first { $0.hasPrefix("#!") } ?? words.last ?? ""
     if !text.isEmpty, let call = try? Script.command(ofText: text), call.shared + call.own == words {
@@ -97,9 +104,15 @@ extension Reeve_Api_V1_TaskSpec {
       array.indices = own.runs.map { run -> String in
         run.count == 1 ? "\(run.first)" : "\(run.first)-\(run.last)\(run.step == 1 ? "" : ":\(run.step)")"
       }.joined(separator: ",")
-      (array.values, array.maxParallel) = (own.values.strings, Int32(clamping: own.parallel))
+      array.values = own.values.strings
+      array.maxParallel = Int32(clamping: own.parallel)
       for axis in own.grid?.axes ?? [] {
-        array.grid.append(.with { ($0.name, $0.values) = (axis.name, axis.values.strings) })
+        array.grid.append(
+          .with {
+            $0.name = axis.name
+            $0.values = axis.values.strings
+          }
+        )
       }
     }
     for edge in job.dependencyRange(entry) {
@@ -118,12 +131,16 @@ extension Reeve_Api_V1_TaskSpec {
   }
 
   private mutating func addRequest(of template: TaskTemplate) {
-    let (resources, request) = (template.resources, template.placement)
+    let resources = template.resources
+    let request = template.placement
     cpus = Double(resources.cpuMillis) / 1_000
     if template.memoryLimit != nil || resources.memory != TaskTemplate.defaultResources.memory {
       memoryBytes = resources.memory
     }
-    if let most = template.memoryMax { (memoryBytes, maxMemoryBytes) = (resources.memory, most) }
+    if let most = template.memoryMax {
+      memoryBytes = resources.memory
+      maxMemoryBytes = most
+    }
     if resources.disk > 0 { diskBytes = resources.disk }
     (gpus, customResources) = request.units.gpusAndOthers
     if gpus == 0 { clearGpus() }
@@ -138,13 +155,19 @@ extension Reeve_Api_V1_TaskSpec {
     if let ranks = template.ranksPerNode { perNode = Int32(clamping: ranks) }
     guard let container = template.container else { return }
     let details = Reeve_Api_V1_TaskDetails.with { $0.add(container) }
-    if template.hasImage { (image, pull) = (details.image, details.pull) }
+    if template.hasImage {
+      image = details.image
+      pull = details.pull
+    }
     if let name = container.driver { driver = name }
-    (mounts, network) = (details.mounts, details.network)
+    mounts = details.mounts
+    network = details.network
   }
 
   private mutating func addRules(of template: TaskTemplate) {
-    (env, secrets, labels) = (template.environment.byName, template.secrets, template.labels.byName)
+    env = template.environment.byName
+    secrets = template.secrets
+    labels = template.labels.byName
     if template.priority != 0 { priority = template.priority }
     if let span = template.timeLimit { timeLimit = Google_Protobuf_Duration(span) }
     if let span = template.deadline { deadline = Google_Protobuf_Duration(span) }
@@ -153,14 +176,14 @@ extension Reeve_Api_V1_TaskSpec {
     if template.grace != TaskTemplate.defaultGrace { gracePeriod = Google_Protobuf_Duration(template.grace) }
     if template.onNodeLoss != .requeue { onNodeLoss = template.onNodeLoss == .wait ? .wait : .fail }
     if template.retry != RetryRule() {
-      (retry.limit, retry.delay) = (
-        Int32(template.retry.limit), Google_Protobuf_Duration(template.retry.delay)
-      )
+      retry.limit = Int32(template.retry.limit)
+      retry.delay = Google_Protobuf_Duration(template.retry.delay)
       retry.exitCodes = template.retry.exitCodes.map { Int32($0) }
       retry.reasons = template.retry.reasons.map { Reeve_Api_V1_FailureReason($0) }
     }
     guard let rule = template.checkpoint else { return }
-    (checkpoint.directory, checkpoint.interval) = (rule.directory, Google_Protobuf_Duration(rule.interval))
+    checkpoint.directory = rule.directory
+    checkpoint.interval = Google_Protobuf_Duration(rule.interval)
     if let signal = rule.warning { checkpoint.warning = Reeve_Api_V1_SignalWarning(signal) }
   }
 
@@ -187,6 +210,7 @@ extension Reeve_Api_V1_TaskSpec {
 extension Reeve_Api_V1_SignalWarning {
   fileprivate init(_ warning: TimeWarning) {
     self.init()
-    (signal, leadTime) = (warning.signalName, Google_Protobuf_Duration(warning.before))
+    signal = warning.signalName
+    leadTime = Google_Protobuf_Duration(warning.before)
   }
 }

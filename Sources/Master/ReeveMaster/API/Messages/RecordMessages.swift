@@ -21,7 +21,8 @@ extension [Reeve_Api_V1_JobRecord] {
       }
     }
     try history.fill(&results)
-    var (nextResult, tasks) = (0, [Reeve_Api_V1_TaskRecord]())
+    var nextResult = 0
+    var tasks = [Reeve_Api_V1_TaskRecord]()
     for (i, span) in spans.enumerated() {
       let task = Reeve_Api_V1_TaskRecord(span)
       if span.firstResult == nil {
@@ -44,13 +45,24 @@ extension Reeve_Api_V1_JobRecord {
   fileprivate init(_ entry: TaskSpan.Entry, tasks: [Reeve_Api_V1_TaskRecord]) {
     self.init()
     self.tasks = tasks
-    (jobID, number, name) = (entry.job.text, Int64(clamping: entry.serial), entry.jobName)
-    (user, role, comment, directory) = (entry.user, entry.role, entry.comment, entry.directory)
-    (createMicros, beginMicros) = (entry.submitted.microseconds, entry.beginTime.microseconds)
-    (taskID, partial, maxParallel) = (entry.name, entry.isPartial, Int32(clamping: entry.parallel))
-    (nodeCount, partition) = (Int32(clamping: entry.nodes), entry.partition)
-    (cpus, gpus) = (Double(entry.resources.cpuMillis) / 1_000, Double(entry.gpuMillis) / 1_000)
-    (memoryBytes, timeLimitMicros) = (entry.resources.memory, entry.timeLimit?.microseconds ?? 0)
+    jobID = entry.job.text
+    number = Int64(clamping: entry.serial)
+    name = entry.jobName
+    user = entry.user
+    role = entry.role
+    comment = entry.comment
+    directory = entry.directory
+    createMicros = entry.submitted.microseconds
+    beginMicros = entry.beginTime.microseconds
+    taskID = entry.name
+    partial = entry.isPartial
+    maxParallel = Int32(clamping: entry.parallel)
+    nodeCount = Int32(clamping: entry.nodes)
+    partition = entry.partition
+    cpus = Double(entry.resources.cpuMillis) / 1_000
+    gpus = Double(entry.gpuMillis) / 1_000
+    memoryBytes = entry.resources.memory
+    timeLimitMicros = entry.timeLimit?.microseconds ?? 0
     account = entry.account
     qos = entry.qos
     guard let source = entry.details else { return }
@@ -76,8 +88,10 @@ extension Reeve_Api_V1_JobRecord {
 extension Reeve_Api_V1_TaskRecord {
   fileprivate init(_ span: TaskSpan) {
     self.init()
-    (position, count) = (Int32(clamping: span.positions.lowerBound), Int32(clamping: span.positions.count))
-    (arrayIndex, arrayStep) = (Int32(clamping: span.arrayIndex), Int32(clamping: span.arrayStep))
+    position = Int32(clamping: span.positions.lowerBound)
+    count = Int32(clamping: span.positions.count)
+    arrayIndex = Int32(clamping: span.arrayIndex)
+    arrayStep = Int32(clamping: span.arrayStep)
     number = Int64(clamping: span.serial)
     priority = span.priority
     restartCount = Int32(clamping: span.restarts)
@@ -87,15 +101,19 @@ extension Reeve_Api_V1_TaskRecord {
     nodes = span.nodes
     startMicros = span.started.microseconds
     if let end = span.unstartedEnd {
-      (reason, endMicros) = (Reeve_Api_V1_FailureReason(end.reason), end.at.microseconds)
+      reason = Reeve_Api_V1_FailureReason(end.reason)
+      endMicros = end.at.microseconds
     }
   }
 
   fileprivate func element(_ offset: Int32, with result: TaskView) -> Self {
     var task = element(offset)
-    (task.reason, task.status) = (Reeve_Api_V1_FailureReason(result.reason), result.status)
-    (task.startMicros, task.endMicros) = (result.started.microseconds, result.ended.microseconds)
-    (task.cpuMicros, task.peakMemoryBytes) = (result.usage.cpu.microseconds, result.usage.memoryPeak)
+    task.reason = Reeve_Api_V1_FailureReason(result.reason)
+    task.status = result.status
+    task.startMicros = result.started.microseconds
+    task.endMicros = result.ended.microseconds
+    task.cpuMicros = result.usage.cpu.microseconds
+    task.peakMemoryBytes = result.usage.memoryPeak
     task.restartCount = max(restartCount, Int32(clamping: result.attempts - 1))
     task.nodes = result.details?.members.map(\.node).joined(separator: ",") ?? result.node
     return task

@@ -22,7 +22,9 @@ extension Reeve_Api_V1_Task {
     let exit = ExitReport(view)
     if let code = exit.code { exitCode = code }
     if let number = exit.signal { signal = number }
-    (node, rack, nodeCount) = (view.node, view.rack, Int32(clamping: view.nodes))
+    node = view.node
+    rack = view.rack
+    nodeCount = Int32(clamping: view.nodes)
     if view.attempt != .none { attemptID = view.attempt.description }
     attemptCount = Int32(clamping: view.attempts)
     priority = view.priority
@@ -32,7 +34,10 @@ extension Reeve_Api_V1_Task {
     if view.started != .none { startTime = Google_Protobuf_Timestamp(view.started) }
     if view.ended != .none { endTime = Google_Protobuf_Timestamp(view.ended) }
     if view.usage != TaskEnd.Usage() { usage = Reeve_Api_V1_TaskUsage(view.usage) }
-    if let use = view.gpuUse { (gpuUsage.load, gpuUsage.peakMemoryBytes) = (use.load, use.peakBytes) }
+    if let use = view.gpuUse {
+      gpuUsage.load = use.load
+      gpuUsage.peakMemoryBytes = use.peakBytes
+    }
     if let awaited = view.hook { hook = awaited == .prolog ? .prolog : .epilog }
     if let own = view.details {
       details = Reeve_Api_V1_TaskDetails(own, of: view)
@@ -92,14 +97,16 @@ extension Reeve_Api_V1_LiveUsage {
   fileprivate init(_ live: LiveUse) {
     self.init()
     cpus = live.cpuMillis.map { Double($0) / 1_000 }
-    (memoryBytes, processCount) = (live.memory, Int32(clamping: live.processes))
+    memoryBytes = live.memory
+    processCount = Int32(clamping: live.processes)
   }
 }
 
 extension Reeve_Api_V1_CheckpointStatus {
   fileprivate init(_ status: CheckpointStatus) {
     self.init()
-    (sizeBytes, problem) = (status.bytes, status.problem)
+    sizeBytes = status.bytes
+    problem = status.problem
     if let time = status.saved { saveTime = Google_Protobuf_Timestamp(time) }
     if let time = status.resumedFrom { resumedSaveTime = Google_Protobuf_Timestamp(time) }
   }
@@ -110,7 +117,12 @@ extension Reeve_Api_V1_TaskDetails {
     let fields = ValueFields(of: value).all
     arrayValue = value
     for field in fields.isEmpty ? [TaskTemplate.Variable(name: "value", value: value)] : fields {
-      parameters.append(.with { ($0.name, $0.value) = (field.name, field.value) })
+      parameters.append(
+        .with {
+          $0.name = field.name
+          $0.value = field.value
+        }
+      )
     }
   }
 
@@ -126,7 +138,8 @@ extension Reeve_Api_V1_TaskDetails {
     if let end = details.end {
       results = end.outputs.values.byName
       message = end.message
-      (stdoutTail, stderrTail) = (Data(end.stdoutTail), Data(end.stderrTail))
+      stdoutTail = Data(end.stdoutTail)
+      stderrTail = Data(end.stderrTail)
     }
     dependencies = details.after
     attempts = details.attempts.map { Reeve_Api_V1_Attempt($0) }
@@ -136,18 +149,22 @@ extension Reeve_Api_V1_TaskDetails {
     perNode = Int32(clamping: details.ranksPerNode ?? 0)
     members = details.members.map { Reeve_Api_V1_TaskMember($0) }
     if let reportedProgress = details.live?.progress {
-      (progress, progressMessage) = (reportedProgress.fraction, reportedProgress.message)
+      progress = reportedProgress.fraction
+      progressMessage = reportedProgress.message
     }
     if let live = details.live { liveUsage = Reeve_Api_V1_LiveUsage(live) }
     if let status = details.live?.checkpoint { checkpoint = Reeve_Api_V1_CheckpointStatus(status) }
     powerCutMessage = view.powerCutNote ?? ""
     cancellingUser = details.cancelledBy
-    (jobNumber, comment) = (Int64(clamping: details.serial), details.notes.comment)
-    (submitDirectory, scriptPath) = (details.notes.submitDirectory, details.notes.scriptPath)
+    jobNumber = Int64(clamping: details.serial)
+    comment = details.notes.comment
+    submitDirectory = details.notes.submitDirectory
+    scriptPath = details.notes.scriptPath
     if let limit = view.timeLimit { timeLimit = Google_Protobuf_Duration(limit) }
     if let time = view.beginTime { beginTime = Google_Protobuf_Timestamp(time) }
     if let source = details.prioritySource {
-      (prioritySource, inheritedPriority) = (source.task, source.priority)
+      prioritySource = source.task
+      inheritedPriority = source.priority
     }
     if details.durable != .none { commitTime = Google_Protobuf_Timestamp(details.durable) }
     if details.queued != .none { queueTime = Google_Protobuf_Timestamp(details.queued) }
@@ -158,7 +175,8 @@ extension Reeve_Api_V1_TaskDetails {
 
   fileprivate mutating func addSettings(of view: TaskView) {
     if let rule = view.placement.rule { placement = Reeve_Api_V1_PlacementRule(rule) }
-    (exclusive, apart) = (view.placement.isExclusive, view.placement.withoutOwner.antiAffinity)
+    exclusive = view.placement.isExclusive
+    apart = view.placement.withoutOwner.antiAffinity
     if !apart.isEmpty { apartBy = view.placement.antiAffinityDomain == .rack ? .rack : .node }
     sameRack = view.sameRack
     appendOutput = view.outputFiles.appends
@@ -167,8 +185,10 @@ extension Reeve_Api_V1_TaskDetails {
     for unit in view.placement.units where !unit.isFraction { customResources[unit.name] = unit.count }
     prefer = view.preferences.map { Reeve_Api_V1_Constraint($0) }
     constraints = view.constraints.map { Reeve_Api_V1_Constraint($0) }
-    (inputs, outputs) = (view.inputs.filter { !DataName.isUpload($0) }, view.outputs)
-    (stdoutPath, stderrPath) = (view.outputFiles.stdout ?? "", view.outputFiles.stderr ?? "")
+    inputs = view.inputs.filter { !DataName.isUpload($0) }
+    outputs = view.outputs
+    stdoutPath = view.outputFiles.stdout ?? ""
+    stderrPath = view.outputFiles.stderr ?? ""
   }
 }
 
@@ -181,12 +201,15 @@ extension Reeve_Api_V1_TaskMember {
       rack: member.rack,
       isOver: member.isOver
     )
-    (view.started, view.ended) = (member.started, member.ended)
-    (view.reason, view.status) = (member.reason, member.status)
+    view.started = member.started
+    view.ended = member.ended
+    view.reason = member.reason
+    view.status = member.status
     attempt = Reeve_Api_V1_Attempt(view)
     if member.usage != TaskEnd.Usage() { usage = Reeve_Api_V1_TaskUsage(member.usage) }
     guard var live = member.live else { return }
-    (live.cpuMillis, live.memory) = (live.cpuMillis.suffix(1), live.memory.suffix(1))
+    live.cpuMillis = live.cpuMillis.suffix(1)
+    live.memory = live.memory.suffix(1)
     liveUsage = Reeve_Api_V1_LiveUsage(live)
   }
 }
@@ -195,14 +218,19 @@ extension Reeve_Api_V1_Attempt {
   fileprivate init(_ view: AttemptView) {
     self.init()
     attemptID = view.attempt.description
-    (node, rack) = (view.node, view.rack)
+    node = view.node
+    rack = view.rack
     ended = view.isOver
     placementMessage = Self.explainPlacement(view.placement)
-    (placementCause, fittingNodeCount) = (view.placement.cause.code, Int32(view.placement.choices))
+    placementCause = view.placement.cause.code
+    fittingNodeCount = Int32(view.placement.choices)
     if view.assigned != .none { assignTime = Google_Protobuf_Timestamp(view.assigned) }
     let sent = view.placement.sent(before: view.started)
     if sent != .none { sendTime = Google_Protobuf_Timestamp(sent) }
-    if let imageUse = view.image { (driver, imageDigest) = (imageUse.driver, imageUse.digest) }
+    if let imageUse = view.image {
+      driver = imageUse.driver
+      imageDigest = imageUse.digest
+    }
     reason = Reeve_Api_V1_FailureReason(view.reason)
     let exit = ExitReport(view)
     if let code = exit.code { exitCode = code }

@@ -12,7 +12,9 @@ struct AWSProvider: MachineProvider {
   private let client: EC2Client
 
   /// The tags by which the master finds its machines. The IAM policy of the manual names the first one.
-  private static let (clusterTag, poolTag, keyTag) = ("reeve:cluster", "reeve:pool", "reeve:key")
+  private static let clusterTag = "reeve:cluster"
+  private static let poolTag = "reeve:pool"
+  private static let keyTag = "reeve:key"
   /// A stopped instance counts as alive, so that the scaler terminates it. Its volume still costs money.
   private static let aliveStates = ["pending", "running", "stopping", "stopped"]
   /// The default size of a volume is that of the image, the pool's `disk`, and this much for caches and output.
@@ -25,7 +27,9 @@ struct AWSProvider: MachineProvider {
   /// - Throws: A failure if the options are invalid.
   init(_ pool: MachinePool, tag: String, cache: AWSCache) throws(ProviderFailure) {
     do { options = try AWSOptions(of: pool) } catch { throw ProviderFailure(.invalid, error.message) }
-    (self.pool, self.tag, self.cache) = (pool, tag, cache)
+    self.pool = pool
+    self.tag = tag
+    self.cache = cache
     session = cache.session(profile: options.profile, region: options.region)
     client = EC2Client(session: session)
   }
@@ -56,7 +60,9 @@ struct AWSProvider: MachineProvider {
   func start(count: Int, key: String, userData: String) async throws(ProviderFailure) -> Int {
     do {
       var launch = EC2Launch(try await machineSource(), count: count)
-      (launch.types, launch.subnets, launch.isSpot) = (options.types, options.subnets, options.isSpot)
+      launch.types = options.types
+      launch.subnets = options.subnets
+      launch.isSpot = options.isSpot
       launch.tags = ["Name": "reeve-\(pool.name)"].merging(options.tags) { $1 }.merging(tags(of: key)) { $1 }
       launch.userData = Self.userData(running: userData, after: options.setup)
       launch.clientToken = "\(tag)-\(pool.name)-\(key)"
@@ -123,20 +129,23 @@ struct AWSProvider: MachineProvider {
     }
     var machine = EC2Machine(image: image, volumeGiB: size)
     machine.securityGroups = options.securityGroups
-    (machine.instanceProfile, machine.keyName) = (options.instanceProfile, options.keyName)
+    machine.instanceProfile = options.instanceProfile
+    machine.keyName = options.keyName
     return .settings(machine)
   }
 
   /// Returns the pool's instance types, if the region offers them all and each is large enough.
   private func checkedTypes() async throws -> [EC2InstanceType] {
     guard !options.types.isEmpty else { return [] }
-    let (offered, region) = (try await client.instanceTypes(named: options.types), await region)
+    let offered = try await client.instanceTypes(named: options.types)
+    let region = await region
     return try options.types.map { name in
       guard let type = offered.first(where: { $0.name == name }) else {
         throw ProviderFailure(.invalid, "aws doesn't offer \(name) in \(region)")
       }
       guard type.cpus * 1_000 >= pool.resources.cpuMillis else {
-        let (offeredMillis, needs) = (type.cpus * 1_000, pool.resources.cpuMillis)
+        let offeredMillis = type.cpus * 1_000
+        let needs = pool.resources.cpuMillis
         let message =
           "\(name) has \(Quantity.words(cpuMillis: offeredMillis)), but the pool has \(Quantity.words(cpuMillis: needs))"
         throw ProviderFailure(.invalid, message)

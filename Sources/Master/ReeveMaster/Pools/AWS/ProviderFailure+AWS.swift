@@ -5,7 +5,8 @@ extension ProviderFailure {
   /// Translates an error of EC2. The codes are from "Error codes for the Amazon EC2 API".
   /// `machines` describes the order, as in "c6i.4xlarge (spot) in eu-west-1".
   init(_ error: CloudError, machines: String) {
-    let (code, text) = (error.code ?? "", ScriptAnswer.line(error.description))
+    let code = error.code ?? ""
+    let text = ScriptAnswer.line(error.description)
     switch code {
     case _ where error.isLackOfCapacity: self.init(.capacity, "aws has no capacity for \(machines)")
     case "InsufficientFreeAddressesInSubnet": self.init(.capacity, "the subnet has no free IP addresses")

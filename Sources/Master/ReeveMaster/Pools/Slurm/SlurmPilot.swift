@@ -48,7 +48,8 @@ package struct SlurmPilot: Sendable {
       let message = "Slurm can't allocate \(Quantity.words(cpuMillis: pool.resources.cpuMillis))"
       throw Refusal(.invalid, field: path + "cpus", message, hint: "use a whole number")
     }
-    (self.pool, self.lifetime) = (pool, lifetime)
+    self.pool = pool
+    self.lifetime = lifetime
     logs = try Self.directory("logs", in: options) ?? "\(home)/.local/state/reeve-pilots"
     dataDirectory = try Self.directory("data", in: options)
     setup = try options.text("setup")

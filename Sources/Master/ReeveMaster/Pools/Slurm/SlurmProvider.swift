@@ -115,7 +115,9 @@ package struct SlurmProvider: MachineProvider {
   private func parseMachine(_ line: Substring) -> ListedMachine? {
     let fields = line.split(separator: "|", maxSplits: 3, omittingEmptySubsequences: false).map(String.init)
     guard fields.count == 4, UInt64(fields[0]) != nil, fields[3].hasPrefix(namePrefix) else { return nil }
-    let (id, state, reason) = (fields[0], fields[1], fields[2])
+    let id = fields[0]
+    let state = fields[1]
+    let reason = fields[2]
     var machine = ListedMachine(
       id: id,
       key: String(fields[3].dropFirst(namePrefix.count)),
@@ -123,11 +125,15 @@ package struct SlurmProvider: MachineProvider {
     )
     switch state {
     case "PENDING", "CONFIGURING", "REQUEUED", "REQUEUE_FED", "REQUEUE_HOLD", "RESV_DEL_HOLD":
-      (machine.state, machine.reason) = (.queued, reason == "None" ? "" : reason)
-    case "COMPLETING", "STAGE_OUT": (machine.state, machine.reason) = (.stopping, "see \(pilot.log(of: id))")
+      machine.state = .queued
+      machine.reason = reason == "None" ? "" : reason
+    case "COMPLETING", "STAGE_OUT":
+      machine.state = .stopping
+      machine.reason = "see \(pilot.log(of: id))"
     case "BOOT_FAIL", "CANCELLED", "COMPLETED", "DEADLINE", "FAILED", "NODE_FAIL", "OUT_OF_MEMORY",
       "PREEMPTED", "TIMEOUT":
-      (machine.state, machine.reason) = (.ended, "\(state), see \(pilot.log(of: id))")
+      machine.state = .ended
+      machine.reason = "\(state), see \(pilot.log(of: id))"
     default: break
     }
     return machine

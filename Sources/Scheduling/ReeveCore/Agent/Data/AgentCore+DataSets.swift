@@ -39,7 +39,8 @@ package struct DataSetSearch: Equatable, Sendable {
   /// Discards the found files. `false`: there are none, or that has happened too often.
   package mutating func restart() -> Bool {
     guard found?.inputs.isEmpty == false, repeats < Self.repeatsMax else { return false }
-    (found, repeats) = (nil, repeats + 1)
+    found = nil
+    repeats = repeats + 1
     return true
   }
 }
@@ -53,7 +54,8 @@ extension AgentCore {
       spawn.inputs = spawn.inputs.filter { !found.inputs.contains($0) } + found.remote.keys.sorted()
       return true
     }
-    let (ownSet, prefix) = (spawn.fileID.text, "\(spawn.fileID):")
+    let ownSet = spawn.fileID.text
+    let prefix = "\(spawn.fileID):"
     let namesOwnSet = spawn.template.inputs.contains { $0.hasPrefix(prefix) }
     let names = spawn.inputs.filter { $0.mayBeShared && ($0.set != ownSet || namesOwnSet) }
     guard !names.isEmpty else { return true }

@@ -20,12 +20,16 @@ struct AgentFiles: Sendable {
   private var reportedFigures = DataFigures()
   private var figuresReportedAt = Instant(microseconds: 0)
 
-  init(_ cache: DataCache, _ images: ImageCache) { (self.cache, self.images) = (cache, images) }
+  init(_ cache: DataCache, _ images: ImageCache) {
+    self.cache = cache
+    self.images = images
+  }
 
   private var figures: DataFigures {
     var figures = cache.figures
     for index in shares.indexes.values {
-      (figures.files, figures.bytes) = (figures.files + index.files, figures.bytes.saturatingAdd(index.bytes))
+      figures.files = figures.files + index.files
+      figures.bytes = figures.bytes.saturatingAdd(index.bytes)
     }
     return figures
   }
@@ -59,7 +63,8 @@ struct AgentFiles: Sendable {
     data.missingInputs = staging.takeQuestions()
     data.dataSetPages = shares.takePages()
     if figures != reportedFigures {
-      (reportedFigures, figuresReportedAt) = (figures, now)
+      reportedFigures = figures
+      figuresReportedAt = now
       data.figures = figures
     }
     return data

@@ -55,7 +55,8 @@ struct DataSetReports: Sendable {
   }
 
   mutating func takePages() -> [DataSetPage] {
-    var (pages, count): ([DataSetPage], Int) = ([], 0)
+    var pages: [DataSetPage] = []
+    var count: Int = 0
     while count < Self.entriesPerReport, let id = unreported.last,
       let page = indexes[id.set]?.pages[id.number]
     {

@@ -117,7 +117,10 @@ package struct InputStaging: Sendable {
     if fetch.isUnderWay { countTransfers(-1, of: fetch.user) }
     users[fetch.user]?.count -= 1
     if users[fetch.user]?.count == 0 { users[fetch.user] = nil }
-    if fetches.isEmpty { (timers, questions) = (Heap(), []) }
+    if fetches.isEmpty {
+      timers = Heap()
+      questions = []
+    }
     return fetch
   }
 
@@ -257,7 +260,10 @@ package struct InputStaging: Sendable {
       fetch.nextAddressIndex += 1
       fetch.problem = "\(address): \(problem)"
       // The client of S3 has already retried.
-      if name.isObject { (fetch.failures, fetch.problem) = (Self.failuresMax, problem) }
+      if name.isObject {
+        fetch.failures = Self.failuresMax
+        fetch.problem = problem
+      }
     }
     fetch.isStopping = false
     if fetch.nextAddressIndex >= fetch.location?.addresses.count ?? 0 {

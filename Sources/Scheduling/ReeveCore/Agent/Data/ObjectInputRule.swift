@@ -11,7 +11,8 @@ package struct ObjectInputRule: Hashable, Sendable {
   ///   - allowed: URLs of prefixes, each with a final slash.
   ///   - reserved: Prefixes with the outputs and checkpoints of all users. They take precedence.
   package init(allowed: [String] = [], reserved: [String] = []) {
-    (self.allowed, self.reserved) = (allowed, reserved)
+    self.allowed = allowed
+    self.reserved = reserved
   }
 
   /// The reason why a task doesn't get an input. `nil`: it does.

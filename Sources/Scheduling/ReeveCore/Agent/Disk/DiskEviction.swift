@@ -24,7 +24,11 @@ package struct DiskHolding<Item: Sendable>: Sendable {
   package var requestedBytes: Int64
 
   package init(_ item: Item, of user: String, _ kind: Kind, _ use: DiskUse, requestedBytes: Int64 = 0) {
-    (self.item, self.user, self.kind, self.use, self.requestedBytes) = (item, user, kind, use, requestedBytes)
+    self.item = item
+    self.user = user
+    self.kind = kind
+    self.use = use
+    self.requestedBytes = requestedBytes
   }
 }
 
@@ -57,7 +61,8 @@ package struct DiskEviction<Item: Sendable> {
   ///   - recentlyFree: the most that was free in the last minutes.
   ///   - isShared: whether the cluster has several users. A lone user keeps all recent results.
   package init(_ holdings: [Holding], _ sample: DiskSample, recentlyFree: DiskUse, isShared: Bool) {
-    (self.sample, self.isShared) = (sample, isShared)
+    self.sample = sample
+    self.isShared = isShared
     let explained = holdings.reduce(sample.free) { $0 + $1.use }
     blamedAmountMin = (sample.amount(of: recentlyFree) - sample.amount(of: explained)) / Self.outsideFactor
     let holdingsByUser = Dictionary(grouping: holdings) { isShared ? $0.user : "" }
@@ -74,7 +79,9 @@ package struct DiskEviction<Item: Sendable> {
 
   /// The holdings to free, in order. Files stay if their removal wouldn't restore the reserve.
   package var victims: [Holding] {
-    var (accounts, victims, freed) = (accounts, [Holding](), Int64(0))
+    var accounts = accounts
+    var victims = [Holding]()
+    var freed = Int64(0)
     while sample.pressure(afterFreeing: freed) != .normal,
       let i = accounts.indices.max(by: { accounts[$0].excess < accounts[$1].excess }),
       accounts[i].excess >= blamedAmountMin

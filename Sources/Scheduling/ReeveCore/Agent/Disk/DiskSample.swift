@@ -24,7 +24,9 @@ package struct DiskSample: Hashable, Sendable {
   private static let reserveDivisor: Int64 = 8
 
   package init(free: DiskUse, reserve: DiskUse = DiskUse(), usageByAttempt: [AttemptID: DiskUse] = [:]) {
-    (self.free, self.reserve, self.usageByAttempt) = (free, reserve, usageByAttempt)
+    self.free = free
+    self.reserve = reserve
+    self.usageByAttempt = usageByAttempt
   }
 
   package var pressure: Pressure { max(pressure(on: \.bytes), pressure(on: \.files)) }

@@ -30,7 +30,8 @@ struct DiskTracker: Sendable {
   ///
   /// The unused part of a request stays reserved for its attempt.
   func usableBytes(for attempts: AttemptTable) -> Int64 {
-    let (totalDisk, currentBytes) = (attempts.total.disk, attempts.usableDisk)
+    let totalDisk = attempts.total.disk
+    let currentBytes = attempts.usableDisk
     guard let spareBytes else { return currentBytes }
     let exactBytes = min(totalDisk, usedBytesByAttempt.values.reduce(spareBytes, +))
     let step = exactBytes == totalDisk ? 0 : max(0, exactBytes) / Self.stepDivisor

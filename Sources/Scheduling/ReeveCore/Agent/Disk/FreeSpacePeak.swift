@@ -13,7 +13,11 @@ package struct FreeSpacePeak: Sendable {
 
   /// - Returns: the peak, including this measurement.
   package mutating func add(_ free: DiskUse, at now: Instant) -> DiskUse {
-    if periodEnd ?? now <= now { (previous, current, periodEnd) = (current, free, now + Self.period) }
+    if periodEnd ?? now <= now {
+      previous = current
+      current = free
+      periodEnd = now + Self.period
+    }
     current = current.union(free)
     return previous.union(current)
   }

@@ -109,7 +109,8 @@ extension AgentCore {
 
   private mutating func removeImages(at now: Now) {
     files.images.refreshPins(at: now.wall) { [attempts] in attempts[$0] != nil }
-    let (healthyDrivers, staging) = (identity.drivers.healthy, files.imageStaging)
+    let healthyDrivers = identity.drivers.healthy
+    let staging = files.imageStaging
     // The sizes of images that are being removed would be counted again.
     guard !staging.isRemoving else { return }
     let keys = files.images.takeRemovals(settings.drivers, isDiskFull: isDiskFull, at: now) {

@@ -9,7 +9,9 @@ package struct ImageKey: Hashable, Comparable, Sendable {
   package var owner: String
 
   package init(driver: String, name: String, owner: String = "") {
-    (self.driver, self.name, self.owner) = (driver, name, owner)
+    self.driver = driver
+    self.name = name
+    self.owner = owner
   }
 
   package static func < (a: Self, b: Self) -> Bool {

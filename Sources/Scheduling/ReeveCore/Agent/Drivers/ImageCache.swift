@@ -126,7 +126,8 @@ struct ImageCache: Sendable {
       ($0.image.lastUsed, $0.image.key) < ($1.image.lastUsed, $1.image.key)
     }
     let fetchedImages = rowsByLastUse.map(\.image).filter(\.isFetched)
-    var (bytes, count) = (fetchedImages.reduce(0.0) { $0 + Double($1.bytes) }, rows.count)
+    var bytes = fetchedImages.reduce(0.0) { $0 + Double($1.bytes) }
+    var count = rows.count
     var removals: [ImageKey] = []
     for row in rowsByLastUse
     where !pinnedImages.contains(row.image.imageUse) && row.keptUntil.map({ $0 <= now.boot }) ?? true {
@@ -157,7 +158,10 @@ struct ImageCache: Sendable {
     rows[key]?.keptUntil = now + Self.removalDelay
   }
 
-  private mutating func noteChange() { (isUnstored, isUnreported) = (true, true) }
+  private mutating func noteChange() {
+    isUnstored = true
+    isUnreported = true
+  }
 
   mutating func beginSession() { isUnreported = !rows.isEmpty }
 

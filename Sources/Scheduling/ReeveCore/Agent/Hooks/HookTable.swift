@@ -76,7 +76,8 @@ struct HookTable: Sendable {
   }
 
   mutating func beginProlog(of spawn: AgentEffect.Spawn, at now: Instant) {
-    (phases[spawn.attempt], queued[spawn.attempt]) = (.prolog(spawn), .prolog(spawn))
+    phases[spawn.attempt] = .prolog(spawn)
+    queued[spawn.attempt] = .prolog(spawn)
     users[spawn.attempt] = spawn.shared.user
     waits.begin(spawn.attempt, at: now)
   }
@@ -136,7 +137,8 @@ struct HookTable: Sendable {
   }
 
   private mutating func remove(_ attempt: AttemptID) {
-    (phases[attempt], queued[attempt]) = (nil, nil)
+    phases[attempt] = nil
+    queued[attempt] = nil
     users[attempt] = nil
     orphans.remove(attempt)
     waits.end(attempt)

@@ -19,7 +19,8 @@ package struct Outages: Sendable {
     package var repairTime: TimeSpan
 
     package init(meanUpTime: TimeSpan, repairTime: TimeSpan) {
-      (self.meanUpTime, self.repairTime) = (meanUpTime, repairTime)
+      self.meanUpTime = meanUpTime
+      self.repairTime = repairTime
     }
   }
 

@@ -84,7 +84,9 @@ package struct VirtualTasks: Sendable {
   package mutating func kill(_ attempt: AttemptID, _ reason: FailureReason, at wall: WallTime) -> TaskEnd? {
     guard let row = remove(attempt) else { return nil }
     var end = Self.end(of: attempt, row, at: wall)
-    (end.reason, end.status, end.detail) = (reason, -Self.terminationSignal, TaskEnd.Detail())
+    end.reason = reason
+    end.status = -Self.terminationSignal
+    end.detail = TaskEnd.Detail()
     return end
   }
 

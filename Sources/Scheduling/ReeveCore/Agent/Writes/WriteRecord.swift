@@ -14,7 +14,10 @@ package struct WriteRecord: Equatable, Sendable {
   /// Attempts whose unacknowledged results have survived a reboot, although their files may not have.
   package var doubtedResults: [AttemptID] = []
 
-  package init(boot: String, writes: NodeWrites) { (self.boot, self.writes) = (boot, writes) }
+  package init(boot: String, writes: NodeWrites) {
+    self.boot = boot
+    self.writes = writes
+  }
 
   /// The record of a new node. `first` must be random, because the master may remember an earlier disk.
   package init(boot: String, first: WriteEpoch) {
@@ -26,7 +29,8 @@ package struct WriteRecord: Equatable, Sendable {
 
   /// The record with which the next agent begins. `results`: the unacknowledged ones of the supervisor.
   package func reopened(in boot: String, results: [AttemptID]) -> WriteRecord {
-    let (isSameBoot, first) = (boot == self.boot, writes.unsynced.upperBound.next)
+    let isSameBoot = boot == self.boot
+    let first = writes.unsynced.upperBound.next
     var nextRecord = WriteRecord(boot: boot, first: first)
     nextRecord.writes.lost = writes.lost
     if isSameBoot, !isClosed {
@@ -35,7 +39,8 @@ package struct WriteRecord: Equatable, Sendable {
       // The master may not have heard of the previous power cut.
       nextRecord.writes.lost = (writes.lost ?? writes.unsynced).lowerBound...writes.unsynced.upperBound
     }
-    let (syncedAttempts, doubtedAttempts) = (Set(syncedResults), Set(doubtedResults))
+    let syncedAttempts = Set(syncedResults)
+    let doubtedAttempts = Set(doubtedResults)
     nextRecord.syncedResults = results.filter(syncedAttempts.contains)
     nextRecord.doubtedResults = results.filter {
       doubtedAttempts.contains($0) || !isSameBoot && !syncedAttempts.contains($0)

@@ -50,14 +50,19 @@ package struct WriteTracker: Sendable {
     currentEpoch = currentEpoch.next
     var nextRecord = record
     nextRecord.writes.unsynced = currentEpoch...currentEpoch.next
-    (nextRecord.isClosed, nextRecord.syncedResults) = (isClosing, results())
-    defer { (nextSyncAt, isSyncing) = (nil, true) }
+    nextRecord.isClosed = isClosing
+    nextRecord.syncedResults = results()
+    defer {
+      nextSyncAt = nil
+      isSyncing = true
+    }
     return Sync(record: nextRecord, hasFiles: nextSyncAt != nil)
   }
 
   mutating func synced(_ storedRecord: WriteRecord) {
     let lostEpochs = record.writes.lost
-    (record, isSyncing) = (storedRecord, false)
+    record = storedRecord
+    isSyncing = false
     record.writes.lost = lostEpochs
   }
 

@@ -58,7 +58,8 @@ package struct TokenChange: Sendable {
     }
     let pauses: [JournalEntry] =
       trustsJobs ? [] : state.schedules.keys.map { .scheduleChanged(.paused($0, true)) }
-    (self.entries, pausedSchedules) = (entries + pauses, pauses.count)
+    self.entries = entries + pauses
+    pausedSchedules = pauses.count
     nodes = records.compactMap(\.nodeName).sorted()
     let jobs = state.active.filter { state.isActiveGang($0.key) }.map { state.jobs[$0.value.job].head }
     jobsWithGangs = Set(jobs).sorted().map { state.jobs[$0].spec }.map { $0.id.qualified(by: $0.user).text }

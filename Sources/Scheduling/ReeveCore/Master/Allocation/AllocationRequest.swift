@@ -12,7 +12,10 @@ package struct RequestKey: Hashable, Sendable {
   let source: Source
   let shape: ShapeNumber
 
-  package init(_ source: Source, _ shape: ShapeNumber) { (self.source, self.shape) = (source, shape) }
+  package init(_ source: Source, _ shape: ShapeNumber) {
+    self.source = source
+    self.shape = shape
+  }
 
   var lane: ReadyQueue.LaneIndex? { if case .lane(let lane) = source { lane } else { nil } }
   var demandKey: UInt32? { if case .demand(_, let key) = source { key } else { nil } }
@@ -99,7 +102,8 @@ struct NodeScope: Sendable {
 
   mutating func prefer(_ nodes: [Int], until deadline: Instant, in offered: OfferedNodes) {
     let available = Set(nodes.filter(offered.isDependable))
-    (preferred, nearRacks) = ((available, deadline), Set(available.map { offered.rows[$0].rack }))
+    preferred = (available, deadline)
+    nearRacks = Set(available.map { offered.rows[$0].rack })
   }
 
   var isRestricted: Bool { !racks.isEmpty || nodes != nil }

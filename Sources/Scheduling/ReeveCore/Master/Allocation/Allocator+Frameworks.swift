@@ -61,7 +61,8 @@ extension Allocator {
     _ cluster: Cluster,
     _ frameworks: inout FrameworkSessions
   ) {
-    let (framework, version) = (request.key.framework, cluster.nodes.profileVersion)
+    let framework = request.key.framework
+    let version = cluster.nodes.profileVersion
     guard let demand = frameworks[framework].demand(named: request.key), !demand.declared.preferences.isEmpty,
       demand.profileVersion != version
     else { return }
@@ -88,7 +89,8 @@ extension Allocator {
     _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) {
-    let (name, rack) = (search.request.key, cluster.nodes.rows[node].rack)
+    let name = search.request.key
+    let rack = cluster.nodes.rows[node].rack
     let amounts = cluster.shapes.amounts(of: name.shape)
     noteGrant(of: count, to: search.request, cluster, &queue)
     // A node that was freed for the framework is pinned, too. Otherwise the backlog could take it.

@@ -25,7 +25,8 @@ struct NodeSearch {
 
   fileprivate mutating func completeHeap() {
     guard !laterCandidates.isEmpty else { return }
-    (candidates, laterCandidates) = (Heap(laterCandidates + candidates.unordered), [])
+    candidates = Heap(laterCandidates + candidates.unordered)
+    laterCandidates = []
   }
 }
 

@@ -44,7 +44,8 @@ extension Allocator {
     )
     offer.units = cluster.shapes[row.shape].placement.units
     if let node = row.node, let status = cluster.racks[row.rack].nodes[node] {
-      (offer.attributes, offer.address) = (status.attributes, status.address)
+      offer.attributes = status.attributes
+      offer.address = status.address
     }
     return offer
   }
@@ -115,7 +116,8 @@ extension Allocator {
       guard let row = offers[id],
         pausedDemands.insert(UInt64(row.framework.rawValue) << 32 | UInt64(row.key)).inserted
       else { continue }
-      let (first, pauseMax) = (settings.declinePause.microseconds, settings.declinePauseMax.microseconds)
+      let first = settings.declinePause.microseconds
+      let pauseMax = settings.declinePauseMax.microseconds
       let node = cluster.nodeIndex(of: row)
       frameworks[row.framework].changeDemand(row.key, row.shape) { demand in
         let repeats = node.flatMap { demand.preference.nodeDeclines[$0] }.map { $0 - 1 } ?? .max
@@ -170,9 +172,8 @@ extension Allocator {
     if demand.inputSearch.map({ $0.askedAt + Self.relocateAfter <= now }) ?? true,
       !cluster.awaitsRack(within: settings.rackLostAfter, at: now)
     {
-      let (key, job) = (
-        demand.declared.key, cluster.state.jobs[cluster.state.frameworks[framework].job].spec.fileID
-      )
+      let key = demand.declared.key
+      let job = cluster.state.jobs[cluster.state.frameworks[framework].job].spec.fileID
       let user = cluster.state.frameworks[framework].info.user
       let names = demand.declared.inputs.compactMap {
         try? cluster.state.bind(DataName(parsing: cluster.state.withFileID($0, of: user), of: job))

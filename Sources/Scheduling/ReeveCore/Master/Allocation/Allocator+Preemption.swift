@@ -92,7 +92,8 @@ extension Allocator {
         predictedNode: node
       )
       row.victims = victims.indices.map { AttemptID(sites[site].candidates[$0].sequence) }
-      (row.preemption, row.preemptingTask) = (preemption, task)
+      row.preemption = preemption
+      row.preemptingTask = task
       reserve(row, &cluster, &queue, &frameworks)
       sites[site] = preemptionSite(
         node,
@@ -180,7 +181,8 @@ extension Allocator {
   ) -> PreemptionSite {
     round.steps += 1
     let earlierRequests = pending.filter { $0.predictedNode == node }
-    var (room, candidates) = (cluster.nodes.rooms[node], [VictimSelection.Preemptible]())
+    var room = cluster.nodes.rooms[node]
+    var candidates = [VictimSelection.Preemptible]()
     for occupant in cluster.occupants(of: node, at: now) {
       guard let active = cluster.state.active[occupant.name.task] else { continue }
       if isStopping(occupant.name.task, cluster)
@@ -271,7 +273,10 @@ extension Allocator {
     let node = cluster.nodes.nodes(of: rack).first {
       cluster.occupancy.has(victims[0], on: cluster.nodes.rooms[$0].number, cluster.state)
     }
-    reservations.change(id) { ($0.predictedNode, $0.victims) = (node, victims) }
+    reservations.change(id) {
+      $0.predictedNode = node
+      $0.victims = victims
+    }
     return row.preemptingTask
   }
 

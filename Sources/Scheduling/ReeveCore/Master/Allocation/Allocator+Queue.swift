@@ -92,11 +92,14 @@ extension Allocator {
   ) -> (
     tasks: [TaskNumber], placements: [PredictedPlacement]
   ) {
-    let (request, readiness) = (search.request, queue.readiness(as: search.request.shape, in: cluster))
-    var (tasks, placements) = ([TaskNumber](), [PredictedPlacement]())
+    let request = search.request
+    let readiness = queue.readiness(as: search.request.shape, in: cluster)
+    var tasks = [TaskNumber]()
+    var placements = [PredictedPlacement]()
     while tasks.count < countMax, let (node, room) = bestNode(in: &search, cluster) {
       // A task can be in the queue twice, and its state only changes with the commit.
-      let (count, last) = (min(room, countMax - tasks.count), tasks.last)
+      let count = min(room, countMax - tasks.count)
+      let last = tasks.last
       let isReady: (TaskNumber, ReadyTaskRange) -> Bool = { $0 != last && readiness.isReady($0, $1) }
       let takenTasks =
         if let run = request.run {
@@ -121,7 +124,8 @@ extension Allocator {
     _ cluster: Cluster,
     _ queue: inout SchedulingQueue
   ) {
-    var (remainingPlacements, unassignedTasks) = (placements[...], tasks[...])
+    var remainingPlacements = placements[...]
+    var unassignedTasks = tasks[...]
     while let rack = remainingPlacements.first.map({ cluster.nodes.rows[$0.node].rack }) {
       let rackPlacements = remainingPlacements.prefix { cluster.nodes.rows[$0.node].rack == rack }
       remainingPlacements = remainingPlacements.dropFirst(rackPlacements.count)

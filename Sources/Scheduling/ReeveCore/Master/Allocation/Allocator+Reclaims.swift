@@ -175,7 +175,8 @@ extension Allocator {
     var rows: [ReservationTable.Reservation] = []
     for rack in racks where rows.count < count {
       // A rack without victims leaves the surplus to the next one.
-      let (unspent, earlierCount) = (surplus, rows.count)
+      let unspent = surplus
+      let earlierCount = rows.count
       defer { if rows.count == earlierCount { surplus = unspent } }
       var limits = Dictionary(
         uniqueKeysWithValues: surplus.reclaimLimits(from: rack, &roleNumbers).map {

@@ -57,7 +57,8 @@ struct FailedPreemptions: Sendable {
   /// Ends the refusals that are over, and forgets the failed searches if any has ended or no task is blocked.
   mutating func expire(at now: Instant, isAnyBlocked: Bool) {
     guard nextDeadline.map({ $0 <= now }) ?? false || !isAnyBlocked && !searches.isEmpty else { return }
-    (refusals, searches) = (refusals.filter { $0.value > now }, [:])
+    refusals = refusals.filter { $0.value > now }
+    searches = [:]
   }
 
   mutating func keep(only shapes: Set<ShapeNumber>) {

@@ -60,7 +60,8 @@ struct LaunchPacer: Sendable {
     _ state: ClusterState,
     at now: Instant
   ) -> ReadVersions {
-    let (versions, job) = (ReadVersions(of: task, files: files, in: state), state.jobs.job(of: task))
+    let versions = ReadVersions(of: task, files: files, in: state)
+    let job = state.jobs.job(of: task)
     if state.jobs[job].isPaced { charge(versions.steps, to: state.jobs.user(of: job), at: now) }
     return versions
   }
@@ -75,7 +76,8 @@ struct LaunchPacer: Sendable {
 
 extension ClusterState {
   fileprivate func launchSteps(of taskIndex: Int, in job: JobNumber, values: [ReferredOutput]) -> Int {
-    var (steps, valueBytes) = (0, jobs[job].spec.arrayValue(at: taskIndex, jobs[job].layout)?.utf8.count ?? 0)
+    var steps = 0
+    var valueBytes = jobs[job].spec.arrayValue(at: taskIndex, jobs[job].layout)?.utf8.count ?? 0
     for output in values {
       let bytes = output.value.utf8
       steps += WorkBudget.itemSteps + bytes.count

@@ -112,7 +112,8 @@ extension MasterCore {
   /// The next time at which a delayed recall may leave, or a rack that returned its tasks gets new ones.
   var backlogDeadline: Instant? {
     // A lazy closure that used `self` would copy the whole core.
-    let (now, interval) = (leadership.decidedAt, settings.recallInterval)
+    let now = leadership.decidedAt
+    let interval = settings.recallInterval
     return cluster.racks.rows.lazy.compactMap { $0.nextDeadline(after: now, recallInterval: interval) }.min()
   }
 }

@@ -13,8 +13,10 @@ extension MasterCore {
     let first = cluster.state.firstFreeAttempt
     commit(.assigned(rack, first: first, tasks: tasks), into: &effects)
     var attempt = first
-    var (job, start) = (JobNumber(0), 0)
-    var (jobTemplate, template): (TemplateNumber?, TemplateNumber) = (nil, TemplateNumber(0))
+    var job = JobNumber(0)
+    var start = 0
+    var jobTemplate: TemplateNumber? = nil
+    var template: TemplateNumber = TemplateNumber(0)
     var sharedPriority: Int32?
     var needsLookups = false
     // Launches of adjacent tasks with the same template. Their common values are looked up once.
@@ -27,7 +29,8 @@ extension MasterCore {
       if taskTemplate != jobTemplate || taskIndex != start + run.count {
         launch(run, from: start, of: job, on: rack, at: now, into: &effects)
         run.removeAll(keepingCapacity: true)
-        (job, start) = (jobOfTask, taskIndex)
+        job = jobOfTask
+        start = taskIndex
       }
       if taskTemplate != jobTemplate {
         jobTemplate = taskTemplate
@@ -68,7 +71,8 @@ extension MasterCore {
     let addresses = nodes.map { cluster.racks[cluster.state.registry[$0].rack].nodes[$0]?.address ?? "" }
     let gang = GangLaunch(first: first, addresses: addresses)
     for (rank, node) in nodes.enumerated() {
-      let (attempt, rack) = (first.advanced(by: rank), cluster.state.registry[node].rack)
+      let attempt = first.advanced(by: rank)
+      let rack = cluster.state.registry[node].rack
       var member = LaunchBatch.Launch(
         attempt: attempt,
         task: task,

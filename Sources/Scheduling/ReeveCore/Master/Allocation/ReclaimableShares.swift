@@ -13,7 +13,8 @@ struct ReclaimableShares: Sendable {
   ///
   /// Without `keepsFairShares`, all use above a role's guarantee is surplus.
   init(in cluster: Cluster, besides roles: Set<String>, keepsFairShares: Bool) {
-    let (state, total) = (cluster.state, cluster.total)
+    let state = cluster.state
+    let total = cluster.total
     var usageByRole: [String: ResourceSet] = [:]
     // Surcharges don't count, because racks subtract only the requests of their victims.
     state.jobs.users.forEachJobUse {
@@ -44,7 +45,8 @@ struct ReclaimableShares: Sendable {
       let demanded = demand.demanded.standard
       let spare = (demanded - demanded.scaled(by: guaranteedFraction).maximum(guarantee.standard)).orZero
       let fairPart = demanded.scaled(by: keepsFairShares && demandedShare > 0 ? share / demandedShare : 0)
-      (spareByRole[name], remainingByRole[name]) = (spare, (demanded - fairPart).orZero.minimum(spare))
+      spareByRole[name] = spare
+      remainingByRole[name] = (demanded - fairPart).orZero.minimum(spare)
     }
     guard remainingByRole.values.contains(where: { $0 != .zero }) else { return }
     addAttempts(of: state)
@@ -56,7 +58,8 @@ struct ReclaimableShares: Sendable {
     var otherMembersByRole: [String: Resources] = [:]
     var racksByGang: [TaskNumber: Set<RackNumber>] = [:]
     for (task, attempt) in state.attemptsOnNodes {
-      let (role, template) = (state.role(ofJob: attempt.job), state.templates[attempt.template.index])
+      let role = state.role(ofJob: attempt.job)
+      let template = state.templates[attempt.template.index]
       guard remainingByRole[role] ?? .zero != .zero,
         template.nodes == 1 || racksByGang[task, default: []].insert(attempt.rack).inserted
       else { continue }

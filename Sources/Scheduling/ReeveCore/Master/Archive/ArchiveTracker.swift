@@ -7,7 +7,9 @@ package struct FinishedJobs: Equatable, Sendable {
   package var bytes: Int
 
   package init(jobs: Int, tasks: Int, bytes: Int) {
-    (self.jobs, self.tasks, self.bytes) = (jobs, tasks, bytes)
+    self.jobs = jobs
+    self.tasks = tasks
+    self.bytes = bytes
   }
 
   /// For a master without an archive.
@@ -102,10 +104,14 @@ struct ArchiveTracker: Sendable {
       let number = jobs.jobs[i].number
       if jobs.hasEnded(number) { finished.append((jobs.ended(number), number)) }
     }
-    var (room, kept, surplus) = (limit, [JobNumber](), [JobNumber]())
-    var (roomByUser, countMin) = (bytesByUser, 0)
+    var room = limit
+    var kept = [JobNumber]()
+    var surplus = [JobNumber]()
+    var roomByUser = bytesByUser
+    var countMin = 0
     for (_, head) in finished.sorted(by: { $0 > $1 }) {
-      let (size, payer) = (size(of: head, in: jobs), payers.payer(of: head, in: jobs))
+      let size = size(of: head, in: jobs)
+      let payer = payers.payer(of: head, in: jobs)
       if size.bytes > roomByUser[payer] ?? .max {
         surplus.append(head)
       } else if room.covers(size) {
@@ -117,7 +123,8 @@ struct ArchiveTracker: Sendable {
         countMin = finished.count / Self.batchDivisor
       }
     }
-    var (seenJobs, heads) = (Set<JobNumber>(), [JobNumber]())
+    var seenJobs = Set<JobNumber>()
+    var heads = [JobNumber]()
     room = Self.batchMax
     for (i, head) in (kept + surplus).reversed().enumerated() where !seenJobs.contains(head) {
       if i >= surplus.count, heads.isEmpty || heads.count >= countMin { break }

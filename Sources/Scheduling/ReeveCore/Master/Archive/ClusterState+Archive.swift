@@ -30,7 +30,8 @@ extension ClusterState {
   }
 
   func archivedJob(_ number: JobNumber) -> ArchivedJob {
-    let (parts, tasks) = (jobs.parts(of: number), jobs.tasks(of: [number]))
+    let parts = jobs.parts(of: number)
+    let tasks = jobs.tasks(of: [number])
     var job = ArchivedJob(parts: parts.map { snapshot(of: jobs[$0]) })
     if jobs[number].isAddition {
       job.parts.insert(jobs[jobs[number].head].outline, at: 0)
@@ -62,7 +63,8 @@ extension ClusterState {
 
   /// Removes jobs for good. Some may be in the archive.
   mutating func forgetJobs(_ heads: [JobNumber]) {
-    let (heads, next) = (heads.filter { jobs.has($0) }, jobs.next)
+    let heads = heads.filter { jobs.has($0) }
+    let next = jobs.next
     for fileID in heads.map({ jobs[$0].spec.fileID }) where !fileID.isNumber && !fileID.isFileID {
       jobs.removed.forgottenSets[fileID] = next
     }
@@ -150,7 +152,8 @@ extension ClusterState {
     let isNewJob = !jobs.has(archived.head)
     if isNewJob, let framework = archived.framework { frameworks.insert(framework) }
     let framework = frameworks.framework(ofJob: archived.head)
-    var (parts, byNumber) = ([Job](), [Int: TaskTemplate]())
+    var parts = [Job]()
+    var byNumber = [Int: TaskTemplate]()
     for saved in archived.parts.dropFirst(isNewJob ? 0 : 1) {
       var part = Job(saved.job, head: archived.head, framework: framework)
       _ = part.restore(saved)
@@ -182,7 +185,8 @@ extension ClusterState {
   mutating func rebuildExternalEdges(after changedJobs: Set<JobNumber>) {
     externalDependents = [:]
     for i in jobs.jobs.indices where jobs.jobs[i].spec.hasDependencies {
-      let (job, targets) = (jobs.jobs[i].number, jobs.jobs[i].externalTargets)
+      let job = jobs.jobs[i].number
+      let targets = jobs.jobs[i].externalTargets
       for (j, target) in targets.enumerated() where target.verdict != .none && jobs.has(target.job) {
         jobs[job].externalTargets[j].verdict = .none
       }
@@ -246,7 +250,8 @@ extension JobTable {
 
   /// A job and all jobs that share reused results with it, directly or indirectly. They move together.
   func family(of head: JobNumber) -> [JobNumber] {
-    var (members, unvisited): (Set<JobNumber>, [JobNumber]) = ([head], [head])
+    var members: Set<JobNumber> = [head]
+    var unvisited: [JobNumber] = [head]
     while let next = unvisited.popLast() {
       unvisited += relatives(of: next).filter { members.insert($0).inserted }
     }

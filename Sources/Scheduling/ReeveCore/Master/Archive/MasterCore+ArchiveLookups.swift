@@ -169,8 +169,8 @@ extension MasterCore {
     switch state.submission(in: event) {
     case .submitted(_, let spec, _):
       let first = jobs[0].parts[0].job.spec
-      let isNamesake = first.id == spec.id || !spec.key.isEmpty && first.key == spec.key
-      if isNamesake, jobs.count == 1, jobs[0].rowNumbers.count == 1, !spec.hasFiles { return nil }
+      let isDuplicate = first.id == spec.id || !spec.key.isEmpty && first.key == spec.key
+      if isDuplicate, jobs.count == 1, jobs[0].rowNumbers.count == 1, !spec.hasFiles { return nil }
       try admit(bytes: jobs.reduce(spec.submittedBytes) { $0 + $1.storedBytes }, of: spec.user)
       return spec.user
     case .frameworkSaid(let session, _, _):

@@ -11,7 +11,8 @@ extension MasterCore {
   mutating func archiveSurplusJobs(at now: Instant, into effects: inout [MasterEffect]) {
     if let until = cluster.archive.cache?.until, until <= now { cluster.archive.cache = nil }
     guard cluster.archive.needsReview, cluster.archive.batch.isEmpty else { return }
-    let (full, divisor) = (settings.finishedMax, leadership.isDiskLow ? Self.fullStoreDivisor : 1)
+    let full = settings.finishedMax
+    let divisor = leadership.isDiskLow ? Self.fullStoreDivisor : 1
     let limit = FinishedJobs(
       jobs: full.jobs / divisor,
       tasks: full.tasks / divisor,
@@ -83,11 +84,13 @@ extension MasterCore {
   }
 
   private func checkForgetting(_ selectors: [TaskSelector]) throws(Refusal) -> (Int, [JobNumber]) {
-    var (copy, unused) = (self, [MasterEffect]())
+    var copy = self
+    var unused = [MasterEffect]()
     for job in cluster.archive.forgettable where copy.cluster.state.canInsert(job) {
       copy.commit(.jobUnarchived(job), into: &unused)
     }
-    let (count, jobs) = (try copy.state.checkDeletion(of: selectors), copy.cluster.state.jobs)
+    let count = try copy.state.checkDeletion(of: selectors)
+    let jobs = copy.cluster.state.jobs
     let heads = Set(selectors.compactMap { jobs[JobID($0.job)] }).sorted()
     try copy.state.checkUnneeded(heads)
     try pinnedJobs.checkUnneededForRevocation(Set(heads))
@@ -121,7 +124,8 @@ extension MasterCore {
     let jobs = cluster.state.jobs
     for (part, _) in jobs.taskIndices(of: tasks) {
       guard let i = jobs[part].externalTargets.firstIndex(where: { !jobs.has($0.job) }) else { continue }
-      let (id, target) = (jobs[part].spec.id, jobs[part].spec.externalDependencies[i].job)
+      let id = jobs[part].spec.id
+      let target = jobs[part].spec.externalDependencies[i].job
       throw Refusal(
         .conflict,
         field: "job",

@@ -16,7 +16,8 @@ struct Cluster: Sendable {
   /// Makes a copy of the cluster show other jobs on the same nodes. Only queries may use it then.
   mutating func replaceJobs(by other: ClusterState) {
     var other = other
-    (other.registry, other.pools) = (state.registry, state.pools)
+    other.registry = state.registry
+    other.pools = state.pools
     state = other
   }
 

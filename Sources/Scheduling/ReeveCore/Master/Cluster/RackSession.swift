@@ -126,7 +126,8 @@ struct RackSession: Sendable {
   /// With this backlog, freed resources are reused without a round trip to the master. The target is the
   /// number of short tasks that end at the rack in 0.1 s plus two round trips.
   @inline(__always) func backlogTarget(at now: Instant) -> Int {
-    let (trips, span) = (2 * roundTrip.seconds, Self.shortWindowSeconds)
+    let trips = 2 * roundTrip.seconds
+    let span = Self.shortWindowSeconds
     let shortAttemptEnds = Double(shortTermEndRate.current(at: now)) * (span + trips) / span
     let longAttemptEnds =
       Double(longTermEndRate.current(at: now)) * (2 * span + trips) / Self.longWindow.seconds
@@ -135,8 +136,10 @@ struct RackSession: Sendable {
 
   /// Continues the measurements of another session, which decide the size of the backlog.
   mutating func inheritPace(from other: RackSession) {
-    (shortTermEndRate, longTermEndRate) = (other.shortTermEndRate, other.longTermEndRate)
-    (lastFreedNeeds, roundTrip) = (other.lastFreedNeeds, other.roundTrip)
+    shortTermEndRate = other.shortTermEndRate
+    longTermEndRate = other.longTermEndRate
+    lastFreedNeeds = other.lastFreedNeeds
+    roundTrip = other.roundTrip
   }
 
   /// Maximum of a measured round trip, in microseconds. Longer ones mean that a process was suspended or
@@ -147,12 +150,12 @@ struct RackSession: Sendable {
 
   mutating func store(_ offer: RackOffer, countedIn batch: UInt64, at now: Instant) {
     self.offer = offer
-    (self.offer.nodes, hasOffered) = ([], true)
+    self.offer.nodes = []
+    hasOffered = true
     if let (sent, sentAt) = roundTripProbe, sent <= batch {
       // The estimate rises at once and falls slowly. Otherwise a single short trip would lower it too much.
-      let (trip, averageTrip) = (
-        min((now - sentAt).microseconds, Self.roundTripMicrosMax), roundTrip.microseconds
-      )
+      let trip = min((now - sentAt).microseconds, Self.roundTripMicrosMax)
+      let averageTrip = roundTrip.microseconds
       roundTrip = TimeSpan(microseconds: trip > averageTrip ? trip : averageTrip - (averageTrip - trip) / 8)
       roundTripProbe = nil
     }
@@ -187,7 +190,8 @@ struct RackSession: Sendable {
   private mutating func dropTemplates() {
     guard commands.launches.isEmpty else { return }
     forgetSentTemplates()
-    (carriedBytes, commands.dropsTemplates) = (0, true)
+    carriedBytes = 0
+    commands.dropsTemplates = true
   }
 
   /// Makes the rack forget all other shapes. Templates are sent again, because their shapes come with them.

@@ -80,12 +80,15 @@ struct RackSessions: Sendable {
     mayBeUneven = true
     let olderSession = self[rack].session
     if let olderSession { racksBySession[olderSession] = nil }
-    let (nodes, expiringNodes) = (self[rack].nodes, self[rack].expiringNodes)
+    let nodes = self[rack].nodes
+    let expiringNodes = self[rack].expiringNodes
     self[rack] = RackSession()
     self[rack].session = session
     self[rack].isOwn = hello.claim == .own
-    (self[rack].address, self[rack].version) = (hello.address, hello.version)
-    (self[rack].nodes, self[rack].expiringNodes) = (nodes, expiringNodes)
+    self[rack].address = hello.address
+    self[rack].version = hello.version
+    self[rack].nodes = nodes
+    self[rack].expiringNodes = expiringNodes
     racksBySession[session] = rack
     return olderSession
   }

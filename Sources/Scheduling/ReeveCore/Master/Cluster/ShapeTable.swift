@@ -41,8 +41,11 @@ package struct ShapeTable: Sendable {
       ? nil : constraintListNumbers[shape.constraints] ?? constraintListNumbers.count
     constraintListNumbers[shape.constraints] = list
     numbers[shape] = number
-    (shapes[i], needs[i], amounts[i]) = (shape, TaskNeeds(shape.resources, shape.placement), shape.amounts)
-    (constraintListByShape[i], sizes[i]) = (list, shape.storedBytes)
+    shapes[i] = shape
+    needs[i] = TaskNeeds(shape.resources, shape.placement)
+    amounts[i] = shape.amounts
+    constraintListByShape[i] = list
+    sizes[i] = shape.storedBytes
     bytes += sizes[i]
   }
 

@@ -75,7 +75,8 @@ extension Allocator {
     _ queue: inout SchedulingQueue,
     _ data: DataLocality
   ) -> (reason: WaitReason, until: Instant)? {
-    let (run, readiness) = (matching.run, queue.readiness(as: matching.run.shape, in: cluster))
+    let run = matching.run
+    let readiness = queue.readiness(as: matching.run.shape, in: cluster)
     var hasPassed = false
     while matching.placed.count < matching.tasksMax, let best = bestNode(in: &search, cluster),
       let frontRange = queue.ready.run(at: run.laneIndex)?.front,

@@ -52,7 +52,8 @@ struct DataLocality: Sendable {
 
   /// Begins a round of the allocator, and drops the windows of lanes that have no tasks in them.
   mutating func beginRound(_ ready: ReadyQueue, _ racks: RackSessions, at now: Instant) {
-    (nextDeadline, entryBudget) = (nil, (Self.entriesPerRound, Self.entriesMax))
+    nextDeadline = nil
+    entryBudget = (Self.entriesPerRound, Self.entriesMax)
     guard !windows.isEmpty || !openQueries.isEmpty else { return }
     for lane in windows.keys.filter({ ready.count(at: $0) == 0 }) { windows[lane] = nil }
     entryBudget.inMemory -= windows.values.reduce(0) { $0 + $1.size }
@@ -103,7 +104,8 @@ struct DataLocality: Sendable {
     )
     var window = windows.removeValue(forKey: run.laneIndex) ?? InputWindow(shape: run.shape)
     defer { windows[run.laneIndex] = window }
-    let (count, lacksFront) = (ready.windowCount(at: run.laneIndex), window.groupOf[run.front.first] == nil)
+    let count = ready.windowCount(at: run.laneIndex)
+    let lacksFront = window.groupOf[run.front.first] == nil
     let isOutdated = window.profileVersion.map { $0 != cluster.nodes.profileVersion } ?? false
     if isOutdated || window.shape != run.shape || window.groupOf.count > 2 * count + 64
       || count > 2 * targetSize
@@ -116,11 +118,13 @@ struct DataLocality: Sendable {
     }
     // The window is refilled in steps, because each step costs a message to every rack.
     guard window.groupOf[run.front.first] == nil || count < targetSize - targetSize / 16 else { return }
-    var (queries, names) = ([InputQuery](), InputNames(limit: Self.inputsMax))
+    var queries = [InputQuery]()
+    var names = InputNames(limit: Self.inputsMax)
     while min(entryBudget.inRound, entryBudget.inMemory) > 0 || window.groupOf[run.front.first] == nil,
       let task = ready.extendWindow(at: run.laneIndex, to: targetSize)
     {
-      let (affinity, sizeBefore) = (names.affinity(of: task, in: cluster.state, &pacer, at: now), window.size)
+      let affinity = names.affinity(of: task, in: cluster.state, &pacer, at: now)
+      let sizeBefore = window.size
       if window.add(task, with: affinity, as: lastQuery + 1, at: now) {
         lastQuery += 1
         if !affinity.names.isEmpty { queries.append(InputQuery(id: lastQuery, names: affinity.names)) }
@@ -196,7 +200,8 @@ private struct InputNames {
     let taskIndex = state.jobs[task.job].taskIndex(task.first)
     let number = state.jobs.template(at: taskIndex, of: task.job)
     if let cachedInputs, cachedInputs.template == number { return cachedInputs.names }
-    let (texts, job) = (state.templates[number.index].inputs.prefix(limit), state.jobs[task.job].spec.fileID)
+    let texts = state.templates[number.index].inputs.prefix(limit)
+    let job = state.jobs[task.job].spec.fileID
     let needsLookups = !texts.isEmpty && state.needsLookups(task.job)
     guard needsLookups || texts.contains(where: { $0.utf8.contains(UInt8(ascii: "%")) }) else {
       let image = state.templates[number.index].preferredImage(under: state.policy.placement ?? .pack)

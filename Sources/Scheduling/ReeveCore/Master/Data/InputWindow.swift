@@ -75,9 +75,8 @@ struct InputWindow: Sendable {
     let group = groupByAffinity[affinity] ?? id
     if group == id {
       let count = affinity.names.count + affinity.preferences.wireBytesMax / Self.nameBytes
-      (groups[id], groupByAffinity[affinity]) = (
-        InputGroup(affinity: affinity, askedAt: now, size: count), id
-      )
+      groups[id] = InputGroup(affinity: affinity, askedAt: now, size: count)
+      groupByAffinity[affinity] = id
       size += count
     }
     groups[group]?.tasks.insert(task)
@@ -113,7 +112,8 @@ struct InputWindow: Sendable {
   mutating func addPreferredNodes(_ nodes: [Int], of id: UInt64, version: UInt64) {
     for node in nodes { addHolder(node, bytes: 1, of: id) }
     groups[id]?.size += nodes.count
-    (size, profileVersion) = (size + nodes.count, version)
+    size = size + nodes.count
+    profileVersion = version
   }
 
   /// The first task that has most of its inputs on a node.

@@ -69,14 +69,16 @@ extension Cluster {
     var nodes: [SharingNode] = []
     for (i, entry) in state.registry.nodes.enumerated() where !entry.isForgotten {
       let number = NodeNumber(UInt32(i) + 1)
-      let (reported, inventory) = (racks[entry.rack].nodes[number], state.inventories[set, number])
+      let reported = racks[entry.rack].nodes[number]
+      let inventory = state.inventories[set, number]
       guard inventory != nil || reported?.shares.contains(set) == true else { continue }
       var node = SharingNode(
         reported ?? NodeStatus(number: number, name: entry.name, state: .unknown, total: .zero),
         rack: state.registry[entry.rack].name
       )
       if node.state == .unknown, entry.isLostForGood { node.state = .lost }
-      (node.bytes, node.inventory) = (bytes[number], inventory)
+      node.bytes = bytes[number]
+      node.inventory = inventory
       nodes.append(node)
     }
     return nodes.sorted { $0.name < $1.name }

@@ -9,6 +9,8 @@ package struct DataSetRequest: Sendable {
   package var survey: DataSetSurvey?
 
   package init(_ input: DataName, of reader: TaskAttempt, on node: String) {
-    (self.input, self.reader, self.node) = (input, reader, node)
+    self.input = input
+    self.reader = reader
+    self.node = node
   }
 }

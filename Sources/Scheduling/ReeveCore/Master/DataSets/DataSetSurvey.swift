@@ -32,7 +32,8 @@ package struct DataSetSurvey: Sendable {
   private var digests: Set<UInt64> = []
 
   /// These bound the memory for files that all nodes have, and the size of the answer.
-  private static let (stampsMax, pathBytesMax) = (16, 1 << 20)
+  private static let stampsMax = 16
+  private static let pathBytesMax = 1 << 20
 
   package init(of input: DataName) { self.input = input }
 
@@ -78,7 +79,8 @@ package struct DataSetSurvey: Sendable {
       let key = DataName.dataSetKey(input.set, file.path)
       let i = indices[key] ?? files.count
       if i == files.count {
-        (indices[key], pathBytes) = (i, pathBytes + file.path.utf8.count)
+        indices[key] = i
+        pathBytes = pathBytes + file.path.utf8.count
         files.append((key, []))
       }
       let j = files[i].versions.firstIndex { $0.file.version == file.version } ?? files[i].versions.count

@@ -42,14 +42,17 @@ package struct PinnedVersions: Equatable, Sendable {
   package func choose(in survey: DataSetSurvey, adding pins: inout DataSetPins) throws(Refusal)
     -> [Int?]
   {
-    let (input, inputKey) = (survey.input, DataName.dataSetKey(survey.input.set, survey.input.path))
+    let input = survey.input
+    let inputKey = DataName.dataSetKey(survey.input.set, survey.input.path)
     let end = versions.index(forKey: ~inputKey)
     if end == nil, let clash = survey.clash { throw Refusal(.conflict, "the input \(input) \(clash)") }
-    var (choices, sum): ([Int?], UInt64) = (Array(repeating: nil, count: survey.files.count), 0)
+    var choices: [Int?] = Array(repeating: nil, count: survey.files.count)
+    var sum: UInt64 = 0
     for (i, file) in survey.files.enumerated() {
       if let end, versions.index(forKey: file.key) ?? end >= end { continue }
       let choice = try version(ofFile: i, in: survey)
-      (choices[i], sum) = (choice, sum &+ file.key)
+      choices[i] = choice
+      sum = sum &+ file.key
       guard versions[file.key] == nil else { continue }
       pins.keys.append(file.key)
       pins.versions.append(file.versions[choice].file.version)

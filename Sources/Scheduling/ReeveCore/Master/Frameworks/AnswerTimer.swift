@@ -36,11 +36,15 @@ struct AnswerTimer: Sendable {
 
   mutating func silence(at now: Instant) {
     silencedUntil = now + .microseconds(Self.pauseFactor * answerTime.microseconds)
-    (silenceCount, missedTime) = (silenceCount + 1, answerTime)
+    silenceCount = silenceCount + 1
+    missedTime = answerTime
   }
 
   mutating func recordAnswer(at now: Instant) {
-    (answeredAt, silenceCount, silencedUntil, missedTime) = (now, 0, nil, .zero)
+    answeredAt = now
+    silenceCount = 0
+    silencedUntil = nil
+    missedTime = .zero
   }
 
   /// Ends only the first pause, so that a slow framework can't hold resources forever.

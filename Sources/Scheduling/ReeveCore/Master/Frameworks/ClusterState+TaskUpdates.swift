@@ -9,14 +9,16 @@ extension ClusterState {
     var update = TaskUpdate(id: id, task: jobs[job].name(at: taskIndex), state: state)
     var node = NodeNumber(0)
     if let attempt = active[task] {
-      (update.attempt, node) = (attempt.attempt, attempt.node)
+      update.attempt = attempt.attempt
+      node = attempt.node
       if attempt.hasStarted, let grant = unitGrants[task] { update.units = grant.units }
     } else if !state.isTerminal {
       update.message = "The task waits for a node\(constraintWords(of: task))."
       if let last = retryStates[task]?.pastAttempts.last {
-        (update.reason, update.status, update.attempt, node) = (
-          last.reason, last.status, last.attempt, last.node
-        )
+        update.reason = last.reason
+        update.status = last.status
+        update.attempt = last.attempt
+        node = last.node
         update.message =
           "The last attempt has ended: \(last.reason.words(status: last.status)). \(update.message)"
       }
@@ -24,7 +26,10 @@ extension ClusterState {
       update.reason = end.reason
       update.message = "The task has ended while it was pending: \(end.reason.words(status: 0))."
     } else if let end = frameworks.unacknowledged[task] {
-      (update.reason, update.status, update.attempt, node) = (end.reason, end.status, end.attempt, end.node)
+      update.reason = end.reason
+      update.status = end.status
+      update.attempt = end.attempt
+      node = end.node
       if state != .succeeded { update.resultNumber = task }
     } else {
       update.resultNumber = task

@@ -44,14 +44,19 @@ struct EvictionTable: Sendable {
       }
     // A member has its node from its assignment on.
     case .gangAssigned: if !registry.windows.isEmpty { hasChanged = true }
-    case .nodeForgotten(let node): (interruptions[node], hasChanged) = (nil, true)
+    case .nodeForgotten(let node):
+      interruptions[node] = nil
+      hasChanged = true
     default: break
     }
   }
 
   mutating func recordStatus(_ node: NodeStatus) {
     let deadline = node.health.interruption == nil ? nil : node.health.stopTime
-    if interruptions[node.number] != deadline { (interruptions[node.number], hasChanged) = (deadline, true) }
+    if interruptions[node.number] != deadline {
+      interruptions[node.number] = deadline
+      hasChanged = true
+    }
   }
 }
 

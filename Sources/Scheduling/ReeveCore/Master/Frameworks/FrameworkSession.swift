@@ -86,10 +86,13 @@ struct FrameworkSession: Sendable {
       guard frameworkDemand.inputs == oldDemand.declared.inputs,
         frameworkDemand.preferences == oldDemand.declared.preferences
       else { return demand }
-      (demand.declaredAt, demand.profileVersion) = (oldDemand.declaredAt, oldDemand.profileVersion)
-      (demand.preference, demand.inputSearch) = (oldDemand.preference, oldDemand.inputSearch)
+      demand.declaredAt = oldDemand.declaredAt
+      demand.profileVersion = oldDemand.profileVersion
+      demand.preference = oldDemand.preference
+      demand.inputSearch = oldDemand.inputSearch
       if frameworkDemand.count <= oldDemand.declared.count {
-        (demand.declines, demand.pausedUntil) = (oldDemand.declines, oldDemand.pausedUntil)
+        demand.declines = oldDemand.declines
+        demand.pausedUntil = oldDemand.pausedUntil
         demand.refusedUntil = oldDemand.refusedUntil
       }
       return demand
@@ -171,16 +174,23 @@ struct FrameworkSession: Sendable {
   /// Opens a session. Unacknowledged updates are sent again.
   mutating func beginStream(_ session: SessionNumber) {
     self.session = session
-    (disconnectedSince, announced) = (nil, [:])
-    (demands, demandIndexByKey, demandBytes) = ([], [:], 0)
+    disconnectedSince = nil
+    announced = [:]
+    demands = []
+    demandIndexByKey = [:]
+    demandBytes = 0
     for (_, task) in unacknowledgedUpdates.sorted(by: { $0.key < $1.key }) { changedTasks.append(task) }
-    (unacknowledgedUpdates, latestUpdateByTask) = ([:], [:])
+    unacknowledgedUpdates = [:]
+    latestUpdateByTask = [:]
   }
 
   mutating func endStream(at now: Instant) {
     session = nil
-    (disconnectedSince, announced) = (now, [:])
-    (demands, demandIndexByKey, demandBytes) = ([], [:], 0)
+    disconnectedSince = now
+    announced = [:]
+    demands = []
+    demandIndexByKey = [:]
+    demandBytes = 0
   }
 
   /// Takes the next tasks to report, each with a number for the update. Numbers differ between leaders.

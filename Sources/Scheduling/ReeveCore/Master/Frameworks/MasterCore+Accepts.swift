@@ -137,7 +137,8 @@ extension MasterCore {
   ) throws(Refusal) {
     let otherShapes = Set(rows.lazy.map(\.shape).filter { $0 != rows[0].shape })
     for unset in otherShapes.isEmpty ? [] : Set(defaults) {
-      var (first, other) = (TaskTemplate(), TaskTemplate())
+      var first = TaskTemplate()
+      var other = TaskTemplate()
       unset.apply(cluster.shapes[rows[0].shape], to: &first)
       for shape in otherShapes {
         other.placement.units = []

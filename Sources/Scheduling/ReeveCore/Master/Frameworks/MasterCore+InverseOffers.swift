@@ -23,7 +23,10 @@ extension MasterCore {
       }
       // After the deadline, the kill commands are on their way.
       var offers = cluster.state.inverseOffers(for: spared, at: now).filter { $0.timeLeft != .zero }
-      for i in offers.indices { (offers[i].isRescinded, offers[i].timeLeft) = (true, nil) }
+      for i in offers.indices {
+        offers[i].isRescinded = true
+        offers[i].timeLeft = nil
+      }
       offers += cluster.state.inverseOffers(for: current.filter { known[$0.key] != $0.value }, at: now)
       if !offers.isEmpty { effects.append(.inverseOffered(session, offers)) }
     }

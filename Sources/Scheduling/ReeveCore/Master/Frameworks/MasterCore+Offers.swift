@@ -24,9 +24,9 @@ extension MasterCore {
     guard cluster.state.jobs.counts(of: cluster.state.frameworks[framework].job).total == 0 else { return }
     let slices = shapes.filter { !$0.mayWaitForNodes }.map { demand in
       var template = TaskTemplate()
-      (template.resources, template.placement.units, template.timeLimit) = (
-        demand.resources, demand.units, TimeSpan.zero
-      )
+      template.resources = demand.resources
+      template.placement.units = demand.units
+      template.timeLimit = TimeSpan.zero
       template.memoryLimit = demand.resources.memory
       template.takeNodes(of: demand.shape)
       return template

@@ -69,7 +69,8 @@ extension MasterCore {
   }
 
   private static func amounts(_ set: ResourceSet, _ quota: ResourceQuota) -> [(name: String, Int64, Int64)] {
-    let (a, b) = (set.standard, quota.standard)
+    let a = set.standard
+    let b = quota.standard
     return [("cpus", a.cpuMillis, b.cpuMillis), ("memory", a.memory, b.memory), ("disk", a.disk, b.disk)]
       + quota.sortedCustom.map { ($0.name, set[$0.name], $0.millis) }
   }
@@ -124,7 +125,8 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
-    let (session, id) = (frameworks[number].session, cluster.state.frameworks[number].info.id)
+    let session = frameworks[number].session
+    let id = cluster.state.frameworks[number].info.id
     remove(number, as: .cancelled, at: now, into: &effects)
     guard let session else { return }
     effects.append(

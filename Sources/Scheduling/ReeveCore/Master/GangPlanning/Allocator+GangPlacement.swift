@@ -73,9 +73,8 @@ extension Allocator {
     _ queue: inout SchedulingQueue,
     _ frameworks: inout FrameworkSessions
   ) -> TaskNumber? {
-    let (isReady, framework) = (
-      queue.readiness(as: request.shape, in: cluster).isReady, request.key.framework
-    )
+    let isReady = queue.readiness(as: request.shape, in: cluster).isReady
+    let framework = request.key.framework
     if let run = request.run { return queue.ready.accept(run, count: 1, isReady: isReady).first }
     let task = frameworks[framework].returned.takeTasks(1, of: request.shape, isReady: isReady).first
     if let task { frameworks[framework].recordChangedTask(task) }

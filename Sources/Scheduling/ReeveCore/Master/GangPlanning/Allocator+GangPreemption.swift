@@ -18,7 +18,8 @@ extension Allocator {
   )
     -> GangVictimRule?
   {
-    let (since, framework) = (starvation[request.key] ?? round.now, request.key.framework)
+    let since = starvation[request.key] ?? round.now
+    let framework = request.key.framework
     guard since + settings.claimAfter <= round.now, frameworks[framework].timer.silenceCount == 0,
       countWithinGuarantee(of: request, cluster, queue) > 0,
       gangs.victims.values.allSatisfy({ $0.preemptor == request.key }),
@@ -60,7 +61,8 @@ extension Allocator {
         &frameworks
       )
     }
-    let (shape, version) = (request.shape, cluster.nodes.version)
+    let shape = request.shape
+    let version = cluster.nodes.version
     let priority = if case .lowerPriority(let preemption) = rule { preemption.below } else { Int32.min }
     guard
       let searchAt = failedPreemptions.nextSearch(
@@ -109,8 +111,10 @@ extension Allocator {
         .limitsOfAllRacks(&roleNumbers)
       isPreemptible = { [limits] role, _ in limits[role] != nil }
     }
-    let (pending, needs) = (reservations.pending, cluster.shapes.needs(of: request.shape))
-    var (cheapest, compact) = ([GangVictimSelection](), [GangVictimSelection]())
+    let pending = reservations.pending
+    let needs = cluster.shapes.needs(of: request.shape)
+    var cheapest = [GangVictimSelection]()
+    var compact = [GangVictimSelection]()
     let unclaimed = request.nodes.members(besides: claims.awaitedNodes(before: request.task))
     for domain in cluster.nodes.domains(of: unclaimed, for: cluster.shapes[request.shape]) {
       let nodes = domain.filter { node in

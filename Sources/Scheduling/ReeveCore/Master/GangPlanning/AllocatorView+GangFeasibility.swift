@@ -4,7 +4,8 @@ import ReeveModel
 extension AllocatorView {
   /// The reason why a gang can never start, although a member would fit. `nil`: it can, or that is unknown.
   func lacksNodes(for shape: Shape, field: String) -> Refusal? {
-    let (registry, table) = (cluster.state.registry, cluster.state.pools.table)
+    let registry = cluster.state.registry
+    let table = cluster.state.pools.table
     guard !table.isEmpty || registry.racks.contains(where: { $0.nodeCount > 0 }) else { return nil }
     let count = attainableNodeCount(for: shape)
     guard count < shape.nodes else { return nil }
@@ -28,7 +29,8 @@ extension AllocatorView {
   ///
   /// The count stops when it is enough.
   private func attainableNodeCount(for shape: Shape) -> Int {
-    let (registry, table) = (cluster.state.registry, cluster.state.pools.table)
+    let registry = cluster.state.registry
+    let table = cluster.state.pools.table
     var namesByDomain: [String: Set<String>] = [:]
     for (index, node) in registry.nodes.enumerated() where !node.isForgotten {
       let rack = registry[node.rack].name
@@ -58,7 +60,8 @@ extension Shape {
   /// The shape on one node.
   var ofMember: Shape {
     var member = self
-    (member.nodes, member.sameRack) = (1, false)
+    member.nodes = 1
+    member.sameRack = false
     return member
   }
 

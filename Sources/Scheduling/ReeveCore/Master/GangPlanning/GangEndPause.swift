@@ -31,6 +31,8 @@ struct GangEndPause: Sendable {
     for gang in gangs where length < Self.lengthMax {
       if state.current(gang.task, gang.attempt) != nil { return }
     }
-    (gangs, since, earliestNext) = ([], nil, now + .microseconds(Self.gapPerLength * length.microseconds))
+    gangs = []
+    since = nil
+    earliestNext = now + .microseconds(Self.gapPerLength * length.microseconds)
   }
 }

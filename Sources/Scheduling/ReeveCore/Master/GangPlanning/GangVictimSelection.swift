@@ -37,7 +37,9 @@ struct GangVictimSelection {
         costs.append((index, selection.cost))
       }
     }
-    var (limits, chosen, sequences) = (limits, [VictimSelection.Preemptible](), Set<UInt64>())
+    var limits = limits
+    var chosen = [VictimSelection.Preemptible]()
+    var sequences = Set<UInt64>()
     for (site, _) in costs.sorted(by: { $0.cost < $1.cost }) where fittingCount < count {
       let candidates = sites[site].candidates.filter { !sequences.contains($0.sequence) }
       let selection = VictimSelection(among: candidates, for: needs, in: rooms[site], within: limits)

@@ -60,6 +60,7 @@ extension TaskTemplate {
   /// Lets a task on one node span all nodes of a slice.
   mutating func takeNodes(of slice: Shape) {
     guard slice.nodes > 1, nodes == 1 || nodes == slice.nodes else { return }
-    (nodes, sameRack) = (slice.nodes, slice.sameRack)
+    nodes = slice.nodes
+    sameRack = slice.sameRack
   }
 }

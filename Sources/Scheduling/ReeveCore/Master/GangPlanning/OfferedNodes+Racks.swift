@@ -27,7 +27,8 @@ extension OfferedNodes {
   /// The last members go to the rack with the fewest nodes that suffice (best fit), so that others stay whole.
   func inFewestRacks(among nodes: [Int], for shape: Shape) -> [Int]? {
     guard nodes.count >= shape.nodes else { return nil }
-    var (groups, chosen) = (nodes.groupedByRack { rows[$0].rack }.sorted { $0.count < $1.count }, [Int]())
+    var groups = nodes.groupedByRack { rows[$0].rack }.sorted { $0.count < $1.count }
+    var chosen = [Int]()
     while true {
       let missingCount = shape.nodes - chosen.count
       if let group = groups.first(where: { $0.count >= missingCount }) {

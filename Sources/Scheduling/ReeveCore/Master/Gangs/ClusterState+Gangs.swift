@@ -34,8 +34,10 @@ extension ClusterState {
     for (task, gang) in gangs {
       guard var attempt = active[task] else { continue }
       for member in gang.members where !member.hasEnded {
-        (attempt.attempt, attempt.started) = (member.attempt, member.started)
-        (attempt.node, attempt.rack) = (member.node, registry[member.node].rack)
+        attempt.attempt = member.attempt
+        attempt.started = member.started
+        attempt.node = member.node
+        attempt.rack = registry[member.node].rack
         attempts.append((task, attempt))
       }
     }

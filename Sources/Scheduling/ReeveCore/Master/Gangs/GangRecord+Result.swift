@@ -72,7 +72,8 @@ extension GangRecord {
       let cause = ends.min(by: { verdict(of: $0) < verdict(of: $1) })
     else { return nil }
     var detail = result.detail ?? TaskEnd.Detail()
-    (result.reason, result.status) = (cause.reason, cause.status)
+    result.reason = cause.reason
+    result.status = cause.status
     let name = registry[cause.node].name.quoted
     if cause.isLostMember {
       detail.message = "Node \(name) was lost."
@@ -80,10 +81,12 @@ extension GangRecord {
       let message = cause.detail?.message ?? ""
       detail.message =
         "On node \(name): " + (message.isEmpty ? "\(cause.reason.words(status: cause.status))." : message)
-      (detail.missingInputs, detail.outputs) = (cause.detail?.missingInputs ?? [], TaskOutputs())
+      detail.missingInputs = cause.detail?.missingInputs ?? []
+      detail.outputs = TaskOutputs()
       if detail.stderrTail.isEmpty { detail.stderrTail = cause.detail?.stderrTail ?? [] }
     }
-    (detail.members, detail.isDisconnected) = (memberResults, false)
+    detail.members = memberResults
+    detail.isDisconnected = false
     detail.gpuUse = GPUUse(combining: ends.map { $0.detail?.gpuUse })
     result.detail = detail
     if members[0].hasStarted { result.started = members[0].started }
@@ -103,6 +106,7 @@ extension TaskEnd.Usage {
     func sum(_ a: Int64, _ b: Int64) -> Int64 { a.saturatingAdd(b).clamped(to: Limits.amounts) }
     cpu = TimeSpan(microseconds: sum(cpu.microseconds, other.cpu.microseconds))
     memoryPeak = max(memoryPeak, other.memoryPeak)
-    (readBytes, writeBytes) = (sum(readBytes, other.readBytes), sum(writeBytes, other.writeBytes))
+    readBytes = sum(readBytes, other.readBytes)
+    writeBytes = sum(writeBytes, other.writeBytes)
   }
 }

@@ -110,7 +110,8 @@ extension MasterCore {
   ) {
     guard let active = cluster.state.active[result.task] else { return }
     var end = result
-    (end.reason, end.status) = (.nodeLost, 0)
+    end.reason = .nodeLost
+    end.status = 0
     if membership.interruptedNodes(in: cluster.state).contains(node) {
       end.reason = .interrupted
       finish([end], at: now, into: &effects)

@@ -15,7 +15,8 @@ extension MasterCore {
     members.ends = extract(&report.ends) { $0.task }
     members.returned = extract(&report.returned) { $0.task }
     members.lost = extract(&report.lost) { $0.name.task }
-    (members.nodes, members.preempted) = (report.nodes, report.preempted)
+    members.nodes = report.nodes
+    members.preempted = report.preempted
     return members
   }
 

@@ -176,13 +176,15 @@ extension Allocator {
   private func sumEndlessAttempts(_ cluster: Cluster, _ queue: SchedulingQueue) -> [LimitOwner:
     ResourceSet]
   {
-    var (sums, gangs) = ([LimitOwner: ResourceSet](), Set<TaskNumber>())
+    var sums = [LimitOwner: ResourceSet]()
+    var gangs = Set<TaskNumber>()
     for node in cluster.nodes.rows.indices where cluster.nodes.rows[node].offer.availability != .absent {
       guard cluster.occupancy.mayHaveEndless(on: cluster.nodes.rooms[node].number, at: round.now) else {
         continue
       }
       for occupant in cluster.occupants(of: node, at: round.now) {
-        let (task, user) = (occupant.name.task, cluster.state.jobs.user(of: occupant.job))
+        let task = occupant.name.task
+        let user = cluster.state.jobs.user(of: occupant.job)
         guard let endless = occupant.endlessFrom, endless <= round.now,
           occupant.nodes == 1 || gangs.insert(task).inserted,
           let template = cluster.state.active[task]?.template,

@@ -40,7 +40,9 @@ struct LimitTable: Equatable, Sendable {
   func limits(of record: UserRecord) -> UserLimits {
     var defaults = self[UserRecord.defaultName].limits
     if record.isOrdinary { return record.limits.completed(by: defaults).completed(by: .builtIn) }
-    (defaults.priority, defaults.roles, defaults.requestsPerSecond) = (nil, nil, nil)
+    defaults.priority = nil
+    defaults.roles = nil
+    defaults.requestsPerSecond = nil
     return record.limits.completed(by: defaults)
   }
 
@@ -98,7 +100,8 @@ struct LimitTable: Equatable, Sendable {
     of job: JobNumber,
     in jobs: JobTable
   ) {
-    let (user, role) = (jobs[job].spec.user, jobs.queueRole(of: job))
+    let user = jobs[job].spec.user
+    let role = jobs.queueRole(of: job)
     var sum = surcharges[user]?[role] ?? Surcharge()
     sum.nodeCount += count
     sum.requested += resources * count

@@ -23,7 +23,8 @@ extension MasterCore {
     guard !cluster.state.limits.records.isEmpty else { return }
     let record = cluster.state.limits[user]
     try record.checkRights(.login)
-    let (limits, number) = (cluster.state.limits.limits(of: record), cluster.state.jobs.users[name: user])
+    let limits = cluster.state.limits.limits(of: record)
+    let number = cluster.state.jobs.users[name: user]
     let pending = number.map { cluster.state.jobs.users[$0].pendingCount } ?? 0
     if request.pendingTasks > 0, let limit = limits.pendingTasks, pending + request.pendingTasks > limit {
       throw Refusal(
@@ -187,7 +188,8 @@ extension MasterCore {
     }
     var seenJobs: Set<JobNumber> = []
     for (job, ranges) in reopenedByJob {
-      let (spec, head) = (jobs[job].spec, jobs[job].head)
+      let spec = jobs[job].spec
+      let head = jobs[job].head
       requests[spec.user]?.pendingTasks += ranges.reduce(0) { $0 + $1.count }
       let reopenedJob = jobs.isOver(head) ? head : job
       if jobs.isOver(reopenedJob), seenJobs.insert(reopenedJob).inserted {

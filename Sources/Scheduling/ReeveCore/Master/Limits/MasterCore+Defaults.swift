@@ -87,6 +87,9 @@ extension TaskTemplate {
 
   /// Sets the request and the limit of a task without a limit. `nil`: it stays unlimited.
   mutating func limitMemory(to bytes: Int64?) {
-    if let bytes, !isMemoryLimited { (resources.memory, memoryLimit) = (bytes, bytes) }
+    if let bytes, !isMemoryLimited {
+      resources.memory = bytes
+      memoryLimit = bytes
+    }
   }
 }

@@ -130,7 +130,8 @@ extension MasterCore {
       guard !cluster.state.referencedOutputs(detail.outputs, of: taskIndex, in: job).isEmpty else {
         return true
       }
-      (end.reason, detail.outputs) = (.dataMissing, TaskOutputs())
+      end.reason = .dataMissing
+      detail.outputs = TaskOutputs()
     }
     detail.message =
       "\(effect), because user \(user.quoted) is above the limit of \(Amounts.size(Int64(limit))) in the master. "
@@ -141,7 +142,8 @@ extension MasterCore {
 
   /// Computes the sizes of all jobs again.
   func storedBytesViolations() -> [String] {
-    let (state, jobs) = (cluster.state, cluster.state.jobs)
+    let state = cluster.state
+    let jobs = cluster.state.jobs
     var parts: [(JobNumber, Int)] = jobs.jobs.map { ($0.number, $0.definitionBytes) }
     parts += state.outputs.blocks.map { (jobs.job(of: $0.extent.tasks.first), $0.storedBytes) }
     parts += state.outputs.rows.map { (jobs.job(of: $0.key), $0.value.storedBytes) }

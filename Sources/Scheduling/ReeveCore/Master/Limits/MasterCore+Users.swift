@@ -95,9 +95,8 @@ extension MasterCore {
   mutating func admit(_ archive: UploadedArchive, of user: String, at now: WallTime) throws(Refusal) {
     let bytes = usage.uploads.addedBytes(of: archive, by: user, at: now)
     try cluster.state.limits[user].checkRights(.login)
-    let (earlier, limit) = (
-      usage.uploads.bytes(of: user, at: now), cluster.state.limits.uploadBytesMax(of: user)
-    )
+    let earlier = usage.uploads.bytes(of: user, at: now)
+    let limit = cluster.state.limits.uploadBytesMax(of: user)
     guard bytes == 0 || earlier + bytes <= limit else {
       throw Refusal(
         limit: "max-stored",
@@ -161,14 +160,16 @@ extension MasterCore {
     let configured = table.records.values.filter { $0.isDisabled || $0.limits != UserLimits() }.map(\.name)
     let listed = Set(active.keys).union(configured).subtracting([UserRecord.defaultName]).sorted()
     return (name.map { [$0] } ?? listed).map { name in
-      var (view, record) = (active[name] ?? UserView(name: name, used: .zero, now: SharePair()), table[name])
+      var view = active[name] ?? UserView(name: name, used: .zero, now: SharePair())
+      var record = table[name]
       if let user = cluster.state.jobs.users[name: name] {
         view.pendingTasks = cluster.state.jobs.users[user].pendingCount
         view.history = usage.history(ofUser: name, at: now.boot)
       } else {
         record.isOrdinary = true
       }
-      (view.limits, view.isDisabled) = (table.limits(of: record), record.isDisabled)
+      view.limits = table.limits(of: record)
+      view.isDisabled = record.isDisabled
       view.storedBytes = storedBytes(of: name).total
       return view
     }

@@ -6,7 +6,8 @@ extension Cluster {
   /// - Returns: a warning if an unfinished job doesn't declare an input. Its tasks can still publish that file.
   func checkForeignInputs(of spec: JobSpec) throws(Refusal) -> [Refusal] {
     let fileID = state.fileID(ofNew: spec) ?? spec.id
-    var (budget, warnings) = (WorkBudget(), [Refusal]())
+    var budget = WorkBudget()
+    var warnings = [Refusal]()
     for (i, template) in spec.templates.enumerated() {
       for input in template.inputs {
         guard let name = try? DataName(parsing: input, of: fileID), name.set != fileID.text,

@@ -6,7 +6,8 @@ extension ClusterState {
   /// Otherwise the job would have results of two versions, and `OutdatedTasks` relies on none having old ones.
   func checkKeptReaders(outside series: [TaskRange]) throws(Refusal) {
     let series = series.distinct
-    var (budget, values) = (WorkBudget(), ReferredValues())
+    var budget = WorkBudget()
+    var values = ReferredValues()
     var lastChanges: [JobNumber: AttemptID] = [:]
     for head in Set(jobs.taskIndices(of: series).map { jobs[$0.job].head }).sorted() where jobs.isOver(head) {
       let sources = jobs.parts(of: head).flatMap { jobs[$0].inputSets }.compactMap(head(ofSet:)).filter {

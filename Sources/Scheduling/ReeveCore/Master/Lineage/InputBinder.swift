@@ -119,7 +119,8 @@ struct InputBinder {
       }
     }
     // Each search has its own budget, so that the result doesn't depend on earlier tasks.
-    var (listing, matching) = (WorkBudget(), WorkBudget())
+    var listing = WorkBudget()
+    var matching = WorkBudget()
     defer { steps += WorkBudget.itemSteps * sources.count + listing.spent + matching.spent }
     if let lastMatch, lastMatch.producers == producers, lastMatch.patterns == patterns {
       return try lastMatch.paths.get()

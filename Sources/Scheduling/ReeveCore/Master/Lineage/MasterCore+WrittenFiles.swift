@@ -130,9 +130,8 @@ extension MasterCore {
     record(lookup.readFiles, into: &effects)
     guard lookup.values.allSatisfy(\.problem.isEmpty) else { return lookup.values }
     // The node waits for the new version of an outdated file.
-    let (task, files) = (
-      cluster.state.jobs[job].task(taskIndex), lookup.files.filter { !$0.value.isOutdated }
-    )
+    let task = cluster.state.jobs[job].task(taskIndex)
+    let files = lookup.files.filter { !$0.value.isOutdated }
     let versions = queue.pacer.versions(of: files, readBy: task, cluster.state, at: now.boot)
     if let conflict = versions.conflict(in: cluster.state) {
       return lookup.values.filter { $0.name != InputBinding.key } + [
@@ -180,7 +179,9 @@ extension MasterCore {
 extension TaskEnd {
   fileprivate mutating func discardResults(_ failure: FailureReason, _ message: String) {
     var discarded = detail ?? Detail()
-    (discarded.outputs, discarded.message) = (TaskOutputs(), message)
-    (reason, detail) = (failure, discarded)
+    discarded.outputs = TaskOutputs()
+    discarded.message = message
+    reason = failure
+    detail = discarded
   }
 }

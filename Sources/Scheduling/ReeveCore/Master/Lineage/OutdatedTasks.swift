@@ -62,7 +62,8 @@ struct OutdatedTasks {
       change(task) {
         let attempt = state.active[task]?.attempt ?? .none
         if $0.lastChange != attempt || $0.changes == 0 {
-          ($0.changes, $0.lastChange) = ($0.changes + 1, attempt)
+          $0.changes = $0.changes + 1
+          $0.lastChange = attempt
         }
         $0.outdatedTasks += UInt64(count)
       }
@@ -79,7 +80,8 @@ struct OutdatedTasks {
   /// The affected tasks of unfinished jobs that depend directly on the changed task, or may be its distant readers.
   private mutating func candidates(for change: ResultChange, in state: ClusterState) -> [TaskRange] {
     guard !budget.isExhausted else { return [] }
-    let (taskIndex, head) = (state.jobs[change.job].taskIndex(change.task), state.jobs[change.job].head)
+    let taskIndex = state.jobs[change.job].taskIndex(change.task)
+    let head = state.jobs[change.job].head
     let edges =
       state.edges(to: taskIndex..<taskIndex + 1, of: change.job, withWholeEntry: true)
       + (state.externalDependents[head]?.wholeEdges ?? [])
@@ -127,7 +129,8 @@ struct OutdatedTasks {
     in state: ClusterState
   ) -> [TaskRange] {
     var readers: [TaskRange] = []
-    let (paths, dataSet) = (change.paths.sorted(), state.jobs[change.job].spec.fileID.text)
+    let paths = change.paths.sorted()
+    let dataSet = state.jobs[change.job].spec.fileID.text
     for (job, indices, template) in state.pieces(of: candidates) where budget.spend(items: 1) {
       let mayReadFiles = state.templates[template.index].inputs.contains { input in
         guard budget.spend(steps: 32),
@@ -178,7 +181,8 @@ struct OutdatedTasks {
   ) -> Bool {
     let names = values.namedInputs(of: taskIndex, in: job, state, &exactBudget)
     guard !exactBudget.isExhausted else { return true }
-    let (head, dataSet) = (state.jobs[change.job].head, state.jobs[change.job].spec.fileID.text)
+    let head = state.jobs[change.job].head
+    let dataSet = state.jobs[change.job].spec.fileID.text
     let paths = names.filter { $0.set == dataSet && change.paths.contains($0.path) }.map { $0.path }
     guard !paths.isEmpty else { return false }
     let search = ProducerSearch(for: taskIndex, in: job, state, &exactBudget)

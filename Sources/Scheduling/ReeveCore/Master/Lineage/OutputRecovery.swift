@@ -17,7 +17,8 @@ struct OutputRecovery {
     guard end.reason == .dataMissing || end.reason == .dataUnavailable, let attempt = state.active[end.task],
       attempt.killReason == .none, state.jobs[attempt.job].framework == .batch
     else { return }
-    let (job, user) = (attempt.job, state.jobs.user(of: attempt.job))
+    let job = attempt.job
+    let user = state.jobs.user(of: attempt.job)
     if let name = names.first, name.set != state.jobs[job].spec.fileID.text {
       // With --allow-pending, a task waits for a node with its share.
       guard state.jobs[job].spec.mayWaitForNodes else { return }
@@ -28,7 +29,8 @@ struct OutputRecovery {
     guard !budget.isExhausted else { return }
     defer { budgets[user] = budget }
     let search = ProducerSearch(for: state.jobs[job].taskIndex(end.task), in: job, state, &budget)
-    var (producers, lostPaths): ([TaskNumber], [TaskNumber: String]) = ([], [:])
+    var producers: [TaskNumber] = []
+    var lostPaths: [TaskNumber: String] = [:]
     for name in names {
       switch search.producer(of: name.path, in: state.jobs[job].head, state, &budget).outcome {
       case .unwritten: return
@@ -48,7 +50,8 @@ struct OutputRecovery {
     }
     for (producer, path) in lostPaths {
       var record = state.repeats[producer] ?? RepeatRecord()
-      (record.lostPath, record.losses) = (path, record.losses + 1)
+      record.lostPath = path
+      record.losses = record.losses + 1
       losses[producer] = record
     }
     readers.append((end.task, producers))

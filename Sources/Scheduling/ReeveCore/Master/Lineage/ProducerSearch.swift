@@ -29,7 +29,8 @@ struct ProducerSearch {
     dependencies =
       targets.filter { !$0.target.isWhole }.map { state.jobs[$0.target.job].run($0.target.indices) }.distinct
     for (target, _, isEach) in targets where isEach {
-      let (layout, index) = (state.jobs[target.job].layout, target.indices.lowerBound)
+      let layout = state.jobs[target.job].layout
+      let index = target.indices.lowerBound
       let array = state.jobs[target.job].run(layout.indices(ofEntry: layout.entry(at: index)))
       guard !wholeJobs.isEmpty || [array].subtracting(dependencies).taskCount < Int(array.count) - 1 else {
         continue

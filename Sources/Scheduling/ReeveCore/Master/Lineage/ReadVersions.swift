@@ -23,8 +23,10 @@ struct ReadVersions {
   /// Collects the sources of some files, and of the values that the task refers to.
   init(of reader: TaskNumber, files: [NumberedTask<WrittenFile>], in state: ClusterState) {
     let job = state.jobs.job(of: reader)
-    let (layout, taskIndex) = (state.jobs[job].layout, state.jobs[job].taskIndex(reader))
-    let (head, attempt) = (state.jobs[job].head, state.active[reader]?.attempt ?? state.firstFreeAttempt)
+    let layout = state.jobs[job].layout
+    let taskIndex = state.jobs[job].taskIndex(reader)
+    let head = state.jobs[job].head
+    let attempt = state.active[reader]?.attempt ?? state.firstFreeAttempt
     for file in files {
       add(Input(producer: file.task, path: file.value.path), readBy: attempt, in: head, state)
     }

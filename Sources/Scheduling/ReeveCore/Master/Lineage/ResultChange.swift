@@ -23,7 +23,8 @@ struct ResultChange {
 
   /// Without `isResult`, the outputs are files that a running attempt has published.
   init(to outputs: TaskOutputs, isResult: Bool, of task: TaskNumber, in state: ClusterState) {
-    (self.task, job) = (task, state.jobs.job(of: task))
+    self.task = task
+    job = state.jobs.job(of: task)
     let old = state.outputs[task] ?? TaskOutputs()
     lineage = old.lineage
     var hasNewOutput = false

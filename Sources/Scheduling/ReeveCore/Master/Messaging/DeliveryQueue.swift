@@ -14,7 +14,8 @@ struct DeliveryQueue: Sendable {
   /// Tests go first, because their users wait. New messages overtake those that have failed.
   mutating func takeDue(in table: MessageTable, at now: Instant) -> [OutboundMessage] {
     guard searchedCount != table.pending.count || nextDeadline.map({ $0 <= now }) == true else { return [] }
-    (searchedCount, nextDeadline) = (table.pending.count, nil)
+    searchedCount = table.pending.count
+    nextDeadline = nil
     func rank(_ message: OutboundMessage) -> (Int, Int64) {
       (message.event == .test ? -1 : message.tries, message.id)
     }
@@ -36,13 +37,15 @@ struct DeliveryQueue: Sendable {
   {
     var message = message
     busyChannels.remove(message.channel)
-    (searchedCount, retryTimes[message.id]) = (nil, nil)
+    searchedCount = nil
+    retryTimes[message.id] = nil
     if failure?.isPermanent == false, message.event != .test, message.tries < Self.pauseSeconds.count {
       retryTimes[message.id] = now + .seconds(Self.pauseSeconds[message.tries])
     } else {
       message.state = failure == nil ? .sent : .failed
     }
-    (message.tries, message.problem) = (message.tries + 1, failure?.problem ?? "")
+    message.tries = message.tries + 1
+    message.problem = failure?.problem ?? ""
     return .recorded([message])
   }
 }

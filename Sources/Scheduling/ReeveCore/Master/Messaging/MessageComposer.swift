@@ -36,7 +36,8 @@ struct MessageComposer: Sendable {
     guard event == .started || state.jobs.isOver(job.number) else {
       return .announced(event, sources: sources, [])
     }
-    let (message, spec) = (OutboundMessage(event, of: job), state.jobs[job.number].spec)
+    let message = OutboundMessage(event, of: job)
+    let spec = state.jobs[job.number].spec
     var refusal: Refusal?
     do throws(Refusal) { try state.checkRights(of: job.number, at: now) } catch { refusal = error }
     let messages = address(message, about: spec, refusal: refusal, in: state.messages, at: now)
@@ -80,12 +81,16 @@ struct MessageComposer: Sendable {
     let isIgnored = rule.isBestEffort && (try? table.destination(of: rule, user: job.user)) == nil
     let isRequested = rule.events.contains { $0 == message.event || $0 == .ended && message.event == .failed }
     if !isIgnored, isRequested {
-      (message.user, message.channel) = (job.user, rule.channel)
+      message.user = job.user
+      message.channel = rule.channel
       message.text += details
       do throws(Refusal) {
         (message.channel, message.recipients) = try table.destination(of: rule, user: job.user)
         if let refusal { throw refusal }
-      } catch { (message.state, message.problem) = (.failed, error.message) }
+      } catch {
+        message.state = .failed
+        message.problem = error.message
+      }
       message = admit(message, of: job.user, to: table, at: now)
       if message.state == .pending {
         messages.removeAll { $0.channel == message.channel && $0.recipients == message.recipients }
@@ -158,7 +163,8 @@ struct MessageComposer: Sendable {
   private static func copies(of message: OutboundMessage, in table: MessageTable) -> [OutboundMessage] {
     table.subscribers(of: message.event).map { channel in
       var message = message
-      (message.channel, message.recipients) = (channel.name, channel.recipients.map(channel.address))
+      message.channel = channel.name
+      message.recipients = channel.recipients.map(channel.address)
       return message
     }
   }
@@ -175,9 +181,11 @@ struct MessageComposer: Sendable {
     message.id = max(previousID + 1, now.wall.microseconds)
     lastID = message.id
     guard message.state == .pending, let rate = table[message.channel]?.rateLimit else { return message }
-    let (factor, count) = (owner == nil ? 2 : 1, table.pendingCounts[message.user, default: 0])
+    let factor = owner == nil ? 2 : 1
+    let count = table.pendingCounts[message.user, default: 0]
     if count >= factor * Self.pendingMax.ofUser || table.pending.count >= factor * Self.pendingMax.total {
-      (message.state, message.problem) = (.failed, "too many messages are pending")
+      message.state = .failed
+      message.problem = "too many messages are pending"
     } else if let owner {
       let account = Account(
         channel: message.channel,
@@ -188,7 +196,10 @@ struct MessageComposer: Sendable {
       var limit = limits[account] ?? RateLimit(burst: Self.hour)
       let cost = TimeSpan.microseconds(Self.hour.microseconds / Int64(rate))
       let problem = "\(owner.quoted) has reached the rate limit of \(Amounts.count(rate, "message")) per hour"
-      if limit.admit(cost, at: now.boot) != nil { (message.state, message.problem) = (.failed, problem) }
+      if limit.admit(cost, at: now.boot) != nil {
+        message.state = .failed
+        message.problem = problem
+      }
       if limit.debtEnd + cost > now.boot { message.text += "\nFurther messages may be dropped: \(problem)." }
       limits[account] = limit
     }

@@ -13,11 +13,11 @@ struct MessageTable: Equatable, Sendable {
   /// By user.
   private(set) var pendingCounts: [String: Int] = [:]
   /// The sent and failed messages of each user. They outlast their jobs.
-  private var settled: [String: Deque<OutboundMessage>] = [:]
-  private var settledCount = 0
+  private var finished: [String: Deque<OutboundMessage>] = [:]
+  private var finishedCount = 0
 
-  /// Beyond this number, the user with the most settled messages loses the oldest one.
-  private static let settledMax = 10_000
+  /// Beyond this number, the user with the most finished messages loses the oldest one.
+  private static let finishedMax = 10_000
   /// The messages in an answer, or in a part of a snapshot.
   private static let pageSize = 200
 
@@ -53,17 +53,19 @@ struct MessageTable: Equatable, Sendable {
   }
 
   private mutating func record(_ message: OutboundMessage) {
-    var (message, user, isPending) = (message, message.user, message.state == .pending)
+    var message = message
+    var user = message.user
+    var isPending = message.state == .pending
     let count = pendingCounts[user, default: 0] + (isPending ? 1 : 0) - (pending[message.id] == nil ? 0 : 1)
     pendingCounts[user] = count > 0 ? count : nil
     pending[message.id] = isPending ? message : nil
     guard !isPending else { return }
     message.text = ""
-    settled[user, default: []].append(message)
-    guard settledCount == Self.settledMax else { return settledCount += 1 }
-    user = settled.max { ($0.value.count, $0.key) < ($1.value.count, $1.key) }?.key ?? user
-    settled[user]?.removeFirst()
-    if settled[user]?.isEmpty == true { settled[user] = nil }
+    finished[user, default: []].append(message)
+    guard finishedCount == Self.finishedMax else { return finishedCount += 1 }
+    user = finished.max { ($0.value.count, $0.key) < ($1.value.count, $1.key) }?.key ?? user
+    finished[user]?.removeFirst()
+    if finished[user]?.isEmpty == true { finished[user] = nil }
   }
 
   /// The newest first.
@@ -71,7 +73,7 @@ struct MessageTable: Equatable, Sendable {
     func matches(_ message: OutboundMessage) -> Bool {
       filter.job ?? message.job == message.job && filter.id ?? message.id == message.id
     }
-    let rows: [Deque<OutboundMessage>] = filter.user.map { [settled[$0] ?? []] } ?? Array(settled.values)
+    let rows: [Deque<OutboundMessage>] = filter.user.map { [finished[$0] ?? []] } ?? Array(finished.values)
     var found = pending.values.filter { matches($0) && filter.user ?? $0.user == $0.user }
     for row in rows { found += row.reversed().lazy.filter(matches).prefix(Self.pageSize) }
     return Array(found.sorted { $0.id > $1.id }.prefix(Self.pageSize))
@@ -85,7 +87,7 @@ struct MessageTable: Equatable, Sendable {
     }
     if !awaitedStarts.isEmpty { changes.append(.startsAwaited(awaitedStarts.sorted())) }
     var messages = pending.values.sorted { $0.id < $1.id }
-    for (_, row) in settled.sorted(by: { $0.key < $1.key }) { messages += row }
+    for (_, row) in finished.sorted(by: { $0.key < $1.key }) { messages += row }
     for start in stride(from: 0, to: messages.count, by: Self.pageSize) {
       changes.append(.recorded(Array(messages[start...].prefix(Self.pageSize))))
     }

@@ -23,7 +23,8 @@ extension OutboundMessage {
 
   /// Describes planned times that got no job.
   init(_ run: ScheduleRun, of schedule: JobSchedule, _ rules: ZoneRules) {
-    let (first, last) = (rules.text(of: run.times.lowerBound), rules.text(of: run.times.upperBound))
+    let first = rules.text(of: run.times.lowerBound)
+    let last = rules.text(of: run.times.upperBound)
     self.init(
       .failed,
       subject: "Schedule \(schedule.name) failed: run \(run.outcome)",

@@ -121,7 +121,8 @@ extension Cluster {
 
   /// Learns from ends, before they are committed. Backlogs depend on short attempts, reservations on long ones.
   mutating func noteRunTimes(of ends: [TaskEnd], on rack: RackNumber, at now: Instant) {
-    let (ends, shortRunTime) = (ends.span, racks[rack].shortRunTime)
+    let ends = ends.span
+    let shortRunTime = racks[rack].shortRunTime
     var shortAttempts = (count: 0, last: TaskNumber(0))
     for index in ends.indices {
       let time = TimeSpan.microseconds(
@@ -167,10 +168,12 @@ extension Cluster {
     -> [PredictedPlacement]
   {
     guard let number = offer.charges else { return [] }
-    var (remainingSlices, placements) = (usedSlices, [PredictedPlacement]())
+    var remainingSlices = usedSlices
+    var placements = [PredictedPlacement]()
     for var charge in nodes.removeCharges(of: offer.rack, where: { $0 == .slices(number) })
     where remainingSlices > 0 {
-      (charge.owner, charge.count) = (.batch(racks[offer.rack].nextBatch), min(remainingSlices, charge.count))
+      charge.owner = .batch(racks[offer.rack].nextBatch)
+      charge.count = min(remainingSlices, charge.count)
       nodes.charge(charge, shapes.needs(of: charge.shape), to: offer.rack)
       if let node = charge.node {
         placements.append(PredictedPlacement(node: node, count: charge.count, cause: .beside))

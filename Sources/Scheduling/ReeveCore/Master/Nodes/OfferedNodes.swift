@@ -88,7 +88,8 @@ struct OfferedNodes: Sendable {
     }
     if amounts != rows[node].total || lasting[0] != lasting[1] { profileVersion += 1 }
     if rows[node].isInService { total += amounts - rows[node].total }
-    (rows[node].attributes, rows[node].total) = (attributes, amounts)
+    rows[node].attributes = attributes
+    rows[node].total = amounts
     rooms[node].resize(to: profile.total, units: profile.units)
     rows[node].revision += 1
     changes.add(node)

@@ -75,7 +75,8 @@ struct FileSaves: Sendable {
     var row = FileSave(ticket: lastTicket + 1, keeper: keeper?.number, bytes: status.ownBytes)
     if let last = rows[status.number] {
       guard let retryAt = last.retryAt, retryAt <= now else { return nil }
-      (row.problem, row.pause) = (last.problem, min(last.pause + last.pause, Self.longestPause))
+      row.problem = last.problem
+      row.pause = min(last.pause + last.pause, Self.longestPause)
     }
     lastTicket = row.ticket
     rows[status.number] = row
@@ -91,7 +92,8 @@ struct FileSaves: Sendable {
   /// Notes an answer. `problem` says why some files have no copy. `nil`: all have one.
   mutating func record(_ request: FileSaveRequest, problem: String?, at now: Instant) {
     guard var row = rows[request.node], row.ticket == request.ticket else { return }
-    (row.isConfirmed, row.problem) = (problem == nil, problem ?? "")
+    row.isConfirmed = problem == nil
+    row.problem = problem ?? ""
     if problem != nil { row.retryAt = now + row.pause }
     rows[request.node] = row
   }

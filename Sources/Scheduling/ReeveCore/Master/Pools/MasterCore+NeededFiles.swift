@@ -26,7 +26,8 @@ extension MasterCore {
     let keepers = nodes.filter { $0.staysInCluster && times[$0.status.name] == nil }.map(\.status)
     membership.observer.saves.review(idle.map { nodes[$0].status }, keepers: Set(keepers.map(\.number)))
     guard !idle.isEmpty else { return }
-    let (inputs, checkpoints) = (state.inputSets(), checkpointsOfWaitingTasks(at: now.wall))
+    let inputs = state.inputSets()
+    let checkpoints = checkpointsOfWaitingTasks(at: now.wall)
     for i in idle {
       let status = nodes[i].status
       let isConfirmed = membership.observer.saves.isConfirmed(status.number)
@@ -80,9 +81,8 @@ extension MasterCore {
       effects.append(.saveFiles(request))
     }
     guard let keeperNode = membership.observer.saves.keeper(of: status.number) else { return "" }
-    let (name, problem) = (
-      cluster.state.registry[keeperNode].name, membership.observer.saves.problem(of: status.number)
-    )
+    let name = cluster.state.registry[keeperNode].name
+    let problem = membership.observer.saves.problem(of: status.number)
     return problem.isEmpty
       ? ", and is copying them to node \(name.quoted)"
       : ", and can't copy them to node \(name.quoted): \(problem)"

@@ -14,7 +14,8 @@ extension MasterCore {
       try check(pools)
       for pool in pools {
         var record = table[pool.name] ?? PoolRecord(pool)
-        (record.pool, record.isRemoved) = (pool, false)
+        record.pool = pool
+        record.isRemoved = false
         change(.poolSet(record), at: now, into: &effects)
       }
       return pools.count
@@ -33,7 +34,10 @@ extension MasterCore {
     case .limit(let machines, let time):
       var limit = table.limit
       limit.machines = machines ?? limit.machines
-      if let time { (limit.machineTime, limit.since) = (time == .zero ? nil : time, now.wall) }
+      if let time {
+        limit.machineTime = time == .zero ? nil : time
+        limit.since = now.wall
+      }
       change(.limitSet(limit), at: now, into: &effects)
       return table.size
     }

@@ -91,7 +91,8 @@ extension MasterCore {
         continue
       }
       if isNew { shapes.append(run.shape) }
-      let (lane, sum) = (work(in: run), sums[run.shape] ?? (count: 0, seconds: 0))
+      let lane = work(in: run)
+      let sum = sums[run.shape] ?? (count: 0, seconds: 0)
       let user = cluster.state.jobs.user(of: run.front.job)
       let role = cluster.state.frameworks.role(named: cluster.state.role(ofJob: run.front.job))
       let usage = usageByRole[role.name] ?? frameworks.limitedUse(ofRole: role.name, in: cluster)
@@ -130,7 +131,8 @@ extension MasterCore {
         usageByRole[role.name] ?? frameworks.limitedUse(ofRole: role.name, in: cluster)
       for demand in frameworks[number].demands where demand.declines == 0 && demands.count < Self.demandsMax {
         let shape = cluster.shapes[demand.shape]
-        let (job, user) = (cluster.state.frameworks[number].job, cluster.state.frameworks[number].info.user)
+        let job = cluster.state.frameworks[number].job
+        let user = cluster.state.frameworks[number].info.user
         let userCount = allocator.countWithinLimit(
           of: shape.amounts,
           in: job,
@@ -152,10 +154,11 @@ extension MasterCore {
 
   /// The number and the total run time of a lane's tasks, estimated from its first ranges.
   private func work(in run: ReadyQueue.LaneRun) -> (count: Int, seconds: Double) {
-    let (tasks, readiness) = (
-      queue.ready.tasks(at: run.laneIndex), queue.readiness(as: run.shape, in: cluster)
-    )
-    var (sampled, ready, seconds) = (0, 0, 0.0)
+    let tasks = queue.ready.tasks(at: run.laneIndex)
+    let readiness = queue.readiness(as: run.shape, in: cluster)
+    var sampled = 0
+    var ready = 0
+    var seconds = 0.0
     for range in tasks.first(Self.sampledTasks) {
       sampled += Int(range.count)
       guard readiness.isReady(range.first, range) else { continue }

@@ -45,7 +45,10 @@ package struct PoolState: Equatable, Sendable {
 
   init() {}
 
-  init(_ snapshot: PoolSnapshot) { (table, files) = (PoolTable(snapshot), NodeFileTable(snapshot.files)) }
+  init(_ snapshot: PoolSnapshot) {
+    table = PoolTable(snapshot)
+    files = NodeFileTable(snapshot.files)
+  }
 
   var snapshot: PoolSnapshot {
     var snapshot = table.snapshot

@@ -134,7 +134,8 @@ extension AllocatorView {
   }
 
   func roleViews(with usage: UsageRecorder, at now: Instant) -> [RoleView] {
-    let (fairAmounts, total) = (fairDivision(), cluster.total)
+    let fairAmounts = fairDivision()
+    let total = cluster.total
     let backlogs = backlogsByRole
     return cluster.state.frameworks.roleNames.map { name in
       let members = cluster.state.frameworks.live.filter { cluster.state.frameworks[$0].info.role == name }
@@ -262,7 +263,8 @@ extension AllocatorView {
     let roleShares = FairDivision.shares(of: total, among: claims)
     let roleParts = zip(claims, roleShares).map { part(of: $0.demanded, at: $1) }
     let unclaimed = roleParts.reduce(total, -)
-    var (byFramework, byUser) = ([FrameworkNumber: ResourceSet](), [UserNumber: ResourceSet]())
+    var byFramework = [FrameworkNumber: ResourceSet]()
+    var byUser = [UserNumber: ResourceSet]()
     for (i, name) in names.enumerated() {
       let members = claimants[name, default: []]
       let countsByUser = members.reduce(into: [UserNumber: Double]()) { $0[$1.user, default: 0] += 1 }
@@ -295,7 +297,8 @@ extension AllocatorView {
   private static func shareMax(_ limit: ResourceQuota, for requested: ResourceSet, of total: ResourceSet)
     -> Double
   {
-    let (maximum, totalAmounts) = (limit.standard, total.standard)
+    let maximum = limit.standard
+    let totalAmounts = total.standard
     let pairs = [
       (maximum.cpuMillis, totalAmounts.cpuMillis), (maximum.memory, totalAmounts.memory),
       (maximum.disk, totalAmounts.disk),

@@ -16,9 +16,8 @@ extension AllocatorView {
 
   /// Explains that attempts are being preempted for the task, or that a node is reserved for it.
   func ownReservation(_ view: TaskView, tasksAhead: Int) -> Explanation? {
-    let (shape, next) = (
-      cluster.shapes.existingNumber(view.shape), tasksAhead == 0 ? "The task is next. " : ""
-    )
+    let shape = cluster.shapes.existingNumber(view.shape)
+    let next = tasksAhead == 0 ? "The task is next. " : ""
     for row in allocator.reservations.pending where row.shape == shape {
       guard let lane = row.lane,
         position(of: view, in: lane, among: allocator.reservations.pendingCount(for: lane)) != nil
@@ -120,7 +119,8 @@ extension AllocatorView {
   /// Names the current or next maintenance window of a node. `nil`: it has none.
   func sentence(aboutWindowOf node: NodeNumber) -> String? {
     guard let window = cluster.state.registry.windows[node]?.first else { return nil }
-    let (now, period) = (leadership.machineWall, window.period)
+    let now = leadership.machineWall
+    let period = window.period
     func wait(_ time: WallTime) -> String {
       Amounts.span(.microseconds(time.microseconds - now.microseconds))
     }

@@ -14,7 +14,9 @@ extension Cluster {
       ?? NodeStatus(number: number, name: node.name, state: node.isLost ? .lost : .unknown)
     let index = nodes.index(of: number, in: node.rack)
     if let index, status.running > 0, nodes.rows[index].offer.extras.exclusiveCount > 0 {
-      (status.free, status.unitsFree, status.gpuRemainders) = (Resources(disk: status.free.disk), [], [])
+      status.free = Resources(disk: status.free.disk)
+      status.unitsFree = []
+      status.gpuRemainders = []
     }
     var view = NodeView(
       status: status,
@@ -30,7 +32,8 @@ extension Cluster {
     var sums: [String: Occupancy] = [:]
     for node in nodeViews where node.isInService { sums[node.rack, default: Occupancy()] += node.occupancy }
     return state.registry.rackList.map { rack in
-      let (entry, row) = (state.registry[rack], racks[rack])
+      let entry = state.registry[rack]
+      let row = racks[rack]
       // The entry counts only the gangs that begin in the rack.
       let otherGangs = state.gangs.count { task, gang in
         state.active[task]?.rack != rack && gang.members.contains { state.registry[$0.node].rack == rack }
@@ -55,8 +58,10 @@ extension Cluster {
     var sums = [[Sum]](repeating: [], count: state.registry.nodes.count + 1)
     var countedGangs = Set<TaskNumber>()
     for (task, attempt) in state.attemptsOnNodes where attempt.hasStarted && attempt.node.index < sums.count {
-      let (framework, user) = (state.jobs[attempt.job].framework, state.jobs.user(of: attempt.job))
-      let (node, template) = (attempt.node.index, attempt.template.index)
+      let framework = state.jobs[attempt.job].framework
+      let user = state.jobs.user(of: attempt.job)
+      let node = attempt.node.index
+      let template = attempt.template.index
       let i = sums[node].firstIndex { $0.owner == (framework, user) } ?? sums[node].count
       if i == sums[node].count {
         let load = NodeView.Load(

@@ -6,7 +6,8 @@ extension ClusterState {
     let unmet = unmetTargets(of: taskIndex, in: job)
     let count = unmet.count
     var explanation = Explanation(task: view, code: .dependency, sentence: "")
-    (explanation.waitsFor, explanation.waitsForCount) = (unmet.first, count)
+    explanation.waitsFor = unmet.first
+    explanation.waitsForCount = count
     let first = explanation.waitsFor.first.map { "\($0.selector) (\($0.shown))" } ?? "other tasks"
     explanation.sentence =
       count <= 1 ? "Waiting for \(first)." : "Waiting for \(count) tasks and arrays, such as \(first)."
@@ -39,10 +40,8 @@ extension ClusterState {
       if !isMet(dependency.condition, by: target) { unmet.add(ancestor(in: target)) }
     }
     for i in jobs[number].spec.outerRange(entry) {
-      let (kind, target) = (
-        jobs[number].spec.externalDependencies[i].kind,
-        jobs[number].externalTargets[i]
-      )
+      let kind = jobs[number].spec.externalDependencies[i].kind
+      let target = jobs[number].externalTargets[i]
       if kind.isEach || !jobs.has(target.job) || isMet(kind.condition, by: target) { continue }
       unmet.add(ancestor(in: target))
     }

@@ -17,7 +17,8 @@ struct DetailLookup {
     in state: ClusterState
   ) {
     guard var details = view.details else { return }
-    let (spec, layout) = (state.jobs[number].spec, state.jobs[number].layout)
+    let spec = state.jobs[number].spec
+    let layout = state.jobs[number].layout
     details.value = spec.arrayValue(at: taskIndex, layout)
     details.units = state.unitGrants[view.number]?.units ?? []
     let head = state.jobs[number].head

@@ -34,7 +34,11 @@ struct FailureOrigins {
     }
     let origin = failedMember.map { Self.describe($0, for: job, state) }
     let hasEach = !state.jobs[job].eachDependencies(ofEntry: entry).isEmpty
-    if !hasEach { (self.job, self.entry, sharedFailedDependency) = (job, entry, origin) }
+    if !hasEach {
+      self.job = job
+      self.entry = entry
+      sharedFailedDependency = origin
+    }
     return origin
   }
 
@@ -91,7 +95,8 @@ extension ClusterState {
 
   /// All tasks, arrays and jobs that a task depends on, without archived ones.
   func targets(of taskIndex: Int, in job: JobNumber) -> [TaskDependency] {
-    let (spec, layout) = (jobs[job].spec, jobs[job].layout)
+    let spec = jobs[job].spec
+    let layout = jobs[job].layout
     let entry = layout.entry(at: taskIndex)
     let inner = spec.dependencyRange(entry).filter { !spec.dependencyKind($0).isEach }.map { edge in
       (

@@ -53,24 +53,28 @@ package struct JobCopy: Equatable, Sendable {
   }
 
   init(_ job: Job, in state: ClusterState) {
-    (ended, externalTargets, hasRetriedEndedTasks) = (
-      job.ended, job.externalTargets, job.hasRetriedEndedTasks
-    )
+    ended = job.ended
+    externalTargets = job.externalTargets
+    hasRetriedEndedTasks = job.hasRetriedEndedTasks
     hitByPowerCut =
       job.isOfOpenJob
       ? [] : state.writes.marked.runs(in: .whole(job.number), state.jobs).map { $0.taskIndices }
     reusers = state.jobs.reusers(of: job.number).map { state.jobs[$0].spec.id }
     deletable = state.jobs.deletable(with: job.number).map { state.jobs[$0].spec.fileID }
-    (number, serial) = (job.number, job.serial)
+    number = job.number
+    serial = job.serial
     head = job.head
     firstTask = job.firstTask
     position = job.position
     jobEntryCount = state.jobs.open(job.head)?.entryCount ?? job.spec.entryCount
     spec = job.spec
-    (user, labels) = (state.jobs[job.head].spec.user, state.jobs[job.head].spec.labels)
+    user = state.jobs[job.head].spec.user
+    labels = state.jobs[job.head].spec.labels
     layout = job.layout
-    (resized, submitted) = (job.resized, job.submitted)
-    (states, unstartedEnds) = (job.states, job.unstartedEnds)
+    resized = job.resized
+    submitted = job.submitted
+    states = job.states
+    unstartedEnds = job.unstartedEnds
   }
 }
 

@@ -82,29 +82,8 @@ extension MasterCore {
   }
 
   private func running(_ view: TaskView) -> Explanation {
-    if let gang = cluster.state.gangs[view.number] { return explainMembers(of: gang, view) }
+    if let gang = cluster.state.gangs[view.number] { return state.explainMembers(of: gang, view) }
     return Explanation(task: view, code: .running, sentence: cluster.sentence(ofRunning: view))
-  }
-
-  private func explainMembers(of gang: GangRecord, _ view: TaskView) -> Explanation {
-    func names(where isWanted: (GangRecord.Member) -> Bool) -> String {
-      let (members, shownMax) = (gang.members.filter(isWanted), 4)
-      let names = members.prefix(shownMax).map { cluster.state.registry[$0.node].name.quoted }
-      return names.joined(separator: ", ")
-        + (members.count > shownMax ? " and \(members.count - shownMax) more" : "")
-    }
-    let sentence: String
-    if let cause = gang.stopCause {
-      sentence =
-        "The task has ended on node \(cluster.state.registry[cause.node].name.quoted). "
-        + "Waiting for its other nodes to stop it, or to be lost: \(names { !$0.hasEnded })."
-    } else if view.state == .running {
-      sentence = "The task is running on \(gang.members.count) nodes: \(names { _ in true })."
-    } else {
-      sentence =
-        "The task is starting on \(gang.members.count) nodes. Waiting for \(names { !$0.hasStarted })."
-    }
-    return Explanation(task: view, code: view.state == .running ? .running : .starting, sentence: sentence)
   }
 
   private func awaitsNode(_ view: TaskView) -> Explanation {
@@ -134,7 +113,7 @@ extension MasterCore {
     if let sentence = cluster.sentence(ofStarting: view) {
       return Explanation(task: view, code: .starting, sentence: sentence)
     }
-    if let gang = cluster.state.gangs[view.number] { return explainMembers(of: gang, view) }
+    if let gang = cluster.state.gangs[view.number] { return state.explainMembers(of: gang, view) }
     guard let rack = cluster.state.active[view.number]?.rack else {
       return Explanation(task: view, code: .starting, sentence: "The task is about to start.")
     }
@@ -155,9 +134,8 @@ extension MasterCore {
     var view = taskView
     let isAlone = queue.suspicion.covers(view.number, in: cluster.state)
     if isAlone { view.placement.isExclusive = true }
-    let (task, user) = (
-      cluster.state.candidate(view.number, in: job, queue.factors), cluster.state.jobs.user(of: job)
-    )
+    let task = cluster.state.candidate(view.number, in: job, queue.factors)
+    let user = cluster.state.jobs.user(of: job)
     let index = cluster.state.jobs[job].taskIndex(view.number)
     let chain = queue.factors.chains.run(in: index..<index + 1, of: job, in: cluster.state).seconds
     var range = ReadyTaskRange(

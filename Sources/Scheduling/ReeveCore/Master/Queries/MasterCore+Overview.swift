@@ -17,7 +17,8 @@ extension MasterCore {
     overview.dependencyFailures =
       cluster.state.jobs.dependencyFailures + cluster.state.jobs.removed.dependencyFailures
     overview.unsuccessful = cluster.state.jobs.unsuccessful
-    (overview.term, overview.leaderSince) = (cluster.state.term, leadership.since)
+    overview.term = cluster.state.term
+    overview.leaderSince = leadership.since
     overview.isStoreFull = leadership.isDiskLow
     for node in cluster.nodeViews {
       overview.nodes += 1
@@ -30,7 +31,8 @@ extension MasterCore {
 
   func frameworkViews(at now: Instant) -> [FrameworkView] {
     let allocation = allocation
-    let (fairAmounts, total) = (allocation.fairDivision(), cluster.total)
+    let fairAmounts = allocation.fairDivision()
+    let total = cluster.total
     // An ended framework whose tasks still stop gives way to a new one with its ID.
     let table = cluster.state.frameworks
     return table.live.filter { $0 == .batch || table[table[$0].info.qualifiedID] == $0 }.map { number in

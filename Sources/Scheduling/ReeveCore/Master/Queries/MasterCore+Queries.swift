@@ -112,7 +112,9 @@ extension MasterCore {
       let until = progress.ended.microseconds + settings.keepFinished.microseconds
       if !job.spec.files.isDeleted { progress.keptUntil = WallTime(microseconds: min(until, Limits.bytes)) }
     }
-    (progress.number, progress.serial, progress.comment) = (number, job.serial, job.spec.notes.comment)
+    progress.number = number
+    progress.serial = job.serial
+    progress.comment = job.spec.notes.comment
     progress.role = cluster.state.role(ofJob: number)
     progress.locality = job.locality
     progress.usage = job.usage
@@ -123,7 +125,8 @@ extension MasterCore {
     if job.framework != .batch {
       progress.framework = cluster.state.frameworks[job.framework].info.id
       let end = cluster.state.frameworks[job.framework].end
-      (progress.outcome, progress.work) = (end?.outcome, end?.progress ?? frameworks.progress[job.framework])
+      progress.outcome = end?.outcome
+      progress.work = end?.progress ?? frameworks.progress[job.framework]
     }
     if progress.counts[.cancelled] > 0, !cluster.state.cancellations.isEmpty {
       progress.cancelledBy = cluster.state.cancellations.users(of: cluster.state.jobs.parts(of: number))
@@ -195,7 +198,7 @@ extension MasterCore {
   func view(of task: TaskNumber, in job: JobNumber, details: Bool) -> TaskView {
     let job = cluster.state.jobs[job]
     let taskIndex = job.taskIndex(task)
-    var view = commonView(of: job.template(at: taskIndex), in: job)
+    var view = state.commonView(of: job.template(at: taskIndex), in: job)
     var lookup = details ? DetailLookup() : nil
     fill(&view, taskIndex, of: job, &lookup)
     return view
@@ -217,7 +220,7 @@ extension MasterCore {
       if let templateView, templateView.template == template {
         shownTasks.views.append(templateView.view)
       } else {
-        let view = commonView(of: template, in: job)
+        let view = state.commonView(of: template, in: job)
         templateView = (template, view)
         shownTasks.views.append(view)
         shownTasks.countCommon(of: view)
@@ -229,28 +232,6 @@ extension MasterCore {
       shownTasks.addReason(at: taskIndex, of: job)
       shownTasks.countDetails(steps: lookup?.steps ?? 0)
     }
-  }
-
-  /// The values that all tasks of a template share.
-  private func commonView(of template: TemplateNumber, in job: Job) -> TaskView {
-    let sharedTemplate = cluster.state.templates[template.index]
-    var view = TaskView(number: TaskNumber(0), name: "", job: job.spec.id, state: .blocked)
-    view.resources = sharedTemplate.resources
-    view.memoryMax = sharedTemplate.memoryMax
-    (view.constraints, view.preferences) = (sharedTemplate.nodeConstraints, sharedTemplate.preferences)
-    view.user = job.spec.user
-    view.placement = sharedTemplate.placement
-    (view.nodes, view.sameRack) = (sharedTemplate.nodes, sharedTemplate.sameRack)
-    view.timeLimit = sharedTemplate.timeLimit
-    view.beginTime = sharedTemplate.beginTime
-    view.labels = sharedTemplate.labels
-    view.inputs = sharedTemplate.inputs
-    view.outputs = sharedTemplate.outputs
-    view.outputFiles = sharedTemplate.outputFiles.relative(
-      to: sharedTemplate.directory.map { sharedTemplate.container?.pathOnNode(of: $0) ?? $0 }
-    )
-    view.submitted = job.submitted
-    return view
   }
 
   /// Adds the values of one task. `lookup` is `nil` if its details aren't requested.

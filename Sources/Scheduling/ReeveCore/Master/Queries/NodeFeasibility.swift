@@ -9,7 +9,9 @@ struct NodeFeasibility: Sendable {
   private var totals: [[AttributeConstraint]: [Resources]] = [:]
 
   init(of cluster: Cluster) {
-    (racks, offeredNodes, registry) = (cluster.racks, cluster.nodes, cluster.state.registry)
+    racks = cluster.racks
+    offeredNodes = cluster.nodes
+    registry = cluster.state.registry
   }
 
   /// The reason why a shape fits on no empty node. `nil`: it fits, or not all nodes have reported yet.

@@ -32,7 +32,10 @@ struct SpanScan {
     let first = query.job
     for i in state.jobs.jobs.partitioningIndex(where: { $0.number >= first })..<state.jobs.jobs.count {
       let number = state.jobs.jobs[i].number
-      if number != query.job { (query.job, query.position) = (number, 0) }
+      if number != query.job {
+        query.job = number
+        query.position = 0
+      }
       room -= Cost.skip
       guard room > 0, state.jobs.jobs[i].head != number || addJob(number, positions: nil) else {
         return false
@@ -56,7 +59,8 @@ struct SpanScan {
         page.unknownKeys.append(key)
       }
       room -= Cost.result + Cost.skip * key.ranges.count
-      (query.keys, query.position) = (query.keys?.dropFirst(), 0)
+      query.keys = query.keys?.dropFirst()
+      query.position = 0
     }
     return true
   }
@@ -118,10 +122,14 @@ struct SpanScan {
   }
 
   private mutating func firstSpan(in indices: Range<Int>, of job: Job) -> TaskSpan {
-    let (first, task) = (indices.lowerBound, job.task(indices.lowerBound))
-    var (span, run) = (TaskSpan(entry(at: first, of: job)), indices.prefix(1))
-    (span.state, span.priority) = (job.states[first], job.priority(at: first))
-    (span.restarts, span.unstartedEnd) = (state.restartCount(of: task), job.unstartedEnds[first])
+    let first = indices.lowerBound
+    let task = job.task(indices.lowerBound)
+    var span = TaskSpan(entry(at: first, of: job))
+    var run = indices.prefix(1)
+    span.state = job.states[first]
+    span.priority = job.priority(at: first)
+    span.restarts = state.restartCount(of: task)
+    span.unstartedEnd = job.unstartedEnds[first]
     if span.state.isTerminal, span.unstartedEnd == nil {
       span.firstResult = job.spec.hasFiles ? job.spec.files.origin(of: first) ?? task : task
     }
@@ -130,7 +138,9 @@ struct SpanScan {
       let array = job.spec.arrays[number]
       let index = array.index(first - job.layout.arrays[number].start)
       let indexRun = array.runs[array.runs.partitioningIndex { $0.last >= index }]
-      (span.arrayIndex, span.arrayStep, span.entry.parallel) = (index, max(1, indexRun.step), array.parallel)
+      span.arrayIndex = index
+      span.arrayStep = max(1, indexRun.step)
+      span.entry.parallel = array.parallel
       if job.numbersTasks { span.serial = job.serial(at: first) }
       if span.state != .running, span.restarts == 0, span.firstResult ?? task == task {
         run = indices.prefix((Int(indexRun.last) - Int(index)) / Int(span.arrayStep) + 1)
@@ -172,11 +182,17 @@ struct SpanScan {
     entry.job = state.jobs[head].spec.id
     entry.serial = state.jobs[head].serial
     entry.role = state.role(ofJob: head)
-    (entry.jobName, entry.user) = (state.jobs[head].spec.name, state.jobs[head].spec.user)
-    (entry.comment, entry.submitted) = (state.jobs[head].spec.notes.comment, job.submitted)
-    (entry.name, entry.isPartial) = (job.spec.taskNames[number], job.hasSeveralEntries)
-    (entry.nodes, entry.resources, entry.timeLimit) = (template.nodes, template.resources, template.timeLimit)
-    (entry.directory, entry.beginTime) = (template.directory ?? "", template.beginTime ?? WallTime.none)
+    entry.jobName = state.jobs[head].spec.name
+    entry.user = state.jobs[head].spec.user
+    entry.comment = state.jobs[head].spec.notes.comment
+    entry.submitted = job.submitted
+    entry.name = job.spec.taskNames[number]
+    entry.isPartial = job.hasSeveralEntries
+    entry.nodes = template.nodes
+    entry.resources = template.resources
+    entry.timeLimit = template.timeLimit
+    entry.directory = template.directory ?? ""
+    entry.beginTime = template.beginTime ?? WallTime.none
     entry.gpuMillis = template.placement.units[CustomResourceAmount.gpuName]?.millis ?? 0
     let partitions = template.constraints.first { $0.attribute == "partition" && !$0.isNegated }
     entry.partition = partitions?.values.joined(separator: ",") ?? ""

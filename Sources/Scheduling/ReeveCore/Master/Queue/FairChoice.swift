@@ -47,7 +47,8 @@ struct FairChoice: Sendable {
     guard competitors.count > 1 else { return competitors.first.map { ($0, .max) } }
     discountBacklogs()
     let smallestStep = competitors.reduce(Double.infinity) { min($0, $1.step) }
-    var (least, reach) = (Double.infinity, Double.infinity)
+    var least = Double.infinity
+    var reach = Double.infinity
     for other in competitors {
       // A task also lowers the shares of the others. Equal tasks need no margin for that, once their owner has one.
       let margin = other.share + Self.precision < other.step ? other.step : other.step - smallestStep
@@ -70,9 +71,11 @@ struct FairChoice: Sendable {
 
   /// Scales the shares with backlogs down to the tasks that have started. Their proportions stay.
   private mutating func discountBacklogs() {
-    var (shares, backlogs) = (0.0, 0.0)
+    var shares = 0.0
+    var backlogs = 0.0
     for other in competitors where other.backlog > 0 {
-      (shares, backlogs) = (shares + other.share, backlogs + other.backlog)
+      shares = shares + other.share
+      backlogs = backlogs + other.backlog
     }
     guard shares > 0 else { return }
     for i in competitors.indices where competitors[i].backlog > 0 {

@@ -78,7 +78,8 @@ extension ReadyQueue {
     var share = 0.0
 
     static func += (a: inout TaskSum, b: TaskSum) {
-      (a.count, a.share) = (a.count + b.count, a.share + b.share)
+      a.count = a.count + b.count
+      a.share = a.share + b.share
     }
 
     /// The tasks that start until their owner has a share, if all are of the mean size.
@@ -93,7 +94,8 @@ extension ReadyQueue {
 
   /// Number of tasks that start before a task of a queue.
   func count(before task: ReadyTaskRange, needsGPUs: Bool, in own: Int) -> Int {
-    let (role, standing) = (queues[own].member.role, shares.accounts[queues[own].account].standing)
+    let role = queues[own].member.role
+    let standing = shares.accounts[queues[own].account].standing
     var ahead = sum(of: own) { $0.count(before: task.position) }
     let level = standing.share + ahead.share / standing.weight
     let rank = queues[own].cappedRank(of: task) + shares.fullSharePenalty * level

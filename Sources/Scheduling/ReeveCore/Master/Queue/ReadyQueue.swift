@@ -70,7 +70,10 @@ package struct ReadyQueue: Sendable {
 
   /// Removes all tasks. Indices of lanes become invalid.
   mutating func removeLanes() {
-    (queues, queueOf, skippedLanes, readyCountsByShape) = ([], [:], [], [])
+    queues = []
+    queueOf = [:]
+    skippedLanes = []
+    readyCountsByShape = []
     shares.removeMembers()
   }
 
@@ -164,7 +167,8 @@ package struct ReadyQueue: Sendable {
       var run = run(at: LaneIndex(queue: queue, lane: lane))
     else { return nil }
     run.endPosition = followsChoices ? queues[queue].choice?.end : queues[queue].fronts.runnerUp
-    (run.nextRank, run.tasksMax) = (run.endPosition?.rank, quantum.length)
+    run.nextRank = run.endPosition?.rank
+    run.tasksMax = quantum.length
     if let rivalRank = quantum.rivalRank {
       run.endPosition = min(run.endPosition ?? .last, run.front.position.endOfRank)
       let isAhead = shares.fullSharePenalty == 0 && rivalRank > run.cappedRank
@@ -239,9 +243,8 @@ package struct ReadyQueue: Sendable {
   }
 
   private mutating func noteServed(_ count: Int, at laneIndex: LaneIndex) {
-    let (member, resources) = (
-      queues[laneIndex.queue].member, queues[laneIndex.queue].lanes[laneIndex.lane].resources
-    )
+    let member = queues[laneIndex.queue].member
+    let resources = queues[laneIndex.queue].lanes[laneIndex.lane].resources
     shares.charge(resources * count, to: member)
     refresh(laneIndex.queue)
   }
@@ -322,9 +325,8 @@ extension ReadyQueue {
   }
 
   private mutating func changeWindow<T>(at laneIndex: LaneIndex, _ body: (inout ReadyTasks) -> T) -> T {
-    let (countBefore, shape) = (
-      count(at: laneIndex), queues[laneIndex.queue].lanes[laneIndex.lane].kind.shape
-    )
+    let countBefore = count(at: laneIndex)
+    let shape = queues[laneIndex.queue].lanes[laneIndex.lane].kind.shape
     defer { readyCountsByShape[shape.index] += count(at: laneIndex) - countBefore }
     return queues[laneIndex.queue].changeWindow(of: laneIndex.lane, body)
   }

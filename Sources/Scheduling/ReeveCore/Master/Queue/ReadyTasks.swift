@@ -157,7 +157,10 @@ package struct ReadyTasks: Sendable {
     }
     let index = window.partitioningIndex { !($0 < task) }
     let isKnown = index < window.count && window[index].position == task.position
-    if !isKnown || window[index].count == 0 { (count, windowCount) = (count + 1, windowCount + 1) }
+    if !isKnown || window[index].count == 0 {
+      count = count + 1
+      windowCount = windowCount + 1
+    }
     if isKnown { window[index] = task } else { window.insert(task, at: index) }
     return task
   }
@@ -167,7 +170,8 @@ package struct ReadyTasks: Sendable {
     let index = window.partitioningIndex { !($0 < task) }
     guard index < window.count, window[index] == task else { return false }
     window[index].count = 0
-    (count, windowCount) = (count - 1, windowCount - 1)
+    count = count - 1
+    windowCount = windowCount - 1
     while window.first?.count == 0 { window.removeFirst() }
     if window.count > 2 * windowCount + 64 { window.removeAll { $0.count == 0 } }
     return true
@@ -176,7 +180,8 @@ package struct ReadyTasks: Sendable {
   /// Returns the tasks of the window to the others.
   mutating func closeWindow() {
     outOfOrder.insert(contentsOf: window.filter { $0.count > 0 })
-    (window, windowCount) = ([], 0)
+    window = []
+    windowCount = 0
   }
 
   /// Removes tasks from all ranges.
@@ -278,7 +283,8 @@ extension ReadyTaskRange {
 
   fileprivate func part(from start: TaskNumber, to end: TaskNumber) -> ReadyTaskRange {
     var part = self
-    (part.first, part.count) = (start, UInt32(end.rawValue - start.rawValue))
+    part.first = start
+    part.count = UInt32(end.rawValue - start.rawValue)
     return part
   }
 }

@@ -140,7 +140,10 @@ struct ShareTree: Sendable {
   mutating func withdraw(_ index: MemberIndex) { self[index].step = nil }
 
   mutating func removeMembers() {
-    for role in roles.indices { (roles[role].members, roles[role].next) = ([], nil) }
+    for role in roles.indices {
+      roles[role].members = []
+      roles[role].next = nil
+    }
   }
 
   // MARK: Use
@@ -220,7 +223,8 @@ struct ShareTree: Sendable {
   /// Notes that charged resources wait in backlogs. Long tasks count in full, because they could take every slot.
   mutating func markBacklog(_ resources: ResourceSet, of account: Int) {
     guard accounts[account].hasShortTasks else { return }
-    let (share, role) = (resources.dominantShare(of: total), accounts[account].role)
+    let share = resources.dominantShare(of: total)
+    let role = accounts[account].role
     accounts[account].standing.backlog += share / accounts[account].standing.weight
     roles[role].standing.addBacklog(share, hasGPUs: resources.hasGPUs, to: &accounts[account].part)
   }
@@ -285,7 +289,8 @@ struct ShareTree: Sendable {
   /// The member that is next. Roles below their guarantee come first.
   mutating func nextQuantum() -> Quantum? {
     for role in roles.indices where roles[role].isStale {
-      (roles[role].next, roles[role].isStale) = (nextQuantum(in: role), false)
+      roles[role].next = nextQuantum(in: role)
+      roles[role].isStale = false
     }
     guard roles.count > 1 else { return roles.isEmpty ? nil : roles[0].next }
     guard let quantum = chooseRole(forGPUs: false) else { return nil }
@@ -366,26 +371,6 @@ struct ShareTree: Sendable {
   private func rank(of member: Member) -> Double? { member.rank.map { $0 + rankOffset(of: member.account) } }
 
   func rankOffset(of account: Int) -> Double { fullSharePenalty * accounts[account].standing.share }
-
-  /// The number of tasks that level an account with another, if they take its resources. It is at least 1.
-  func count(of amounts: ResourceSet, levelling account: Int, with other: Int) -> Int {
-    let (own, rival) = standings(of: account, and: other, forGPUs: amounts.hasGPUs)
-    let step = amounts.dominantShare(of: total)
-    return 1 + Int(steps: step / own.weight + step / rival.weight, in: rival.share - own.share)
-  }
-
-  func hasMore(_ account: Int, than other: Int) -> Bool {
-    let (own, rival) = standings(of: account, and: other, forGPUs: true)
-    return own.share > rival.share
-  }
-
-  /// The standings by which two accounts compare. If their roles differ, these compete instead.
-  private func standings(of account: Int, and other: Int, forGPUs: Bool) -> (Standing, Standing) {
-    let role = accounts[account].role
-    let otherRole = accounts[other].role
-    guard role != otherRole else { return (accounts[account].standing, accounts[other].standing) }
-    return (roles[role].standing[forGPUs: forGPUs], roles[otherRole].standing[forGPUs: forGPUs])
-  }
 
   func isBelowGuarantee(_ role: Int) -> Bool { roles[role].isBelowGuarantee }
 

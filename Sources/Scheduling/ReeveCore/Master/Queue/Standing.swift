@@ -16,7 +16,12 @@ struct Standing: Sendable {
   /// Service fades within about this time. That is long enough for large tasks of several hours to take turns.
   private static let memorySeconds = 86_400.0
 
-  mutating func reset(weight: Double) { (self.weight, used, share, backlog) = (weight, .zero, 0, 0) }
+  mutating func reset(weight: Double) {
+    self.weight = weight
+    used = .zero
+    share = 0
+    backlog = 0
+  }
 
   mutating func add(_ resources: ResourceSet, of total: ResourceSet) {
     used += resources

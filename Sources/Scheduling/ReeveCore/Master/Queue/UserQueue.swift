@@ -56,7 +56,9 @@ struct UserQueue: Sendable {
   private var hasExcessPriorities = false
 
   init(of account: Int, as member: ShareTree.MemberIndex, priorityTerm: (weight: Double, per: Double)) {
-    (self.account, self.member, self.priorityTerm) = (account, member, priorityTerm)
+    self.account = account
+    self.member = member
+    self.priorityTerm = priorityTerm
   }
 
   var isEmpty: Bool { laneIndexByKey.isEmpty }

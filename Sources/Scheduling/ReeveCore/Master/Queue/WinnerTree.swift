@@ -40,7 +40,8 @@ struct WinnerTree: Sendable {
   /// The second smallest position. It has lost against the winner.
   var runnerUp: QueuePosition? {
     guard let winner else { return nil }
-    var (match, earliest) = (winner + positions.count, QueuePosition.last)
+    var match = winner + positions.count
+    var earliest = QueuePosition.last
     while match > Self.final {
       earliest = min(earliest, positions[finalist(of: match ^ 1)])
       match /= 2
@@ -53,7 +54,8 @@ struct WinnerTree: Sendable {
   }
 
   private mutating func play(_ match: Match) {
-    let (a, b) = (finalist(of: 2 * match), finalist(of: 2 * match + 1))
+    let a = finalist(of: 2 * match)
+    let b = finalist(of: 2 * match + 1)
     winners[match] = Int32(positions[b] < positions[a] ? b : a)
   }
 

@@ -311,7 +311,10 @@ extension MasterCore {
       if activeTask.killReason != .none, !outranksCancel(end, of: activeTask) {
         end.override(by: activeTask.killReason)
       }
-      if !cluster.state.registry.has(end.node) { (end.node, end.epoch) = (activeTask.node, .none) }
+      if !cluster.state.registry.has(end.node) {
+        end.node = activeTask.node
+        end.epoch = .none
+      }
       end.correctTimes(at: now.wall)
       let preemptor = usage.takePreemptor(of: end.attempt)
       if end.reason == .preempted, let preemptor { end.preemptor = preemptor }

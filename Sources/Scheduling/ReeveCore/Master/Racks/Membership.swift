@@ -83,7 +83,8 @@ extension Membership {
   ///
   /// `nil`: the racks differ by less than a quarter, which isn't worth a move.
   private func nextBalance(in cluster: Cluster) -> (node: NodeNumber, rack: RackNumber)? {
-    let (registry, racks) = (cluster.state.registry, cluster.racks)
+    let registry = cluster.state.registry
+    let racks = cluster.racks
     let populations = registry.populations
     func population(_ rack: RackNumber) -> Int { populations[rack.index - 1] }
     let boundNodes = cluster.state.nodesBoundToRack

@@ -122,7 +122,8 @@ struct WindowTimer: Sendable {
 
 extension Drain {
   /// Names of users have no slash.
-  static let (poolAuthor, agentAuthor) = ("reeve/pool", "reeve/agent")
+  static let poolAuthor = "reeve/pool"
+  static let agentAuthor = "reeve/agent"
 }
 
 extension ClusterState {

@@ -68,14 +68,7 @@ extension MasterCore {
       for selector in selectors { heads.insert(try openJob(selector)) }
       return heads.sorted().reduce(0) { $0 + close($1, .none, at: now.wall, into: &effects) }
     case .cancel: return try cancelTasks(selectors, at: now, into: &effects)
-    case .deleteFiles:
-      let count = try state.checkDeletion(of: selectors)
-      let jobs = Set(selectors.compactMap { cluster.state.jobs[JobID($0.job)] }).sorted()
-      for job in jobs where !cluster.state.jobs[job].spec.files.isDeleted {
-        commit(.filesDeleted(job), into: &effects)
-      }
-      releaseFiles(of: jobs.flatMap(cluster.state.jobs.deletable(with:)), into: &effects)
-      return count
+    case .deleteFiles: return try deleteFiles(selectors, into: &effects)
     case .forget: return try forgetJobs(selectors, at: now, into: &effects)
     case .requeue(let alsoEnded): return try requeue(selectors, alsoEnded, by: user, at: now, into: &effects)
     case .signal(let signal): return try send(signal, to: try runs(selectors))
@@ -101,6 +94,18 @@ extension MasterCore {
         into: &effects
       )
     }
+  }
+
+  private mutating func deleteFiles(_ selectors: [TaskSelector], into effects: inout [MasterEffect])
+    throws(Refusal) -> Int
+  {
+    let count = try state.checkDeletion(of: selectors)
+    let jobs = Set(selectors.compactMap { cluster.state.jobs[JobID($0.job)] }).sorted()
+    for job in jobs where !cluster.state.jobs[job].spec.files.isDeleted {
+      commit(.filesDeleted(job), into: &effects)
+    }
+    releaseFiles(of: jobs.flatMap(cluster.state.jobs.deletable(with:)), into: &effects)
+    return count
   }
 
   private mutating func cancelTasks(

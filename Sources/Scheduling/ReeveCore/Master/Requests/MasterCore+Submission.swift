@@ -50,10 +50,12 @@ extension MasterCore {
   }
 
   private func optionContext(of user: String, at now: Now) -> OptionContext {
-    let (policy, limits) = (cluster.state.policy, cluster.state.limits)
+    let policy = cluster.state.policy
+    let limits = cluster.state.limits
     var context = OptionContext()
     context.policyName = policy.order.word
-    (context.looksAtPriorities, context.looksAtDeadlines) = (policy.uses(.priority), policy.uses(.deadline))
+    context.looksAtPriorities = policy.uses(.priority)
+    context.looksAtDeadlines = policy.uses(.deadline)
     context.submitted = now.machineWall
     guard !limits.records.isEmpty else { return context }
     context.priorityMax = limits.limits(of: limits[user]).priority ?? .max

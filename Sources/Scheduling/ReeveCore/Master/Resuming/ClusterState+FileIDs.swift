@@ -39,10 +39,12 @@ extension ClusterState {
 extension Job {
   /// Changes the ID. The files keep their name.
   mutating func rename(to id: JobID) {
-    let (oldID, fileID) = (spec.id, spec.fileID)
+    let oldID = spec.id
+    let fileID = spec.fileID
     for i in spec.externalDependencies.indices where spec.externalDependencies[i].job == oldID {
       spec.externalDependencies[i].job = id
     }
-    (spec.id, spec.files.id) = (id, fileID)
+    spec.id = id
+    spec.files.id = fileID
   }
 }

@@ -10,7 +10,9 @@ extension MasterCore {
     if let refusal = state.foreignInput(among: inputs, of: spec.id, spec.user, readsAllJobs: true) {
       throw refusal
     }
-    let (id, user, fileID) = (spec.id, spec.user, cluster.state.fileID(ofNew: spec))
+    let id = spec.id
+    let user = spec.user
+    let fileID = cluster.state.fileID(ofNew: spec)
     for i in spec.templates.indices {
       spec.templates[i].inputs = spec.templates[i].inputs.map { input in
         guard let fileID, input.hasPrefix("\(id):") else { return cluster.state.withFileID(input, of: user) }
@@ -28,7 +30,8 @@ extension MasterCore {
   func checkNotReused(_ runs: [TaskRange]) throws(Refusal) {
     for (job, _) in cluster.state.jobs.taskIndices(of: runs) {
       guard let reuser = cluster.state.jobs.reusers(of: job).last else { continue }
-      let (id, newID) = (cluster.state.jobs[job].spec.id, cluster.state.jobs[reuser].spec.id)
+      let id = cluster.state.jobs[job].spec.id
+      let newID = cluster.state.jobs[reuser].spec.id
       throw Refusal(
         .conflict,
         field: "job",

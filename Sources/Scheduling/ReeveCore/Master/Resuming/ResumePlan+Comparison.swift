@@ -24,7 +24,8 @@ extension ResumePlan {
   }
 
   mutating func compareSettings() {
-    let (new, old) = (spec, old.spec)
+    let new = spec
+    let old = old.spec
     let hasEqualArguments = new.arguments == old.arguments
     let mayNameJob = new.id != old.id && Self.mentions(Self.jobWords, in: new.arguments.strings.bytes)
     // The last comparison of each template.
@@ -33,7 +34,8 @@ extension ResumePlan {
       count: new.templates.count
     )
     for (entry, oldEntry) in oldEntries.enumerated() where oldEntry >= 0 {
-      let (i, j) = (Int(new.taskTemplates[entry]), Int(old.taskTemplates[oldEntry]))
+      let i = Int(new.taskTemplates[entry])
+      let j = Int(old.taskTemplates[oldEntry])
       if known[i].old != j {
         known[i] = (
           j,
@@ -98,14 +100,16 @@ extension ResumePlan {
 
   /// Finds tasks that wait for other tasks than before, such as for an array that has lost a sample.
   mutating func compareDependencies() {
-    let (new, before) = (spec, old.spec)
+    let new = spec
+    let before = old.spec
     let hasSameTasks = oldEntries.indices.map { entry in
       oldEntries[entry] >= 0
         && layout.indices(ofEntry: entry).elementsEqual(old.layout.indices(ofEntry: oldEntries[entry])) {
           Int(counterparts[$0]) == $1
         }
     }
-    let (targets, oldTargets) = (new.ownTargets(), before.ownTargets())
+    let targets = new.ownTargets()
+    let oldTargets = before.ownTargets()
     for (entry, oldEntry) in oldEntries.enumerated() where oldEntry >= 0 {
       let indices = layout.indices(ofEntry: entry)
       guard hasSameEdges(entry, as: oldEntry) else {
@@ -127,7 +131,8 @@ extension ResumePlan {
         }
       }
       for (i, j) in zip(new.outerRange(entry), before.outerRange(oldEntry)) {
-        let (external, oldExternal) = (new.externalDependencies[i], before.externalDependencies[j])
+        let external = new.externalDependencies[i]
+        let oldExternal = before.externalDependencies[j]
         var isSame = external.kind == oldExternal.kind && external.task == oldExternal.task
         if let target = targets[i] {
           isSame =
@@ -149,7 +154,8 @@ extension ResumePlan {
     func oldKey(_ edge: Int) -> Int {
       Int(old.spec.dependencies[edge]) << 8 | Int(old.spec.dependencyKind(edge).code)
     }
-    let (edges, oldEdges) = (spec.dependencyRange(entry), old.spec.dependencyRange(oldEntry))
+    let edges = spec.dependencyRange(entry)
+    let oldEdges = old.spec.dependencyRange(oldEntry)
     let oldOuterCount = old.spec.externalDependencies[old.spec.outerRange(oldEntry)].count {
       !$0.kind.isImplied
     }

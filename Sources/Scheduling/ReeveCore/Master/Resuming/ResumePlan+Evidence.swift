@@ -87,10 +87,8 @@ extension ResumePlan {
   {
     var paths: [(task: Int, path: String)] = []
     for entry in 0..<spec.entryCount {
-      let (texts, indices) = (
-        inputs[Int(spec.taskTemplates[entry])].filter { PathPattern.text(ofInput: $0) == nil },
-        layout.indices(ofEntry: entry)
-      )
+      let texts = inputs[Int(spec.taskTemplates[entry])].filter { PathPattern.text(ofInput: $0) == nil }
+      let indices = layout.indices(ofEntry: entry)
       let used = references[entry].filter { Self.mentions([$0.name], in: texts) }
       for i in indices where !texts.isEmpty && reasons[i] == nil {
         let referred = used.map { reference in

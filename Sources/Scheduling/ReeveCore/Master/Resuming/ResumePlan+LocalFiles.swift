@@ -17,9 +17,11 @@ extension ResumePlan {
   ///
   /// The earlier job may itself have written or removed a file, as `gzip` does. Such files are only doubtful.
   mutating func compareLocalFiles() {
-    let (now, before) = (spec.localFiles, old.spec.localFiles)
+    let now = spec.localFiles
+    let before = old.spec.localFiles
     guard now.stamps != before.stamps else { return }
-    let (names, known) = (Set(now.stamps.map(\.name)), Dictionary(grouping: before.stamps, by: \.name))
+    let names = Set(now.stamps.map(\.name))
+    let known = Dictionary(grouping: before.stamps, by: \.name)
     let start = WallTime(microseconds: old.submitted.microseconds - Self.clockTickMicros)
     var changed: Set<String> = []
     var doubtful = now.isComplete ? Set(known.keys).subtracting(names) : []
@@ -65,7 +67,8 @@ extension ResumePlan {
     let sharedMatches = shared.map { $0.filter(names.contains) }
     var found: [(indices: Range<Int>, name: String)] = []
     for entry in oldEntries.indices {
-      let (template, indices) = (Int(spec.taskTemplates[entry]), layout.indices(ofEntry: entry))
+      let template = Int(spec.taskTemplates[entry])
+      let indices = layout.indices(ofEntry: entry)
       let own = spec.arguments[entry].flatMap(LocalFiles.names)
       found += (sharedMatches[template] + own.filter(names.contains)).map { (indices, $0) }
       guard let array = spec.array(ofEntry: entry) else { continue }

@@ -37,7 +37,8 @@ package struct ResumePlan: Sendable {
   /// - Throws: a refusal if `rerun` names no task or array of the new job.
   /// - Complexity: O(tasks + dependencies + bytes of both jobs).
   package init(_ spec: JobSpec, resuming old: JobCopy, rerun: [String]) throws(Refusal) {
-    (self.spec, self.old) = (spec, old)
+    self.spec = spec
+    self.old = old
     layout = TaskLayout(of: spec)
     dependents = Dependents(of: spec)
     counterparts = Array(repeating: -1, count: layout.count)
@@ -78,7 +79,8 @@ package struct ResumePlan: Sendable {
   }
 
   private mutating func matchTasks() {
-    let (names, oldNames) = (spec.taskNames, old.spec.taskNames)
+    let names = spec.taskNames
+    let oldNames = old.spec.taskNames
     if names == oldNames {
       oldEntries = Array(0..<names.count)
     } else {
@@ -138,7 +140,8 @@ package struct ResumePlan: Sendable {
       for indices in readers[task] ?? [] { mark(indices) }
       guard !dependents.isEmpty else { continue }
       let entry = layout.entry(at: task)
-      let (edges, element) = (dependents[entry], task - layout.indices(ofEntry: entry).lowerBound)
+      let edges = dependents[entry]
+      let element = task - layout.indices(ofEntry: entry).lowerBound
       for edge in edges.eachEdges {
         mark(layout.indices(ofEntry: Int(edge.entry)).dropFirst(element).prefix(1))
       }
@@ -180,7 +183,8 @@ extension ResumePlan {
       runs.append(.init(first: UInt32(start), count: UInt32(i - start), origin(of: start).index - start))
     }
     var files = JobFiles()
-    (files.source, files.sourceEnded) = (old.number, old.ended)
+    files.source = old.number
+    files.sourceEnded = old.ended
     files.reused = RunLengthMap(runs, end: layout.count) ?? RunLengthMap()
     files.values = values.filter { reasons[$0.key] == nil }
     files.counterparts = counterpartOffsets
@@ -232,7 +236,8 @@ extension ResumePlan {
       return counts.max { ($0.value, $0.key) < ($1.value, $1.key) }.map { ["no task is reused: \($0.key)"] }
         ?? []
     }
-    let (shownMax, templates) = (5, spec.taskTemplates)
+    let shownMax = 5
+    let templates = spec.taskTemplates
     func warning(_ problem: String, _ applies: (Int) -> Bool) -> String? {
       let entries = templates.indices.filter {
         applies($0) && layout.indices(ofEntry: $0).contains { reasons[$0] == nil }

@@ -3,7 +3,7 @@ import ReeveModel
 // The rules of schedules. Each planned time gets exactly one record, which settles it.
 extension ScheduleTable {
   private func openTimes(of schedule: JobSchedule, through end: WallTime) -> ClosedRange<WallTime>? {
-    rules(of: schedule).times(of: schedule.cron, after: schedule.settledUntil, through: end)
+    rules(of: schedule).times(of: schedule.cron, after: schedule.handledUntil, through: end)
   }
 
   /// Divides the open times into the latest one, unless it is too old, and a record for the others.
@@ -30,11 +30,12 @@ extension ScheduleTable {
   /// Gives new settings the progress of the schedule that they replace.
   func continuing(_ schedule: JobSchedule, at now: WallTime) -> JobSchedule {
     var schedule = schedule
-    schedule.settledUntil = now
+    schedule.handledUntil = now
     guard let old = self[schedule.key] else { return schedule }
-    (schedule.runs, schedule.isPaused) = (old.runs, old.isPaused)
+    schedule.runs = old.runs
+    schedule.isPaused = old.isPaused
     schedule.isPausedByOperator = old.isPausedByOperator
-    if schedule.hasTimes(of: old) || old.settledUntil > now { schedule.settledUntil = old.settledUntil }
+    if schedule.hasTimes(of: old) || old.handledUntil > now { schedule.handledUntil = old.handledUntil }
     return schedule
   }
 }
@@ -89,7 +90,8 @@ extension ClusterState {
     }
     guard !predecessors.isEmpty else { return job }
     var kind = DependencyKind(.ended)
-    (kind.followsSlurm, kind.isImplied) = (true, true)
+    kind.followsSlurm = true
+    kind.isImplied = true
     // A task that needs the success of another one can't start first.
     for entry in 0..<job.entryCount
     where !job.dependencyRange(entry).contains(where: { job.dependencyKind($0).condition == .succeeded }) {

@@ -99,7 +99,9 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) throws(Refusal) -> Int {
-    let (time, start, number) = (planned ?? now.machineWall, effects.count, state.jobs.next)
+    let time = planned ?? now.machineWall
+    let start = effects.count
+    let number = state.jobs.next
     try state.checkRights(of: schedule, at: now)
     let predecessors = try state.predecessors(in: schedule)
     let text = state.schedules.rules(of: schedule).text(of: time)
@@ -116,7 +118,9 @@ extension MasterCore {
       time...time,
       reason: warnings.map { $0.message }.joined(separator: "; ")
     )
-    (run.job, run.serial, run.isManual) = (number, state.jobs[number].serial, planned == nil)
+    run.job = number
+    run.serial = state.jobs[number].serial
+    run.isManual = planned == nil
     record(.ran(schedule.key, run, changes: effects[start...].count(where: \.isRecord)), into: &effects)
     return Int(run.serial)
   }

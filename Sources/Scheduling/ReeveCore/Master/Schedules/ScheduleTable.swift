@@ -67,7 +67,8 @@ package struct ScheduleTable: Equatable, Sendable {
       bytes += schedule.storedBytes
       guard bytes >= bytesMax else { continue }
       try body(.schedules(changes))
-      (changes, bytes) = ([], 0)
+      changes = []
+      bytes = 0
     }
     if !changes.isEmpty { try body(.schedules(changes)) }
   }
@@ -85,7 +86,7 @@ extension JobSchedule {
   var storedBytes: Int { job.storedBytes + ScheduleTable.runsMax * (ScheduleRun.reasonBytesMax + 100) }
 
   fileprivate mutating func add(_ run: ScheduleRun) {
-    if !run.isManual { settledUntil = max(settledUntil, run.times.upperBound) }
+    if !run.isManual { handledUntil = max(handledUntil, run.times.upperBound) }
     if runs.count >= ScheduleTable.runsMax { runs.removeFirst() }
     runs.append(run)
   }

@@ -23,7 +23,7 @@ struct ScheduleTimers: Sendable {
 
   mutating func update(_ key: JobSchedule.Key, in table: ScheduleTable, notBefore: WallTime = .none) {
     guard let schedule = table[key], !schedule.isPaused else { return timers[key] = nil }
-    let next = table.rules(of: schedule).next(schedule.cron, after: schedule.settledUntil)
+    let next = table.rules(of: schedule).next(schedule.cron, after: schedule.handledUntil)
     let rank = table.index(of: key) - table.index(of: JobSchedule.Key(user: key.user, name: ""))
     let timer = Timer(time: max(next, notBefore), rank: rank, key: key)
     timers[key] = timer
@@ -42,7 +42,8 @@ struct ScheduleTimers: Sendable {
 
   /// Removes the timers that one turn serves. Call `update` for each, and then `setDeadline`.
   mutating func takeDue(in table: ScheduleTable, at now: WallTime) -> [JobSchedule.Key] {
-    var (keys, bytes) = ([JobSchedule.Key](), 0)
+    var keys = [JobSchedule.Key]()
+    var bytes = 0
     while bytes < Self.turnBytes, let timer = heap.min, timer.time <= now {
       heap.removeMin()
       guard timers[timer.key] == timer else { continue }

@@ -6,7 +6,8 @@ extension ClusterState {
     var attempt = first
     var job = JobNumber(0)
     // Consecutive tasks mostly share a template, so their resources are added up first.
-    var (template, count) = (TemplateNumber(0), 0)
+    var template = TemplateNumber(0)
+    var count = 0
     for task in numbers {
       job = jobs.job(of: task, guess: job)
       let taskIndex = jobs[job].taskIndex(task)
@@ -18,7 +19,8 @@ extension ClusterState {
         hold(count, of: template, on: rack)
         count = 0
       }
-      (template, count) = (jobTemplate, count + 1)
+      template = jobTemplate
+      count = count + 1
     }
     if count > 0 { hold(count, of: template, on: rack) }
     precondition(first.term == term && first.number >= nextAttempt, "attempt \(first) is not of term \(term)")
@@ -44,7 +46,8 @@ extension ClusterState {
 
   mutating func begin(_ starts: [TaskStart], queued: inout [TaskRange]) {
     // Consecutive attempts mostly share a template, so they are counted together.
-    var (template, count) = (TemplateNumber(0), 0)
+    var template = TemplateNumber(0)
+    var count = 0
     for start in starts {
       guard let activeIndex = active.index(forKey: start.task) else {
         preconditionFailure("task \(start.task) starts without an attempt")
@@ -63,7 +66,8 @@ extension ClusterState {
       moveResources(of: start.task, from: attempt.rack, to: registry[start.node].rack)
       if attempt.template != template {
         countStarts(count, of: template)
-        (template, count) = (attempt.template, 0)
+        template = attempt.template
+        count = 0
       }
       count += 1
     }
@@ -89,7 +93,8 @@ extension ClusterState {
       preconditionFailure("task \(start.task) misses no attempt \(start.attempt)")
     }
     let job = jobs.job(of: start.task)
-    let (taskIndex, rack) = (jobs[job].taskIndex(start.task), registry[start.node].rack)
+    let taskIndex = jobs[job].taskIndex(start.task)
+    let rack = registry[start.node].rack
     let lostAt = retryStates[start.task]?.lostAt ?? .none
     let lostSize = retryStates[start.task]?.lostSize
     changeRetryState(of: start.task) {

@@ -25,7 +25,8 @@ extension ClusterState {
   }
 
   private func reevaluatedEdges(ofEntry entry: Int, of job: JobNumber) -> [ExternalEdge] {
-    let (dependencies, targets) = (jobs[job].spec.externalDependencies, jobs[job].externalTargets)
+    let dependencies = jobs[job].spec.externalDependencies
+    let targets = jobs[job].externalTargets
     return jobs[job].spec.outerRange(entry).filter { dependencies[$0].kind.isReevaluated }.map {
       ExternalEdge(job: job, entry: entry, kind: dependencies[$0].kind, target: targets[$0])
     }

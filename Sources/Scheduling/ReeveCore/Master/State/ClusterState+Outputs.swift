@@ -37,7 +37,10 @@ struct ReferredValues {
 
   /// Returns the work since the last call.
   mutating func takeSteps() -> Int {
-    defer { (steps, binder.steps) = (0, 0) }
+    defer {
+      steps = 0
+      binder.steps = 0
+    }
     return steps + binder.steps
   }
 
@@ -72,10 +75,12 @@ struct ReferredValues {
     let entry = state.jobs[job].layout.entry(at: taskIndex)
     let references = state.jobs[job].references[entry]
     guard !references.isEmpty else { return [] }
-    var (shared, own) = (WorkBudget(), WorkBudget())
+    var shared = WorkBudget()
+    var own = WorkBudget()
     defer { steps += WorkBudget.itemSteps * references.count + shared.spent + own.spent }
     if job != self.job || entry != self.entry {
-      (self.job, self.entry) = (job, entry)
+      self.job = job
+      self.entry = entry
       sharedOutputs = references.map { reference in
         state.target(of: reference.source, in: job).map { state.value(of: reference, from: $0, &shared) }
       }

@@ -10,7 +10,8 @@ extension ClusterState {
 
   /// Finds the tasks of many selectors, for a caller that examines each task. Unknown names are left out.
   package func select(each selectors: Set<TaskSelector>) throws(Refusal) -> [TaskSelector: [TaskRange]] {
-    var (names, found) = (EntryFinder(), [TaskSelector: [TaskRange]]())
+    var names = EntryFinder()
+    var found = [TaskSelector: [TaskRange]]()
     for selector in selectors {
       guard !names.budget.isExhausted else { throw Refusal.tooManySelectors }
       found[selector] = try? select(selector, &names).get()
@@ -77,7 +78,8 @@ extension ClusterState {
       task.rawValue > last && attempt.node == number
     }
     for task in attemptsOnNode.map(\.task).sorted() {
-      let (job, taskRange) = (jobs.job(of: task), TaskRange(first: task, count: 1))
+      let job = jobs.job(of: task)
+      let taskRange = TaskRange(first: task, count: 1)
       let taskIndices = jobs[job].taskIndices(taskRange)
       if selected?.hasTask(task) == false { continue }
       guard page.scansLeft > 0 else { return page.cut() }
@@ -266,7 +268,8 @@ extension ClusterState {
     let job = jobs[number]
     var labelledRanges: [Range<Int>] = []
     // The last result is reused, because neighbouring tasks mostly share a template.
-    var (template, hasLabel) = (UInt32.max, false)
+    var template = UInt32.max
+    var hasLabel = false
     var taskIndex = range.lowerBound
     while taskIndex < range.upperBound {
       let entry = job.layout.entry(at: taskIndex)
@@ -274,7 +277,8 @@ extension ClusterState {
       defer { taskIndex = end }
       let templateIndex = job.spec.taskTemplates[entry]
       if templateIndex != template {
-        (template, hasLabel) = (templateIndex, job.spec.templates[Int(templateIndex)].labels.contains(label))
+        template = templateIndex
+        hasLabel = job.spec.templates[Int(templateIndex)].labels.contains(label)
       }
       guard hasLabel else { continue }
       if let last = labelledRanges.last, last.upperBound == taskIndex {

@@ -24,9 +24,13 @@ extension ClusterState {
     head.limits = limits.snapshot
     head.credentials = credentials.sorted()
     head.blockedNames = credentials.blockedNames.sorted()
-    (head.nextJob, head.nextTask, head.removed) = (jobs.next, jobs.nextTask, jobs.removed)
-    (head.nextTemplate, head.nextFramework) = (nextTemplate, frameworks.next)
-    (head.ledger, head.version) = (ledger, version)
+    head.nextJob = jobs.next
+    head.nextTask = jobs.nextTask
+    head.removed = jobs.removed
+    head.nextTemplate = nextTemplate
+    head.nextFramework = frameworks.next
+    head.ledger = ledger
+    head.version = version
     head.unsuccessful = jobs.unsuccessful
     head.resizedTemplates = resizedTemplates.rows
     head.repeats = repeats.map { NumberedTask(task: $0.key, value: $0.value) }.sorted {
@@ -115,12 +119,14 @@ extension ClusterState {
     _ bytesMax: Int,
     _ body: (Slice<ChunkedArray<Job>>) throws -> Void
   ) rethrows {
-    var (start, bytes) = (0, 0)
+    var start = 0
+    var bytes = 0
     for i in jobs.indices {
       bytes += jobs[i].spec.wireBytesMax + jobs[i].states.bytes.count
       guard bytes >= bytesMax else { continue }
       try body(jobs[start...i])
-      (start, bytes) = (i + 1, 0)
+      start = i + 1
+      bytes = 0
     }
     if start < jobs.count { try body(jobs[start...]) }
   }
@@ -141,12 +147,14 @@ extension ClusterState {
     weight: (Row) -> Int,
     _ body: ([Row]) throws -> Void
   ) rethrows {
-    var (start, sum) = (0, 0)
+    var start = 0
+    var sum = 0
     for i in rows.indices {
       sum += weight(rows[i])
       guard sum >= weightMax || i == rows.count - 1 else { continue }
       try body(Array(rows[start...i]))
-      (start, sum) = (i + 1, 0)
+      start = i + 1
+      sum = 0
     }
   }
 

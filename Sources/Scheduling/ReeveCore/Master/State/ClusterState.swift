@@ -216,7 +216,8 @@ package struct ClusterState: Equatable, Sendable {
     precondition(term > self.term, "term \(term) does not follow \(self.term)")
     jobs.begin(term, after: self.term)
     messages.recordEvent(.newLeader, of: UInt32(clamping: term.rawValue))
-    (self.term, nextAttempt) = (term, 1)
+    self.term = term
+    nextAttempt = 1
   }
 
   private mutating func add(_ job: SubmittedJob, queued: inout [TaskRange]) {
@@ -224,7 +225,8 @@ package struct ClusterState: Equatable, Sendable {
       job.firstTask == jobs.nextTask && job.firstTemplate == nextTemplate,
       "numbers of \(job.spec.id)"
     )
-    let (number, job) = (job.number, jobs.shareEnvironment(of: identified(job)))
+    let number = job.number
+    let job = jobs.shareEnvironment(of: identified(job))
     guard let head = job.spec.addition.isEmpty ? number : jobs[job.spec.id, of: job.spec.user] else {
       preconditionFailure("\(job.spec.id) is not there to be added to")
     }

@@ -15,8 +15,10 @@ struct DependencyOutcome: Equatable, Sendable {
   init(_ state: TaskState) { count(state, 1) }
 
   init(_ counts: TaskCounts) {
-    (succeeded, failed) = (counts[.succeeded], counts[.failed])
-    (cancelled, skipped) = (counts[.cancelled], counts[.skipped])
+    succeeded = counts[.succeeded]
+    failed = counts[.failed]
+    cancelled = counts[.cancelled]
+    skipped = counts[.skipped]
   }
 
   var ended: Int { succeeded + failed + cancelled + skipped }

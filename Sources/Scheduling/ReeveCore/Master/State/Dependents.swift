@@ -26,7 +26,8 @@ struct Dependents: Equatable, Sendable {
   /// - Complexity: O(entries + edges), by counting sort.
   init(of spec: JobSpec) {
     guard !spec.dependencies.isEmpty else {
-      (ends, edges) = ([], [])
+      ends = []
+      edges = []
       return
     }
     var ends = [UInt32](repeating: 0, count: spec.entryCount)
@@ -48,7 +49,8 @@ struct Dependents: Equatable, Sendable {
         }
       }
     }
-    (self.ends, self.edges) = (ends, edges)
+    self.ends = ends
+    self.edges = edges
   }
 
   var isEmpty: Bool { edges.isEmpty }

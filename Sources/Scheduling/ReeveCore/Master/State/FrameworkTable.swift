@@ -136,7 +136,8 @@ package struct FrameworkTable: Equatable, Sendable {
   }
 
   private mutating func rebuildIndices() {
-    (numbersByID, byJob) = ([:], [:])
+    numbersByID = [:]
+    byJob = [:]
     for (index, row) in zip(rows.numbers, rows.values).dropFirst() {
       numbersByID[row.info.qualifiedID] = FrameworkNumber(UInt32(index))
       byJob[row.job] = FrameworkNumber(UInt32(index))

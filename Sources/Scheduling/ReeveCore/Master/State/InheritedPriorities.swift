@@ -13,7 +13,7 @@ struct InheritedPriorities: Sendable {
   private var room = leastRoom
 
   /// Blocked tasks of one entry with the same priority.
-  fileprivate struct BlockedTasks {
+  struct BlockedTasks {
     var value: InheritedPriority
     var job: JobNumber
     var entry: Int
@@ -50,7 +50,8 @@ struct InheritedPriorities: Sendable {
   func source(of value: InheritedPriority, at taskIndex: Int, of job: Job, in state: ClusterState)
     -> TaskNumber
   {
-    var (job, taskIndex) = (job, taskIndex)
+    var job = job
+    var taskIndex = taskIndex
     var stepsLeft = Self.sourceStepsMax
     while stepsLeft > 0 {
       let next = waiting(forTaskAt: taskIndex, of: job, state, &stepsLeft).first {
@@ -290,7 +291,8 @@ extension InheritedPriorities {
           if taskIndices.count > 1 || value(at: first, of: targetJob) != nil { return true }
         }
       }
-      (taskIndex, lastEntry) = (entryIndices.upperBound, entry)
+      taskIndex = entryIndices.upperBound
+      lastEntry = entry
     }
     return false
   }
@@ -306,7 +308,8 @@ extension InheritedPriorities {
     // The last job is reused for neighbours, because each lookup copies it.
     var job: Job?
     // Many ranges can pass a priority on from one array, and many edges can pass it to one.
-    var (passedFrom, passedTo) = ([ExternalTarget: Int32](), [ExternalTarget: Int32]())
+    var passedFrom = [ExternalTarget: Int32]()
+    var passedTo = [ExternalTarget: Int32]()
     func isRepeat(_ priority: Int32, at target: ExternalTarget, in highest: inout [ExternalTarget: Int32])
       -> Bool
     {
@@ -370,51 +373,5 @@ extension InheritedPriorities {
     guard jobs.count > room else { return }
     jobs = jobs.filter { state.jobs.has($0.key) && state.jobs[$0.key].counts.unfinished > 0 }
     room = max(Self.leastRoom, 2 * jobs.count)
-  }
-}
-
-extension Job {
-  fileprivate func blocked(in taskIndices: Range<Int>) -> [Range<Int>] {
-    if taskIndices.count == 1 { return states[taskIndices.lowerBound] == .blocked ? [taskIndices] : [] }
-    var blockedRanges: [Range<Int>] = []
-    forEachRun(in: taskIndices) { state, _, taskIndices in
-      if state == .blocked { blockedRanges.append(taskIndices) }
-    }
-    return blockedRanges
-  }
-
-  /// Blocked tasks with external dependencies, for a job whose tasks all inherited a priority.
-  fileprivate func waitingOutside(_ value: InheritedPriority) -> [InheritedPriorities.BlockedTasks] {
-    let entries = spec.externalDependencies.map { Int($0.entry) }
-    return zip(entries, [-1] + entries).flatMap {
-      $0 == $1 ? [] : waiting(in: layout.indices(ofEntry: $0), value)
-    }
-  }
-
-  /// Blocked tasks among those that inherited a priority.
-  fileprivate func waiting(in taskIndices: Range<Int>, _ value: InheritedPriority) -> [InheritedPriorities
-    .BlockedTasks]
-  {
-    guard spec.hasDependencies, counts[.blocked] > 0 else { return [] }
-    return blocked(in: taskIndices).flatMap { taskIndices -> [InheritedPriorities.BlockedTasks] in
-      var blockedTasks: [InheritedPriorities.BlockedTasks] = []
-      var taskIndex = taskIndices.lowerBound
-      while taskIndex < taskIndices.upperBound {
-        let entry = layout.entry(at: taskIndex)
-        let entryIndices = layout.indices(ofEntry: entry).clamped(to: taskIndex..<taskIndices.upperBound)
-        blockedTasks.append(
-          InheritedPriorities.BlockedTasks(value: value, job: number, entry: entry, taskIndices: entryIndices)
-        )
-        taskIndex = entryIndices.upperBound
-      }
-      return blockedTasks
-    }
-  }
-}
-
-extension JobTable {
-  /// Jobs that contain a target. For a whole open job, these are all its parts.
-  fileprivate func parts(of target: ExternalTarget) -> [JobNumber] {
-    target.isWhole ? parts(of: target.job) : [target.job]
   }
 }

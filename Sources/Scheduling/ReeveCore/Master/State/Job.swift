@@ -94,8 +94,12 @@ package struct Job: Equatable, Sendable {
     firstTemplate = job.firstTemplate
     submitted = job.submitted
     externalTargets = job.externalTargets
-    (constraints, needsTimeLeft, term) = (job.constraints, job.needsTimeLeft, job.term)
-    (serial, numbersTasks, isForSlurm) = (job.serial, job.spec.numbersTasks, job.spec.isForSlurm)
+    constraints = job.constraints
+    needsTimeLeft = job.needsTimeLeft
+    term = job.term
+    serial = job.serial
+    numbersTasks = job.spec.numbersTasks
+    isForSlurm = job.spec.isForSlurm
     graph = Dependents(of: job.spec)
     references = OutputReferences(ofAccepted: job.spec)
     let sets = job.spec.inputSets
@@ -204,13 +208,16 @@ extension Job {
       let unstartedEnds = RunLengthMap(savedJob.unstartedEnds, end: count),
       let resized = RunLengthMap(savedJob.resized, end: count)
     else { return false }
-    (latestEndTime, attemptAfterEnd) = (savedJob.ended, savedJob.attemptAfterEnd)
+    latestEndTime = savedJob.ended
+    attemptAfterEnd = savedJob.attemptAfterEnd
     lastEnd = savedJob.lastEnd
     reasons = savedJob.reasons
     locality = savedJob.locality
     usage = savedJob.usage
     requeues = savedJob.requeues
-    (self.priorities, self.unstartedEnds, self.resized) = (priorities, unstartedEnds, resized)
+    self.priorities = priorities
+    self.unstartedEnds = unstartedEnds
+    self.resized = resized
     hasRetriedEndedTasks = savedJob.hasRetriedEndedTasks
     countDependencyFailures()
     states = savedJob.states

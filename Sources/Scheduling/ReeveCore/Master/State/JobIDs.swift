@@ -5,7 +5,7 @@ package struct JobIDs: Equatable, Sendable {
   /// The oldest job with each ID.
   private var numbersByID: [JobID: JobNumber] = [:]
   /// The later jobs of other users with the same ID, sorted.
-  private var namesakes: [JobID: [JobNumber]] = [:]
+  private var laterNumbersByID: [JobID: [JobNumber]] = [:]
   private var countsByUser: [String: Int] = [:]
   /// Jobs whose files have another name than their ID, by that name.
   private var numbersByFileID: [JobID: JobNumber] = [:]
@@ -19,12 +19,12 @@ package struct JobIDs: Equatable, Sendable {
   /// The first job with this ID, or else with this file ID, that passes a test.
   func first(_ id: JobID, where test: (JobNumber) -> Bool) -> JobNumber? {
     if let oldest = numbersByID[id], test(oldest) { return oldest }
-    return namesakes[id]?.first(where: test) ?? numbersByFileID[id].flatMap { test($0) ? $0 : nil }
+    return laterNumbersByID[id]?.first(where: test) ?? numbersByFileID[id].flatMap { test($0) ? $0 : nil }
   }
 
   /// The jobs of all users with this ID or file ID.
   func all(_ id: JobID) -> [JobNumber] {
-    [numbersByID[id], numbersByFileID[id]].compactMap(\.self) + namesakes[id, default: []]
+    [numbersByID[id], numbersByFileID[id]].compactMap(\.self) + laterNumbersByID[id, default: []]
   }
 
   func hasUsers(besides user: String) -> Bool { countsByUser.keys.contains { $0 != user } }
@@ -40,7 +40,7 @@ package struct JobIDs: Equatable, Sendable {
   /// Adds a job. Its user must have no other job with the ID.
   mutating func append(_ spec: JobSpec, _ number: JobNumber) {
     if let other = numbersByID.updateValue(number, forKey: spec.id) {
-      set(([other, number] + namesakes[spec.id, default: []]).sorted(), for: spec.id)
+      set(([other, number] + laterNumbersByID[spec.id, default: []]).sorted(), for: spec.id)
     }
     countsByUser[spec.user, default: 0] += 1
     if let fileID = spec.files.id { numbersByFileID[fileID] = number }
@@ -50,7 +50,7 @@ package struct JobIDs: Equatable, Sendable {
 
   mutating func remove(_ spec: JobSpec, _ number: JobNumber) {
     guard let oldest = numbersByID[spec.id] else { return }
-    set(([oldest] + namesakes[spec.id, default: []]).filter { $0 != number }, for: spec.id)
+    set(([oldest] + laterNumbersByID[spec.id, default: []]).filter { $0 != number }, for: spec.id)
     countsByUser[spec.user] = countsByUser[spec.user].flatMap { $0 > 1 ? $0 - 1 : nil }
     if let fileID = spec.files.id { numbersByFileID[fileID] = nil }
     jobsBySubmissionKey[spec.key] = nil
@@ -61,7 +61,7 @@ package struct JobIDs: Equatable, Sendable {
 
   private mutating func set(_ numbers: [JobNumber], for id: JobID) {
     numbersByID[id] = numbers.first
-    namesakes[id] = numbers.count > 1 ? Array(numbers.dropFirst()) : nil
+    laterNumbersByID[id] = numbers.count > 1 ? Array(numbers.dropFirst()) : nil
   }
 
   /// Continues after a serial that is taken.

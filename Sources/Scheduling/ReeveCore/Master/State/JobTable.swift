@@ -74,7 +74,8 @@ package struct JobTable: Equatable, Sendable {
   /// Updates the sums of a job's user, after the job's number of unfinished tasks has changed.
   private mutating func countUnfinished(_ change: Int, of job: JobNumber) {
     guard change != 0 else { return }
-    let (user, unfinished) = (user(of: job), rows[job.index].counts.unfinished)
+    let user = user(of: job)
+    let unfinished = rows[job.index].counts.unfinished
     users[user].unfinishedCount += change
     guard unfinished == 0 || unfinished == change else { return }
     addBytes(0, to: job)
@@ -360,7 +361,8 @@ extension JobTable {
       }
       ids.remove(rows[head.index].spec, head)
       begun.set(head, isMember: false)
-      (openJobs[head], successors[head]) = (nil, nil)
+      openJobs[head] = nil
+      successors[head] = nil
     }
     removed.jobs += heads.count
     for job in numbers.map({ self[$0] }) {
@@ -378,7 +380,8 @@ extension JobTable {
 
   /// Adds the parts of a removed job again, or removed additions of a present one.
   mutating func insert(_ parts: [Job]) {
-    let (numbers, userNumbers) = (parts.map { $0.number.index }, parts.map { users.number(of: $0.spec.user) })
+    let numbers = parts.map { $0.number.index }
+    let userNumbers = parts.map { users.number(of: $0.spec.user) }
     rows.insert(parts, at: numbers)
     owners.insert(userNumbers, at: numbers)
     sizes.insert(numbers.map { _ in StoredBytes() }, at: numbers)

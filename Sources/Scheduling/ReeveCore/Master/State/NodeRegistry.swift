@@ -14,8 +14,10 @@ package struct NodeRegistry: Equatable, Sendable {
 
     init(of template: TaskTemplate) {
       memoryMax = template.placement.isExclusive ? 0 : template.memoryMax ?? 0
-      (resources, antiAffinity) = (template.shape.amounts, template.placement.rackAntiAffinity)
-      (isExclusive, isGang) = (template.placement.isExclusive, template.isGang)
+      resources = template.shape.amounts
+      antiAffinity = template.placement.rackAntiAffinity
+      isExclusive = template.placement.isExclusive
+      isGang = template.isGang
     }
   }
 

@@ -71,8 +71,10 @@ package struct OpenJob: Equatable, Sendable {
   }
 
   mutating func close(_ reason: FailureReason, at wall: WallTime) {
-    (closed, closedFor) = (wall, reason)
-    (entries, numericSuffixesByStem) = ([:], [:])
+    closed = wall
+    closedFor = reason
+    entries = [:]
+    numericSuffixesByStem = [:]
   }
 
   func part(named name: String) -> JobNumber? { partNames[name] }

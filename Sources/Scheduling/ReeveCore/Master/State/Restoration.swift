@@ -286,7 +286,8 @@ package struct Restoration: Sendable {
   }
 
   private mutating func restore(_ row: NumberedTask<ActiveTask>) throws(SnapshotFlaw) {
-    let (task, attempt) = (row.task, row.value)
+    let task = row.task
+    let attempt = row.value
     guard let head, let job = jobs.number(of: task), job == attempt.job, active[task] == nil,
       isRack(attempt.rack), attempt.attempt < AttemptID(term: head.term, number: head.nextAttempt),
       isTemplate(attempt.template, of: job),

@@ -19,7 +19,8 @@ package struct SparseArray<Element: Sendable>: Sendable {
   private var lastOffset: Int
 
   init(_ values: [Element] = [], from first: Int = 0) {
-    (lastStart, lastOffset) = (first, first)
+    lastStart = first
+    lastOffset = first
     append(contentsOf: values)
   }
 
@@ -66,13 +67,15 @@ package struct SparseArray<Element: Sendable>: Sendable {
     let runEnd = position + lastOffset
     guard number > runEnd else { return }
     if lastStart < runEnd { runs.append(Run(numbers: lastStart..<runEnd, offset: lastOffset)) }
-    (lastStart, lastOffset) = (number, number - position)
+    lastStart = number
+    lastOffset = number - position
   }
 
   /// - Complexity: O(*n*), so remove many values at once.
   mutating func remove(_ removedNumbers: [Int]) {
     guard !removedNumbers.isEmpty else { return }
-    var (removed, keptNumbers) = (removedNumbers.sorted()[...], [Int]())
+    var removed = removedNumbers.sorted()[...]
+    var keptNumbers = [Int]()
     for (i, number) in numbers.enumerated() {
       if removed.first == number {
         removed.removeFirst()
@@ -102,7 +105,9 @@ package struct SparseArray<Element: Sendable>: Sendable {
 
   /// Sets the numbers of all positions, followed by the next number.
   private mutating func renumber(_ numbers: [Int]) {
-    (runs, lastStart, lastOffset) = ([], 0, 0)
+    runs = []
+    lastStart = 0
+    lastOffset = 0
     for (i, number) in numbers.enumerated() { place(number, at: i) }
   }
 }

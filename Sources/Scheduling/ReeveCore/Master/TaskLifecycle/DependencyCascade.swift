@@ -139,7 +139,8 @@ struct DependencyCascade {
     }
     guard !state.externalDependents.isEmpty else { return }
     if let waiting = state.externalDependents[lostTasks.job] {
-      var (edges, elementEdges): ([ExternalEdge], [ExternalEdge]) = ([], [])
+      var edges: [ExternalEdge] = []
+      var elementEdges: [ExternalEdge] = []
       waiting.forEachTask(in: lostTasks.taskIndices) { edges += $0 }
       waiting.forEachArray(of: lostTasks.taskIndices, layout) { _, waiting in
         if isNew { edges += waiting.wholeEdges }

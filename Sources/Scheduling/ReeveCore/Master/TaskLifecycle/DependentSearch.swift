@@ -53,9 +53,8 @@ extension ClusterState {
   func edges(to indices: Range<Int>, of job: JobNumber, withWholeEntry: Bool) -> [ExternalEdge] {
     let layout = jobs[job].layout
     let entry = layout.entry(at: indices.lowerBound)
-    let (row, target) = (
-      jobs[job].dependents(ofEntry: entry), ExternalTarget(layout.indices(ofEntry: entry), of: job)
-    )
+    let row = jobs[job].dependents(ofEntry: entry)
+    let target = ExternalTarget(layout.indices(ofEntry: entry), of: job)
     var edges = (withWholeEntry ? row.eachEdges + row.wholeEdges : row.eachEdges).map {
       ExternalEdge(of: $0, to: target)
     }

@@ -14,7 +14,8 @@ extension MasterCore {
     var ends = reportedEnds
     guard !ends.isEmpty else { return }
     if !cluster.state.outputs.isEmpty { reviewResults(&ends, at: now, into: &effects) }
-    var (retriedEnds, recovery) = ([TaskEnd](), OutputRecovery())
+    var retriedEnds = [TaskEnd]()
+    var recovery = OutputRecovery()
     var admitted: [String: OutputTable] = [:]
     for i in ends.indices {
       if ends[i].reason != .none, reviewFailure(&ends[i], &recovery, after: &admitted) {

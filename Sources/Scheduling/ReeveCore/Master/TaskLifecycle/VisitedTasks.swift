@@ -22,7 +22,8 @@ struct VisitedTasks {
 extension RunLengthMap {
   /// The parts of a range whose value satisfies a condition.
   func ranges(in range: Range<Int>, where isWanted: (Value?) -> Bool) -> [Range<Int>] {
-    var (ranges, start) = ([Range<Int>](), range.lowerBound)
+    var ranges = [Range<Int>]()
+    var start = range.lowerBound
     while start < range.upperBound {
       let (value, indices) = run(in: start..<range.upperBound)
       if isWanted(value) { ranges.append(indices) }

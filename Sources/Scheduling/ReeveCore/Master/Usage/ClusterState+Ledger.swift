@@ -68,7 +68,8 @@ extension ClusterState {
     to run: inout UsageRun
   ) {
     guard end.started > .none, end.ended > end.started else { return }
-    let (submitted, dayLength) = (jobs[attempt.job].submitted.microseconds, UsagePeriod.dayMicroseconds)
+    let submitted = jobs[attempt.job].submitted.microseconds
+    let dayLength = UsagePeriod.dayMicroseconds
     var last = max(end.ended.microseconds, submitted)
     let longest = min(last - max(0, submitted - Self.skewMicroseconds), Limits.timeLimit.microseconds)
     let length = min(end.ended.microseconds - end.started.microseconds, longest)
@@ -102,8 +103,11 @@ extension ClusterState {
     var rate = UsageSum.ResourceTime(holdings[run.template.index].resources)
     rate.add(run.excess, times: 1)
     var sum = UsageSum()
-    (sum.seconds, sum.usedCPU, sum.usedMemory) = (run.seconds, run.usedCPU, run.usedMemory)
-    (sum.usedGPU, sum.idleGPU) = (rate.gpu * run.busyGPUSeconds, rate.gpu * run.idleGPUSeconds)
+    sum.seconds = run.seconds
+    sum.usedCPU = run.usedCPU
+    sum.usedMemory = run.usedMemory
+    sum.usedGPU = rate.gpu * run.busyGPUSeconds
+    sum.idleGPU = rate.gpu * run.idleGPUSeconds
     sum.requested.add(rate, times: run.seconds)
     sum.wasted.add(rate, times: run.wastedSeconds)
     jobs[head].usage.add(sum)
@@ -124,6 +128,7 @@ extension TaskEnd {
   mutating func correctTimes(at now: WallTime) {
     if ended == .none { ended = now }
     guard ended.microseconds > now.microseconds + ClusterState.skewMicroseconds else { return }
-    (started, ended) = (min(started, now), now)
+    started = min(started, now)
+    ended = now
   }
 }

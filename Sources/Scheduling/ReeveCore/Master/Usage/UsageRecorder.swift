@@ -54,9 +54,9 @@ struct UsageRecorder: Sendable {
 
   /// Records the shares of roles, frameworks and users.
   mutating func sample(_ allocation: AllocatorView, at now: Instant) {
-    let (cluster, frameworks, fairShares) = (
-      allocation.cluster, allocation.frameworks, allocation.fairDivision()
-    )
+    let cluster = allocation.cluster
+    let frameworks = allocation.frameworks
+    let fairShares = allocation.fairDivision()
     let total = cluster.total
     var roles: [String: SharePair] = [:]
     for name in cluster.state.frameworks.roleNames {
@@ -96,7 +96,8 @@ struct UsageRecorder: Sendable {
 extension AllocatorView {
   /// The users whose tasks hold resources or wait for their turn.
   func competingUsers(_ fairShares: FairShares) -> [String: UserView] {
-    let (users, total) = (cluster.state.jobs.users, cluster.total)
+    let users = cluster.state.jobs.users
+    let total = cluster.total
     let competing = users.all.filter {
       users[$0].used != .zero || users[$0].pendingCount > 0 && queue.ready.hasOwnQueue($0)
     }

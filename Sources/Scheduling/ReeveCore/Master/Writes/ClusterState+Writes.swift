@@ -107,7 +107,8 @@ extension ClusterState {
     }
     let dataSets = Set(readTasks.map { jobs[jobs.job(of: $0)].spec.fileID.text })
     guard !dataSets.isEmpty else { return [] }
-    var (budget, values) = (WorkBudget(), ReferredValues())
+    var budget = WorkBudget()
+    var values = ReferredValues()
     var readers: [TaskRange] = []
     for job in jobs.jobs where job.inputSets.contains(where: dataSets.contains) {
       for task in job.runs(in: 0..<job.count, where: { state, _ in state == .succeeded || state.hasAttempt })
@@ -157,7 +158,8 @@ extension ClusterState {
   /// The marked tasks that must run again before these tasks can, directly or indirectly.
   func markedSources(of runs: [TaskRange]) -> [TaskRange] {
     guard !writes.marked.isEmpty else { return [] }
-    var (sourceRanges, next): ([TaskRange], [TaskRange]) = ([], runs)
+    var sourceRanges: [TaskRange] = []
+    var next: [TaskRange] = runs
     while !next.isEmpty {
       var newSources: [TaskRange] = []
       _ = tasks(among: next) { dependency, taskIndex, job in

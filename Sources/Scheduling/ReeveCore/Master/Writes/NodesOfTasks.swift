@@ -29,7 +29,8 @@ struct NodesOfTasks: Equatable, Sendable {
   /// The tasks of the set in a range of one job.
   func runs(in taskIndices: Range<Int>, of job: JobNumber) -> [EndedRun] {
     guard let map = nodes[job] else { return [] }
-    var (endedRanges, remainingIndices): ([EndedRun], Range<Int>) = ([], taskIndices)
+    var endedRanges: [EndedRun] = []
+    var remainingIndices: Range<Int> = taskIndices
     while !remainingIndices.isEmpty {
       let run = map.run(in: remainingIndices)
       if let node = run.value { endedRanges.append(EndedRun(job: job, taskIndices: run.indices, node: node)) }

@@ -25,7 +25,8 @@ struct PowerCutGuard: Sendable {
   func isPaused(_ task: TaskNumber) -> Bool { !paused.isEmpty && paused.hasTask(task) }
 
   mutating func forget(_ tasks: [TaskRange]) {
-    (paused, doomed) = (paused.subtracting(tasks), doomed.subtracting(tasks))
+    paused = paused.subtracting(tasks)
+    doomed = doomed.subtracting(tasks)
   }
 
   mutating func recordStatus(_ node: NodeStatus) {
@@ -50,9 +51,8 @@ struct PowerCutGuard: Sendable {
 
   /// Returns the tasks that may enter the queue, and holds back the others.
   mutating func screen(_ runs: [TaskRange], in state: ClusterState) -> [TaskRange] {
-    let (failing, waiting) = (
-      state.doomedByPowerCut(among: runs), state.dependents(among: runs, of: unsyncedTasks)
-    )
+    let failing = state.doomedByPowerCut(among: runs)
+    let waiting = state.dependents(among: runs, of: unsyncedTasks)
     doomed += failing
     for case (let node, .givenUp(let attempt, let spared)) in absences where !spared.isEmpty {
       absences[node] = .givenUp(before: attempt, spared: spared.subtracting(runs.distinct))
@@ -64,8 +64,11 @@ struct PowerCutGuard: Sendable {
   /// Finds the nodes to wait for, each for at most `limit`.
   /// - Returns: The tasks that must leave the queue and be screened again.
   mutating func review(_ cluster: Cluster, limit: TimeSpan, at now: Instant) -> [TaskRange] {
-    let (previousAbsences, state) = (absences, cluster.state)
-    (absences, needsReview, nextDeadline) = ([:], false, nil)
+    let previousAbsences = absences
+    let state = cluster.state
+    absences = [:]
+    needsReview = false
+    nextDeadline = nil
     var tasks = NodesOfTasks()
     for (node, rows) in state.writes.unsynced where state.registry.has(node) {
       let rack = state.registry[node].rack
@@ -84,7 +87,8 @@ struct PowerCutGuard: Sendable {
     let queued = state.candidates(after: tasks) { state, isHeld in state == .queued && !isHeld }
     let waiting = state.dependents(among: queued, of: tasks).distinct
     let changedTasks = paused.subtracting(waiting) + waiting.subtracting(paused)
-    (unsyncedTasks, paused) = (tasks, waiting)
+    unsyncedTasks = tasks
+    paused = waiting
     return changedTasks
   }
 

@@ -105,12 +105,18 @@ package struct Backlog: Sendable {
   /// Notes that the first launch of a queue fits on no node.
   mutating func block(_ head: Head, at now: Instant) {
     if queues[head.queue].blockedSince == nil { queues[head.queue].blockedSince = now }
-    if nextStallCheck == nil { (nextStallCheck, lastStarted) = (now + Self.passedAfter, 0) }
+    if nextStallCheck == nil {
+      nextStallCheck = now + Self.passedAfter
+      lastStarted = 0
+    }
   }
 
   /// Postpones the check for stalled queues, which doesn't run while the rack has no master.
   mutating func restartStallCheck(at now: Instant) {
-    if nextStallCheck != nil { (nextStallCheck, lastStarted) = (now + Self.passedAfter, 0) }
+    if nextStallCheck != nil {
+      nextStallCheck = now + Self.passedAfter
+      lastStarted = 0
+    }
   }
 
   mutating func noteStart(ofLaunch sequence: UInt64) { lastStarted = max(lastStarted, sequence) }
@@ -251,7 +257,10 @@ struct ShapeQueue: Sendable {
   var indices: [Int] { items.lazy.map(\.index).filter { $0 >= 0 } }
 
   mutating func insert(_ item: QueuedAttempt) {
-    if items.isEmpty { (delayedUntil, blockedSince) = (nil, nil) }
+    if items.isEmpty {
+      delayedUntil = nil
+      blockedSince = nil
+    }
     guard let last = items.last, item.sequence < last.sequence else { return items.append(item) }
     let i = index(of: item.sequence)
     guard items[i].sequence == item.sequence else { return items.insert(item, at: i) }
@@ -296,7 +305,8 @@ struct ShapeQueue: Sendable {
 
   /// The first index with at least this sequence number.
   private func index(of sequence: UInt64) -> Int {
-    var (low, high) = (0, items.count)
+    var low = 0
+    var high = items.count
     while low < high {
       let middle = (low + high) / 2
       if items[middle].sequence < sequence { low = middle + 1 } else { high = middle }

@@ -110,7 +110,8 @@ package struct RackAttempts: Sendable {
     var row = Attempt(name: name, phase: .waiting, resources: shape.resources, payload: payload)
     row.constraints = shape.constraints
     row.sequence = Self.sequence(launchCount, priority)
-    (row.role, row.priority) = (role, priority)
+    row.role = role
+    row.priority = priority
     row.kind = kind
     return insert(row)
   }
@@ -154,7 +155,8 @@ package struct RackAttempts: Sendable {
   package mutating func recordFacts(_ facts: AttemptFacts) {
     guard let index = indexOf[facts.attempt] else { return }
     usageByPriority.remove(rows[index])
-    (rows[index].role, rows[index].priority) = (facts.role, facts.priority)
+    rows[index].role = facts.role
+    rows[index].priority = facts.priority
     rows[index].taskNodes = facts.nodes
     usageByPriority.add(rows[index])
     prioritiesVersion += 1

@@ -63,12 +63,14 @@ package struct RackReservations: Sendable {
   }
 
   package mutating func grant(_ reservationIndex: Int, on node: Int) {
-    (rows[reservationIndex].node, rows[reservationIndex].isGranted) = (node, true)
+    rows[reservationIndex].node = node
+    rows[reservationIndex].isGranted = true
   }
 
   /// Sets the node on which a reservation waits for its victims to end.
   package mutating func reserve(_ reservationIndex: Int, on node: Int) {
-    (rows[reservationIndex].node, rows[reservationIndex].hasVictims) = (node, true)
+    rows[reservationIndex].node = node
+    rows[reservationIndex].hasVictims = true
   }
 
   /// The memory that planned starts and preemptors count on, by node index.

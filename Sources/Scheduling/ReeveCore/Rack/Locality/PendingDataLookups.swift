@@ -12,7 +12,10 @@ struct PendingDataLookups<Asker: Equatable & Sendable>: Sendable {
   mutating func add(_ asker: Asker, for name: DataName) {
     var askers = takeAskers(of: name)
     if !askers.contains(asker) { askers.append(asker) }
-    if recent.count >= Self.generationSize { (older, recent) = (recent, [:]) }
+    if recent.count >= Self.generationSize {
+      older = recent
+      recent = [:]
+    }
     recent[name] = askers
   }
 

@@ -40,7 +40,8 @@ package struct SlotReleaseRates: Sendable {
 
   /// Time to wait for a free slot on one of these nodes. If no rate is known: `longest`.
   package func wait(for nodes: some Sequence<Int>, atMost longest: TimeSpan, at now: Instant) -> TimeSpan {
-    var (rate, isKnown) = (0.0, false)
+    var rate = 0.0
+    var isKnown = false
     for node in nodes {
       guard node < releaseRates.count, let interval = releaseRates[node].interval,
         let last = releaseRates[node].lastEnd

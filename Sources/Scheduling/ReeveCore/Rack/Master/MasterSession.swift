@@ -46,7 +46,9 @@ package struct MasterSession: Sendable {
     guard isNewest(session, assignment) else { return false }
     close()
     self.session = session
-    (rack, generation, term) = (assignment.rack, assignment.generation, assignment.term)
+    rack = assignment.rack
+    generation = assignment.generation
+    term = assignment.term
     isOpen = true
     openedAt = now
     nodeTimeout = assignment.nodeTimeout

@@ -85,7 +85,8 @@ package struct NodeCommandQueue: Sendable {
   mutating func send(promises: [Int: [PromisedMemory]]) {
     guard promises != sentPromises else { return }
     for node in commands.indices where promises[node] != sentPromises[node] {
-      (commands[node].promisedMemory, hasCommands[node]) = (promises[node] ?? [], true)
+      commands[node].promisedMemory = promises[node] ?? []
+      hasCommands[node] = true
     }
     sentPromises = promises
   }
@@ -124,7 +125,8 @@ package struct NodeCommandQueue: Sendable {
 
   /// Marks a template number as reused. Each session must then carry the new template.
   package mutating func redefine(_ template: TemplateNumber) {
-    let (word, bit) = (template.index / 64, UInt64(1) << UInt64(template.index % 64))
+    let word = template.index / 64
+    let bit = UInt64(1) << UInt64(template.index % 64)
     for node in sentTemplates.indices where word < sentTemplates[node].count {
       sentTemplates[node][word] &= ~bit
     }
@@ -158,7 +160,8 @@ package struct NodeCommandQueue: Sendable {
   /// Notes that a node's session carries a template.
   /// - Returns: `false` if the session has already carried it.
   private mutating func carry(_ template: TemplateNumber, on node: Int) -> Bool {
-    let (word, bit) = (template.index / 64, UInt64(1) << UInt64(template.index % 64))
+    let word = template.index / 64
+    let bit = UInt64(1) << UInt64(template.index % 64)
     while sentTemplates[node].count <= word { sentTemplates[node].append(0) }
     guard sentTemplates[node][word] & bit == 0 else { return false }
     sentTemplates[node][word] |= bit

@@ -4,7 +4,8 @@ package import ReeveModel
 extension NodeTable {
   /// The best node on which the shape fits now, by its placement rule.
   package mutating func bestNode(for shape: RackShape) -> Int? {
-    let (needs, rule) = (needs(of: shape), rule(for: shape))
+    let needs = needs(of: shape)
+    let rule = rule(for: shape)
     guard shape.constraints != .none else { return rooms.bestNode(for: needs, by: rule) }
     let isMet = constraints.isMet(shape.constraints)
     return rooms.bestNode(for: needs, by: rule) { isMet[$0] }
@@ -22,7 +23,8 @@ extension NodeTable {
 
   /// Number of nodes on which the shape fits now, up to `PlacementReason.choicesMax`.
   package func choices(for shape: RackShape) -> Int {
-    let (needs, choicesMax) = (needs(of: shape), Int(PlacementReason.choicesMax))
+    let needs = needs(of: shape)
+    let choicesMax = Int(PlacementReason.choicesMax)
     var count = 0
     for node in rooms.indices where rooms[node].isOpen && rooms[node].fits(needs) {
       if constraints.isMet(shape.constraints, by: node) { count += 1 }

@@ -71,7 +71,8 @@ extension NodeTable {
       status.gpuRemainders = rooms[node].extras.sharedGPUs.map { max(0, 1_000 - $0.usedMillis) }
     }
     status.total.disk = row.diskBytes
-    (status.data, status.version) = (row.data, row.version)
+    status.data = row.data
+    status.version = row.version
     status.incarnation = row.incarnation
     if row.welcomed != .none, row.welcomed < row.obeyed { status.foreignGeneration = row.obeyed }
     status.writes = row.writes

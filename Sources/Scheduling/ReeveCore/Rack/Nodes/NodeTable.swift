@@ -178,15 +178,18 @@ package struct NodeTable: Sendable {
     rows[node].pausedUntil = nil
     rows[node].aheadShape = .zero
     rows[node].incarnation = registration.incarnation
-    (rows[node].serial, rows[node].version) = (registration.serial, registration.version)
-    (rows[node].name, rows[node].address) = (registration.name, registration.address)
+    rows[node].serial = registration.serial
+    rows[node].version = registration.version
+    rows[node].name = registration.name
+    rows[node].address = registration.address
     rows[node].waits = []
     rows[node].writes = registration.writes
     rows[node].obeyed = registration.obeyed
     record(registration.health, of: node)
     rooms[node].resize(to: registration.total, units: registration.units)
     record(attributes: registration.attributes, of: node)
-    (rows[node].units, rows[node].diskBytes) = (registration.units, registration.total.disk)
+    rows[node].units = registration.units
+    rows[node].diskBytes = registration.total.disk
     setLiveness(.up, node)
     return node
   }
@@ -317,7 +320,8 @@ package struct NodeTable: Sendable {
   /// tasks, so that a task waits for at most a quarter of its own duration, and for at most 0.5 s.
   /// Tasks of up to 10 ms are sent for 100 ms, because a message costs about as much as one of them.
   private mutating func backlogTarget(on node: Int, waiting: Int, at now: Instant) -> Int {
-    let (ends, running) = (rows[node].pace.current(at: now), rows[node].running - waiting)
+    let ends = rows[node].pace.current(at: now)
+    let running = rows[node].running - waiting
     let ofShort = ends >= 10 * max(1, running) ? ends : ends / 2
     return min(max(ofShort, min(running / 4, 5 * ends)), Self.aheadMax)
   }
@@ -376,22 +380,8 @@ package struct NodeTable: Sendable {
     version += 1
   }
 
-  private func isForAll(_ node: Int) -> Bool {
+  func isForAll(_ node: Int) -> Bool {
     takesLaunches(node) && rows[node].preemptors == 0 && !rows[node].isClosed
   }
 
-  package func violations() -> [String] {
-    var violations: [String] = []
-    for node in indices {
-      let row = rows[node]
-      let isOpen = isForAll(node)
-      if rooms[node].isOpen != isOpen { violations.append("node \(row.number): open is \(!isOpen)") }
-      if row.isConnected, row.state != .up && row.state != .suspect {
-        violations.append("node \(row.number) is connected and \(row.state)")
-      }
-      if row.running < 0 { violations.append("node \(row.number) runs \(row.running)") }
-      if indexOf[row.number] != node { violations.append("node \(row.number) is not found") }
-    }
-    return violations
-  }
 }

@@ -36,7 +36,8 @@ import Testing
       (0..<3).map { r in claims.indices.reduce(0) { $0 + shares[$1] * rates[$1][r] } }
     }
     for _ in claims.indices {
-      var (low, high) = (0.0, 1e3)
+      var low = 0.0
+      var high = 1e3
       for _ in 0..<200 {
         let middle = (low + high) / 2
         if use(shares(at: middle)).allSatisfy({ $0 <= 1 }) { low = middle } else { high = middle }

@@ -63,7 +63,8 @@ import Testing
     master.submit(.of(1, cores: 4))
     master.offer(.cores(8))
     var end = master.end(1, .preempted)
-    (end.started, end.ended) = (WallTime(microseconds: 5_000_000), WallTime(microseconds: 15_000_000))
+    end.started = WallTime(microseconds: 5_000_000)
+    end.ended = WallTime(microseconds: 15_000_000)
     master.report { $0.ends = [end] }
     #expect(roles()[0].wasted == WastedWork(preempted: 1, coreTime: .seconds(40)))
     #expect(master.state(1) != .failed)

@@ -8,7 +8,8 @@ import Testing
 
   private mutating func demand(nodes: Int, sameRack: Bool = false) -> [OfferID] {
     var demand = ShapeDemand(key: 1, resources: .cores(4), count: 1)
-    (demand.nodes, demand.sameRack) = (nodes, sameRack)
+    demand.nodes = nodes
+    demand.sameRack = sameRack
     master.say(.demand([demand]), on: 11)
     return master.offered(on: 11).map(\.id)
   }
@@ -34,14 +35,16 @@ import Testing
 
   @Test mutating func `a gang can't use a slice on one node`() {
     var spec = JobSpec.of(1, id: "f")
-    (spec.templates[0].nodes, spec.addition) = (2, "a")
+    spec.templates[0].nodes = 2
+    spec.addition = "a"
     master.say(.accept(demand(nodes: 1), spec, hasRoom: true), on: 11)
     #expect(master.refusal?.field == "tasks[0].nodes")
   }
 
   @Test mutating func `an accept rejects an option without an effect`() {
     var spec = JobSpec.of(1, id: "f")
-    (spec.templates[0].sameRack, spec.addition) = (true, "a")
+    spec.templates[0].sameRack = true
+    spec.addition = "a"
     master.say(.accept(demand(nodes: 1), spec, hasRoom: true), on: 11)
     #expect(master.refusal?.field == "tasks[0].sameRack")
   }

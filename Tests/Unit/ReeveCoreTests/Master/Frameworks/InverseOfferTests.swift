@@ -30,7 +30,8 @@ import Testing
     #expect(master.inverseOffers(on: 11) == [offer])
     let stopTime = WallTime(microseconds: 1_700_000_000_000_000 + (master.time + 80_000) * 1_000)
     master.reportNode(1, health: NodeHealth(problem: "spot", interruption: .draining, stopTime: stopTime))
-    (offer.cause, offer.timeLeft) = (.interruption, .seconds(80))
+    offer.cause = .interruption
+    offer.timeLeft = .seconds(80)
     #expect(master.inverseOffers(on: 11) == [offer])
   }
 

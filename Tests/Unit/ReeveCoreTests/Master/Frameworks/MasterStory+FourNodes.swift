@@ -17,7 +17,8 @@ extension MasterStory {
   static func session(of node: NodeNumber) -> SessionNumber { node.rawValue <= 2 ? 1 : 2 }
 
   mutating func reportNode(_ node: NodeNumber, freeCores: Int = 4, health: NodeHealth = .healthy) {
-    let (name, total) = ("n\(node.rawValue)", Resources.cores(4, memory: 16))
+    let name = "n\(node.rawValue)"
+    let total = Resources.cores(4, memory: 16)
     let units = node == 4 ? [CustomResourceAmount("gpu", 2), CustomResourceAmount("port", 10)] : []
     let status = NodeStatus(
       number: node,
@@ -34,7 +35,10 @@ extension MasterStory {
       free: .cores(freeCores, memory: 16),
       profile: NodeProfile(name: name, total: total, units: units)
     )
-    report(on: Self.session(of: node)) { ($0.nodes, $0.offer) = ([status], RackOffer(nodes: [offer])) }
+    report(on: Self.session(of: node)) {
+      $0.nodes = [status]
+      $0.offer = RackOffer(nodes: [offer])
+    }
   }
 
   var rackCommands: [RackCommands] {

@@ -93,7 +93,8 @@ import Testing
 
   private mutating func answerQueries(upTo last: UInt64, bytes: Int64, on node: NodeNumber) {
     master.report(on: MasterStory.session(of: node)) {
-      ($0.data.holders, $0.data.lastAnswered) = ([InputHolder(query: 1, node: node, bytes: bytes)], last)
+      $0.data.holders = [InputHolder(query: 1, node: node, bytes: bytes)]
+      $0.data.lastAnswered = last
     }
   }
 

@@ -162,10 +162,10 @@ import Testing
       let quota = try RoleChange.Quota(parsing: text, field: "limit")
       return RoleChange(name: "r", guarantee: quota, limit: quota).applied(to: Role(name: "r"))
     }
-    let (plain, half) = (
-      ResourceSet(.cores(1)), ResourceSet(.cores(1), [CustomResourceAmount(gpuMillis: 500)])
-    )
-    let (zero, two) = (try role("gpu=0"), try role("gpu=2"))
+    let plain = ResourceSet(.cores(1))
+    let half = ResourceSet(.cores(1), [CustomResourceAmount(gpuMillis: 500)])
+    let zero = try role("gpu=0")
+    let two = try role("gpu=2")
     #expect(!zero.allows(.zero, and: half) && zero.allows(half, and: plain))
     #expect(two.countWithinLimit(of: half, usage: half) == 3)
     #expect(two.countWithinGuarantee(of: half, usage: half) == 3)
