@@ -10,6 +10,9 @@ protocol SlurmCommand: Sendable {
   /// Whether the operands are a program and its arguments. Invalid options then have the exit status 255.
   static var startsProgram: Bool { get }
 
+  /// The variables that set an option, unless the command line has it.
+  static var optionsByVariable: KeyValuePairs<String, Option> { get }
+
   /// - Returns: the exit status.
   static func run(_ arguments: GetoptArguments<Option>, on cluster: SlurmCluster) async throws -> Int32
 
@@ -19,12 +22,13 @@ protocol SlurmCommand: Sendable {
 
 extension SlurmCommand {
   static var startsProgram: Bool { false }
+  static var optionsByVariable: KeyValuePairs<String, Option> { [:] }
 
   static func delegate(_ words: [String]) {}
 
   static func run(words: [String]) async throws -> Int32 {
     try delegate(words)
-    let arguments: GetoptArguments<Option>
+    var arguments: GetoptArguments<Option>
     do throws(GetoptError) { arguments = try GetoptArguments(words, stopsAtOperand: startsProgram) } catch {
       switch error.spelling {
       case "--version", "-V": StandardOutput.line("slurm \(SlurmProgram.version)")
@@ -32,6 +36,12 @@ extension SlurmCommand {
       default: throw SlurmError(error, status: startsProgram ? SlurmError.optionStatus : 1)
       }
       return 0
+    }
+    for (name, option) in optionsByVariable {
+      guard let value = try ProcessEnvironment.value(of: name), !value.isEmpty else { continue }
+      if option.needsValue || !["0", "false", "no"].contains(value.lowercased()) {
+        arguments.setDefault(value, of: option, spelling: name)
+      }
     }
     return try await run(arguments, on: SlurmCluster())
   }

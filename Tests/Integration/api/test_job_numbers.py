@@ -93,6 +93,8 @@ def test_commands_take_the_names_that_slurm_prints(api_cluster, submit):
         assert api_cluster.try_reeve("wait", name).returncode == 3
     assert api_cluster.try_reeve("wait", f"{job}_[2-3]").returncode == 1
     assert api_cluster.try_reeve("wait", "--timeout=1s", f"{job}_1").returncode == 124
+    assert api_cluster.try_reeve("wait", f"{job}_2", "@no=label").returncode == 4
+    assert blocked(api_cluster, submit("-J later", "true", f"--after={job}_1")) == [1]
     assert api_cluster.json("explain", f"{job}_1")["code"] == "held"
     api_cluster.reeve("cancel", job)
 

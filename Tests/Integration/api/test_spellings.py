@@ -40,7 +40,7 @@ def test_run_needs_no_dashes(api_cluster, options):
     assert api_cluster.reeve("run", *options, "echo", "hello", "-c", "2") == "hello -c 2\n"
 
 
-@pytest.mark.parametrize("words", ["submit job.json --wait", "submit --wait -J named job.json", "run -f job.json"])
+@pytest.mark.parametrize("words", ["submit job.json --wait", "submit --wait -J named job.json", "run -f job.json", "run job.json"])
 def test_a_job_file_is_recognised(api_cluster, words):
     (api_cluster.directory / "job.json").write_text(json.dumps(JOB))
     assert api_cluster.try_reeve(*words.split()).returncode == 4

@@ -24,8 +24,8 @@ REASONS = {
     "array-limit": (["array-limit"], "JobArrayTaskLimit"),
     "no-node": (["too-large", "constraints"], "ReqNodeNotAvail"),
     "limit": (["limit"], "AssociationResourceLimit"),
-    "reserved": (["reserved", "gathering"], "Priority"),
-    "behind-others": (["behind-others", "gathering"], "Priority"),
+    "reserved": (["reserved"], "Priority"),
+    "behind-others": (["behind-others"], "Priority"),
     "resources": (["resources", "gathering"], "Resources"),
     "assigned": (["waits-at-rack"], "Resources"),
 }
@@ -180,4 +180,8 @@ def test_an_exclusive_task_gets_the_gpus_of_its_node():
     cluster = Cluster()
     cluster.export(cluster.up(f"--address={free_address()}", "--nodes=1", "--resource=gpu=4"))
     assert cluster.reeve("run", "--exclusive", "--", "printenv", "CUDA_VISIBLE_DEVICES") == "0,1,2,3\n"
+    job = cluster.reeve("submit", "-q", "--exclusive", "--cpus=0.5", "--", "sleep", "600").strip()
+    wait_for("the start", lambda: cluster.json("show", job)["running"])
+    (cpus,) = {cluster.json(view)[0]["cpus"] for view in ["users", "roles", "frameworks"]}
+    assert cpus >= 1
     cluster.close()

@@ -28,16 +28,20 @@ enum CommandAliases {
       return ["submit", "--wait"] + words.dropFirst()
     }
     guard let start = firstOperand(in: words, as: "run") else { return words }
+    if isJobFile(words[start]) { return withFileOption(["submit", "--wait"] + words.dropFirst()) }
     return words[..<start] + ["--"] + ForeignWords.startable(Array(words[start...]))
   }
 
   /// Adds `-f` before the name of a job file.
   private static func withFileOption(_ words: [String]) -> [String] {
-    func isJobFile(_ word: String) -> Bool { [".yaml", ".yml", ".json"].contains(where: word.hasSuffix) }
     guard words.contains(where: isJobFile), let start = firstOperand(in: words, as: "submit"),
       isJobFile(words[start])
     else { return words }
     return words[..<start] + ["-f"] + words[start...]
+  }
+
+  private static func isJobFile(_ word: String) -> Bool {
+    [".yaml", ".yml", ".json"].contains(where: word.hasSuffix)
   }
 
   /// The position of the first word after the options. `nil`: there is none, or it is uncertain, or `--` is in place.

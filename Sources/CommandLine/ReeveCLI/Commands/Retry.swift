@@ -33,7 +33,7 @@ struct Retry: Command {
   @Flag(help: "Also repeat completed tasks, and replace their outputs")
   var completed = false
 
-  @Flag(help: "Wait for the end, as `reeve wait` does")
+  @Flag(help: "Wait for the end of the whole jobs, as `reeve wait` does")
   var wait = false
 
   @OptionGroup var request: RequestOptions
@@ -52,8 +52,16 @@ struct Retry: Command {
     }
     guard wait else { return status }
     return try await selection.connection.with { client in
-      let selectors = try await selection.selectors.resolve(client, user: selection.user)
-      return try await SelectionWait(quiet: output.json).perform(for: selectors, client)
+      // The tasks that depend on the selected ones run, too.
+      var jobs: Set<String> = []
+      for selector in try await selection.selectors.resolve(client, user: selection.user) {
+        try await client.readPages(.init(selector, pageSize: selector.label == nil ? 1 : 1_000)) { tasks in
+          jobs.formUnion(tasks.map(\.jobID))
+          return tasks.isEmpty || selector.label != nil
+        }
+      }
+      let wait = SelectionWait(printsJSON: output.json)
+      return try await wait.perform(for: jobs.sorted().map { TaskSelector(job: $0) }, client)
     }
   }
 }

@@ -15,6 +15,8 @@ struct Run: Command {
         reeve run --image alpine -- uname -a  Run in a container
         reeve run --pty -- bash               Open a shell on a node
 
+      With a job file in place of the command, it acts as `reeve submit --wait`.
+
       Standard input is passed on. Ctrl-C, SIGTERM and SIGHUP cancel the command, unless you use --keep.
 
       The exit code is that of the command, or 128 + n if signal n ended it. It is 127 or 126 if the \

@@ -30,6 +30,8 @@ struct SelectionWait: Sendable {
   }
 
   private func awaitTasks(_ selectors: [TaskSelector], _ client: ClusterClient) async throws -> Int32 {
+    // A label that no task has is an error.
+    for selector in selectors { _ = try await client.firstTasks(1, of: selector) }
     let deadline = timeout.map { ContinuousClock.now + $0 }
     for selector in selectors {
       while try await hasUnfinishedTasks(selector, client) {
@@ -53,8 +55,6 @@ struct SelectionWait: Sendable {
         return true
       }
     }
-    // A label that no task has is an error.
-    if names.isEmpty { _ = try await client.firstTasks(1, of: selectors[0]) }
     if !quiet, !printsJSON { try await report(failures.filter { $0.state == .failed }, client) }
     return names.count == 1 || failures.isEmpty ? lastStatus : ExitStatus.someFailed
   }

@@ -1,6 +1,7 @@
 import Glibc
 import ReeveAPI
 import ReeveClient
+import ReeveConsole
 import ReeveJobFile
 import ReeveModel
 import SwiftProtobuf
@@ -17,11 +18,21 @@ enum Scancel: SlurmCommand {
   }
 
   static let usage = "[OPTIONS] [JOB[_INDEX]...]"
+  static let optionsByVariable: KeyValuePairs<String, Option> = [
+    "SCANCEL_ACCOUNT": .account, "SCANCEL_BATCH": .batch, "SCANCEL_FULL": .full, "SCANCEL_NAME": .name,
+    "SCANCEL_PARTITION": .partition, "SCANCEL_QOS": .qos, "SCANCEL_STATE": .state, "SCANCEL_USER": .user,
+    "SCANCEL_VERBOSE": .verbose,
+  ]
   private static let filters: [Option] = [
     .account, .name, .nodes, .partition, .qos, .reservation, .state, .user, .me,
   ]
 
   static func run(_ arguments: GetoptArguments<Option>, on cluster: SlurmCluster) async throws -> Int32 {
+    if let value = try ProcessEnvironment.value(of: "SCANCEL_INTERACTIVE"),
+      !["", "0", "false"].contains(value.lowercased())
+    {
+      throw SlurmError("SCANCEL_INTERACTIVE is set, but Reeve can't ask for each job; unset it")
+    }
     var selection = try selection(of: arguments)
     let request = try signalRequest(of: arguments, for: selection.ids)
     let client = try await cluster.client()

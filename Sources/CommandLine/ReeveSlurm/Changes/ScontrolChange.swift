@@ -32,7 +32,8 @@ enum ScontrolChange: Hashable, Sendable {
         changes.append(try update(of: key, to: value, in: word))
       }
     }
-    if settings != .init() { changes.insert(.settings(settings), at: 0) }
+    if settings != .init() { changes.append(.settings(settings)) }
+    changes = try ordered(changes)
     guard !lists.isEmpty, !changes.isEmpty else {
       throw SlurmError(verbatim: "too few arguments for keyword:\(verb)")
     }
@@ -48,14 +49,33 @@ enum ScontrolChange: Hashable, Sendable {
     if changes == [.requeue], getenv("REEVE_SANDBOX") != nil { signal(SIGTERM, SIG_IGN) }
     var status: Int32 = 0
     for group in JobGroup.all(of: try await selection.jobs(in: cluster.client()), namedBy: selection.ids) {
-      for change in changes {
+      for (i, change) in changes.enumerated() {
         guard let problem = try await change.apply(to: group, on: cluster) else { continue }
         SlurmError(verbatim: "\(problem) for job \(group.name)").report()
+        if i > 0 {
+          SlurmProgram.notice("job \(group.name) has a part of the changes; see `scontrol show job`")
+        }
         status = 1
         break
       }
     }
     return status
+  }
+
+  /// Joins the changes of resources, and puts them first. They fail most often, and then nothing has changed.
+  private static func ordered(_ changes: [ScontrolChange]) throws -> [ScontrolChange] {
+    var resize: Reeve_Api_V1_ResourceChange?
+    var others: [ScontrolChange] = []
+    for change in changes {
+      guard case .resize(let next) = change else {
+        others.append(change)
+        continue
+      }
+      var joined = resize ?? .init()
+      try joined.merge(serializedBytes: next.serializedBytes() as [UInt8])
+      resize = joined
+    }
+    return (resize.map { [.resize($0)] } ?? []) + others
   }
 
   private static func update(of key: String, to value: String, in word: String) throws -> ScontrolChange {

@@ -66,6 +66,11 @@ enum Srun: SlurmCommand {
       .perform(start)
     }
     var request = SlurmRequest()
+    // For `srun`, these names mean something else, or nothing.
+    try request.read(
+      variablesWithPrefix: "SLURM_",
+      except: [.array, .error, .export, .input, .openMode, .output, .wait]
+    )
     try request.read(words: arguments.words(where: \.describesJob))
     let job = try await InteractiveJob(
       request,

@@ -17,8 +17,12 @@ struct SlurmJob: Sendable {
   /// The machines of the nodes, by their names. Empty: they aren't needed.
   var hosts: [String: String] = [:]
 
+  /// As in Slurm, a started job has only the partition in which it runs.
+  private(set) var partitions: String
+
   init(_ task: Reeve_Api_V1_TaskRecord, of record: Reeve_Api_V1_JobRecord, isRange: Bool) {
     self.record = record
+    partitions = record.partition.nonEmpty ?? SlurmVariable.defaultPartition
     self.task = task
     self.isRange = isRange
     state = SlurmState(task)
@@ -86,6 +90,15 @@ struct SlurmJob: Sendable {
         }
     }
     return id.number == record.number && indices.contains { range in wanted.contains(where: range.overlaps) }
+  }
+
+  /// Whether the job has started, and has requested several partitions.
+  var hasOpenPartition: Bool { !task.nodes.isEmpty && partitions.contains(",") }
+
+  /// Keeps the first of the requested partitions that its node has. `ofNode` is comma-separated.
+  mutating func choosePartition(among ofNode: String) {
+    let requested = [partitions].splitAtCommas
+    partitions = requested.first(where: [ofNode].splitAtCommas.contains) ?? requested[0]
   }
 
   /// Adds a later range of the same array. `false`: it needs a line of its own.
@@ -157,7 +170,6 @@ struct SlurmJob: Sendable {
 }
 
 extension Reeve_Api_V1_JobRecord {
-  var slurmPartition: String { partition.nonEmpty ?? SlurmVariable.defaultPartition }
   var slurmAccount: String { account.nonEmpty ?? role }
   var slurmQOS: String { qos.nonEmpty ?? SlurmVariable.defaultQOS }
   fileprivate var labels: [String] { [name, comment, partition, account, qos] }

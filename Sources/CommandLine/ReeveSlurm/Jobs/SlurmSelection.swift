@@ -96,15 +96,21 @@ struct SlurmSelection: Sendable {
       let values = Set(wanted.map { $0.lowercased() })
       records.removeAll { !values.contains($0[keyPath: value].lowercased()) }
     }
-    if !partitions.isEmpty {
-      records.removeAll {
-        let own = [$0.slurmPartition].splitAtCommas
-        return !partitions.contains { name in
-          own.contains { ignoresCase ? strcasecmp($0, name) == 0 : $0 == name }
-        }
+    var jobs = lines(of: records)
+    if jobs.contains(where: \.hasOpenPartition) {
+      let partitionsByNode = Dictionary(
+        try await client.nodes().map { ($0.name, $0.attributes["partition"] ?? "") }
+      ) { $1 }
+      for i in jobs.indices where jobs[i].hasOpenPartition {
+        if let ofNode = partitionsByNode[jobs[i].nodes[0]] { jobs[i].choosePartition(among: ofNode) }
       }
     }
-    return lines(of: records)
+    guard !partitions.isEmpty else { return jobs }
+    return jobs.filter { job in
+      [job.partitions].splitAtCommas.contains { own in
+        partitions.contains { ignoresCase ? strcasecmp($0, own) == 0 : $0 == own }
+      }
+    }
   }
 
   private var request: Reeve_Api_V1_StreamRecordsRequest {

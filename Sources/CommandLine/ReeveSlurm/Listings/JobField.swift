@@ -80,7 +80,7 @@ struct JobField: Sendable {
       String(getpwnam(job.record.user)?.pointee.pw_gid ?? 65_534)
     },
     Self("ACCOUNT a Account", "Account") { job, _ in job.record.slurmAccount },
-    Self("PARTITION P Partition", "Partition") { job, _ in job.record.slurmPartition },
+    Self("PARTITION P Partition", "Partition") { job, _ in job.partitions },
     Self("QOS q QOS", "QOS") { job, _ in job.record.slurmQOS },
     Self("CLUSTER Cluster", "Cluster") { _, _ in SlurmVariable.clusterName },
     Self("RESERVATION v Reservation", "Reservation", 20) { _, _ in nil },

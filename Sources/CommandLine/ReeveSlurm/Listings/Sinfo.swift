@@ -13,6 +13,7 @@ enum Sinfo: SlurmCommand {
     case all = "all|a|hide|local|federation|noconvert", clusters = "clusters|M="
   }
 
+  static let optionsByVariable: KeyValuePairs<String, Option> = ["SINFO_PARTITION": .partition]
   static let usage = "[OPTIONS]"
   private static let stateNames = """
     alloc allocated comp completing down drain drained draining drng fail future idle maint mix mixed planned \

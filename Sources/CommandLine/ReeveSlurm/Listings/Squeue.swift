@@ -17,6 +17,10 @@ enum Squeue: SlurmCommand {
   }
 
   static let usage = "[OPTIONS]"
+  static let optionsByVariable: KeyValuePairs<String, Option> = [
+    "SQUEUE_ACCOUNT": .account, "SQUEUE_ARRAY": .array, "SQUEUE_NAMES": .name, "SQUEUE_PARTITION": .partition,
+    "SQUEUE_QOS": .qos, "SQUEUE_SORT": .sort, "SQUEUE_STATES": .states, "SQUEUE_USERS": .users,
+  ]
   static let unknownJob = SlurmError(verbatim: "slurm_load_jobs error: Invalid job id specified")
 
   static func run(_ arguments: GetoptArguments<Option>, on cluster: SlurmCluster) async throws -> Int32 {

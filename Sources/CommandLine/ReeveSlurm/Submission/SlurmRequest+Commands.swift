@@ -19,9 +19,11 @@ extension SlurmRequest {
     "REQUEUE": .requeue, "SIGNAL": .signal, "TIMELIMIT": .time, "WAIT": .wait,
   ]
 
-  mutating func read(variablesWithPrefix prefix: String) throws {
+  mutating func read(variablesWithPrefix prefix: String, except skipped: [SlurmOption] = []) throws {
     let arguments = try Self.variableOptions.compactMap { name, option -> SlurmArgument? in
-      guard let value = try ProcessEnvironment.value(of: prefix + name) else { return nil }
+      guard !skipped.contains(option), let value = try ProcessEnvironment.value(of: prefix + name) else {
+        return nil
+      }
       let isOff = option.needsValue ? value.isEmpty : ["0", "no"].contains(value.lowercased())
       return isOff ? nil : SlurmArgument(option, spelling: prefix + name, value: value)
     }

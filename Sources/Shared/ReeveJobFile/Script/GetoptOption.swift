@@ -69,6 +69,11 @@ package struct GetoptArguments<Option: GetoptOption>: Sendable {
 
   package func has(_ option: Option) -> Bool { self[option] != nil }
 
+  /// Adds an option, unless it is given.
+  package mutating func setDefault(_ value: String, of option: Option, spelling: String) {
+    if !has(option) { entries.append(Entry(option: option, spelling: spelling, value: value)) }
+  }
+
   /// The comma-separated items of all values of an option.
   package func list(_ option: Option) -> [String] {
     entries.filter { $0.option == option }.flatMap { $0.value.split(separator: ",").map(String.init) }

@@ -168,6 +168,13 @@ extension AllocatorView {
     return sums
   }
 
+  /// What the tasks of all jobs hold.
+  var useOfQueue: ResourceSet {
+    var sum = ResourceSet.zero
+    cluster.forEachChargedUse { _, _, used in sum += used }
+    return backlogsByRole.values.reduce(sum, -)
+  }
+
   /// The smallest shape of a role for which the last planning pass had no room.
   private func smallestBlocked(inRole name: String) -> BlockedShape? {
     let blocked = allocator.blocked.filter {

@@ -45,6 +45,17 @@ extension AllocatorView {
     return nil
   }
 
+  /// The tasks for which nodes are being freed.
+  var plannedTasks: Set<TaskNumber> {
+    var tasks: Set<TaskNumber> = []
+    for (key, nodes) in allocator.claims.nodesByRequest {
+      guard let lane = key.lane, queue.ready.count(at: lane) > 0 else { continue }
+      let count = cluster.shapes[key.shape].isGang ? 1 : nodes.count
+      tasks.formUnion(queue.ready.tasks(at: lane).firstTasks(count).map(\.first))
+    }
+    return tasks
+  }
+
   /// The index of a task among the first ones of a lane.
   private func position(of view: TaskView, in lane: ReadyQueue.LaneIndex, among count: Int) -> Int? {
     guard queue.ready.count(at: lane) > 0 else { return nil }

@@ -37,7 +37,7 @@ extension MasterCore {
     let table = cluster.state.frameworks
     return table.live.filter { $0 == .batch || table[table[$0].info.qualifiedID] == $0 }.map { number in
       let row = cluster.state.frameworks[number]
-      let used = number == .batch ? allocation.backlogsByRole.values.reduce(row.used, -) : row.used
+      let used = number == .batch ? allocation.useOfQueue : row.used
       let share = (used + frameworks[number].offered).dominantShare(of: total)
       let fairShare = fairAmounts.frameworks[number] ?? 0
       let (code, sentence) = allocation.explainNoOffer(number, has: share, due: fairShare, at: now)

@@ -9,6 +9,7 @@ struct PendingReasons {
   /// `nil`: all tasks can start.
   private var feasibility: StartFeasibility?
   private lazy var nextTask = findNextTask()
+  private lazy var plannedTasks = allocation.plannedTasks
   /// Neighbouring tasks mostly share a template.
   private var lastLane: (template: TemplateNumber, reason: PendingReason?)?
 
@@ -37,6 +38,7 @@ struct PendingReasons {
     let template = job.template(at: index)
     if let reason = delay(of: task, template, in: job.number) { return reason }
     if lastLane?.template != template { lastLane = (template, obstacle(to: template, in: job.number)) }
+    if [nil, .reserved].contains(lastLane?.reason), plannedTasks.contains(task) { return .resources }
     return lastLane?.reason ?? (task == nextTask ? .resources : .behindOthers)
   }
 

@@ -176,7 +176,10 @@ struct TargetFinder {
     {
       let part = try arrayPart(of: head, external)
       let name = jobs[part].spec.taskNames[jobs[part].layout.arrays[0].entry]
-      return (head, name + id.text.dropFirst(indexed.name.count))
+      let ranges = indexed.ranges.map {
+        $0.count == 1 ? "\($0.lowerBound)" : "\($0.lowerBound)-\($0.upperBound)"
+      }
+      return (head, "\(name).\(ranges.joined(separator: ","))")
     }
     throw Refusal(
       .unknownDependency,
