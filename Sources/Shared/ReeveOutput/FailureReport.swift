@@ -91,6 +91,18 @@ package enum TailText {
 }
 
 extension Reeve_Api_V1_JobFailures {
+  /// Empty: no task has failed.
+  package var fields: [Field] {
+    let rows: [Value] = groups.map {
+      .object([
+        Field("step", .text($0.step)), Field("tasks", .integer($0.taskCount)),
+        Field("reason", .word($0.example.failure.code)), Field("exitCode", $0.example.exitCodeValue),
+        Field("lastLine", .word($0.lastLine)), Field("example", .text($0.example.fullName)),
+      ])
+    }
+    return rows.isEmpty ? [] : [Field("failures", .list(rows))]
+  }
+
   /// Each group with its cause and an example, for people.
   package var text: String {
     let lines = groups.flatMap { group -> [String] in

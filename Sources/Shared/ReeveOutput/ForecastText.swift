@@ -5,6 +5,12 @@ package import ReeveModel
 extension Reeve_Api_V1_Forecast {
   /// The start and the end for people. Without a time for the start, the end would only repeat the reason.
   package func sentences(at now: WallTime) -> [String] {
+    let age = TimeSpan(microseconds: now.microseconds - createTime.wall.microseconds)
+    let isOld = hasCreateTime && age > .seconds(60) && (start.hasLikelyTime || end.hasLikelyTime)
+    return timeSentences(at: now) + (isOld ? ["This forecast is \(Amounts.span(age)) old."] : [])
+  }
+
+  private func timeSentences(at now: WallTime) -> [String] {
     guard hasStart else { return hasEnd ? [end.sentence("End", at: now)] : [] }
     let first = start.sentence("Start", at: now)
     return start.hasLikelyTime && hasEnd ? [first, end.sentence("End", at: now)] : [first]

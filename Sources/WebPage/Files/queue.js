@@ -55,11 +55,11 @@ function startCell(start) {
   return sortsBy(Number.MAX_SAFE_INTEGER, start ? ['unknown', h('small', named(obstacleText(start)))] : '–');
 }
 
-function row({ job, explanation: { message, task }, stuck }, start) {
+function row({ job, explanation: { code, message, task }, stuck }, start) {
   return [
     [link(job.jobId, 'jobs', job.jobId), job.name !== job.jobId && h('small', named(job.name))],
     named(job.user),
-    startCell(start),
+    startCell(code === 'held' ? null : start),
     h('p', stuck && h('b.problem', "Can't run. "), sentence(message), ' ', taskLink(task, 'Details')),
     count(job.taskCounts.pending),
     count(job.taskCounts.running),

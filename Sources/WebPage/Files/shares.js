@@ -25,7 +25,7 @@ export default async function show(page) {
   page.same('reeve users; reeve roles; reeve frameworks; reeve offers', 'ListUsers');
   const [cards, form] = [h('div.shares'), h('form')];
   page.element.append(
-    h('div.title', h('h1', 'Shares'), h('span.quiet', 'A share is the largest part of any resource. Lines mark the fair share.')),
+    h('div.title', h('h1', 'Shares'), h('span.quiet', 'A share is the largest part of any one resource, so the sum can exceed 100%. Orange ones are below their fair share.')),
     cards,
     h('section.card', h('h2', 'Policy of the queue'), form),
   );

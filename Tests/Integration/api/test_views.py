@@ -185,3 +185,22 @@ def test_an_exclusive_task_gets_the_gpus_of_its_node():
     (cpus,) = {cluster.json(view)[0]["cpus"] for view in ["users", "roles", "frameworks"]}
     assert cpus >= 1
     cluster.close()
+
+
+def test_a_fair_share_includes_the_guarantee():
+    cluster = Cluster()
+    cluster.export(cluster.up(f"--address={free_address()}", "--virtual=1", "--cpus=8", "--run-time=10h"))
+    cluster.reeve("roles", "set", "lab", "--guarantee=cpus=6")
+    for role in ["batch", "lab"]:
+        cluster.reeve("submit", "--sandbox", f"--role={role}", "--array=1-20", "--", "true")
+    assert {role["name"]: role["fairShare"] for role in cluster.json("roles")} == {"batch": 0.25, "lab": 0.75}
+    cluster.close()
+
+
+def test_json_has_results_values_and_failures(api_cluster):
+    ended = api_cluster.try_reeve("submit", "--wait", "--json", "--each-line=-", "--", "sh", "-c", "echo bad >&2; exit 3", input="a\nb\n")
+    job = json.loads(ended.stdout)
+    assert (job["state"], job["failed"], job["known"]) == ("failed", 2, False)
+    assert [task["shortValue"] for task in api_cluster.json("ps", job["id"])] == ["a", "b"]
+    (group,) = api_cluster.json("show", job["id"])["failures"]
+    assert (group["tasks"], group["exitCode"], group["lastLine"]) == (2, 3, "bad")

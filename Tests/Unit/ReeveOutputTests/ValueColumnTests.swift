@@ -35,7 +35,7 @@ import Testing
     #expect(task.shortValue == "")
   }
 
-  @Test(arguments: [Explanation.ReasonCode.priority, .drained])
+  @Test(arguments: [Explanation.ReasonCode.behindOthers, .drained])
   func `explain counts the tasks ahead once`(_ code: Explanation.ReasonCode) {
     var explanation = Explanation(
       task: task,

@@ -1,4 +1,5 @@
 import ReeveModel
+import ReeveTestSupport
 
 /// Queries, answers and journal entries. `kind` chooses the case of the enum.
 extension RandomValues {

@@ -15,6 +15,7 @@ struct RunJob: ForegroundJob {
 
   /// How long a job can wait for its start without a notice.
   private static let silentQueueTime = Duration.seconds(1)
+  private static let longQueueTime = Duration.seconds(30)
 
   var id: JobID { job.id }
   var taskName: String { job.taskNames[0] }
@@ -40,17 +41,17 @@ struct RunJob: ForegroundJob {
       let task = try await client.task(TaskSelector(job: id, task: taskName), details: false)
       guard let notice = RunNotice.queue(task) else { return }
       if StandardError.isTerminal { StandardError.write("reeve: \(notice)\n") }
-      try await reportRefusal(of: id)
+      try await reportReason(of: id)
     }
   }
 
-  /// Says why the nodes refuse the task, or why it is held. Such a wait may never end by itself.
-  private func reportRefusal(of id: JobID) async throws {
+  /// Says why the task waits, if that lasts long, or may never end by itself.
+  private func reportReason(of id: JobID) async throws {
     var pause = Self.silentQueueTime
     while true {
       let explanation = try await client.explain(taskName, in: id.text)
       guard RunNotice.queue(explanation.task) != nil else { return }
-      if [.failing, .held].contains(explanation.code) {
+      if [.failing, .held].contains(explanation.code) || pause >= Self.longQueueTime {
         return StandardError.write("reeve: job \(id) waits: \(explanation.message)\n")
       }
       try await Task.sleep(for: pause)

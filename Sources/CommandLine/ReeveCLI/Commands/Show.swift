@@ -75,10 +75,11 @@ struct Show: Command {
     let messages = try await client.messages(of: job.jobID).map { MessageRow($0) }
     let deliveries = messages.isEmpty ? [] : [Field("messages", .list(messages.map { .object($0.fields) }))]
     let forecast = job.hasEndTime ? [] : await forecastFields(of: job, client)
-    guard isSummary else {
-      return show(JobRow(job).fields + deliveries + forecast, cancelledBy: job.cancellingUsers)
-    }
     let failures = job.taskCounts.ownFailures > 0 ? try await client.failures(of: job.jobID) : .init()
+    guard isSummary else {
+      let groups = isJSON ? failures.fields : []
+      return show(JobRow(job).fields + groups + deliveries + forecast, cancelledBy: job.cancellingUsers)
+    }
     StandardOutput.write(Summary(job, failures: failures).adding(messages).adding(belowState: forecast).text)
   }
 

@@ -108,10 +108,12 @@ struct Submit: Command {
       try await inputs.send(client, isQuiet: options.quiet || output.json)
       let submitted =
         try await options.wait ? client.start(job, resuming: resume) : client.submit(job, resuming: resume)
-      report(submitted, job)
+      if !options.wait || !output.json { report(submitted, job) }
       guard options.wait else { return ExitStatus.done }
-      return try await JobWait(jobs: [submitted.id], quiet: options.quiet || output.json)
-        .perform(client, after: submitted.updates)
+      var wait = JobWait(jobs: [submitted.id], quiet: options.quiet || output.json)
+      // Scripts read one object, which has both the submission and its result.
+      if output.json { wait.onEnd = { report(submitted, job, result: JobRow($0[0]).fields) } }
+      return try await wait.perform(client, after: submitted.updates)
     }
   }
 
@@ -261,7 +263,7 @@ struct Submit: Command {
     return job
   }
 
-  private func report(_ submitted: Submitted, _ job: JobSpec) {
+  private func report(_ submitted: Submitted, _ job: JobSpec, result: [Field] = []) {
     // Any other repeat is this process's own, after a lost answer.
     let isKnown = submitted.isDuplicate && !job.addition.isEmpty && task.id != nil
     let fields = [
@@ -272,8 +274,9 @@ struct Submit: Command {
     let actionText = !job.addition.isEmpty ? "added to" : job.isOpen ? "opened" : "submitted"
     var line = "\(actionText) job \(submitted.id): \(Amounts.count(submitted.tasks, "task"))\(duplicateNote)"
     if let plan = submitted.report { line += "\n" + plan.text }
+    let submission = fields + (submitted.report?.fields ?? []) + submitted.warnings.fields
     output.report(
-      fields + (submitted.report?.fields ?? []) + submitted.warnings.fields,
+      submission + result.filter { field in !submission.contains { $0.name == field.name } },
       line: options.quiet ? submitted.id.text : line
     )
     guard !output.json else { return }

@@ -68,6 +68,7 @@ package struct TaskRow: Row {
       Field("powerCut", task.powerCut ? .flag(true) : .null),
       Field("nodes", .integer(task.nodeCount)),
       Field("sameRack", details.sameRack ? .flag(true) : .null),
+      Field("shortValue", .word(task.arrayValuePreview)),
     ]
     guard task.hasDetails, !details.settingsOnly else { return fields + forecast.fields }
     let launchFields = [

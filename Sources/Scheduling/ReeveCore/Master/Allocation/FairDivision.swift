@@ -12,6 +12,8 @@ package struct FairDivision: Sendable {
     package var demanded: ResourceSet
     /// An upper limit for the dominant share.
     package var shareMax: Double
+    /// The dominant share that is guaranteed, as far as it is demanded.
+    package var shareMin = 0.0
 
     package init(weight: Double, demanded: ResourceSet, shareMax: Double = .infinity) {
       self.weight = weight
@@ -44,26 +46,35 @@ package struct FairDivision: Sendable {
       return dominant > 0 ? parts.map { $0 / dominant } : parts
     }
     let limits = demands.map { min($0.demanded.dominantShare(of: total), $0.shareMax) }
-    var shares = demands.map { _ in 0.0 }
+    var shares = zip(demands, limits).map { min($0.shareMin, $1) }
     var freeShares = zip(amounts(available ?? total), totals).map { $1 > 0 ? $0 / $1 : 0 }
-    var growing = demands.indices.filter { limits[$0] > 0 }
-    while !growing.isEmpty {
-      var step = growing.map { (limits[$0] - shares[$0]) / demands[$0].weight }.min() ?? 0
+    for i in demands.indices {
+      for resourceIndex in freeShares.indices {
+        freeShares[resourceIndex] -= shares[i] * rates[i][resourceIndex]
+      }
+    }
+    var unfinished = demands.indices.filter { limits[$0] > shares[$0] }
+    // The share for the weight 1. A guaranteed demand grows only when the others have caught up.
+    var level = 0.0
+    func lead(_ i: Int) -> Double { shares[i] / demands[i].weight - level }
+    // Each step finishes a demand, or lets one grow. Rounding can hide both.
+    for _ in 0..<2 * demands.count where !unfinished.isEmpty {
+      let growing = unfinished.filter { lead($0) < precision }
+      let ends = growing.map { (limits[$0] - shares[$0]) / demands[$0].weight }
+      var step = (ends + unfinished.map(lead).filter { $0 >= precision }).min() ?? 0
       let growth = freeShares.indices.map { resourceIndex in
         growing.reduce(0) { $0 + demands[$1].weight * rates[$1][resourceIndex] }
       }
       for resourceIndex in freeShares.indices where growth[resourceIndex] > 0 {
-        step = min(step, freeShares[resourceIndex] / growth[resourceIndex])
+        step = min(step, max(0, freeShares[resourceIndex]) / growth[resourceIndex])
       }
-      for i in growing { shares[i] += step * demands[i].weight }
+      level += step
+      for i in growing { shares[i] = level * demands[i].weight }
       for resourceIndex in freeShares.indices { freeShares[resourceIndex] -= step * growth[resourceIndex] }
-      let count = growing.count
-      growing.removeAll { i in
+      unfinished.removeAll { i in
         limits[i] - shares[i] < precision
           || freeShares.indices.contains { rates[i][$0] > 0 && freeShares[$0] < precision }
       }
-      // Rounding can hide the end of a demand if the amounts differ by orders of magnitude.
-      guard growing.count < count else { break }
     }
     return shares
   }

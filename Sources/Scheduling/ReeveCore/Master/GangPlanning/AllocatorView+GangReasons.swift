@@ -18,7 +18,7 @@ extension AllocatorView {
     }
     let rooms = cluster.state.registry.rackList.map { cluster.room(for: shape, on: $0) }
     let freeCount = shape.usableCount(of: rooms.map(\.count))
-    var sentences = [need, "\(freeCount) \(freeCount == 1 ? "is" : "are") free."]
+    var sentences = [need, "Of these, \(freeCount) \(freeCount == 1 ? "is" : "are") free."]
     if freeCount < shape.nodes, rooms.joined().count >= shape.nodes {
       sentences.append("Without --same-rack, enough nodes would be free.")
     }

@@ -261,11 +261,15 @@ extension AllocatorView {
     let claims = names.map { name in
       let role = cluster.state.frameworks.role(named: name)
       let totalDemand = claimants[name, default: []].reduce(ResourceSet.zero) { $0 + $1.demanded }
-      return FairDivision.WeightedDemand(
+      var demand = FairDivision.WeightedDemand(
         weight: role.weight,
         demanded: totalDemand,
         shareMax: Self.shareMax(role.limit, for: totalDemand, of: total)
       )
+      if let multiple = role.guarantee.map({ totalDemand.dominantShare(of: $0.finite) }), multiple > 0 {
+        demand.shareMin = min(1, totalDemand.dominantShare(of: total) / max(1, multiple))
+      }
+      return demand
     }
     let roleShares = FairDivision.shares(of: total, among: claims)
     let roleParts = zip(claims, roleShares).map { part(of: $0.demanded, at: $1) }
