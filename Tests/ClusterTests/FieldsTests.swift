@@ -9,7 +9,7 @@ extension ClusterTests.ParallelTests {
       "priority", "cpus", "memory", "disk", "submitted", "started", "ended", "cpuSeconds", "memoryPeak",
       "readBytes", "writeBytes", "labels", "inputs", "outputs", "constraints", "prefer", "placement",
       "exclusive", "apart", "apartBy", "resources", "memoryMax", "reusedFrom", "powerCut", "nodes",
-      "sameRack",
+      "sameRack", "shortValue",
     ]
     private let details: Set = [
       "time", "begin", "command", "value", "env", "secrets", "stdoutFile", "stderrFile", "after", "message",

@@ -1,3 +1,5 @@
+import ReeveModel
+
 /// Aligns cells in columns, page by page.
 ///
 /// Columns only become wider. A list with a million rows can therefore be printed without keeping it in

@@ -51,7 +51,7 @@ import Testing
   /// The fields that job files lack.
   private static let scriptMessage = """
     {"name": "train", "comment": "note", "submitDirectory": "/work", "scriptPath": "/work/a.sh", "singleton": true,
-     "notify": {"events": ["MESSAGE_EVENT_FAILED"], "channel": "mail", "recipients": ["a"], "followsSlurm": true},
+     "notify": {"events": ["MESSAGE_EVENT_FAILED"], "channel": "mail", "recipients": ["a"], "bestEffort": true},
      "tasks": [{"command": ["a"], "dependencies": [{"jobId": "7", "alternative": true, "followsSlurm": true}]}]}
     """
 
@@ -125,7 +125,7 @@ import Testing
     // A task on several nodes can't have all other settings.
     let templates = try build(Self.fullMessage).templates
     var all = templates[0]
-    var gang = templates[1]
+    let gang = templates[1]
     all.nodes = gang.nodes
     all.sameRack = gang.sameRack
     all.ranksPerNode = gang.ranksPerNode

@@ -26,6 +26,7 @@ import Testing
       "id job name index state phase reason node rack attempts exitCode signal priority cpus memory disk "
       + "submitted started ended cpuSeconds memoryPeak readBytes writeBytes labels inputs outputs constraints "
       + "prefer placement exclusive apart apartBy resources memoryMax reusedFrom powerCut nodes sameRack"
+      + " shortValue"
     #expect(TaskRow(.init(task)).fields.map(\.name).joined(separator: " ") == names)
     #expect(
       JSON.line(.object(TaskRow(.init(task), labels: ["team": "x"]).fields))
@@ -36,7 +37,7 @@ import Testing
         + #""memoryPeak":null,"readBytes":null,"writeBytes":null,"#
         + #""labels":{"team":"x"},"inputs":[],"outputs":[],"constraints":[],"prefer":[],"#
         + #""placement":null,"exclusive":null,"apart":null,"apartBy":null,"resources":{},"memoryMax":null,"reusedFrom":null,"powerCut":null,"#
-        + #""nodes":1,"sameRack":null}"#
+        + #""nodes":1,"sameRack":null,"shortValue":null}"#
     )
   }
 
@@ -202,7 +203,8 @@ import Testing
             "reusedFrom": null,
             "powerCut": null,
             "nodes": 1,
-            "sameRack": null
+            "sameRack": null,
+            "shortValue": null
           }
         ]
 

@@ -354,7 +354,7 @@ extension Reeve_Api_V1_NodeService {
         /// >
         /// > Declares that a node's shared directory is meant to be as it is now. Jobs then no longer miss its lost files.
         /// > 
-        /// > Fails with NOT_FOUND if the node has never had the share, and with the error code `conflict` if it isn't up.
+        /// > Fails with NOT_FOUND if the node has never had the directory, and with the error code `conflict` if it isn't up.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_AcceptDataRequest` message.
@@ -754,7 +754,7 @@ extension Reeve_Api_V1_NodeService {
         /// >
         /// > Declares that a node's shared directory is meant to be as it is now. Jobs then no longer miss its lost files.
         /// > 
-        /// > Fails with NOT_FOUND if the node has never had the share, and with the error code `conflict` if it isn't up.
+        /// > Fails with NOT_FOUND if the node has never had the directory, and with the error code `conflict` if it isn't up.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_AcceptDataRequest` message.
@@ -1197,7 +1197,7 @@ extension Reeve_Api_V1_NodeService.ClientProtocol {
     /// >
     /// > Declares that a node's shared directory is meant to be as it is now. Jobs then no longer miss its lost files.
     /// > 
-    /// > Fails with NOT_FOUND if the node has never had the share, and with the error code `conflict` if it isn't up.
+    /// > Fails with NOT_FOUND if the node has never had the directory, and with the error code `conflict` if it isn't up.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_Api_V1_AcceptDataRequest` message.
@@ -1619,7 +1619,7 @@ extension Reeve_Api_V1_NodeService.ClientProtocol {
     /// >
     /// > Declares that a node's shared directory is meant to be as it is now. Jobs then no longer miss its lost files.
     /// > 
-    /// > Fails with NOT_FOUND if the node has never had the share, and with the error code `conflict` if it isn't up.
+    /// > Fails with NOT_FOUND if the node has never had the directory, and with the error code `conflict` if it isn't up.
     ///
     /// - Parameters:
     ///   - message: request message to send.

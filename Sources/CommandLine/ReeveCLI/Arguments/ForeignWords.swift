@@ -118,7 +118,9 @@ enum ForeignWords {
         remainingWords.first == name
         ? remainingWords.dropFirst().first : remainingWords.first.map { String($0.dropFirst(name.count + 1)) }
       hint = "use \(value.flatMap { translate(name, $0) } ?? foreign)"
-    } else if let option = TaskKey.option(spelled: undashedName), optionNames.contains(option) {
+    } else if optionNames.contains("retries"), let option = TaskKey.option(spelled: undashedName),
+      optionNames.contains(option)
+    {
       hint = "use --\(option)"
     } else if name == "--output", optionNames.contains("format") {
       hint = "use -o or --format"

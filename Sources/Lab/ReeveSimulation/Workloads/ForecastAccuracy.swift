@@ -17,7 +17,7 @@ package struct ForecastAccuracy: Sendable {
     cluster.withdrawDemands()
     cluster.run(until: cell.period.lowerBound)
     var snapshot = cluster.snapshot
-    var earlier = cluster.attempts.count
+    let earlier = cluster.attempts.count
     cluster.run(until: cell.period.upperBound)
     for attempt in cluster.attempts where attempt.spawn.runsCommand {
       snapshot.knownRunTimes[attempt.spawn.task] = attempt.runTime

@@ -37,7 +37,7 @@ package struct JobProgress: Hashable, Sendable {
   package var dataWarnings: [String] = []
   /// Ended attempts with inputs.
   package var locality = LocalityCounts()
-  /// What the running tasks hold of the cluster. `nil`: the list isn't sorted by size.
+  /// The part of the cluster that the running tasks hold. `nil`: the list isn't sorted by size.
   package var occupancy: Occupancy?
   /// The sum of all ended attempts.
   package var usage = UsageSum()

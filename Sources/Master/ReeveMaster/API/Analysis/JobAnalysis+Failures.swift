@@ -36,7 +36,7 @@ extension JobAnalysis {
   func failures() async throws -> Reeve_Api_V1_JobFailures {
     var groups = [Cause: Group]()
     var total = 0
-    var isReadable = isReadable
+    let isReadable = isReadable
     let steps = try await forEachTask(in: [.failed]) { view, step in
       var cause = Cause(step: step, reason: view.reason, status: view.status, line: [])
       if isReadable, view.attempts > 0, !Self.limitReasons.contains(view.reason) {

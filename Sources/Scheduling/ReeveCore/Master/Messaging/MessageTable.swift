@@ -55,7 +55,7 @@ struct MessageTable: Equatable, Sendable {
   private mutating func record(_ message: OutboundMessage) {
     var message = message
     var user = message.user
-    var isPending = message.state == .pending
+    let isPending = message.state == .pending
     let count = pendingCounts[user, default: 0] + (isPending ? 1 : 0) - (pending[message.id] == nil ? 0 : 1)
     pendingCounts[user] = count > 0 ? count : nil
     pending[message.id] = isPending ? message : nil

@@ -168,7 +168,7 @@ extension AllocatorView {
     return sums
   }
 
-  /// What the tasks of all jobs hold.
+  /// The resources that the tasks of all jobs hold.
   var useOfQueue: ResourceSet {
     var sum = ResourceSet.zero
     cluster.forEachChargedUse { _, _, used in sum += used }

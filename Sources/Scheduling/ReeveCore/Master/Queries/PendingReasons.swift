@@ -56,7 +56,7 @@ struct PendingReasons {
     return allocation.queue.throttle.isCounted(task, of: key) ? nil : .arrayLimit
   }
 
-  /// What holds back all tasks with a request. `nil`: they wait for their turn.
+  /// The reason that holds back all tasks with a request. `nil`: they wait for their turn.
   private mutating func obstacle(to template: TemplateNumber, in job: JobNumber) -> PendingReason? {
     let shape = allocation.cluster.state.shape(of: template)
     let recorded = allocation.recordedReason(for: template, shape, in: job)

@@ -71,12 +71,11 @@ import Testing
   }
 
   @Test mutating func `a user without waiting tasks leaves the rest of the fair share to others`() {
-    for (user, count) in [("ada", 40), ("bob", 2)] {
+    for (user, count) in [("bob", 2), ("ada", 40)] {
       var spec = JobSpec.of(count, id: user)
       spec.user = user
       master.submit(spec)
     }
-    master.offer(.cores(8))
     let users = users()
     #expect(users.map(\.name) == ["ada", "bob"])
     #expect(users.map(\.now.share) == [0.75, 0.25])
