@@ -26,6 +26,7 @@ DIFFERENCES = {
     "loud": "A request that can't be answered fails. Slurm prints an empty or wrong answer, and exits with 0.",
     "retry": "Without a master, `sbatch` says `Socket timed out`, so that Nextflow tries again.",
     "version": "Reeve reports a newer version, because clients choose their options by it.",
+    "warning": "A dependency on an unknown job causes a warning.",
 }
 PATTERNS = {"TIME": r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d", "USED": r"\d+:\d\d", "NUMBER": r"\d+", "NODE": r"node-\d", "WORD": r"[\w.-]+"}
 

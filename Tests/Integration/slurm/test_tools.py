@@ -89,4 +89,4 @@ def test_slurm_gpustat_counts_used_and_free_gpus(site):
     site.output("scancel", job)
     assert re.search(r"(?m)^total +12 +12 +9$", table.stdout), table.stdout + table.stderr
     assert re.search(rf"(?m)^{site.environment['USER']} +3 ", table.stdout), table.stdout
-    assert re.search(r"node-1: 1 \w+ \[cpu: 1/4, gres/gpu: 3/4, mem: ", details.stdout), details.stdout + details.stderr
+    assert re.search(r"node-1: 1 \w+ \[billing: 1/4, cpu: 1/4, gres/gpu: 3/4, mem: ", details.stdout), details.stdout + details.stderr
