@@ -25,6 +25,7 @@ GUESTS = {
     ROOT / "CONTRIBUTING.md": "contributing.md",
     ROOT / "Examples/README.md": "examples.md",
     ROOT / "Tests/ChaosTests/TrackRecord.md": "track-record.md",
+    ROOT / "Tests/KnownFaults.md": "known-faults.md",
 }
 
 # A code block, or a link. Matching the blocks keeps their content from being read as links.
