@@ -19,9 +19,9 @@ extension ClusterTests.ParallelTests {
           ["run", "--resource", "gpu=1", "--env", "OMP_NUM_THREADS=7", "--"] + command
         )
         #expect(with.stdout == "7 4\n", "\(with)")
-        // This task may use all CPUs of its node.
+        // This task may use all CPUs and GPUs of its node.
         let alone = try await cluster.reeve(["run", "--exclusive", "--"] + command)
-        #expect(alone.stdout == "-1\n", "\(alone)")
+        #expect(alone.stdout == "4,7\n", "\(alone)")
       }
     }
   }

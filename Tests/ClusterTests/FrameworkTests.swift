@@ -217,7 +217,7 @@ extension ClusterTests.ParallelTests {
         #expect(try await cluster.reeve("roles", "forget", "research").status == 4)
         #expect(try await cluster.reeve("frameworks", "remove", "nobody").status == 4)
         let frameworks = try await cluster.reeve("frameworks", "-o", "jsonl").stdout
-        #expect(frameworks.contains(#""id":"batch","name":"batch","role":"batch""#))
+        #expect(frameworks.contains(#""id":"queue","name":"queue","role":"batch""#))
         #expect(try await cluster.reeve("offers", "--json").stdout == "[]\n")
       }
     }

@@ -31,9 +31,10 @@ extension ClusterTests.ParallelTests {
     }
 
     private func masters(_ cluster: TemporaryCluster) async throws -> [Master] {
-      let listed = try await cluster.reeve("masters", "--json")
+      let listed = try await cluster.reeve("masters", "-o", "jsonl")
       #expect(listed.status == 0, "\(listed)")
-      return try JSONDecoder().decode([Master].self, from: Data(listed.stdout.utf8))
+      let living = listed.stdout.split(separator: "\n").filter { !$0.contains(#""state":"lost""#) }
+      return try living.map { try JSONDecoder().decode(Master.self, from: Data($0.utf8)) }
     }
 
     /// Waits for three masters. One of them leads, and the others keep up.

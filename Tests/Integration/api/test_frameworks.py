@@ -196,7 +196,7 @@ class FrameworkTests(unittest.TestCase):
     def test_a_wrong_subscription_ends_the_session(self):
         for fields, field in [
             ({}, "framework_id"),
-            ({"framework_id": "batch"}, "framework_id"),
+            ({"framework_id": "queue"}, "framework_id"),
             ({"framework_id": "a", "role": "a b"}, "role"),
             ({"framework_id": "a", "display_name": "a\nb"}, "display_name"),
             ({"framework_id": "a", "failover_timeout": "-1s"}, "failover_timeout"),

@@ -39,7 +39,7 @@ class Servers(support.Cluster):
 
         def answers():
             assert self.server.poll() is None, self.log(name)
-            return self.addresses[name] in self.ask(name, "masters").stdout
+            return re.search(rf"{self.addresses[name]} +(leading|standby)", self.ask(name, "masters").stdout)
 
         wait_for(f"master {name}", answers)
         return self.server

@@ -76,7 +76,7 @@ class Masters(Archiving):
     def health(self):
         """By name, the leader first."""
         names = {address: name for name, address in self.addresses.items()}
-        return {names[each["address"]]: each["health"] for each in json.loads(self.do("masters", "--json"))}
+        return {names[each["address"]]: each["health"] for each in json.loads(self.do("masters", "--json")) if each["pid"]}
 
     def await_health(self):
         wait_for(lambda: f"health, not {self.health()}", lambda: list(self.health().values()) == ["healthy"] * 2, pause=0.3)
@@ -286,7 +286,7 @@ class Flipped(Masters):
         needs_backup = not self.store and set(kinds) & set(ON_DISK)
         if needs_backup:
             self.save()
-        wait_for("the standby's start", lambda: not any(each["behind"] for each in self.json("masters")))
+        wait_for("the standby's start", lambda: all(each["behind"] == 0 for each in self.json("masters")))
         flips = self.damage(leader, kinds)
         for _ in range(3):
             self.submit("--hold")

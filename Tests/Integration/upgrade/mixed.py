@@ -97,6 +97,7 @@ class MixedCluster(support.Cluster):
         """The process in its list. Empty: it isn't listed, or the cluster doesn't answer."""
         kind = "masters" if name in self.addresses else "racks" if name in self.racks else "nodes"
         rows = map(json.loads, self.try_reeve(kind, "-o", "jsonl", "--connect-timeout=3s").stdout.splitlines())
+        rows = (row for row in rows if kind != "masters" or row["state"] != "lost")
         return next((row for row in rows if row.get("name", row.get("address")) == self.addresses.get(name, name)), {})
 
     def leader(self):
