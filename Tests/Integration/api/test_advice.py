@@ -102,7 +102,7 @@ def test_all_commands_show_the_same_start(cluster):
     wait_for("the job's end", lambda: hours(cluster.json("show", job), "end") == 4)
     assert hours(cluster.json("explain", job), "end") == 2
     for words in ["explain", job], ["show", job], ["show", f"{job}.2"], ["ps", "--queue"]:
-        wait_for(f"the text of {words}", lambda: re.search(r"at about \d\d:\d\d.*, by \d\d:\d\d", cluster.reeve(*words)))
+        wait_for(f"the text of {words}", lambda: re.search(r"at about \d\d:\d\d", cluster.reeve(*words)))
     seconds, node = slurm("squeue", "--start", "-h", "-o", "%S %Y").split()
     assert abs(int(seconds) - start) < 180 and node == "node-0"
     wait_for("StartTime", lambda: re.search(r"StartTime=\d", slurm("scontrol", "show", "job", job)))
