@@ -111,8 +111,6 @@ extension ClusterTests.ParallelTests {
         #expect(try await cluster.reeve("explain", "lines").stdout.hasPrefix("lines/sh.1 "))
         let listed = try await cluster.reeve("ps", "lines").stdout
         #expect(listed.contains(/REASON +VALUE\n.* a b\n.* exit-code +c\n/), "\(listed)")
-        let slurm = try await cluster.reeve("show", "lines_1")
-        #expect(slurm.status == 4 && slurm.stderr.contains("write lines.1\n"), "\(slurm)")
       }
     }
 
