@@ -44,7 +44,7 @@ extension ClusterTests.ParallelTests {
           ]
         )
         #expect(try await cluster.reeve("ps", "--json").fieldNames() == [job])
-        #expect(try await cluster.reeve("show", "mine", "--json").fieldNames() == [job])
+        #expect(try await cluster.reeve("show", "mine", "--json").fieldNames() == [job.union(["failures"])])
 
         let text = try await cluster.reeve("show", "mine/sh", "--json").stdout
         for field in [

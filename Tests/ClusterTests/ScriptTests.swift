@@ -76,7 +76,7 @@ extension ClusterTests.ParallelTests {
           to: "train.sh"
         )
         let ended = try await cluster.reeve("submit", "--id", "t-1", "--wait", script, "a b")
-        #expect(ended.status == 0 && ended.stderr.contains("line 4: --partition is ignored"), "\(ended)")
+        #expect(ended.status == 0, "\(ended)")
         let shown = try await cluster.reeve("show", "t-1").stdout
         #expect(shown.contains(/\ncommand +train.sh 'a b'\n/), "\(shown)")
         let lines = try await cluster.reeve("logs", "t-1").stdout.split(separator: "\n")

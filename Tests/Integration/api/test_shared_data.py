@@ -199,7 +199,7 @@ def test_bad_input_has_a_clear_result():
     assert site.read("a", "file", f"chmod +x {disk}/file").returncode == 0
     script = f"touch -r file time; printf 2 >{disk}/file; touch -r time file"
     assert "changed or removed while the task ran" in site.read("a", "file", script).stderr
-    assert 'known shares: "set"' in site.try_reeve("submit", "--input=sett:file", "--", "true").stderr
+    assert 'shared directories: "set"' in site.try_reeve("submit", "--input=sett:file", "--", "true").stderr
     assert site.read("bare", "file").stdout == "./file:2\n"
 
 
@@ -325,7 +325,7 @@ def test_a_pending_task_waits_for_its_share():
     site = Site(["bare"])
     site.reeve("submit", "--id=early", "--allow-pending", "--input=set:file", "--", "cat", "file")
     wait_for("the search", lambda: "searching for the task's inputs" in site.reeve("explain", "early"))
-    wait_for("the end of an attempt", lambda: 'a node with the share "set"' in site.reeve("explain", "early"))
+    wait_for("the end of an attempt", lambda: 'a node with the shared directory "set"' in site.reeve("explain", "early"))
     (site.disk("bare") / "file").touch()
     site.commands["bare"].append(f"--share=set={site.disk('bare')}")
     site.restart("bare")

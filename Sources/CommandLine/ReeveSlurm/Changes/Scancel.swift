@@ -37,9 +37,10 @@ enum Scancel: SlurmCommand {
     let request = try signalRequest(of: arguments, for: selection.ids)
     let client = try await cluster.client()
     if arguments.has(.me) { selection.users = [client.connection.user] }
-    // Unlike the lists, `scancel` needs the exact name.
+    // Unlike the lists, `scancel` needs the exact name, and a job's only partition.
     let jobs = try await selection.jobs(in: client).filter {
-      selection.names.isEmpty || selection.names == [$0.name]
+      (selection.names.isEmpty || selection.names == [$0.name])
+        && (selection.partitions.isEmpty || selection.partitions == [$0.partitions])
     }
     let isVerbose = arguments.has(.verbose)
     let hasFilter = filters.contains(where: arguments.has)

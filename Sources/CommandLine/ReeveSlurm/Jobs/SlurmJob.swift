@@ -106,7 +106,7 @@ struct SlurmJob: Sendable {
     let other = later.record
     guard state == later.state, isHeld == later.isHeld, task.endMicros == later.task.endMicros,
       task.priority == later.task.priority, record.taskID == other.taskID, record.labels == other.labels,
-      record.beginMicros == other.beginMicros,
+      record.beginMicros == other.beginMicros, record.details == other.details,
       (record.cpus, record.memoryBytes, record.timeLimitMicros) == (
         other.cpus, other.memoryBytes, other.timeLimitMicros
       )
