@@ -51,7 +51,9 @@ extension ClusterState {
         hint: "choose another ID, or \(nextStep(with: number))"
       )
     }
-    guard jobs[number].spec.isSame(as: spec) else { throw .reusedRequestID }
+    guard jobs[number].spec.isSame(as: spec.withUpdates(of: jobs[number].spec)) else {
+      throw .reusedRequestID
+    }
     return true
   }
 
@@ -127,5 +129,30 @@ extension ClusterState {
       }
       return spec.array(ofEntry: entry).map { openJob.hasEntry(calledLikeATaskOf: $0, named: name) } ?? false
     }
+  }
+}
+
+extension JobSpec {
+  /// Takes the settings that the nodes have decided at the first call, or that `scontrol update` may have changed.
+  fileprivate func withUpdates(of stored: JobSpec) -> JobSpec {
+    var spec = self
+    for i in templates.indices where stored.templates.indices.contains(i) {
+      if templates[i][slurm: .partition] != nil {
+        spec.templates[i].constraints = stored.templates[i].constraints
+      }
+      let gpus = stored.templates[i].placement.units[CustomResourceAmount.gpuName]
+      guard templates[i].placement.isExclusive,
+        gpus != templates[i].placement.units[CustomResourceAmount.gpuName]
+      else { continue }
+      var change = ResourceChange()
+      change.gpuMillis = gpus?.millis
+      spec.templates[i] = spec.templates[i].resized(by: change)
+    }
+    guard isForSlurm else { return spec }
+    spec.name = stored.name
+    spec.notes.comment = stored.notes.comment
+    spec.externalDependencies = stored.externalDependencies
+    spec.isSingleton = stored.isSingleton
+    return spec
   }
 }
