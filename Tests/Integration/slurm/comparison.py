@@ -206,7 +206,7 @@ class Comparison:
         if "-S" in call.words:
             # It finds jobs that were never eligible only by their IDs.
             rows = {job: row for job, row in rows.items() if row["State"] in HAS_RUN}
-        # Of two partitions, it records either both or any one.
+        # Slurm records either both of two partitions or any one.
         uncertain = [each.job for each in self.history if f"--partition={TWO_PARTITIONS}" in each.words]
         return {job: row for job, row in rows.items() if job not in uncertain}
 
