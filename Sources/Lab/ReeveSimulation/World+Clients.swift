@@ -144,9 +144,10 @@ extension World {
 }
 
 extension World {
-  /// Whether a client repeats its request until a healthy master leads.
+  /// Whether a client repeats its request until a healthy master leads, and knows its nodes.
   func isOfImpairedLeader(_ refusal: Refusal) -> Bool {
-    options.hasReplicas && refusal.code == .unavailable && ["disk", "archive"].contains(refusal.field)
+    guard refusal.code == .unavailable else { return false }
+    return refusal.field == "exclusive" || options.hasReplicas && ["disk", "archive"].contains(refusal.field)
   }
 
   /// Checks that a repeated call without an ID gets the job that the first one created.

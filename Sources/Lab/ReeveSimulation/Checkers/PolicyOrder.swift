@@ -25,6 +25,7 @@ struct PolicyOrder: Checker {
         ledger.areInterchangeable(ready, $0) && ledger.precedes(ready, $0)
           && (!ledger.ordersUsers || ledger.tasks[ready].user == ledger.tasks[$0].user)
           && !ledger.mayTakeGPURoom($0, keptFrom: ready)
+          && !ledger.haveSeparateLanes(ready, $0)
       }
       guard let overtaker else { continue }
       let sentence =
@@ -37,6 +38,18 @@ struct PolicyOrder: Checker {
 }
 
 extension ReferenceLedger {
+  /// In a queue of all users, a job that refers to values has its own lanes, because its launches can pause.
+  /// If the task of one lane waits for its claimed node, those of another can join a backlog.
+  fileprivate func haveSeparateLanes(_ a: Int, _ b: Int) -> Bool {
+    guard !ordersUsers, tasks[a].part != tasks[b].part else { return false }
+    return [a, b].contains { index in
+      guard let spec = parts[tasks[index].part]?.spec else { return false }
+      return (0..<spec.entryCount).contains { entry in
+        spec.arguments[entry].contains { $0.hasSuffix(".\(References.key)}") }
+      }
+    }
+  }
+
   /// A user who runs less than one such task may take the room of idle GPUs, which busier users must leave.
   fileprivate func mayTakeGPURoom(_ index: Int, keptFrom passed: Int) -> Bool {
     let gpu = CustomResourceAmount.gpuName

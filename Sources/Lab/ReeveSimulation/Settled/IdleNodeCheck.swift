@@ -17,7 +17,14 @@ struct IdleNodeCheck: Sendable {
     var startCount: Int
   }
 
-  private var fits: [IdleFit: (since: Instant, explainedAt: Instant)] = [:]
+  private struct Wait: Sendable {
+    var since: Instant
+    var explainedAt: Instant
+    /// The last time at which a reservation or a limit forbade the start. A delay can only begin afterwards.
+    var forbiddenAt: Instant
+  }
+
+  private var fits: [IdleFit: Wait] = [:]
 
   mutating func inspect(
     _ cluster: SettledCluster,
@@ -43,9 +50,10 @@ struct IdleNodeCheck: Sendable {
         node: node.number,
         startCount: shape.isGang ? free.reduce(0) { $0 + $1.startCount } : node.startCount
       )
-      let (since, explainedAt) = earlierFits[fit] ?? (cluster.now, cluster.now)
-      fits[fit] = (since, explainedAt)
-      guard since < cluster.now, let explanation = explain(task) else { continue }
+      let wait =
+        earlierFits[fit] ?? Wait(since: cluster.now, explainedAt: cluster.now, forbiddenAt: cluster.now)
+      fits[fit] = wait
+      guard wait.since < cluster.now, let explanation = explain(task) else { continue }
       let isAwaited =
         node.isClosed
         && (cluster.frameworkShapes + shapes).contains {
@@ -66,13 +74,15 @@ struct IdleNodeCheck: Sendable {
         reason,
         for: subject,
         isAwaited: isAwaited,
-        since: since,
+        since: wait.forbiddenAt,
         in: cluster
       ) {
         tally[mark] += 1
         fits[fit]?.explainedAt = cluster.now
-      } else if explainedAt + Self.unexplainedMax <= cluster.now {
-        return "task \(task + 1) has fitted on \(node.name) since \(since.seconds) s: \(explanation.sentence)"
+        if mark != .idleForDelay { fits[fit]?.forbiddenAt = cluster.now }
+      } else if wait.explainedAt + Self.unexplainedMax <= cluster.now {
+        return "task \(task + 1) has fitted on \(node.name) since \(wait.since.seconds) s: "
+          + explanation.sentence
       }
     }
     return nil

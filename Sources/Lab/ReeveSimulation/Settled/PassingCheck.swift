@@ -7,7 +7,7 @@ import ReeveModel
 /// claimed node is free after one turnover. Only the first task is watched.
 struct PassingCheck: Sendable {
   static let invariant = "with backfilling, no task is passed for ever"
-  /// Backlogs have to empty first, and a reservation may move several times.
+  /// A reservation may move several times.
   private static let turnoversMax = 6
   /// The age up to which the master may wait for an endless process. It is twice the longest other run time.
   private static let waitLimit = TimeSpan.seconds(82)
@@ -15,6 +15,8 @@ struct PassingCheck: Sendable {
   private struct PassedTask: Sendable {
     let index: Int
     let since: Instant
+    /// The attempts that waited in backlogs at that time. They have their place already, and are finitely many.
+    let backlog: Set<AttemptID>
     var turnovers = 0
     /// The processes that have to end in this turnover.
     var remaining: Set<AttemptID> = []
@@ -40,7 +42,8 @@ struct PassingCheck: Sendable {
     {
       return watched = nil
     }
-    if ledger.isAhead(task.index, of: index) { watched?.wasPassed = true } else { watched = nil }
+    guard ledger.isAhead(task.index, of: index) else { return watched = nil }
+    if !task.backlog.contains(ledger.tasks[index].attempt) { watched?.wasPassed = true }
   }
 
   mutating func inspect(_ cluster: SettledCluster) -> String? {
@@ -50,13 +53,14 @@ struct PassingCheck: Sendable {
     }
     if let task = watched, !canStartInTheEnd(task.index, in: cluster) { watched = nil }
     let waiting = cluster.waitingTasks
+    lazy var backlog = Set(waiting.map { cluster.ledger.tasks[$0].attempt })
     for index in waiting
     where !cluster.ledger.tasks[index].mayWait
       && watched.map({
         cluster.ledger.isAhead(index, of: $0.index) && !cluster.ledger.isAhead($0.index, of: index)
       }) ?? true && canStartInTheEnd(index, in: cluster)
     {
-      watched = PassedTask(index: index, since: cluster.now)
+      watched = PassedTask(index: index, since: cluster.now, backlog: backlog)
     }
     guard var task = watched, task.remaining.isDisjoint(with: cluster.running), !cluster.awaitsInputs else {
       return nil
