@@ -64,6 +64,14 @@ import Testing
     #expect(next(&master) == [])
   }
 
+  @Test mutating func `a rack expects a new node, so that it reports one that never connects`() {
+    let node = master.place("new")
+    let arrivals = master.commands.flatMap { effect -> [RegisteredNode] in
+      if case .order(_, let commands) = effect { commands.arrivals } else { [] }
+    }
+    #expect(arrivals == [RegisteredNode(number: node, name: "new")])
+  }
+
   enum Doubt: CaseIterable { case none, lostNode, powerCut, newDisk, removedNode }
 
   @Test(arguments: Doubt.allCases)

@@ -69,10 +69,10 @@ extension MasterCore {
     } else if registeredNode.map({ cluster.state.registry[$0].isLostForGood }) ?? true {
       // From now on the lost node is expected again. Its rack can start tasks there before the master hears
       // that it is up.
-      commit(
-        .nodePlaced(RegisteredNode(number: node, name: name, isVirtual: isVirtual), rack),
-        into: &effects
-      )
+      let placed = RegisteredNode(number: node, name: name, isVirtual: isVirtual)
+      commit(.nodePlaced(placed, rack), into: &effects)
+      // The rack then reports the node as lost if its agent dies before it connects.
+      cluster.racks.announceArrival(of: placed, on: rack)
       if !cluster.state.service(of: node).isUnrestricted { sendService(of: node) }
     }
     membership.noteLocated(node, isPinned: label != nil || keepsRack)
