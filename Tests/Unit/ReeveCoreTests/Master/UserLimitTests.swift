@@ -116,7 +116,8 @@ import Testing
   }
 
   @Test mutating func `an exclusive node counts as usage`() {
-    _ = master.place("n1")
+    let node = master.place("n1")
+    master.report { $0.nodes = [NodeStatus(number: node, name: "n1", state: .up, total: .cores(8))] }
     master.offer(.cores(8))
     submit(1, of: "eve", isExclusive: true)
     var end = master.end(1)

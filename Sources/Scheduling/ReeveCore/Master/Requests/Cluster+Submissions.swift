@@ -19,8 +19,9 @@ extension Cluster {
         }
       }
       guard spec.templates[i].placement.isExclusive else { continue }
-      let shape = spec.templates[i].shape
-      let counts = gpus[shape] ?? gpuCounts(ofNodesFor: shape)
+      var shape = spec.templates[i].shape
+      shape.resources.memory = spec.templates[i].memoryMax ?? shape.resources.memory
+      let counts = if let known = gpus[shape] { known } else { try gpuCounts(ofNodesFor: shape) }
       gpus[shape] = counts
       guard counts.lowerBound > 0 else { continue }
       var change = ResourceChange()
@@ -37,11 +38,15 @@ extension Cluster {
   }
 
   /// The fewest and the most GPUs among the nodes and pools that suit a shape. A task can rely only on the fewest.
-  private func gpuCounts(ofNodesFor shape: Shape) -> ClosedRange<Int64> {
+  private func gpuCounts(ofNodesFor shape: Shape) throws(Refusal) -> ClosedRange<Int64> {
+    try checkNodesAreKnown(field: "exclusive")
     let nodes = NodeFeasibility(of: self).nodes(meeting: shape.constraints).filter {
       $0.isLargeEnough(for: shape)
     }
-    let units = nodes.map(\.units) + state.pools.table.pools(thatCanRun: shape).map(\.units)
+    let pools = state.pools.table.pools(thatCanRun: shape)
+    // The missing nodes may have no GPUs.
+    guard nodes.count >= shape.nodes || !pools.isEmpty else { return 0...0 }
+    let units = nodes.map(\.units) + pools.map(\.units)
     let counts = units.map { $0[CustomResourceAmount.gpuName]?.count ?? 0 }
     return (counts.min() ?? 0)...(counts.max() ?? 0)
   }
@@ -57,14 +62,7 @@ extension Cluster {
     guard let first = unknown.first(where: { $0 != SlurmVariable.defaultPartition }) else {
       return AttributeConstraint(Self.partitionAttribute, in: unknown.isEmpty ? names : [])
     }
-    if state.registry.populations.contains(where: { $0 > 0 }), racks.rows.allSatisfy(\.nodes.isEmpty) {
-      throw Refusal(
-        .unavailable,
-        field: "partition",
-        "the master doesn't know its nodes yet",
-        hint: "try again"
-      )
-    }
+    try checkNodesAreKnown(field: "partition")
     guard !known.isEmpty else { return AttributeConstraint(Self.partitionAttribute, in: []) }
     var nodes = NodeFeasibility(of: self)
     guard nodes.haveAllReported || state.registry.nodes.isEmpty else {
@@ -77,6 +75,15 @@ extension Cluster {
       "invalid partition specified: \(first)",
       hint: "use one of: \(choices)"
     )
+  }
+
+  /// Lets the client repeat its call if no rack has reported to a new leader yet.
+  private func checkNodesAreKnown(field: String) throws(Refusal) {
+    guard state.registry.populations.contains(where: { $0 > 0 }), racks.rows.allSatisfy(\.nodes.isEmpty)
+    else {
+      return
+    }
+    throw Refusal(.unavailable, field: field, "the master doesn't know its nodes yet", hint: "try again")
   }
 
   private var partitionNames: Set<String> {

@@ -51,9 +51,7 @@ extension ClusterState {
         hint: "choose another ID, or \(nextStep(with: number))"
       )
     }
-    guard jobs[number].spec.isSame(as: spec.withUpdates(of: jobs[number].spec)) else {
-      throw .reusedRequestID
-    }
+    guard spec.repeats(jobs[number].spec) else { throw .reusedRequestID }
     return true
   }
 
@@ -61,6 +59,12 @@ extension ClusterState {
   func isRepeatedCall(_ spec: JobSpec) -> Bool {
     guard !spec.key.isEmpty, let head = jobs[spec.id, of: spec.user] else { return false }
     return jobs[head].spec.key == spec.key
+  }
+
+  /// Whether an open job already has an addition with this name.
+  func isRepeatedAddition(_ spec: JobSpec) -> Bool {
+    guard !spec.addition.isEmpty, let head = jobs[spec.id, of: spec.user] else { return false }
+    return jobs.open(head)?.part(named: spec.addition) != nil
   }
 
   /// The advice for a user who has submitted a job with the ID of this one.
@@ -88,7 +92,7 @@ extension ClusterState {
       )
     }
     if let part = openJob.part(named: spec.addition) {
-      if jobs[part].spec.isSame(as: spec) { return true }
+      if spec.repeats(jobs[part].spec) { return true }
       throw Refusal(
         .conflict,
         field: "addition",
@@ -133,8 +137,10 @@ extension ClusterState {
 }
 
 extension JobSpec {
+  fileprivate func repeats(_ stored: JobSpec) -> Bool { stored.isSame(as: withUpdates(of: stored)) }
+
   /// Takes the settings that the nodes have decided at the first call, or that `scontrol update` may have changed.
-  fileprivate func withUpdates(of stored: JobSpec) -> JobSpec {
+  private func withUpdates(of stored: JobSpec) -> JobSpec {
     var spec = self
     for i in templates.indices where stored.templates.indices.contains(i) {
       if templates[i][slurm: .partition] != nil {

@@ -26,7 +26,8 @@ extension MasterCore {
     var spec = try cluster.state.withID(spec)
     var warnings = spec.optionWarnings(in: optionContext(of: spec.user, at: now)) + spec.valueWarnings
     applyDefaults(to: &spec)
-    if !spec.addition.isEmpty || !state.isRepeatedCall(spec) { warnings += try cluster.complete(&spec) }
+    let isRepeated = spec.addition.isEmpty ? state.isRepeatedCall(spec) : state.isRepeatedAddition(spec)
+    if !isRepeated { warnings += try cluster.complete(&spec) }
     try resolveInputSets(of: &spec)
     try state.checkOwner(of: spec)
     if let head = cluster.state.jobs[spec.id, of: spec.user], cluster.state.jobs[head].framework != .batch {
