@@ -67,7 +67,7 @@ def test_shares_list_waiting_users_and_no_unused_features(browser):
 def test_the_queue_has_a_start_and_a_reason_for_each_job(browser):
     browser.open("/queue")
     browser.see("gang cy at about", ".queue tr")
-    browser.see("later dana unknown waiting isn't enough The task is held", ".queue tr")
+    browser.see("later dana – The task is held", ".queue tr")
     browser.check("busy-queue")
 
 
