@@ -6,7 +6,7 @@ package struct OverviewSheet: Sendable {
   private let overview: Reeve_Api_V1_Overview
   private let usages: [Reeve_Api_V1_NodeUsage]
 
-  package init(_ overview: Reeve_Api_V1_Overview, nodes: [Reeve_Api_V1_Node] = []) {
+  package init(_ overview: Reeve_Api_V1_Overview, nodes: [Reeve_Api_V1_Node]) {
     self.overview = overview
     usages = nodes.filter { $0.state == .up && $0.hasUsage }.map(\.usage)
   }

@@ -1021,7 +1021,7 @@ package nonisolated struct Reeve_V1_ReadDataRequest: Sendable {
   /// bytes that the reader has already
   package var offset: UInt64 = 0
 
-  /// of the task that needs the file; empty: the node itself
+  /// the owner of the task that needs the file; empty: the node itself
   package var user: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()

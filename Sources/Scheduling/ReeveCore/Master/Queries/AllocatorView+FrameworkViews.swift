@@ -40,11 +40,6 @@ extension AllocatorView {
     }
   }
 
-  /// The dominant share of a framework's use and offers.
-  func share(of number: FrameworkNumber, in total: ResourceSet) -> Double {
-    (cluster.state.frameworks[number].used + frameworks[number].offered).dominantShare(of: total)
-  }
-
   func explainNoOffer(
     _ number: FrameworkNumber,
     has share: Double,
