@@ -355,7 +355,7 @@ let package = Package(
       name: "ReeveLab",
       dependencies: [
         "ReeveModel", "ReeveJobFile", "ReeveRuntime", "ReeveOutput", "ReeveSimulation", "ReeveBench",
-        "ReeveCLI", "CStartup", arguments,
+        "ReeveCLI", "ReeveClient", "ReeveCommandClient", "CStartup", arguments,
       ],
       swiftSettings: strict,
       linkerSettings: selfContained

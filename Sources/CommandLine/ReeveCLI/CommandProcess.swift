@@ -29,8 +29,6 @@ package enum CommandProcess {
   }
 
   private static func prepare(_ words: inout [String]) throws {
-    // Workflow tasks skip the parser, because each of them is a process of this program.
-    if let status = SyntheticTask.perform(words) { exit(status) }
     try LabProgram.start(for: words)
     words = CommandAliases.expanded(words)
     if let command = words.first, roleCommands.contains(command) { setProcessName("reeve-\(command)") }

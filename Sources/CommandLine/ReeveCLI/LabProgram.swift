@@ -2,11 +2,11 @@ import ReeveRuntime
 import Glibc
 import ReeveModel
 
-/// The program `reeve-lab`, which runs the commands `bench` and `simulate`.
+/// The program `reeve-lab`, which runs the commands `bench`, `simulate` and `workflow`.
 ///
 /// This program is separate because few users need it, and building it takes a minute.
 enum LabProgram {
-  private static let commandNames: Set = ["bench", "simulate"]
+  private static let commandNames: Set = ["bench", "simulate", "workflow"]
 
   /// Replaces this process by `reeve-lab` if the words are one of its commands, or ask for help with one.
   ///

@@ -54,8 +54,7 @@ package struct Reeve: ParsableCommand {
         name: "Tools",
         subcommands: [
           InsideTask.self, Completions.self, Schema.self, SlurmTools.self, DriverTools.self,
-          WorkflowCommand.self, Bench.self,
-          Simulate.self, PrintVersion.self, WriteManPages.self,
+          Bench.self, Simulate.self, PrintVersion.self, WriteManPages.self,
         ]
       ),
     ]

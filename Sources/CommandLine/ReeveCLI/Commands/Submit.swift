@@ -352,7 +352,7 @@ struct SubmitOptions: ParsableArguments {
 }
 
 /// The bytes of a file, or of standard input for `-`.
-func readFile(_ path: String) throws -> [UInt8] {
+package func readFile(_ path: String) throws -> [UInt8] {
   let file = path == "-" ? fdopen(STDIN_FILENO, "r") : fopen(path, "re")
   guard let file else {
     throw UsageError.unreadable(path.quoted)

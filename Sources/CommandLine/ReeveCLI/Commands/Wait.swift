@@ -1,9 +1,9 @@
 import ArgumentParser
 import Glibc
 import ReeveAPI
-import ReeveClient
+package import ReeveClient
 import ReeveCommandClient
-import ReeveModel
+package import ReeveModel
 import ReeveOutput
 
 struct Wait: Command {
@@ -51,19 +51,21 @@ struct Wait: Command {
 }
 
 /// Waits for jobs and shows their progress.
-struct JobWait: Sendable {
+package struct JobWait: Sendable {
   var jobs: [JobID]
   var quiet: Bool
   var timeout: Duration?
   var onEnd: @Sendable ([Reeve_Api_V1_Job]) -> Void = { _ in }
 
-  init(jobs: [JobID], quiet: Bool) {
+  package init(jobs: [JobID], quiet: Bool) {
     self.jobs = jobs
     self.quiet = quiet
   }
 
   /// - Returns: the exit status.
-  @concurrent func perform(_ client: ClusterClient, after updates: JobUpdates? = nil) async throws -> Int32 {
+  @concurrent package func perform(_ client: ClusterClient, after updates: JobUpdates? = nil) async throws
+    -> Int32
+  {
     let names = jobs.map(\.text).joined(separator: " ")
     let continues = jobs.count == 1 ? "the job continues" : "the jobs continue"
     Interruption.explain(

@@ -1,10 +1,10 @@
 import ArgumentParser
-import ReeveClient
+package import ReeveClient
 import ReeveCommandClient
 import ReeveModel
 
 /// Options for the connection to the cluster.
-struct ConnectionOptions: ParsableArguments {
+package struct ConnectionOptions: ParsableArguments, Sendable {
   @Option(
     name: .customLong("cluster"),
     help: ArgumentHelp("Use this cluster from `reeve clusters` [env: REEVE_CLUSTER]", valueName: "name"),
@@ -15,6 +15,8 @@ struct ConnectionOptions: ParsableArguments {
   // A nested `ConnectTimeoutOption` would make every command start slower.
   @Option(help: ConnectTimeoutOption.help, transform: ConnectTimeoutOption.parse)
   var connectTimeout: TimeSpan?
+
+  package init() {}
 
   /// The outage policy for calls that are answered at once.
   var outagePolicy: OutagePolicy { get throws { try ConnectTimeoutOption.policy(connectTimeout) } }
@@ -43,7 +45,9 @@ struct ConnectionOptions: ParsableArguments {
   }
 
   /// Runs `body` with a client, and closes its connection afterwards.
-  @concurrent func with<R: Sendable>(_ body: @Sendable (ClusterClient) async throws -> R) async throws -> R {
+  @concurrent package func with<R: Sendable>(_ body: @Sendable (ClusterClient) async throws -> R) async throws
+    -> R
+  {
     guard let earlyConnection = await EarlyConnection.takeClient() else {
       return try await ClusterClient.with(try await cluster(), outagePolicy: try outagePolicy, body: body)
     }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Glibc
+import ReeveCLI
 import ReeveOutput
 
 /// Simulates a task of a workflow: uses CPU time, reads files and writes others.

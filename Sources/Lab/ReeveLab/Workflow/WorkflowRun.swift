@@ -1,4 +1,5 @@
 import ArgumentParser
+import ReeveCLI
 import ReeveClient
 import ReeveCommandClient
 import ReeveJobFile
