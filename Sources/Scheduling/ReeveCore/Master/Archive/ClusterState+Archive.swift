@@ -87,7 +87,6 @@ extension ClusterState {
 
   /// Removes whole jobs, and additions of other jobs.
   mutating func remove(_ leaving: [JobNumber]) {
-    for job in leaving { limits.bars.prologHolds[job] = nil }
     let parts = Set(leaving.flatMap { jobs.parts(of: $0) })
     let tasks = jobs.tasks(of: leaving)
     let heads = leaving.filter { !jobs[$0].isAddition }

@@ -54,7 +54,7 @@ extension ClusterState {
 
   /// The unfinished jobs that are held because of their prolog.
   package var jobsHeldForProlog: [JobID] {
-    limits.bars.prologHolds.keys.sorted().filter { !jobs.isOver($0) }.map { jobs[$0].spec.qualifiedID }
+    limits.bars.prologHolds.keys.sorted().map { jobs[$0].spec.qualifiedID }
   }
 
   func owner(of part: JobNumber) -> String { jobs[jobs[part].head].spec.user }

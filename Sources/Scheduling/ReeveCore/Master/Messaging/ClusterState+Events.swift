@@ -20,6 +20,7 @@ extension ClusterState {
     let head = jobs[part].head
     guard jobs.isOver(head) else { return }
     jobs[head].attemptAfterEnd = firstFreeAttempt
+    limits.bars.prologHolds[head] = nil
     // A framework decides the result of its job.
     let mayHaveFailed = jobs.counts(of: head)[.failed] > 0 || jobs[head].framework != .batch
     guard !jobs[head].spec.notes.notify.isEmpty || mayHaveFailed && !messages.subscribers(of: .failed).isEmpty
