@@ -3,6 +3,7 @@
 import json
 
 import pytest
+from reflected import Client
 
 pytestmark = pytest.mark.api
 UP_OPTIONS = ["--nodes", "2", "--cpus", "2"]
@@ -97,6 +98,29 @@ def test_commands_take_the_names_that_slurm_prints(api_cluster, submit):
     assert blocked(api_cluster, submit("-J later", "true", f"--after={job}_1")) == [1]
     assert api_cluster.json("explain", f"{job}_1")["code"] == "held"
     api_cluster.reeve("cancel", job)
+
+
+def test_an_ordinary_user_can_change_a_task_by_the_name_that_slurm_prints(api_cluster):
+    user = Client().login("first.last_name", "USER")
+    job = user.CreateJob(spec={"hold": True, "tasks": [{"task_id": "t", "command": ["true"], "array": {"count": 4}}]})["job_id"]
+    assert user.CancelTasks(selectors=[{"job_id": f"{job}_3"}])["changed_count"] == 1
+    api_cluster.reeve("cancel", job)
+
+
+def test_the_indices_of_slurm_are_positions_in_a_workflow(api_cluster, submit):
+    file = api_cluster.directory / "steps.json"
+    tasks = [{"id": "first", "command": ["true"]}, {"id": "bad", "command": ["false"]}, {"id": "all", "array": "0-1", "command": ["true"]}]
+    file.write_text(json.dumps({"tasks": tasks}))
+    job = api_cluster.reeve("submit", "-q", "--hold", "-f", file).strip()
+    after_first = submit(f"-d afterok:{job}_0")
+    after_bad = submit(f"-d afterok:{job}_1")
+    api_cluster.reeve("release", f"{job}_[1-3]")
+    assert api_cluster.try_reeve("wait", after_bad).returncode != 0
+    assert api_cluster.json("show", after_bad)["reason"] == "dependency-failed"
+    assert blocked(api_cluster, after_first) == [1]
+    names = [api_cluster.json("explain", name)["task"] for name in [f"{job}_0", f"{job}_2", f"{job}.0"]]
+    assert names == [f"{job}/first", f"{job}/all.0", f"{job}/all.0"]
+    api_cluster.reeve("cancel", job, after_first)
 
 
 def test_a_job_with_two_names_is_awaited_once(api_cluster, submit):

@@ -38,6 +38,8 @@ package struct TaskSelector: Hashable, Sendable {
   package struct Indexed: Hashable, Sendable {
     package var name: String
     package var ranges: [ClosedRange<UInt32>]
+    /// Whether it was written as `12_3`. In a job with several entries, these indices are positions of tasks.
+    package var followsSlurm = false
 
     package init(name: String, ranges: [ClosedRange<UInt32>]) {
       self.name = name
@@ -47,15 +49,21 @@ package struct TaskSelector: Hashable, Sendable {
 
   /// Parses `tile.17`, `tile.1-100` or `tile.1,5-7`, and Slurm's `12_3` or `12_[1,5-7%2]`. `nil`: no indices.
   package static func indexed(_ text: String) -> Indexed? {
-    if let dot = text.lastIndex(of: "."), dot != text.startIndex {
-      return indexed(text[..<dot], text[dot...].dropFirst())
+    // The name of an owner can contain both separators.
+    let plain = text.lastIndex(of: "@").map { text[$0...].dropFirst() } ?? text[...]
+    if let dot = plain.lastIndex(of: "."), dot != plain.startIndex {
+      return indexed(text[..<dot], plain[dot...].dropFirst())
     }
-    guard let separator = text.firstIndex(of: "_"), JobID(String(text[..<separator])).isNumber else {
+    guard let separator = plain.firstIndex(of: "_"), JobID(String(plain[..<separator])).isNumber else {
       return nil
     }
-    let indices = text[separator...].dropFirst()
-    guard indices.first == "[", indices.last == "]" else { return indexed(text[..<separator], indices) }
-    return indexed(text[..<separator], indices.dropFirst().dropLast().prefix { $0 != "%" })
+    var indices = plain[separator...].dropFirst()
+    if indices.first == "[", indices.last == "]" {
+      indices = indices.dropFirst().dropLast().prefix { $0 != "%" }
+    }
+    var result = indexed(text[..<separator], indices)
+    result?.followsSlurm = true
+    return result
   }
 
   private static func indexed(_ name: Substring, _ indices: Substring) -> Indexed? {

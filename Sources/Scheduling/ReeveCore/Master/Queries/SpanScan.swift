@@ -257,7 +257,8 @@ extension TaskSpan.Entry {
 }
 
 extension Job {
-  fileprivate var hasSeveralEntries: Bool { isOfOpenJob || spec.entryCount != 1 }
+  /// Slurm's commands show such a job as an array, with the positions of its tasks as indices.
+  var hasSeveralEntries: Bool { isOfOpenJob || spec.entryCount != 1 }
 
   /// The first tasks of a range that differ only in their indices and results.
   fileprivate func equalTasks(in indices: Range<Int>) -> Range<Int> {

@@ -172,14 +172,10 @@ struct TargetFinder {
       return (jobs[part].head, jobs[part].name(at: taskIndex))
     }
     if external.task.isEmpty, let indexed = TaskSelector.indexed(id.text),
-      let head = jobs[JobID(indexed.name), of: spec.user]
+      let head = jobs[JobID(indexed.name), of: spec.user],
+      let name = try name(of: indexed, in: head, external)
     {
-      let part = try arrayPart(of: head, external)
-      let name = jobs[part].spec.taskNames[jobs[part].layout.arrays[0].entry]
-      let ranges = indexed.ranges.map {
-        $0.count == 1 ? "\($0.lowerBound)" : "\($0.lowerBound)-\($0.upperBound)"
-      }
-      return (head, "\(name).\(ranges.joined(separator: ","))")
+      return (head, name)
     }
     throw Refusal(
       .unknownDependency,
@@ -188,6 +184,33 @@ struct TargetFinder {
       hint: jobs[id].map { "for the job of another user, write \(jobs[$0].spec.qualifiedID)" }
         ?? jobs.arrayHint(for: id.text) ?? "submit that job first, or list all jobs with `reeve ps --all`"
     )
+  }
+
+  /// The name of the task that `12.3` or `12_3` means. `nil`: the job has no single task at these positions.
+  private mutating func name(
+    of indexed: TaskSelector.Indexed,
+    in head: JobNumber,
+    _ external: ExternalDependency
+  )
+    throws(Refusal) -> String?
+  {
+    guard indexed.ranges.count == 1, let range = indexed.ranges.first, range.count == 1 else { return nil }
+    guard indexed.followsSlurm || external.kind.followsSlurm, jobs[head].hasSeveralEntries else {
+      let part = try arrayPart(of: head, external)
+      return "\(jobs[part].spec.taskNames[jobs[part].layout.arrays[0].entry]).\(range.lowerBound)"
+    }
+    try chargeSearch(of: head, external)
+    return jobs.tasks(at: [range], in: head).first.map { jobs[$0.job].name(at: $0.taskIndices[0].lowerBound) }
+  }
+
+  private mutating func chargeSearch(of head: JobNumber, _ external: ExternalDependency) throws(Refusal) {
+    guard names.budget.spend(items: jobs.parts(of: head).count) else {
+      throw Refusal(
+        tooMany: "dependencies",
+        field: "tasks[\(external.entry)].after",
+        hint: "name each array as JOB/ARRAY"
+      )
+    }
   }
 
   private mutating func onlyArray(of head: JobNumber, _ external: ExternalDependency) throws(Refusal)
@@ -202,13 +225,7 @@ struct TargetFinder {
   private mutating func arrayPart(of head: JobNumber, _ external: ExternalDependency) throws(Refusal)
     -> JobNumber
   {
-    guard names.budget.spend(items: jobs.parts(of: head).count) else {
-      throw Refusal(
-        tooMany: "dependencies",
-        field: "tasks[\(external.entry)].after",
-        hint: "name each array as JOB/ARRAY"
-      )
-    }
+    try chargeSearch(of: head, external)
     let arrays = jobs.arrays(of: head)
     if arrays.count == 1 { return arrays[0].part }
     let id = jobs[head].spec.id

@@ -135,7 +135,14 @@ extension ClusterState {
       let head = jobs[JobID(indexed.name)]
     {
       names.budget.spend(items: jobs.parts(of: head).count)
-      return [try taskIndices(indexed.ranges, ofOnlyArrayIn: head)]
+      guard indexed.followsSlurm, jobs[head].hasSeveralEntries else {
+        return [try taskIndices(indexed.ranges, ofOnlyArrayIn: head)]
+      }
+      guard names.budget.spend(steps: jobs.parts(of: head).count * indexed.ranges.count) else {
+        throw Refusal(tooMany: "indices", field: "job", hint: "name fewer at once")
+      }
+      let tasks = jobs.tasks(at: indexed.ranges, in: head)
+      if !tasks.isEmpty { return tasks.map { ($0.job, Self.merged($0.taskIndices)) } }
     }
     if selector.task == nil, let (part, taskIndex) = jobs.task(numbered: JobID(selector.job)) {
       return [(part, [taskIndex..<taskIndex + 1])]

@@ -86,6 +86,19 @@ extension JobTable {
     return (part, Int(serial - self[part].serial - 1))
   }
 
+  /// The tasks of a job at some positions, by part. Archived additions are left out.
+  func tasks(at positions: [ClosedRange<UInt32>], in head: JobNumber) -> [(
+    job: JobNumber, taskIndices: [Range<Int>]
+  )] {
+    parts(of: head).compactMap { part in
+      let start = self[part].position
+      let taskIndices = positions.map { range in
+        (Int(range.lowerBound) - start..<Int(range.upperBound) + 1 - start).clamped(to: 0..<self[part].count)
+      }.filter { !$0.isEmpty }
+      return taskIndices.isEmpty ? nil : (part, taskIndices)
+    }
+  }
+
   /// The only part that can have a serial. Serials ascend with the parts, so they need no index.
   private func part(reaching id: JobID) -> (JobNumber, serial: UInt64)? {
     guard let serial = id.plain.serial else { return nil }
