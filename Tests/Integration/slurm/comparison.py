@@ -194,6 +194,9 @@ class Comparison:
         if call.kind == "account":
             expected = self.accounted_rows(call, expected)
             found = self.accounted_rows(call, found)
+        if call.kind == "query":
+            expected = self.certain_rows(call, expected)
+            found = self.certain_rows(call, found)
         if expected.keys() != found.keys():
             self.report(call, f"selection by {call.topic or 'default'}", sorted(expected), sorted(found))
         for name in fields[1:]:
@@ -207,8 +210,17 @@ class Comparison:
             # It finds jobs that were never eligible only by their IDs.
             rows = {job: row for job, row in rows.items() if row["State"] in HAS_RUN}
         # Slurm records either both of two partitions or any one.
-        uncertain = [each.job for each in self.history if f"--partition={TWO_PARTITIONS}" in each.words]
-        return {job: row for job, row in rows.items() if job not in uncertain}
+        return {job: row for job, row in rows.items() if job not in self.jobs_with_two_partitions()}
+
+    def certain_rows(self, call, rows):
+        """Of two partitions, Slurm keeps for a cancelled job the one that its scheduler happened to try last."""
+        if "-p" not in call.words and "%P" not in call.words[3]:
+            return rows
+        uncertain = self.jobs_with_two_partitions()
+        return {job: row for job, row in rows.items() if row["%T"] != "CANCELLED" or job.partition("_")[0] not in uncertain}
+
+    def jobs_with_two_partitions(self):
+        return [each.job for each in self.history if f"--partition={TWO_PARTITIONS}" in each.words]
 
     def elements_on_slurm(self, found):
         return spell_out(found[0].format(**self.slurm.numbers))

@@ -36,7 +36,7 @@ enum Scancel: SlurmCommand {
     var selection = try selection(of: arguments)
     let request = try signalRequest(of: arguments, for: selection.ids)
     let client = try await cluster.client()
-    if arguments.has(.me) { selection.users = [client.connection.user] }
+    if arguments.has(.me) { try selection.limit(toCaller: client.connection.user) }
     // Unlike the lists, `scancel` needs the exact name, and a job's only partition.
     let jobs = try await selection.jobs(in: client).filter {
       (selection.names.isEmpty || selection.names == [$0.name])

@@ -46,6 +46,18 @@ struct SlurmSelection: Sendable {
     since = Int64(time(nil) - Self.endedAgeMax)
   }
 
+  /// Applies `--me`.
+  mutating func limit(toCaller caller: String) throws {
+    guard userNames.allSatisfy({ $0 == caller }) else {
+      throw SlurmError("--me contradicts the user \(users.joined(separator: ",")); use only one of them")
+    }
+    users = [caller]
+  }
+
+  private var userNames: [String] {
+    users.map { uid_t($0).flatMap(getpwuid).map { String(cString: $0.pointee.pw_name) } ?? $0 }
+  }
+
   /// The lines by job and index. An unknown ID has none.
   func jobs(in client: ClusterClient) async throws -> [SlurmJob] {
     guard !needsReservation else { return [] }
@@ -53,6 +65,10 @@ struct SlurmSelection: Sendable {
     var selection = self
     selection.nodes = nodes.flatMap { [$0] + allNodes.named($0).map(\.name) }
     var jobs = try await selection.jobsAfterOwnStart(in: client)
+    // Ended jobs can name a node that was removed since.
+    if jobs.isEmpty, let name = nodes.first(where: { allNodes.named($0).isEmpty }) {
+      throw SlurmError("Invalid node name \(name)")
+    }
     if needsHosts {
       let hosts = Dictionary(allNodes.map { ($0.name, $0.host) }) { $1 }
       for i in jobs.indices { jobs[i].hosts = hosts }
@@ -119,9 +135,7 @@ struct SlurmSelection: Sendable {
       let ranges = ids.flatMap { $0.indices ?? [] }.map { "\($0.lowerBound)-\($0.upperBound)" }
       return ids.contains { $0.indices == nil } ? "\(number)" : "\(number).\(ranges.joined(separator: ","))"
     }
-    request.users = users.map {
-      uid_t($0).flatMap(getpwuid).map { String(cString: $0.pointee.pw_name) } ?? $0
-    }
+    request.users = userNames
     request.names = names
     request.includeDetails = needsDetails
     if includesEnded { request.since.seconds = since }

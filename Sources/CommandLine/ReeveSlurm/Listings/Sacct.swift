@@ -81,9 +81,9 @@ enum Sacct: SlurmCommand {
     }
     // With `now`, a job must be listed even if the master's clock is ahead.
     if let end = arguments[.end], end.lowercased() != "now" { selection.until = try seconds(at: end) }
-    guard selection.since <= selection.until ?? .max else {
+    guard selection.since <= selection.until ?? Int64(time(nil) + 1) else {
       throw SlurmError(
-        "Start time (\(arguments[.start] ?? "today")) requested is after end time (\(arguments[.end] ?? ""))"
+        "Start time (\(arguments[.start] ?? "today")) requested is after end time (\(arguments[.end] ?? "now"))"
       )
     }
     return selection

@@ -38,7 +38,7 @@ enum Squeue: SlurmCommand {
     // Here the user asks for the forecast itself.
     if arguments.has(.start) { selection.forecastWait = ClusterClient.fullWait }
     let client = try await cluster.client()
-    if arguments.has(.me) { selection.users = [client.connection.user] }
+    if arguments.has(.me) { try selection.limit(toCaller: client.connection.user) }
     while true {
       var style = try SlurmStyle(.squeue)
       style.keepsUnits = arguments.has(.noConvert)

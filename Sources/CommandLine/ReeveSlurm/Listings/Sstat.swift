@@ -72,7 +72,9 @@ enum Sstat: SlurmCommand {
     let jobs = try await SlurmSelection(ids: ids).jobs(in: client)
     if !arguments.has(.noHeader) { table.writeHeader() }
     for id in ids {
-      let running = jobs.filter { $0.matches(id) && $0.state != .pending }
+      let running = jobs.filter {
+        $0.matches(id) && $0.state != .pending && [nil, "batch"].contains(id.step)
+      }
       if running.isEmpty { SlurmError("No steps running for job \(id.text)").report() }
       for job in running {
         let task = try await client.task(job.firstTaskID, in: job.record.jobID)
