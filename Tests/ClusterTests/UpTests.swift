@@ -137,15 +137,15 @@ extension ClusterTests.ParallelTests {
           unset REEVE_ADDRESS REEVE_TOKEN_FILE; export REEVE_DATA='\(cluster.data)'; cd '\(cluster.directory)'
           trap 'reeve down --stop-tasks' EXIT
           umask 022; printf '#!/bin/sh\\necho epilog >>%s/log\\n' "$PWD" >clean; chmod +x clean
-          reeve up --detach --nodes 2 --epilog "$PWD/clean" >/dev/null; reeve down
+          reeve up --detach --nodes 2 --epilog "$PWD/clean" --attribute a=1 --attribute b=2 >/dev/null; reeve down
           cd /; reeve up --detach --data "$REEVE_DATA" >/dev/null; reeve run -n --sandbox -- true; reeve down
-          reeve up --detach --nodes=1 >/dev/null; reeve run -n --sandbox -- true
+          reeve up --detach --nodes=1 --attribute=a=3 >/dev/null; reeve run -n --sandbox -- true
           cat '\(cluster.directory)/log'
           """
         )
         #expect(ended.stdout == "epilog\n", "\(ended)")
         #expect(ended.stderr.contains("of the last start: --nodes 2 --epilog /"), "\(ended)")
-        #expect(ended.stderr.contains("this start drops --epilog\n"), "\(ended)")
+        #expect(ended.stderr.contains("this start drops --attribute b, --epilog\n"), "\(ended)")
       }
     }
 

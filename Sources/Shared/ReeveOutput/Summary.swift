@@ -207,10 +207,12 @@ package struct Summary: Sendable {
     attempt.imageDigest.isEmpty ? attempt.driver : "\(attempt.driver), image \(attempt.imageDigest)"
   }
 
-  /// Lists the known attempts if there was more than one.
+  /// Lists the known attempts if there was more than one, or if the task waits for its second.
   private mutating func addAttempts(of task: Reeve_Api_V1_Task) {
-    guard task.attemptCount > 1 else { return }
     let attemptViews = task.details.attempts
+    guard task.attemptCount > 1 || task.state == .pending && attemptViews.contains(where: \.ended) else {
+      return
+    }
     let first = max(1, Int(task.attemptCount) - attemptViews.count + 1)
     let lines = attemptViews.enumerated().map { index, attempt in
       let outcome = AttemptFields.outcome(of: attempt)

@@ -197,6 +197,13 @@ def test_a_fair_share_includes_the_guarantee():
     cluster.close()
 
 
+def test_a_task_that_waits_for_its_retry_shows_its_failure(api_cluster):
+    job = api_cluster.reeve("submit", "-q", "--retries=1", "--retry-delay=1h", "--", "sh", "-c", "exit 3").strip()
+    wait_for("the failure", lambda: api_cluster.json("explain", job)["code"] == "back-off")
+    assert "1. failed (exit code 3)" in api_cluster.reeve("show", job)
+    api_cluster.reeve("cancel", job)
+
+
 def test_json_has_results_values_and_failures(api_cluster):
     ended = api_cluster.try_reeve("submit", "--wait", "--json", "--each-line=-", "--", "sh", "-c", "echo bad >&2; exit 3", input="a\nb\n")
     job = json.loads(ended.stdout)

@@ -69,10 +69,14 @@ struct Explain: Command {
   /// The tasks of such a job are only its workers, and may all have completed.
   private func explain(_ failure: String, ofFrameworkIn job: Reeve_Api_V1_Job) {
     let sentence = "Its framework \(failure). See the output of the program that started it."
-    let fields = [
+    let known = [
       Field("task", .text(job.jobID)), Field("state", .text(job.state.shown)), Field("code", .text("ended")),
       Field("sentence", .text(sentence)),
     ]
+    // Scripts find the same keys as for a task.
+    let fields = ExplanationSheet(.init()).fields.map { field in
+      known.first { $0.name == field.name } ?? field
+    }
     let text =
       output.json ? JSON.pretty(.object(fields)) : "\(job.jobID) has ended: \(job.state.shown)\n\(sentence)"
     StandardOutput.write(text + "\n")

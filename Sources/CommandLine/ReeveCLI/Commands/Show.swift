@@ -59,7 +59,9 @@ struct Show: Command {
       }
       let jobs = try await client.wholeJobs([selector]) ?? []
       // People who ask for a job with a single command want to see that command.
-      if let job = jobs.first, !isSummary || job.taskCounts.total != 1 || job.open {
+      if let job = jobs.first,
+        !isSummary || job.taskCounts.total != 1 || job.open || job.frameworkFailure != nil
+      {
         try await show(job, client)
       } else {
         let task = try await client.task(selector, details: true)
@@ -80,7 +82,9 @@ struct Show: Command {
       let groups = isJSON ? failures.fields : []
       return show(JobRow(job).fields + groups + deliveries + forecast, cancelledBy: job.cancellingUsers)
     }
-    StandardOutput.write(Summary(job, failures: failures).adding(messages).adding(belowState: forecast).text)
+    let cause = job.frameworkFailure.map { [Field("message", .word("its framework \($0)"))] } ?? []
+    let summary = Summary(job, failures: failures).adding(messages)
+    StandardOutput.write(summary.adding(belowState: cause + forecast).text)
   }
 
   private func show(

@@ -37,8 +37,16 @@ struct StartOptions: Codable {
 
   private static func file(in data: String) -> String { "\(data)/options.last" }
   private static func name(in word: String) -> String { String(word.prefix { $0 != "=" }) }
-  private var names: [String] { words.filter { $0.hasPrefix("--") }.map(Self.name) }
   private var text: String { words.map(\.shellWord).joined(separator: " ") }
+
+  /// The names of the options. Those with pairs include the key, as in `--resource gpu`, because each is a setting.
+  private var settings: [String] {
+    zip(words, words.dropFirst() + [""]).filter { $0.0.hasPrefix("--") }.map { word, next in
+      let name = Self.name(in: word)
+      let value = word == name ? next : String(word.dropFirst(name.count + 1))
+      return value.contains("=") && !value.hasPrefix("-") ? "\(name) \(Self.name(in: value))" : name
+    }
+  }
 
   /// Says that these options apply again, and enters their directory.
   /// - Throws: If the directory is gone, because a relative path would then name another file.
@@ -54,7 +62,12 @@ struct StartOptions: Codable {
 
   /// Names the options of the last start that these lack.
   func reportOmissions(since last: StartOptions) {
-    let omitted = Set(last.names).subtracting(names).sorted()
+    let settings = settings
+    let lastSettings = last.settings
+    // Some options can be repeated.
+    let omitted = Set(lastSettings).filter { name in
+      settings.count { $0 == name } < lastSettings.count { $0 == name }
+    }.sorted()
     guard !omitted.isEmpty else { return }
     StandardError.notice(
       "this start drops \(omitted.joined(separator: ", "))",

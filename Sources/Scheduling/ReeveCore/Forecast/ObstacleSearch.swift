@@ -127,6 +127,8 @@ struct ObstacleSearch {
     guard run.state == .queued, isComplete else { return nil }
     if let begin = template.beginTime, now.machineWall < begin { return .notBefore(begin) }
     if cluster.state.pools.table.canRun(shape) { return nil }
+    // The copy can't know when nodes accept this user again.
+    if cluster.state.barConstraint(of: cluster.state.template(of: task)) != nil { return nil }
     let number = cluster.shapes.number(of: shape)
     let suitable = suitability.suitableNodes(for: number, in: cluster).members()
     budget.spend(steps: 4 * cluster.nodes.rows.count)

@@ -69,7 +69,7 @@ struct ScheduleTarget: ParsableArguments {
 extension JSONOption {
   func report(_ schedule: Reeve_Api_V1_Schedule, _ verb: String) {
     let next = schedule.nextTimes.first.map { "next run at \($0) (\(schedule.timeZone))" }
-    let line = "schedule \(schedule.name) \(verb): \(next ?? "no runs until you resume it")"
+    let line = "schedule \(schedule.name) \(verb): \(next ?? "no runs while it is paused")"
     report(ScheduleRow(schedule).fields, line: line)
   }
 }
