@@ -18,7 +18,7 @@ struct PreemptionCheck: Sendable {
     var victims: [AttemptID] = []
     /// The last time at which a victim was seen running.
     var victimsRanAt: Instant
-    /// Nodes with victims of lower priority. They count unless a launch was on its way to them.
+    /// Nodes with victims of lower priority. They count unless a launch was on its way to them, or a claim closes them.
     var cheaper: [(node: NodeNumber, startCount: Int)] = []
     /// Whether a command or a more urgent task may have taken the purpose of the preemption.
     var isSuperseded = false
@@ -128,7 +128,8 @@ struct PreemptionCheck: Sendable {
     for (index, preemption) in openPreemptions.enumerated()
     where preemption.requestedAt + Self.reportTime < cluster.now {
       for node in cluster.nodes
-      where !node.hasLaunches && preemption.cheaper.contains(where: { $0 == (node.number, node.startCount) })
+      where !node.hasLaunches && !node.isClosed
+        && preemption.cheaper.contains(where: { $0 == (node.number, node.startCount) })
       {
         return (Self.victimInvariant, "\(node.name) has cheaper victims than \(preemption.victims)")
       }
