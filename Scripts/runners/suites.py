@@ -25,7 +25,7 @@ OPTIONAL = {
     "quality": "an idle machine for five minutes",
     "frameworks": "Spark, Ray, Snakemake and Jupyter",
     "screens": "Firefox and axe-core",
-    "mpi": "Open MPI, MPICH and root",
+    "mpi": "Open MPI, MPICH, PyTorch and root",
     "network": "nftables, Prometheus and root",
     "fuzz": "five minutes of CPU time",
     "sanitizers": "Docker and root",
