@@ -80,6 +80,16 @@ def test_resize(node: Node) -> None:
     assert (change.disk.amount, change.disk.relative) == (-1 << 30, True)
 
 
+def test_only_a_total_is_sent_again_after_a_restart_of_the_agent(node: Node) -> None:
+    node.hangs_up_after = 0
+    with pytest.raises(task.TaskError, match="doesn't answer"):
+        task.resize(cpus=2, memory="+100MiB")
+    assert len(node.heard) == 1
+    node.hangs_up_after = 0
+    task.resize(memory="100MiB")
+    assert len(node.heard) == 3
+
+
 def test_warning(node: Node) -> None:
     node.reply.warning.reason = "preempted"
     node.reply.warning.left_millis = 5_000
